@@ -1,9 +1,12 @@
 """Cases 1 to 21 and 28 to 33: keys."""
+import socket
 import time
 
 import wire
 from registry import case
 from wire import b64, check, same
+
+CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 
 MEMBERS = ["LockIndex", "Key", "Flags", "Value", "CreateIndex", "ModifyIndex"]
 
@@ -270,6 +273,17 @@ def unknown_paths(site):
                                           "starts with '/v1/'\n")
 
 
+def put_after_continue(site):
+    """A client that withholds its body must receive 100 Continue."""
+    with socket.create_connection((site.host, site.port), timeout=10 * wire.SLOW) as connection:
+        connection.sendall(b"PUT /v1/kv/continued HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n"
+                           b"Expect: 100-continue\r\nConnection: close\r\n\r\n")
+        with connection.makefile("rb") as response:
+            same(response.read(len(CONTINUE)), CONTINUE, "the interim response")
+            connection.sendall(b"z")
+            check(response.read().endswith(b"\r\n\r\ntrue"), "the write after 100 Continue failed")
+
+
 @case("1.1", "HTTP as clients speak it: 1.0, absolute targets, Expect, bodies of GET, kept-alive connections")
 def framing(site):
     site.put("framing", "x").is_true()
@@ -281,7 +295,10 @@ def framing(site):
     same(site.raw(b"GET /v1/kv/framing HTTP/1.1\r\nConnection: close\r\n\r\n")[0], 400, "no Host")
     status, answer = site.raw(b"PUT /v1/kv/framing HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n"
                               b"Expect: 100-continue\r\nConnection: close\r\n\r\ny")
-    check(answer.startswith(b"HTTP/1.1 100 ") and answer.endswith(b"\r\n\r\ntrue"), f"Expect: {answer!r}")
+    # A server may omit 100 Continue once it has received the body (RFC 9110, section 10.1.1).
+    final = answer.removeprefix(CONTINUE)
+    check(final.startswith(b"HTTP/1.1 200 ") and final.endswith(b"\r\n\r\ntrue"), f"Expect: {answer!r}")
+    put_after_continue(site)
     same(site.ask("GET", "kv/framing?raw", b"ignored").body, b"y", "a GET with a body")
     same(site.ask("GET", "kv/framing?raw", headers={"Content-Length": "0"}).body, b"y", "Content-Length: 0")
     for content_type in ("application/x-www-form-urlencoded", "application/json", "text/plain; charset=utf-8"):
