@@ -164,17 +164,15 @@ START_TEST(shrinking_leaves_what_is_needed_to_fail)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(tape)
 {
-    TCase *cases = tcase_create("tape");
-    tcase_add_test(cases, replay_gives_what_was_recorded);
-    tcase_add_test(cases, numbers_of_a_seed_never_change);
-    tcase_add_test(cases, a_varied_run_keeps_its_knobs);
-    tcase_add_test(cases, behind_the_end_all_is_zero);
-    tcase_add_test(cases, log_between_stays_in_its_range);
-    tcase_add_test(cases, around_has_its_mean);
-    tcase_add_test(cases, a_saved_tape_replays);
-    tcase_add_loop_test(cases, what_is_no_tape_is_refused, 0, 4);
-    tcase_add_test(cases, shrinking_leaves_what_is_needed_to_fail);
-    return run_suite("tape", cases);
+    tcase_add_test(tcase, replay_gives_what_was_recorded);
+    tcase_add_test(tcase, numbers_of_a_seed_never_change);
+    tcase_add_test(tcase, a_varied_run_keeps_its_knobs);
+    tcase_add_test(tcase, behind_the_end_all_is_zero);
+    tcase_add_test(tcase, log_between_stays_in_its_range);
+    tcase_add_test(tcase, around_has_its_mean);
+    tcase_add_test(tcase, a_saved_tape_replays);
+    tcase_add_loop_test(tcase, what_is_no_tape_is_refused, 0, 4);
+    tcase_add_test(tcase, shrinking_leaves_what_is_needed_to_fail);
 }

@@ -200,11 +200,7 @@ static void world_end(void)
     memset(&world, 0, sizeof(world)); /* a job that is left shows as a leak */
 }
 
-TCase *world_case(const char *name)
+void world_fixture_add(TCase *tcase)
 {
-    TCase *tcase = tcase_create(name);
-
     tcase_add_checked_fixture(tcase, NULL, world_end);
-    tcase_set_timeout(tcase, 60);
-    return tcase;
 }

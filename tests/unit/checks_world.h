@@ -78,7 +78,8 @@ struct world_check {
     struct rk_bytes text;
 };
 
-TCase *world_case(const char *name);
+/* Frees the world after each test of `tcase`. */
+void world_fixture_add(TCase *tcase);
 void world_start(uint32_t members_count);
 void world_run(uint64_t ms);
 /* Until the target was probed so many times more, and what it answered at once is reported. */

@@ -1,14 +1,8 @@
 #include "storage_support.h"
 
-#include <ftw.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "base/assert.h"
 #include "base/frame.h"
 #include "base/heap.h"
-#include "support/run.h"
 
 enum { FRAMES_MAX = 4 * MADE_INDEX_MAX };
 
@@ -54,43 +48,4 @@ struct raft_entry made_entry(struct made *made, raft_index index, raft_term term
     return (struct raft_entry){.id = {.term = term, .index = index},
                                .type = RAFT_ENTRY_COMMAND,
                                .frame = {buf.data, size}};
-}
-
-void test_dir_make(char path[MADE_PATH_SIZE])
-{
-    const char *parent = getenv("TMPDIR");
-
-    (void)snprintf(path, MADE_PATH_SIZE, "%s/raftkv-test-XXXXXX", parent == NULL ? "/tmp" : parent);
-    RK_ASSERT(mkdtemp(path) != NULL);
-}
-
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
-{
-    (void)status;
-    (void)kind;
-    (void)place;
-    return remove(path);
-}
-
-void test_dir_remove(const char *path)
-{
-    RK_ASSERT(nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) == 0);
-}
-
-int run_suite_in_dir(const char *name, TCase *tcase)
-{
-    char dir[MADE_PATH_SIZE];
-
-    test_dir_make(dir);
-    RK_ASSERT(setenv("TMPDIR", dir, 1) == 0);
-    const int result = run_suite(name, tcase);
-    test_dir_remove(dir);
-    return result;
-}
-
-const char *test_dir_path(const char *path, const char *name)
-{
-    static char joined[2 * MADE_PATH_SIZE];
-    (void)snprintf(joined, sizeof(joined), "%s/%s", path, name);
-    return joined;
 }

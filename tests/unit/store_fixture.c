@@ -6,9 +6,9 @@
 
 #include "storage/log_store_sqlite.h"
 
-char dir[MADE_PATH_SIZE];
-char db_path[2 * MADE_PATH_SIZE];
-char wal_path[2 * MADE_PATH_SIZE];
+char dir[TEST_DIR_SIZE];
+char db_path[2 * TEST_DIR_SIZE];
+char wal_path[2 * TEST_DIR_SIZE];
 char message[512];
 struct made *made;
 struct log_store *store;

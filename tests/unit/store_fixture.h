@@ -7,9 +7,9 @@
 #include "storage_support.h"
 #include "storage_vfs.h"
 
-extern char dir[MADE_PATH_SIZE];
-extern char db_path[2 * MADE_PATH_SIZE];
-extern char wal_path[2 * MADE_PATH_SIZE];
+extern char dir[TEST_DIR_SIZE];
+extern char db_path[2 * TEST_DIR_SIZE];
+extern char wal_path[2 * TEST_DIR_SIZE];
 extern char message[512]; /* of the latest open_as() */
 extern struct made *made;
 extern struct log_store *store;   /* NULL: closed */

@@ -111,13 +111,11 @@ START_TEST(rights_are_looked_up_again_in_a_state_that_took_over)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(acl_access)
 {
-    TCase *tcase = tcase_create("access");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, only_a_fresh_root_refuses);
     tcase_add_test(tcase, only_a_fresh_root_lets_members_be_changed);
     tcase_add_test(tcase, stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader);
     tcase_add_test(tcase, rights_are_looked_up_again_in_a_state_that_took_over);
-    return run_suite("acl_access", tcase);
 }

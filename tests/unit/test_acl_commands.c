@@ -112,15 +112,12 @@ START_TEST(full_table_has_room_when_a_token_has_expired)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(acl_commands)
 {
-    TCase *tcase = tcase_create("commands");
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, commands_keep_their_bytes_and_need_all_of_them, 0, GOLDEN_COUNT);
     tcase_add_loop_test(tcase, write_behind_a_loss_of_rights_is_refused, LOWER, DELETE + 1);
     tcase_add_test(tcase, default_allows_nothing_to_a_token_that_is_not_there);
     tcase_add_test(tcase, second_bootstrap_in_the_log_is_refused);
     tcase_add_test(tcase, full_table_has_room_when_a_token_has_expired);
-    return run_suite("acl_commands", tcase);
 }

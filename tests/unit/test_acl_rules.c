@@ -183,10 +183,8 @@ START_TEST(exact_counts_then_the_longest_prefix_then_the_strongest_level)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(acl_rules)
 {
-    TCase *tcase = tcase_create("rules");
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, every_spelling_has_the_same_bytes, 0,
                         sizeof(spellings) / sizeof(spellings[0]));
     tcase_add_loop_test(tcase, mistake_is_named_with_its_line, 0,
@@ -194,5 +192,4 @@ int main(void)
     tcase_add_test(tcase, rules_are_bounded);
     tcase_add_test(tcase, default_never_grants_acl);
     tcase_add_test(tcase, exact_counts_then_the_longest_prefix_then_the_strongest_level);
-    return run_suite("acl_rules", tcase);
 }

@@ -211,10 +211,8 @@ START_TEST(client_of_this_node_gets_the_outcome_itself)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(admin_job)
 {
-    TCase *tcase = tcase_create("admin_job");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, request_of_another_node_says_what_is_asked_for);
     tcase_add_test(tcase, outcome_goes_back_to_that_node_as_a_whole_answer);
@@ -223,5 +221,4 @@ int main(void)
     tcase_add_loop_test(tcase, request_that_is_no_administrators_is_refused, 0, 2);
     tcase_add_test(tcase, node_that_asked_who_does_not_lead_is_told_so);
     tcase_add_test(tcase, client_of_this_node_gets_the_outcome_itself);
-    return run_suite("admin_job", tcase);
 }

@@ -307,10 +307,8 @@ START_TEST(stop_leaves_the_outcome_open)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(admin_serve)
 {
-    TCase *tcase = tcase_create("admin_serve");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, look_is_answered_at_once);
     tcase_add_test(tcase, change_is_over_when_no_old_half_is_left);
@@ -326,5 +324,4 @@ int main(void)
     tcase_add_test(tcase, repair_is_for_a_member_that_differs_and_answers);
     tcase_add_test(tcase, repair_of_who_is_silent_or_unknown_is_refused);
     tcase_add_test(tcase, stop_leaves_the_outcome_open);
-    return run_suite("admin_serve", tcase);
 }

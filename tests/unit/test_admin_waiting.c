@@ -321,10 +321,8 @@ START_TEST(answer_for_nobody_is_dropped)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(admin_waiting)
 {
-    TCase *tcase = tcase_create("admin_waiting");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, request_goes_to_the_leader_whole);
     tcase_add_test(tcase, leaders_answer_is_the_clients);
@@ -335,5 +333,4 @@ int main(void)
     tcase_add_loop_test(tcase, change_that_may_have_been_done_is_not_asked_for_again, 0, 3);
     tcase_add_loop_test(tcase, look_changes_nothing_and_is_asked_for_again, 0, 3);
     tcase_add_test(tcase, answer_for_nobody_is_dropped);
-    return run_suite("admin_waiting", tcase);
 }

@@ -50,12 +50,9 @@ START_TEST(round_waits_until_nothing_more_is_being_written)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(announce)
 {
-    TCase *tcase = tcase_create("announce");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, each_follower_is_told_once_when_it_has_the_entry);
     tcase_add_test(tcase, round_waits_until_nothing_more_is_being_written);
-    return run_suite("announce", tcase);
 }

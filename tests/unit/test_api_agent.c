@@ -168,10 +168,8 @@ START_TEST(another_datacenter_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_agent)
 {
-    TCase *tcase = tcase_create("api_agent");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, case_53_self_has_exactly_the_members_that_clients_compare);
     tcase_add_test(tcase, case_53_own_member_is_the_one_in_the_list_and_alive);
@@ -183,5 +181,4 @@ int main(void)
     tcase_add_test(tcase, joining_a_member_changes_nothing);
     tcase_add_test(tcase, what_only_an_administrator_changes_is_refused);
     tcase_add_test(tcase, another_datacenter_is_refused);
-    return run_suite("api_agent", tcase);
 }

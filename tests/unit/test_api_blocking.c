@@ -130,10 +130,8 @@ START_TEST(question_differs_by_what_shows_in_the_answer)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_blocking)
 {
-    TCase *tcase = tcase_create("api_blocking");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, read_with_an_index_waits_for_its_key);
     tcase_add_test(tcase, listing_with_an_index_waits_for_its_prefix);
@@ -143,5 +141,4 @@ int main(void)
     tcase_add_test(tcase, what_cannot_be_waited_for_is_refused);
     tcase_add_test(tcase, question_is_the_same_however_long_it_waits);
     tcase_add_test(tcase, question_differs_by_what_shows_in_the_answer);
-    return run_suite("api_blocking", tcase);
 }

@@ -336,10 +336,8 @@ START_TEST(turn_looks_at_so_much_only_where_nothing_is_wanted)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_catalog)
 {
-    TCase *tcase = tcase_create("api_catalog");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_54_services_hold_consul_and_the_agent_has_nothing);
     tcase_add_test(tcase, node_has_all_members_of_the_contract);
@@ -355,5 +353,4 @@ int main(void)
     tcase_add_test(tcase, reads_wait_for_their_own_part);
     tcase_add_test(tcase, session_on_a_critical_node_is_refused_with_the_reason);
     tcase_add_test(tcase, turn_looks_at_so_much_only_where_nothing_is_wanted);
-    return run_suite("api_catalog", tcase);
 }

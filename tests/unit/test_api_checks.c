@@ -210,10 +210,8 @@ START_TEST(instance_on_a_member_that_is_not_in_the_catalog_yet_has_an_address)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_checks)
 {
-    TCase *tcase = tcase_create("api_checks");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, origin_is_the_caller_whatever_node_and_address_it_names);
     tcase_add_test(tcase, host_has_a_serf_health_and_a_node_of_the_catalog_has_none);
@@ -225,5 +223,4 @@ int main(void)
     tcase_add_test(tcase, answer_that_outgrows_its_body_is_an_error);
     tcase_add_test(tcase, each_entry_that_changes_a_large_host_gives_its_services_a_new_index);
     tcase_add_test(tcase, instance_on_a_member_that_is_not_in_the_catalog_yet_has_an_address);
-    return run_suite("api_checks", tcase);
 }

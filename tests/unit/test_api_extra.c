@@ -265,12 +265,9 @@ START_TEST(commands_of_version_1_are_shown_and_need_all_their_bytes)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_extra)
 {
-    TCase *tcase = tcase_create("api_extra");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
-    tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, last_256_events_are_kept_in_order);
     tcase_add_test(tcase, event_is_bounded);
     tcase_add_test(tcase, event_is_seen_by_the_hosts_that_its_filters_take);
@@ -284,5 +281,4 @@ int main(void)
     tcase_add_test(tcase, name_is_of_one_query_and_that_of_a_template_is_a_prefix);
     tcase_add_test(tcase, queries_are_bounded_and_end_with_their_session);
     tcase_add_loop_test(tcase, commands_of_version_1_are_shown_and_need_all_their_bytes, 0, 5);
-    return run_suite("api_extra", tcase);
 }

@@ -88,13 +88,10 @@ START_TEST(selector_of_another_list_is_a_fault)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_filter)
 {
-    TCase *tcase = tcase_create("api_filter");
-
     tcase_add_checked_fixture(tcase, set_up_all, harness_close);
     tcase_add_loop_test(tcase, list_has_what_the_filter_takes, 0, sizeof(lists) / sizeof(lists[0]));
     tcase_add_test(tcase, list_of_which_nothing_is_taken_is_empty);
     tcase_add_test(tcase, selector_of_another_list_is_a_fault);
-    return run_suite("api_filter", tcase);
 }

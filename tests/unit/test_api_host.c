@@ -461,10 +461,8 @@ START_TEST(instance_that_only_has_the_name_of_a_sidecar_stays)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_host)
 {
-    TCase *tcase = tcase_create("api_host");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_69_service_has_exactly_these_members);
     tcase_add_test(tcase, case_72_73_members_in_other_spellings);
@@ -486,8 +484,6 @@ int main(void)
     tcase_add_test(tcase, caller_behind_a_trusted_proxy_is_whom_it_names);
     tcase_add_test(tcase, host_that_is_named_from_a_members_machine_is_where_the_member_is);
     tcase_add_test(tcase, caller_on_a_members_machine_is_its_first_member);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, instance_and_its_sidecar_are_registered_both_or_neither);
     tcase_add_test(tcase, instance_that_only_has_the_name_of_a_sidecar_stays);
-    return run_suite("api_host", tcase);
 }

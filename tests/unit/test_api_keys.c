@@ -96,10 +96,8 @@ START_TEST(slash_is_not_taken_for_all_keys_when_they_are_deleted)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_keys)
 {
-    TCase *tcase = tcase_create("api_keys");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, key_that_is_not_utf_8_is_said_in_bytes);
     tcase_add_test(tcase, transaction_names_any_key_in_bytes);
@@ -107,5 +105,4 @@ int main(void)
     tcase_add_test(tcase, leading_slashes_belong_to_no_text);
     tcase_add_test(tcase, key_that_begins_with_a_slash_is_reached_in_bytes);
     tcase_add_test(tcase, slash_is_not_taken_for_all_keys_when_they_are_deleted);
-    return run_suite("api_keys", tcase);
 }

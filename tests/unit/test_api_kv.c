@@ -500,9 +500,8 @@ START_TEST(case_64_a_failed_read_is_500_and_never_503)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_kv)
 {
-    TCase *tcase = tcase_create("kv");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_01_get_of_a_missing_key_is_an_empty_404_with_index_headers);
     tcase_add_test(tcase, case_02_put_answers_true);
@@ -541,5 +540,4 @@ int main(void)
                         sizeof(write_failures) / sizeof(write_failures[0]));
     tcase_add_loop_test(tcase, case_64_a_failed_read_is_500_and_never_503, 0,
                         sizeof(read_failures) / sizeof(read_failures[0]));
-    return run_suite("api_kv", tcase);
 }

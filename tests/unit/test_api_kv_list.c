@@ -288,9 +288,8 @@ START_TEST(a_stream_goes_on_reading_the_root_it_began_with)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_kv_list)
 {
-    TCase *tcase = tcase_create("kv_list");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_08_an_empty_store);
     tcase_add_test(tcase, case_09_keys_are_sorted_and_keep_their_slashes);
@@ -306,5 +305,4 @@ int main(void)
     tcase_add_test(tcase, only_a_listing_above_a_slice_is_streamed);
     tcase_add_test(tcase, a_stream_may_be_closed_half_way);
     tcase_add_test(tcase, a_stream_goes_on_reading_the_root_it_began_with);
-    return run_suite("api_kv_list", tcase);
 }

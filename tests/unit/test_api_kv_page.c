@@ -234,9 +234,8 @@ START_TEST(pages_together_are_the_listing)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_kv_page)
 {
-    TCase *tcase = tcase_create("kv_page");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, page_ends_after_so_many_keys_and_says_where_to_go_on);
     tcase_add_test(tcase, page_that_takes_the_rest_exactly_is_the_last);
@@ -252,5 +251,4 @@ int main(void)
     tcase_add_test(tcase, page_after_a_long_key_that_ends_with_another_is_refused);
     tcase_add_loop_test(tcase, pages_together_are_the_listing, 0,
                         sizeof(walked) / sizeof(walked[0]));
-    return run_suite("api_kv_page", tcase);
 }

@@ -84,9 +84,8 @@ START_TEST(taking_the_lock_ends_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_kv_ttl)
 {
-    TCase *tcase = tcase_create("kv_ttl");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, entry_shows_its_time_to_live_as_a_duration);
     tcase_add_test(tcase, entry_without_one_has_no_such_member);
@@ -95,5 +94,4 @@ int main(void)
     tcase_add_loop_test(tcase, bad_time_to_live_is_refused_and_nothing_done, 0,
                         sizeof(refused) / sizeof(refused[0]));
     tcase_add_test(tcase, taking_the_lock_ends_it);
-    return run_suite("api_kv_ttl", tcase);
 }

@@ -113,15 +113,12 @@ START_TEST(instance_that_registers_again_stays_in_maintenance)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_maintenance)
 {
-    TCase *tcase = tcase_create("api_maintenance");
-
     tcase_add_checked_fixture(tcase, setup, harness_close);
     tcase_add_test(tcase, service_stays_in_maintenance_while_its_instances_come_and_go);
     tcase_add_test(tcase, unknown_service_and_bad_time_are_refused);
     tcase_add_test(tcase, each_kind_ends_after_its_time);
     tcase_add_test(tcase, end_of_one_maintenance_does_not_end_the_next);
     tcase_add_test(tcase, instance_that_registers_again_stays_in_maintenance);
-    return run_suite("api_maintenance", tcase);
 }

@@ -322,10 +322,8 @@ START_TEST(autopilot_refuses_what_would_be_a_change)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_members)
 {
-    TCase *tcase = tcase_create("members");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, added_member_votes_later_unless_it_is_to_stay_a_learner);
     tcase_add_test(tcase, body_is_read_as_every_other);
@@ -345,5 +343,4 @@ int main(void)
                         (int)(sizeof(autopilot_held) / sizeof(autopilot_held[0])));
     tcase_add_loop_test(tcase, autopilot_refuses_what_would_be_a_change, 0,
                         (int)(sizeof(autopilot_refused) / sizeof(autopilot_refused[0])));
-    return run_suite("api_members", tcase);
 }

@@ -169,11 +169,9 @@ START_TEST(get_takes_no_notice_of_a_token)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_once)
 {
-    TCase *tcase = tcase_create("api_once");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, pitfall_118_repeated_write_changes_nothing_and_has_the_first_answer);
     tcase_add_test(tcase, other_request_under_the_same_token_is_422);
     tcase_add_test(tcase, repeated_delete_spares_a_key_that_was_made_anew);
@@ -185,5 +183,4 @@ int main(void)
     tcase_add_test(tcase, token_where_it_means_nothing_is_refused);
     tcase_add_test(tcase, too_many_tokens_are_refused_until_some_are_forgotten);
     tcase_add_test(tcase, get_takes_no_notice_of_a_token);
-    return run_suite("api_once", tcase);
 }

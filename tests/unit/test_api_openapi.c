@@ -450,11 +450,9 @@ START_TEST(a_damaged_document_differs)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_openapi)
 {
-    TCase *tcase = tcase_create("openapi");
     tcase_add_checked_fixture(tcase, document_open, document_close);
     tcase_add_test(tcase, the_document_equals_the_route_table);
     tcase_add_loop_test(tcase, a_damaged_document_differs, 0, sizeof(damages) / sizeof(damages[0]));
-    return run_suite("api_openapi", tcase);
 }

@@ -401,10 +401,8 @@ START_TEST(address_is_that_of_a_host_alone)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_register)
 {
-    TCase *tcase = tcase_create("api_register");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_60_what_is_registered_is_listed);
     tcase_add_test(tcase, case_61_both_lists_have_one_order);
@@ -422,5 +420,4 @@ int main(void)
     tcase_add_test(tcase, turn_looks_at_so_many_instances_only_for_the_tags_of_a_service);
     tcase_add_test(tcase, names_are_text_without_control_characters);
     tcase_add_test(tcase, address_is_that_of_a_host_alone);
-    return run_suite("api_register", tcase);
 }

@@ -363,9 +363,8 @@ START_TEST(locks_of_a_session_past_the_bound_are_refused_until_one_is_given_back
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_session)
 {
-    TCase *tcase = tcase_create("api_session");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_34_session_of_no_body_has_the_defaults);
     tcase_add_test(tcase, case_35_patronis_body_is_taken_as_it_is);
@@ -390,5 +389,4 @@ int main(void)
     tcase_add_test(tcase, index_of_sessions_moves_with_them_alone);
     tcase_add_test(tcase, sessions_past_the_bound_are_refused_until_one_ends);
     tcase_add_test(tcase, locks_of_a_session_past_the_bound_are_refused_until_one_is_given_back);
-    return run_suite("api_session", tcase);
 }

@@ -114,15 +114,12 @@ START_TEST(check_has_as_many_sessions_as_one_entry_ends)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_session_ties)
 {
-    TCase *tcase = tcase_create("api_session_ties");
-
     tcase_add_checked_fixture(tcase, setup, harness_close);
     tcase_add_test(tcase, check_of_the_callers_host_ends_the_session_when_it_is_critical);
     tcase_add_test(tcase, check_that_is_removed_ends_the_session);
     tcase_add_test(tcase, check_of_the_sessions_node_comes_before_the_callers);
     tcase_add_test(tcase, transaction_may_use_a_session_that_it_ends);
     tcase_add_test(tcase, check_has_as_many_sessions_as_one_entry_ends);
-    return run_suite("api_session_ties", tcase);
 }

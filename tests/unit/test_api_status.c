@@ -194,9 +194,8 @@ START_TEST(case_63_access_control_is_off)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_status)
 {
-    TCase *tcase = tcase_create("status");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_62_the_leader_is_among_the_peers);
     tcase_add_test(tcase, without_a_leader_the_status_is_an_empty_string);
@@ -211,5 +210,4 @@ int main(void)
     tcase_add_test(tcase, health_and_readiness_give_their_reason);
     tcase_add_test(tcase, the_root_answers_something_short);
     tcase_add_test(tcase, case_63_access_control_is_off);
-    return run_suite("api_status", tcase);
 }

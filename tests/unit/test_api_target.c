@@ -238,9 +238,8 @@ START_TEST(limit_is_looked_at_where_something_is_listed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_target)
 {
-    TCase *tcase = tcase_create("target");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_loop_test(tcase, keys_are_decoded_exactly_once, 0,
                         sizeof(decode_table) / sizeof(decode_table[0]));
@@ -258,5 +257,4 @@ int main(void)
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, of_a_repeated_parameter_the_first_value_counts);
     tcase_add_test(tcase, limit_is_looked_at_where_something_is_listed);
-    return run_suite("api_target", tcase);
 }

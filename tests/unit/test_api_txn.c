@@ -338,9 +338,8 @@ START_TEST(largest_answer_fits)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_txn)
 {
-    TCase *tcase = tcase_create("api_txn");
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, case_47_two_sets_by_nodes_client);
     tcase_add_test(tcase, case_48_get_of_what_is_there_and_what_is_not);
@@ -360,5 +359,4 @@ int main(void)
     tcase_add_test(tcase, transaction_has_a_size_and_is_told_it);
     tcase_add_test(tcase, read_only_transaction_is_a_read);
     tcase_add_test(tcase, largest_answer_fits);
-    return run_suite("api_txn", tcase);
 }

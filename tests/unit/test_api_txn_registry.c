@@ -150,10 +150,8 @@ START_TEST(check_that_moves_to_a_full_instance_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_txn_registry)
 {
-    TCase *tcase = tcase_create("api_txn_registry");
-
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
     tcase_add_test(tcase, what_is_set_is_registered_and_yielded);
     tcase_add_test(tcase, one_that_fails_undoes_all);
@@ -162,5 +160,4 @@ int main(void)
     tcase_add_test(tcase, what_is_no_operation_is_said);
     tcase_add_test(tcase, limits_hold_for_all_of_a_transaction);
     tcase_add_test(tcase, check_that_moves_to_a_full_instance_is_refused);
-    return run_suite("api_txn_registry", tcase);
 }

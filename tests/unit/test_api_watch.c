@@ -409,12 +409,9 @@ START_TEST(reader_that_comes_back_again_and_again_knows_the_whole_state)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_watch)
 {
-    TCase *tcase = tcase_create("api_watch");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, stream_begins_with_its_place);
     tcase_add_test(tcase, event_says_the_bytes_of_a_key_that_no_text_names);
     tcase_add_test(tcase, place_is_gone_on_from);
@@ -430,5 +427,4 @@ int main(void)
     tcase_add_test(tcase, stream_waits_for_its_prefix_behind_what_it_has_seen);
     tcase_add_test(tcase, what_is_no_place_is_refused);
     tcase_add_loop_test(tcase, reader_that_comes_back_again_and_again_knows_the_whole_state, 0, 3);
-    return run_suite("api_watch", tcase);
 }

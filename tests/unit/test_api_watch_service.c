@@ -285,12 +285,9 @@ START_TEST(reader_that_is_cut_off_anywhere_ends_with_the_whole_service)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(api_watch_service)
 {
-    TCase *tcase = tcase_create("api_watch_service");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, each_instance_that_comes_changes_or_goes_is_one_event);
     tcase_add_loop_test(tcase, instance_that_is_no_longer_wanted_is_deleted, 0, 3);
     tcase_add_test(tcase, reader_that_comes_back_gets_what_came_and_changed);
@@ -298,5 +295,4 @@ int main(void)
     tcase_add_test(tcase, index_of_a_read_is_gone_on_from_while_nothing_has_changed);
     tcase_add_test(tcase, node_that_lags_sends_nothing_older_than_the_reader_has);
     tcase_add_loop_test(tcase, reader_that_is_cut_off_anywhere_ends_with_the_whole_service, 0, 2);
-    return run_suite("api_watch_service", tcase);
 }

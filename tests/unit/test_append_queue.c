@@ -90,15 +90,12 @@ START_TEST(appends_are_joined_as_far_as_one_can_hold)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(append_queue)
 {
-    TCase *tcase = tcase_create("append_queue");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, appends_leave_in_their_order);
     tcase_add_test(tcase, rest_of_one_that_was_too_long_follows);
     tcase_add_test(tcase, what_does_not_follow_takes_the_place_of_all);
     tcase_add_test(tcase, full_queue_takes_no_more_and_goes_round);
     tcase_add_test(tcase, appends_are_joined_as_far_as_one_can_hold);
-    return run_suite("append_queue", tcase);
 }

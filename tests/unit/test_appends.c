@@ -400,10 +400,8 @@ START_TEST(large_entries_wait_for_no_pause)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(appends)
 {
-    TCase *tcase = tcase_create("appends");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, entries_in_the_tail_leave_at_once);
     tcase_add_test(tcase, many_large_entries_leave_as_the_line_takes_them);
@@ -419,5 +417,4 @@ int main(void)
     tcase_add_test(tcase, more_may_come_back_than_is_under_way);
     tcase_add_test(tcase, follower_that_stands_by_gets_several_appends_as_one);
     tcase_add_test(tcase, large_entries_wait_for_no_pause);
-    return run_suite("appends", tcase);
 }

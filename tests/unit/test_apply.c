@@ -410,10 +410,8 @@ START_TEST(entries_that_the_disk_cannot_give_end_the_node)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(apply)
 {
-    TCase *tcase = tcase_create("apply");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_is_committed_is_applied_and_seen);
     tcase_add_test(tcase, configuration_makes_the_cluster_firm);
@@ -426,5 +424,4 @@ int main(void)
     tcase_add_exit_test(tcase, pitfall_141_unknown_command_ends_the_node, ENDED);
     tcase_add_exit_test(tcase, pitfall_141_state_of_a_newer_version_ends_the_node, ENDED);
     tcase_add_exit_test(tcase, entries_that_the_disk_cannot_give_end_the_node, ENDED);
-    return run_suite("apply", tcase);
 }

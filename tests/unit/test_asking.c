@@ -80,15 +80,12 @@ START_TEST(member_that_clients_reach_elsewhere_tells_by_asking)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(asking)
 {
-    TCase *tcase = tcase_create("asking");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, member_with_a_leader_has_nothing_to_ask);
     tcase_add_test(tcase, new_node_asks_everybody_and_soon_again);
     tcase_add_test(tcase, member_without_a_leader_asks_everybody_less_often);
     tcase_add_test(tcase, leader_asks_whom_it_misses_and_nobody_else);
     tcase_add_test(tcase, member_that_clients_reach_elsewhere_tells_by_asking);
-    return run_suite("asking", tcase);
 }

@@ -468,10 +468,8 @@ START_TEST(each_call_gives_something_however_well_the_state_packs)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(backup_file)
 {
-    TCase *tcase = tcase_create("backup_file");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, summary_is_that_of_the_state_that_was_written);
     tcase_add_test(tcase, what_is_whole_has_no_reason_against_it);
@@ -491,5 +489,4 @@ int main(void)
     tcase_add_test(tcase, snapshot_of_a_node_is_no_backup);
     tcase_add_test(tcase, what_unpacks_to_more_than_is_allowed_is_refused);
     tcase_add_test(tcase, each_call_gives_something_however_well_the_state_packs);
-    return run_suite("backup_file", tcase);
 }

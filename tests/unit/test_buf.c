@@ -209,9 +209,8 @@ START_TEST(bytes_of_more_than_32_bits_abort)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(buf)
 {
-    TCase *tcase = tcase_create("buf");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, new_buffer_has_allocated_nothing);
     tcase_add_test(tcase, appends_follow_each_other);
@@ -229,5 +228,4 @@ int main(void)
     tcase_add_test(tcase, growth_is_geometric);
     tcase_add_test(tcase, reads_go_on_where_the_last_one_ended);
     tcase_add_test_raise_signal(tcase, bytes_of_more_than_32_bits_abort, SIGABRT);
-    return run_suite("buf", tcase);
 }

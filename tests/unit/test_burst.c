@@ -42,13 +42,10 @@ START_TEST(what_a_node_does_all_the_time_is_no_burst)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(burst)
 {
-    TCase *tcase = tcase_create("burst");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, a_burst_is_over_when_an_eighth_of_its_work_is_left);
     tcase_add_test(tcase, a_burst_is_over_once);
     tcase_add_test(tcase, what_a_node_does_all_the_time_is_no_burst);
-    return run_suite("burst", tcase);
 }

@@ -71,14 +71,11 @@ START_TEST(silence_or_another_term_begins_anew)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(catch_up)
 {
-    TCase *tcase = tcase_create("catch_up");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, short_round_ends_it);
     tcase_add_test(tcase, long_rounds_are_counted_until_a_short_one);
     tcase_add_test(tcase, round_lasts_until_it_has_what_the_log_had_at_its_begin);
     tcase_add_test(tcase, silence_or_another_term_begins_anew);
-    return run_suite("catch_up", tcase);
 }

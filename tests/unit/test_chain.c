@@ -172,15 +172,12 @@ START_TEST(end_that_was_never_held_goes_as_the_append_says)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(chain)
 {
-    TCase *tcase = tcase_create("chain");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, entries_of_a_leader_follow_each_other_where_its_log_is_held);
     tcase_add_test(tcase, entry_behind_another_history_does_not_follow);
     tcase_add_test(tcase, entry_that_is_not_what_its_message_says_does_not_follow);
     tcase_add_test(tcase, end_that_is_held_is_cut_off);
     tcase_add_test(tcase, end_that_was_never_held_goes_as_the_append_says);
-    return run_suite("chain", tcase);
 }

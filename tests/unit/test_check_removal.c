@@ -1,5 +1,6 @@
 /* Instances that have been critical for long are removed, unless many are. */
 #include "registry/report.h"
+#include "support/run.h"
 #include "unit/expiry_fixture.h"
 
 #define FAILING             "\"TTL\":\"100h\""
@@ -135,10 +136,8 @@ START_TEST(sidecar_goes_with_its_instance)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(check_removal)
 {
-    TCase *tcase = tcase_create("check_removal");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, instance_goes_after_its_own_time_but_not_within_a_minute);
     tcase_add_test(tcase, time_of_a_check_in_the_catalog_is_honoured);
@@ -149,5 +148,4 @@ int main(void)
     tcase_add_test(tcase, dead_host_loses_the_instances_that_have_no_check);
     tcase_add_test(tcase, same_registration_again_begins_the_time_anew);
     tcase_add_test(tcase, sidecar_goes_with_its_instance);
-    return run_suite("check_removal", tcase);
 }

@@ -1,5 +1,6 @@
 /* When a TTL is over, and which heartbeats take an entry. */
 #include "registry/report.h"
+#include "support/run.h"
 #include "unit/expiry_fixture.h"
 
 #define TTL(time) "\"Status\":\"passing\",\"TTL\":\"" time "\""
@@ -145,10 +146,8 @@ START_TEST(timer_of_a_removed_check_is_forgotten)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(check_ttl)
 {
-    TCase *tcase = tcase_create("check_ttl");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, ttl_begins_at_registration_and_is_over_after_its_time);
     tcase_add_test(tcase, heartbeats_that_change_nothing_take_no_entry);
@@ -161,5 +160,4 @@ int main(void)
     tcase_add_test(tcase, expiry_that_the_log_refuses_is_proposed_again);
     tcase_add_test(tcase, very_many_expire_at_once_in_full_entries);
     tcase_add_test(tcase, timer_of_a_removed_check_is_forgotten);
-    return run_suite("check_ttl", tcase);
 }

@@ -1,6 +1,7 @@
 /* Checks that follow other checks. */
 #include "checks_world.h"
 #include "registry/maintenance.h"
+#include "support/run.h"
 
 #define OF_SERVICE(id) .tag = REGISTRY_CHECK_ALIAS_SERVICE, .text = REGISTRY_BYTES(id)
 #define OF_NODE(name)  .tag = REGISTRY_CHECK_ALIAS_NODE, .text = REGISTRY_BYTES(name)
@@ -93,15 +94,13 @@ START_TEST(alias_sees_the_maintenance_of_a_whole_service)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(checks_alias)
 {
-    TCase *tcase = world_case("checks_alias");
-
+    world_fixture_add(tcase);
     tcase_add_test(tcase, alias_has_the_worst_status_of_the_instance_and_its_node);
     tcase_add_test(tcase, alias_of_what_is_not_there_is_critical);
     tcase_add_test(tcase, alias_of_a_member_follows_its_serf_health);
     tcase_add_test(tcase, aliases_on_a_node_do_not_keep_themselves_critical);
     tcase_add_test(tcase, long_output_is_cut_between_characters);
     tcase_add_test(tcase, alias_sees_the_maintenance_of_a_whole_service);
-    return run_suite("checks_alias", tcase);
 }

@@ -1,5 +1,6 @@
 /* The serfHealth of a host that is no member. */
 #include "checks_world.h"
+#include "support/run.h"
 
 #define ALIVE  "passing: Agent alive and reachable: last answer on port "
 #define SILENT "critical: Agent not live or unreachable: last answer on port "
@@ -106,10 +107,9 @@ START_TEST(critical_host_comes_back_though_it_has_no_port_left)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(checks_host)
 {
-    TCase *tcase = world_case("checks_host");
-
+    world_fixture_add(tcase);
     tcase_add_loop_test(tcase, accepted_or_refused_is_alive, 0, 2);
     tcase_add_test(tcase, ipv6_address_gets_brackets);
     tcase_add_test(tcase, third_silence_after_an_answer_is_critical_at_a_new_owner_too);
@@ -118,5 +118,4 @@ int main(void)
     tcase_add_test(tcase, second_port_saves_a_host_whose_first_falls_silent);
     tcase_add_test(tcase, answer_on_a_port_that_was_given_up_is_forgotten);
     tcase_add_test(tcase, critical_host_comes_back_though_it_has_no_port_left);
-    return run_suite("checks_host", tcase);
 }

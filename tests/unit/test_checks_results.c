@@ -1,5 +1,6 @@
 /* Which results count, and what is replicated of them. */
 #include "checks_world.h"
+#include "support/run.h"
 
 /* Each letter of `results` is a run of check 0; after it the check has the status with that letter of `statuses`. */
 static void expect(const char *results, const char *statuses)
@@ -119,10 +120,9 @@ START_TEST(lost_report_is_made_again_from_a_new_run)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(checks_results)
 {
-    TCase *tcase = world_case("checks_results");
-
+    world_fixture_add(tcase);
     tcase_add_test(tcase, first_success_counts_at_once_and_later_ones_in_a_row);
     tcase_add_test(tcase, first_failure_counts_at_once_and_later_ones_in_a_row);
     tcase_add_test(tcase, failures_warn_before_they_are_critical);
@@ -132,5 +132,4 @@ int main(void)
     tcase_add_test(tcase, changes_go_in_batches_and_peace_costs_no_entry);
     tcase_add_test(tcase, more_changes_than_fit_an_entry_take_several);
     tcase_add_test(tcase, lost_report_is_made_again_from_a_new_run);
-    return run_suite("checks_results", tcase);
 }

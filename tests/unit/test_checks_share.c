@@ -1,5 +1,6 @@
 /* Which member runs which check, and which checks nobody runs. */
 #include "checks_world.h"
+#include "support/run.h"
 
 START_TEST(each_check_is_run_by_one_member_and_all_have_a_share)
 {
@@ -148,10 +149,9 @@ START_TEST(ttl_checks_are_read_once_in_slices_and_then_cost_no_turn)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(checks_share)
 {
-    TCase *tcase = world_case("checks_share");
-
+    world_fixture_add(tcase);
     tcase_add_test(tcase, each_check_is_run_by_one_member_and_all_have_a_share);
     tcase_add_test(tcase, member_that_goes_moves_only_its_own_share);
     tcase_add_test(tcase, member_that_comes_back_has_its_share_alone);
@@ -162,5 +162,4 @@ int main(void)
     tcase_add_test(tcase, restored_check_is_run_though_its_index_is_old);
     tcase_add_loop_test(tcase, other_kinds_are_never_run, 0, 5);
     tcase_add_test(tcase, ttl_checks_are_read_once_in_slices_and_then_cost_no_turn);
-    return run_suite("checks_share", tcase);
 }

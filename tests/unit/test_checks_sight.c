@@ -1,5 +1,6 @@
 /* Many failures at once: those of a member that is cut off are never reported, true ones always. */
 #include "checks_world.h"
+#include "support/run.h"
 
 static void expect_no_doubter(void)
 {
@@ -150,10 +151,9 @@ START_TEST(bad_answers_need_no_witness)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(checks_sight)
 {
-    TCase *tcase = world_case("checks_sight");
-
+    world_fixture_add(tcase);
     tcase_add_loop_test(tcase, members_that_are_cut_off_fail_nothing_and_come_back_by_themselves, 0,
                         2);
     tcase_add_test(tcase, share_of_a_doubter_is_reported_by_the_others);
@@ -165,5 +165,4 @@ int main(void)
     tcase_add_test(tcase, share_that_truly_fails_is_reported_by_the_others);
     tcase_add_test(tcase, member_alone_holds_nothing_back);
     tcase_add_test(tcase, bad_answers_need_no_witness);
-    return run_suite("checks_sight", tcase);
 }

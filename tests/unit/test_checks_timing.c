@@ -1,5 +1,6 @@
 /* When checks are run, and how many at once. */
 #include "checks_world.h"
+#include "support/run.h"
 
 START_TEST(first_runs_are_spread_over_half_a_second)
 {
@@ -81,15 +82,13 @@ START_TEST(lack_of_sockets_is_no_failure_and_is_tried_again_soon)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(checks_timing)
 {
-    TCase *tcase = world_case("checks_timing");
-
+    world_fixture_add(tcase);
     tcase_add_test(tcase, first_runs_are_spread_over_half_a_second);
     tcase_add_loop_test(tcase, interval_is_kept_and_is_at_least_a_second, 0, 3);
     tcase_add_loop_test(tcase, probe_gets_origin_host_and_a_bounded_timeout, 0, 3);
     tcase_add_test(tcase, new_targets_that_hang_delay_no_healthy_one);
     tcase_add_test(tcase, targets_that_begin_to_hang_delay_a_healthy_one_only_once);
     tcase_add_test(tcase, lack_of_sockets_is_no_failure_and_is_tried_again_soon);
-    return run_suite("checks_timing", tcase);
 }

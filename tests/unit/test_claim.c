@@ -150,10 +150,8 @@ START_TEST(node_is_bound_to_its_id_by_all_that_it_may_have_promised)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(claim)
 {
-    TCase *tcase = tcase_create("claim");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, place_that_waits_is_claimed_once);
     tcase_add_test(tcase, directory_that_the_cluster_knows_comes_back);
@@ -164,5 +162,4 @@ int main(void)
     tcase_add_test(tcase, member_of_a_cluster_that_never_was_claims_its_place_in_the_other);
     tcase_add_test(tcase, node_at_a_new_address_waits_until_its_cluster_knows_it_there);
     tcase_add_test(tcase, node_is_bound_to_its_id_by_all_that_it_may_have_promised);
-    return run_suite("claim", tcase);
 }

@@ -537,11 +537,8 @@ static void other_tests_add(TCase *tcase)
     tcase_add_test(tcase, status_of_no_node_says_no);
 }
 
-int main(void)
+TEST_SUITE(cli)
 {
-    TCase *tcase = tcase_create("cli");
-
-    tcase_set_timeout(tcase, 30);
     kv_tests_add(tcase);
     other_tests_add(tcase);
     help_tests_add(tcase);
@@ -561,5 +558,4 @@ int main(void)
     acl_tests_add(tcase);
     top_tests_add(tcase);
     exposure_tests_add(tcase);
-    return run_suite("cli", tcase);
 }

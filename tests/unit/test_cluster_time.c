@@ -42,13 +42,10 @@ START_TEST(clock_does_not_overflow)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(cluster_time)
 {
-    TCase *tcase = tcase_create("cluster_time");
-
     tcase_add_test(tcase, clock_stands_at_zero_until_the_first_stamp);
     tcase_add_test(tcase, pitfall_126_clock_goes_on_from_the_last_stamp);
     tcase_add_test(tcase, pitfall_126_clock_follows_a_leader_that_counts_behind);
     tcase_add_test(tcase, clock_does_not_overflow);
-    return run_suite("cluster_time", tcase);
 }

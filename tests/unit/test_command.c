@@ -616,9 +616,8 @@ START_TEST(encoding_an_empty_key_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(command)
 {
-    TCase *tcase = tcase_create("command");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, put_is_encoded_as_in_version_1);
     tcase_add_test(tcase, delete_is_encoded_as_in_version_1);
@@ -654,5 +653,4 @@ int main(void)
     tcase_add_test(tcase, empty_key_is_corrupt);
     tcase_add_test(tcase, key_past_its_limit_is_corrupt);
     tcase_add_test_raise_signal(tcase, encoding_an_empty_key_aborts, SIGABRT);
-    return run_suite("command", tcase);
 }

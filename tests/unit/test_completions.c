@@ -102,14 +102,11 @@ START_TEST(request_of_no_loop_goes_back_by_its_function)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(completions)
 {
-    TCase *tcase = tcase_create("completions");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, loop_is_woken_once_for_all_its_requests);
     tcase_add_test(tcase, more_than_there_is_room_for_go_before_the_flush);
     tcase_add_test(tcase, request_goes_back_to_its_own_loop);
     tcase_add_test(tcase, request_of_no_loop_goes_back_by_its_function);
-    return run_suite("completions", tcase);
 }

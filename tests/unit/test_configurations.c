@@ -75,14 +75,11 @@ START_TEST(one_before_is_not_known_without_its_log)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(configurations)
 {
-    TCase *tcase = tcase_create("configurations");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, one_before_counts_again_when_the_latest_is_cut_off);
     tcase_add_test(tcase, none_counts_when_both_are_cut_off);
     tcase_add_test(tcase, one_in_force_at_an_entry_is_known_for_the_last_two);
     tcase_add_test(tcase, one_before_is_not_known_without_its_log);
-    return run_suite("configurations", tcase);
 }

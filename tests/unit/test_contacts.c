@@ -151,10 +151,8 @@ START_TEST(others_are_told_the_leader_of_the_log_or_who_said_that_it_leads)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(contacts)
 {
-    TCase *tcase = tcase_create("contacts");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, others_in_the_log_are_spoken_to);
     tcase_add_test(tcase, what_is_known_of_a_member_that_stays_is_kept);
@@ -163,5 +161,4 @@ int main(void)
     tcase_add_test(tcase, leader_is_added_once_and_never_this_node_itself);
     tcase_add_test(tcase, who_follows_nobody_does_not_outweigh_who_has_a_leader);
     tcase_add_test(tcase, others_are_told_the_leader_of_the_log_or_who_said_that_it_leads);
-    return run_suite("contacts", tcase);
 }

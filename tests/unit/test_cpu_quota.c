@@ -71,14 +71,11 @@ START_TEST(version_1_is_read_too)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(cpu_quota)
 {
-    TCase *tcase = tcase_create("cpu_quota");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_cannot_be_read_sets_none);
     tcase_add_test(tcase, own_group_and_those_above_count);
     tcase_add_test(tcase, container_sees_its_quota_at_the_root);
     tcase_add_test(tcase, version_1_is_read_too);
-    return run_suite("cpu_quota", tcase);
 }

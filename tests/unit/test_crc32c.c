@@ -78,13 +78,11 @@ START_TEST(every_flipped_bit_changes_the_crc)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(crc32c)
 {
-    TCase *tcase = tcase_create("crc32c");
     tcase_add_loop_test(tcase, known_vectors_hold, 0, 2);
     tcase_add_loop_test(tcase, no_bytes_leave_the_crc_as_it_was, 0, 2);
     tcase_add_loop_test(tcase, parts_continue_to_the_crc_of_the_whole, 0, 2);
     tcase_add_test(tcase, instruction_and_table_agree);
     tcase_add_test(tcase, every_flipped_bit_changes_the_crc);
-    return run_suite("crc32c", tcase);
 }

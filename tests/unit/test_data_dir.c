@@ -11,6 +11,7 @@
 
 #include "storage/data_dir.h"
 #include "storage_support.h"
+#include "support/run.h"
 
 /* The linker puts these in place of fstatvfs() (--wrap): with fake_free_mib >= 0 the file system
  * has 1,600 MiB, of which that many are free. */
@@ -76,8 +77,8 @@ uid_t __wrap_geteuid(void)
     return fake_euid < 0 ? __real_geteuid() : (uid_t)fake_euid;
 }
 
-static char parent[MADE_PATH_SIZE];
-static char path[2 * MADE_PATH_SIZE];
+static char parent[TEST_DIR_SIZE];
+static char path[2 * TEST_DIR_SIZE];
 static char message[512];
 static struct data_dir *dir;
 
@@ -119,7 +120,7 @@ static void make_file(const char *which)
 
 START_TEST(directory_is_made_with_its_parents_for_the_owner_alone)
 {
-    char deep[3 * MADE_PATH_SIZE];
+    char deep[3 * TEST_DIR_SIZE];
     (void)snprintf(deep, sizeof(deep), "%s/a/b", path);
 
     ck_assert_int_eq(open_path(deep), RK_OK);
@@ -135,8 +136,8 @@ END_TEST
  * start has made is synced by the next. */
 START_TEST(directory_and_those_above_it_are_durable)
 {
-    char above[3 * MADE_PATH_SIZE];
-    char deep[4 * MADE_PATH_SIZE];
+    char above[3 * TEST_DIR_SIZE];
+    char deep[4 * TEST_DIR_SIZE];
     (void)snprintf(above, sizeof(above), "%s/a", path);
     (void)snprintf(deep, sizeof(deep), "%s/b", above);
     ck_assert_int_eq(mkdir(path, 0700), 0);
@@ -152,7 +153,7 @@ END_TEST
 
 START_TEST(trailing_slash_is_harmless)
 {
-    char slashed[3 * MADE_PATH_SIZE];
+    char slashed[3 * TEST_DIR_SIZE];
     (void)snprintf(slashed, sizeof(slashed), "%s//", path);
     ck_assert_int_eq(open_path(slashed), RK_OK);
     ck_assert_uint_eq(mode_of(path), 0700);
@@ -249,7 +250,7 @@ START_TEST(files_open_to_the_group_are_closed)
 {
     static const char *const names[] = {"raft.db", "raft.db-wal", "high-water", "LOCK", "ballast"};
     enum { NAMES_COUNT = sizeof(names) / sizeof(names[0]) };
-    char snapshots[3 * MADE_PATH_SIZE];
+    char snapshots[3 * TEST_DIR_SIZE];
     (void)snprintf(snapshots, sizeof(snapshots), "%s/snapshots", path);
     ck_assert_int_eq(mkdir(path, 0700), 0);
     ck_assert_int_eq(mkdir(snapshots, 0700), 0);
@@ -437,7 +438,7 @@ END_TEST
  * back: what was written meanwhile may not be in it. */
 START_TEST(replaced_file_is_missed_for_good)
 {
-    char kept[3 * MADE_PATH_SIZE];
+    char kept[3 * TEST_DIR_SIZE];
     (void)snprintf(kept, sizeof(kept), "%s/kept", path);
     open_with_files();
     ck_assert_int_eq(rename(data_dir_path(dir, "raft.db"), kept), 0);
@@ -450,7 +451,7 @@ END_TEST
 
 START_TEST(moved_directory_is_missed)
 {
-    char moved[3 * MADE_PATH_SIZE];
+    char moved[3 * TEST_DIR_SIZE];
     (void)snprintf(moved, sizeof(moved), "%s/moved", parent);
     open_with_files();
     ck_assert_int_eq(rename(path, moved), 0);
@@ -465,9 +466,8 @@ START_TEST(close_takes_null)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(data_dir)
 {
-    TCase *tcase = tcase_create("data_dir");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, directory_is_made_with_its_parents_for_the_owner_alone);
     tcase_add_test(tcase, directory_and_those_above_it_are_durable);
@@ -496,5 +496,4 @@ int main(void)
     tcase_add_test(tcase, replaced_file_is_missed_for_good);
     tcase_add_test(tcase, moved_directory_is_missed);
     tcase_add_test(tcase, close_takes_null);
-    return run_suite_in_dir("data_dir", tcase);
 }

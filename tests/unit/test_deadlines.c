@@ -61,13 +61,9 @@ START_TEST(first_is_the_soonest_of_those_set)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(deadlines)
 {
-    TCase *tcase = tcase_create("deadlines");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, nothing_set_has_no_first);
     tcase_add_test(tcase, first_is_the_soonest_of_those_set);
-    return run_suite("deadlines", tcase);
 }

@@ -75,13 +75,10 @@ START_TEST(node_starts_where_it_may_not_ask_for_its_limit)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(descriptors)
 {
-    TCase *tcase = tcase_create("descriptors");
-
     tcase_add_loop_test(tcase, shares_fit_into_what_is_allowed, 0, 3);
     tcase_add_test(tcase, whole_limit_gives_all_that_is_configured);
     tcase_add_test(tcase, more_than_configured_is_given_to_nobody);
     tcase_add_test(tcase, node_starts_where_it_may_not_ask_for_its_limit);
-    return run_suite("descriptors", tcase);
 }

@@ -142,10 +142,8 @@ START_TEST(oldest_digest_goes_first)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(digests)
 {
-    TCase *tcase = tcase_create("digests");
-
     tcase_add_test(tcase, who_differs_from_a_quorum_is_wrong);
     tcase_add_test(tcase, who_judges_may_be_the_wrong_one);
     tcase_add_test(tcase, without_a_quorum_it_stays_open);
@@ -154,5 +152,4 @@ int main(void)
     tcase_add_test(tcase, while_voters_are_replaced_both_majorities_must_agree);
     tcase_add_test(tcase, digest_is_kept_of_the_entries_that_all_come_by);
     tcase_add_test(tcase, oldest_digest_goes_first);
-    return run_suite("digests", tcase);
 }

@@ -69,10 +69,7 @@ START_TEST(the_example_is_a_put_of_a)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(disk_docs)
 {
-    TCase *tcase = tcase_create("disk_docs");
-
     tcase_add_test(tcase, the_example_is_a_put_of_a);
-    return run_suite("disk_docs", tcase);
 }

@@ -48,11 +48,8 @@ START_TEST(job_holds_blocks_until_it_is_freed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(disk_job)
 {
-    TCase *tcase = tcase_create("disk_job");
-
     tcase_add_test(tcase, job_has_a_write_of_its_own);
     tcase_add_test(tcase, job_holds_blocks_until_it_is_freed);
-    return run_suite("disk_job", tcase);
 }

@@ -137,7 +137,7 @@ END_TEST
 
 enum { INCARNATION = 1, LOST_INDEX = 3 };
 
-static char dir[MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
 static struct made *made;
 
 static void open_water(void)
@@ -253,19 +253,19 @@ START_TEST(transaction_is_measured_once_with_all_its_entries)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(disk_work)
 {
-    TCase *loss = tcase_create("disk_work_loss");
-    TCase *tcase = tcase_create("disk_work");
-
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, those_that_go_are_gone_when_the_new_one_is_there);
     tcase_add_test(tcase, the_newest_stays_until_the_new_one_is_there);
     tcase_add_test(tcase, the_same_one_again_stays_noted_down);
     tcase_add_test(tcase, read_says_how_long_the_disk_did_nothing_else);
-    tcase_add_checked_fixture(loss, set_up_loss, tear_down_loss);
-    tcase_add_test(loss, pitfall_49_loss_is_known_at_every_start_until_the_log_is_refilled);
-    tcase_add_test(loss, write_whose_log_was_removed_is_not_reported_as_durable);
-    tcase_add_test(loss, transaction_is_measured_once_with_all_its_entries);
-    return run_suite("disk_work", tcase) | run_suite_in_dir("disk_work_loss", loss);
+}
+
+TEST_SUITE(disk_work_loss)
+{
+    tcase_add_checked_fixture(tcase, set_up_loss, tear_down_loss);
+    tcase_add_test(tcase, pitfall_49_loss_is_known_at_every_start_until_the_log_is_refilled);
+    tcase_add_test(tcase, write_whose_log_was_removed_is_not_reported_as_durable);
+    tcase_add_test(tcase, transaction_is_measured_once_with_all_its_entries);
 }

@@ -118,10 +118,8 @@ START_TEST(illegal_name_has_no_record)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(dns_cache)
 {
-    TCase *tcase = tcase_create("dns_cache");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, service_is_walked_once_for_each_index);
     tcase_add_test(tcase, absent_service_is_not_walked);
@@ -129,5 +127,4 @@ int main(void)
     tcase_add_loop_test(tcase, names_that_share_an_entry_are_told_apart, 0, 2);
     tcase_add_loop_test(tcase, full_cache_makes_room, 0, 2);
     tcase_add_test(tcase, illegal_name_has_no_record);
-    return run_suite("dns_cache", tcase);
 }

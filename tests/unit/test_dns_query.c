@@ -89,14 +89,11 @@ START_TEST(fault_is_named)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(dns_query)
 {
-    TCase *tcase = tcase_create("dns_query");
-
     tcase_add_test(tcase, question_is_read);
     tcase_add_test(tcase, sender_that_says_nothing_takes_512_bytes);
     tcase_add_test(tcase, answer_gets_no_answer);
     tcase_add_test(tcase, message_that_ends_early_is_a_fault);
     tcase_add_loop_test(tcase, fault_is_named, 0, sizeof(faults) / sizeof(faults[0]));
-    return run_suite("dns_query", tcase);
 }

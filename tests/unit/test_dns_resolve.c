@@ -235,10 +235,8 @@ START_TEST(each_spelling_is_found_once_in_any_set)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(dns_resolve)
 {
-    TCase *tcase = tcase_create("dns_resolve");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_loop_test(tcase, name_is_found, 0, sizeof(answers) / sizeof(answers[0]));
     tcase_add_loop_test(tcase, unknown_name_does_not_exist, 0,
@@ -253,5 +251,4 @@ int main(void)
     tcase_add_test(tcase, shared_address_is_said_once);
     tcase_add_loop_test(tcase, parent_of_names_exists, 0, sizeof(parents) / sizeof(parents[0]));
     tcase_add_test(tcase, each_spelling_is_found_once_in_any_set);
-    return run_suite("dns_resolve", tcase);
 }

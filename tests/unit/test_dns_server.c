@@ -229,10 +229,8 @@ START_TEST(answer_leaves_from_the_address_that_was_asked)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(dns_server)
 {
-    TCase *tcase = tcase_create("dns_server");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, question_over_udp_is_answered);
     tcase_add_test(tcase, questions_over_tcp_are_answered_one_after_the_other);
@@ -241,5 +239,4 @@ int main(void)
     tcase_add_test(tcase, port_that_is_taken_is_said);
     tcase_add_test(tcase, pipelined_questions_take_several_turns);
     tcase_add_loop_test(tcase, answer_leaves_from_the_address_that_was_asked, 0, 2);
-    return run_suite("dns_server", tcase);
 }

@@ -52,13 +52,10 @@ START_TEST(one_too_many_is_not_held)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(early)
 {
-    TCase *tcase = tcase_create("early");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, append_is_held_until_the_entry_before_it_is_there);
     tcase_add_test(tcase, time_counts_from_the_first_that_is_held);
     tcase_add_test(tcase, one_too_many_is_not_held);
-    return run_suite("early", tcase);
 }

@@ -181,10 +181,8 @@ START_TEST(of_very_many_slice_follows_slice)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(expire)
 {
-    TCase *tcase = tcase_create("expire");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_is_over_is_ended_when_its_time_has_come_and_not_before);
     tcase_add_test(tcase, one_entry_is_under_way_at_a_time);
@@ -193,5 +191,4 @@ int main(void)
     tcase_add_test(tcase, what_was_not_taken_is_proposed_again_after_a_moment);
     tcase_add_test(tcase, what_ends_one_by_one_is_gathered);
     tcase_add_test(tcase, of_very_many_slice_follows_slice);
-    return run_suite("expire", tcase);
 }

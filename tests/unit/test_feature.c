@@ -213,10 +213,8 @@ START_TEST(at_the_first_level_the_image_does_not_speak_of_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(feature)
 {
-    TCase *tcase = tcase_create("feature");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, commands_of_the_first_version_need_the_first_level);
     tcase_add_test(tcase, this_version_reads_its_own_commands);
@@ -229,5 +227,4 @@ int main(void)
     tcase_add_test(tcase, the_level_is_in_the_digest);
     tcase_add_test(tcase, the_level_goes_with_the_image);
     tcase_add_test(tcase, at_the_first_level_the_image_does_not_speak_of_it);
-    return run_suite("feature", tcase);
 }

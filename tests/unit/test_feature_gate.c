@@ -194,10 +194,8 @@ START_TEST(entry_that_is_not_to_be_read_here_is_told_by_its_level)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(feature_gate)
 {
-    TCase *tcase = tcase_create("feature_gate");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, what_all_versions_read_needs_nobodys_word);
     tcase_add_test(tcase, first_write_that_needs_more_raises_the_level_and_goes_after_it);
@@ -208,5 +206,4 @@ int main(void)
     tcase_add_test(tcase, member_that_is_too_old_is_named_before_one_that_is_silent);
     tcase_add_test(tcase, what_the_leader_cannot_read_is_not_passed_on_to_it);
     tcase_add_test(tcase, entry_that_is_not_to_be_read_here_is_told_by_its_level);
-    return run_suite("feature_gate", tcase);
 }

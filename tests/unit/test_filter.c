@@ -164,13 +164,10 @@ START_TEST(parentheses_nest_as_deeply_as_is_said)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(filter)
 {
-    TCase *tcase = tcase_create("filter");
-
     tcase_add_loop_test(tcase, items_are_taken_as_go_bexpr_would, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_loop_test(tcase, fault_is_said_with_its_place, 0, sizeof(faults) / sizeof(faults[0]));
     tcase_add_test(tcase, parentheses_nest_as_deeply_as_is_said);
-    return run_suite("filter", tcase);
 }

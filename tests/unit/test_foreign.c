@@ -68,13 +68,10 @@ START_TEST(who_takes_anothers_place_counts_once)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(foreign)
 {
-    TCase *tcase = tcase_create("foreign");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, more_than_half_of_the_voters_have_to_say_so);
     tcase_add_test(tcase, learner_has_no_say);
     tcase_add_test(tcase, who_takes_anothers_place_counts_once);
-    return run_suite("foreign", tcase);
 }

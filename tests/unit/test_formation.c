@@ -83,15 +83,12 @@ START_TEST(members_are_voters_that_nobody_has_seen)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(formation)
 {
-    TCase *tcase = tcase_create("formation");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, fingerprint_and_ids_are_the_same_in_every_version);
     tcase_add_test(tcase, order_in_which_the_nodes_are_named_does_not_matter);
     tcase_add_test(tcase, every_name_and_address_counts);
     tcase_add_test(tcase, node_that_joins_has_no_fingerprint);
     tcase_add_test(tcase, members_are_voters_that_nobody_has_seen);
-    return run_suite("formation", tcase);
 }

@@ -150,10 +150,8 @@ START_TEST(forming_is_given_up_for_a_cluster_that_has_the_node_elsewhere)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(forming)
 {
-    TCase *tcase = tcase_create("forming");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, all_that_are_named_form_at_once);
     tcase_add_test(tcase, majority_forms_when_the_rest_has_had_its_time);
@@ -163,5 +161,4 @@ int main(void)
     tcase_add_test(tcase, directory_that_was_heard_stays_while_the_cluster_is_formed);
     tcase_add_test(tcase, first_entry_has_the_directory_of_each_node_that_was_heard);
     tcase_add_test(tcase, forming_is_given_up_for_a_cluster_that_has_the_node_elsewhere);
-    return run_suite("forming", tcase);
 }

@@ -347,10 +347,8 @@ START_TEST(answer_to_another_number_of_writes_tells_nothing)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(forward)
 {
-    TCase *tcase = tcase_create("forward");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, all_that_wait_travel_together);
     tcase_add_test(tcase, large_ones_travel_alone_and_have_time_to_wait_at_the_leader);
@@ -364,5 +362,4 @@ int main(void)
     tcase_add_test(tcase, pitfall_113_batch_without_an_answer_has_an_unknown_outcome);
     tcase_add_test(tcase, answer_that_cannot_be_read_tells_nothing);
     tcase_add_test(tcase, answer_to_another_number_of_writes_tells_nothing);
-    return run_suite("forward", tcase);
 }

@@ -354,10 +354,8 @@ START_TEST(large_writes_that_have_no_place_to_wait_are_not_done)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(forwarded)
 {
-    TCase *tcase = tcase_create("forwarded");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, batch_is_answered_once_the_last_of_its_writes_is_done);
     tcase_add_test(tcase, results_that_do_not_fit_an_answer_are_unknown);
@@ -370,5 +368,4 @@ int main(void)
     tcase_add_test(tcase, large_writes_wait_for_their_turn_and_small_ones_do_not);
     tcase_add_test(tcase, large_writes_that_waited_in_vain_are_not_done);
     tcase_add_test(tcase, large_writes_that_have_no_place_to_wait_are_not_done);
-    return run_suite("forwarded", tcase);
 }

@@ -138,9 +138,8 @@ START_TEST(every_status_has_a_text)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(foundation)
 {
-    TCase *tcase = tcase_create("foundation");
     tcase_add_test(tcase, true_assertion_goes_on);
     tcase_add_test_raise_signal(tcase, failed_assertion_aborts_from_any_thread, SIGABRT);
     tcase_add_test_raise_signal(tcase, crash_hook_runs_before_the_abort, SIGUSR1);
@@ -153,5 +152,4 @@ int main(void)
     tcase_add_test(tcase, clocks_do_not_go_back);
     tcase_add_test(tcase, random_numbers_differ_and_are_never_zero);
     tcase_add_test(tcase, every_status_has_a_text);
-    return run_suite("foundation", tcase);
 }

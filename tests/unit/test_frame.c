@@ -277,9 +277,8 @@ START_TEST(seal_of_less_than_a_frame_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(frame)
 {
-    TCase *tcase = tcase_create("frame");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, written_bytes_are_the_golden_bytes);
     tcase_add_test(tcase, golden_bytes_are_read);
@@ -297,5 +296,4 @@ int main(void)
     tcase_add_test(tcase, overflow_while_framing_shows_in_the_status);
     tcase_add_test(tcase, chain_depends_on_every_part);
     tcase_add_test_raise_signal(tcase, seal_of_less_than_a_frame_aborts, SIGABRT);
-    return run_suite("frame", tcase);
 }

@@ -305,10 +305,8 @@ START_TEST(name_stands_for_the_member_that_takes_the_place_once_it_is_there)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(health)
 {
-    TCase *tcase = tcase_create("health");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, members_are_written_down_once);
     tcase_add_test(tcase, member_that_moved_is_written_down_again);
@@ -322,5 +320,4 @@ int main(void)
     tcase_add_test(tcase, former_member_is_critical_first_and_then_forgotten);
     tcase_add_test(tcase, sessions_of_nobody_end);
     tcase_add_test(tcase, name_stands_for_the_member_that_takes_the_place_once_it_is_there);
-    return run_suite("health", tcase);
 }

@@ -53,13 +53,10 @@ START_TEST(more_may_end_than_have_begun)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(heartbeats)
 {
-    TCase *tcase = tcase_create("heartbeats");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, third_one_waits_and_the_newest_is_what_the_peer_hears);
     tcase_add_test(tcase, one_that_cannot_leave_yet_waits_on);
     tcase_add_test(tcase, more_may_end_than_have_begun);
-    return run_suite("heartbeats", tcase);
 }

@@ -11,6 +11,7 @@
 
 #include "storage/high_water.h"
 #include "storage_support.h"
+#include "support/run.h"
 
 enum { FILE_SIZE_MAX = 16384, COPY_SIZE = 68, SECOND_COPY = 4096 };
 
@@ -54,8 +55,8 @@ static void fail_operation(uint32_t number, int error)
     fail_errno = error;
 }
 
-static char dir[MADE_PATH_SIZE];
-static char path[2 * MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
+static char path[2 * TEST_DIR_SIZE];
 static char message[512];
 static struct high_water *water;
 static bool is_new;
@@ -517,12 +518,9 @@ static void add_faults(TCase *tcase)
     tcase_add_test_raise_signal(tcase, second_vote_in_a_term_aborts, SIGABRT);
 }
 
-int main(void)
+TEST_SUITE(high_water)
 {
-    TCase *tcase = tcase_create("high_water");
-    tcase_set_timeout(tcase, 30);
     tcase_add_checked_fixture(tcase, setup, teardown);
     add_marks(tcase);
     add_faults(tcase);
-    return run_suite_in_dir("high_water", tcase);
 }

@@ -140,9 +140,8 @@ START_TEST(reader_beside_the_writer_sees_whole_counters_that_only_grow)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(histogram)
 {
-    TCase *tcase = tcase_create("histogram");
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_loop_test(tcase, percentile_is_within_a_sixteenth_of_the_exact_one, 1,
                         RK_HISTOGRAM_BITS + 1);
@@ -152,5 +151,4 @@ int main(void)
     tcase_add_test(tcase, several_are_read_as_one);
     tcase_add_test(tcase, reading_since_another_has_only_what_came_after);
     tcase_add_test(tcase, reader_beside_the_writer_sees_whole_counters_that_only_grow);
-    return run_suite("histogram", tcase);
 }

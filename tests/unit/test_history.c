@@ -496,10 +496,8 @@ static void add_accepted(TCase *tcase)
     tcase_add_test(tcase, claims_of_two_keys_that_contradict);
 }
 
-int main(void)
+TEST_SUITE(history)
 {
-    TCase *tcase = tcase_create("history");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     add_rejected(tcase);
     add_accepted(tcase);
@@ -510,6 +508,4 @@ int main(void)
     tcase_add_test(tcase, check_leaves_the_history_alone);
     tcase_add_test(tcase, operations_come_back_from_text);
     tcase_add_test(tcase, what_is_no_operation_is_refused);
-    tcase_set_timeout(tcase, 60);
-    return run_suite("history", tcase);
 }

@@ -263,9 +263,8 @@ START_TEST(header_values_past_the_arena_abort)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http)
 {
-    TCase *tcase = tcase_create("http");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, request_headers_are_found_in_any_case);
     tcase_add_test(tcase, new_response_is_an_empty_200);
@@ -281,5 +280,4 @@ int main(void)
     tcase_add_test_raise_signal(tcase, one_header_too_many_aborts, SIGABRT);
     tcase_add_test(tcase, header_values_fill_the_arena_exactly);
     tcase_add_test_raise_signal(tcase, header_values_past_the_arena_abort, SIGABRT);
-    return run_suite("http", tcase);
 }

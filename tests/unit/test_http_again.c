@@ -104,12 +104,9 @@ START_TEST(stream_after_a_stream_is_whole)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_again)
 {
-    TCase *tcase = tcase_create("http_again");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, requests_after_a_stream_are_answered);
     tcase_add_test(tcase, request_after_a_stream_is_held_as_any_other);
     tcase_add_test(tcase, connection_that_was_a_stream_is_reaped_when_idle);
@@ -117,5 +114,4 @@ int main(void)
     tcase_add_test(tcase, answer_after_a_stream_that_nobody_takes_is_cut_off);
     tcase_add_test(tcase, long_head_after_a_stream_is_taken);
     tcase_add_test(tcase, stream_after_a_stream_is_whole);
-    return run_suite("http_again", tcase);
 }

@@ -201,17 +201,14 @@ START_TEST(of_too_many_an_older_one_goes)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_answer_pool)
 {
-    TCase *tests = tcase_create("http_answer_pool");
-
-    tcase_add_checked_fixture(tests, setup, teardown);
-    tcase_add_test(tests, sent_answer_is_used_for_one_of_the_same_shape_with_its_own_values);
-    tcase_add_test(tests, values_are_compared_as_texts);
-    tcase_add_test(tests, answer_that_is_not_sent_yet_is_not_used_again);
-    tcase_add_test(tests, answer_of_another_shape_is_another_one);
-    tcase_add_test(tests, value_that_is_no_field_is_left_out_and_can_be_replaced);
-    tcase_add_loop_test(tests, what_is_large_or_goes_on_or_ends_the_connection_is_not_kept, 0, 6);
-    tcase_add_test(tests, of_too_many_an_older_one_goes);
-    return run_suite("http_answer_pool", tests);
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, sent_answer_is_used_for_one_of_the_same_shape_with_its_own_values);
+    tcase_add_test(tcase, values_are_compared_as_texts);
+    tcase_add_test(tcase, answer_that_is_not_sent_yet_is_not_used_again);
+    tcase_add_test(tcase, answer_of_another_shape_is_another_one);
+    tcase_add_test(tcase, value_that_is_no_field_is_left_out_and_can_be_replaced);
+    tcase_add_loop_test(tcase, what_is_large_or_goes_on_or_ends_the_connection_is_not_kept, 0, 6);
+    tcase_add_test(tcase, of_too_many_an_older_one_goes);
 }

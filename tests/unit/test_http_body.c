@@ -228,12 +228,9 @@ START_TEST(stream_of_a_client_that_went_is_closed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_body)
 {
-    TCase *tcase = tcase_create("http_body");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, body_of_exactly_the_limit_is_taken);
     tcase_add_test(tcase, body_of_one_byte_more_is_refused_and_the_connection_kept);
     tcase_add_test(tcase, body_past_what_is_swallowed_is_refused_unread);
@@ -251,5 +248,4 @@ int main(void)
     tcase_add_test(tcase, idle_connection_is_reaped);
     tcase_add_test(tcase, answer_that_nobody_takes_is_cut_off);
     tcase_add_test(tcase, stream_of_a_client_that_went_is_closed);
-    return run_suite("http_body", tcase);
 }

@@ -109,14 +109,11 @@ START_TEST(body_may_come_in_pieces_of_any_size)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_chunks)
 {
-    TCase *tcase = tcase_create("http_chunks");
-
     tcase_add_test(tcase, blanks_before_an_extension_become_semicolons);
     tcase_add_test(tcase, body_that_had_another_size_for_others_does_not_agree);
     tcase_add_test(tcase, data_that_looks_like_a_size_stays);
     tcase_add_test(tcase, nothing_is_touched_behind_the_last_chunk_or_a_fault);
     tcase_add_loop_test(tcase, body_may_come_in_pieces_of_any_size, 0, 20);
-    return run_suite("http_chunks", tcase);
 }

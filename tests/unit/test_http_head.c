@@ -67,13 +67,10 @@ START_TEST(framing_fields_are_known_by_their_whole_name)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_head)
 {
-    TCase *tests = tcase_create("http_head");
-
-    tcase_add_loop_test(tests, value_has_no_control_but_the_tab, 0, 256);
-    tcase_add_loop_test(tests, byte_does_not_hide_its_neighbour, 0, 256);
-    tcase_add_loop_test(tests, name_is_made_of_token_bytes, 1, 256);
-    tcase_add_test(tests, framing_fields_are_known_by_their_whole_name);
-    return run_suite("http_head", tests);
+    tcase_add_loop_test(tcase, value_has_no_control_but_the_tab, 0, 256);
+    tcase_add_loop_test(tcase, byte_does_not_hide_its_neighbour, 0, 256);
+    tcase_add_loop_test(tcase, name_is_made_of_token_bytes, 1, 256);
+    tcase_add_test(tcase, framing_fields_are_known_by_their_whole_name);
 }

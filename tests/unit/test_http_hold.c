@@ -243,12 +243,9 @@ START_TEST(crowd_of_blocking_reads_takes_several_turns)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_hold)
 {
-    TCase *tcase = tcase_create("http_hold");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, one_turn_answers_what_was_completed);
     tcase_add_test(tcase, held_exchange_keeps_no_loop_turning);
     tcase_add_test(tcase, what_is_held_for_long_is_suspended_after_all);
@@ -261,5 +258,4 @@ int main(void)
     tcase_add_test(tcase, what_is_held_for_long_beside_many_connections_is_suspended);
     tcase_add_test(tcase, one_turn_answers_a_crowd);
     tcase_add_test(tcase, crowd_of_blocking_reads_takes_several_turns);
-    return run_suite("http_hold", tcase);
 }

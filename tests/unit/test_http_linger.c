@@ -141,12 +141,9 @@ START_TEST(client_that_closes_its_side_while_it_waits_is_answered_and_gone)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_linger)
 {
-    TCase *tcase = tcase_create("http_linger");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_loop_test(tcase, client_that_sends_all_before_it_reads_hears_why_it_is_refused, 0,
                         COUNT(refused));
     tcase_add_test(tcase, silent_client_is_not_waited_for_long);
@@ -154,5 +151,4 @@ int main(void)
     tcase_add_loop_test(tcase, request_that_pauses_for_too_long_is_told_so, 0, COUNT(late));
     tcase_add_loop_test(tcase, client_that_closes_its_side_is_answered_and_gone, 0, COUNT(modes));
     tcase_add_test(tcase, client_that_closes_its_side_while_it_waits_is_answered_and_gone);
-    return run_suite("http_linger", tcase);
 }

@@ -240,10 +240,8 @@ START_TEST(handshake_under_way_when_others_are_refused_gives_a_connection_that_h
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_listener)
 {
-    TCase *tcase = tcase_create("http_listener");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, port_0_is_replaced_by_the_bound_one);
     tcase_add_test(tcase, second_listener_on_a_port_is_refused);
@@ -260,5 +258,4 @@ int main(void)
     tcase_add_test(tcase, each_is_turned_away_when_descriptors_run_out);
     tcase_add_test(tcase,
                    handshake_under_way_when_others_are_refused_gives_a_connection_that_hears);
-    return run_suite("http_listener", tcase);
 }

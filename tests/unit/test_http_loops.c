@@ -602,12 +602,9 @@ START_TEST(question_that_is_too_long_is_refused_at_once)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_loops)
 {
-    TCase *tcase = tcase_create("http_loops");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, request_is_served);
     tcase_add_test(tcase, connections_are_spread_evenly);
     tcase_add_test(tcase, suspended_requests_are_completed_by_another_thread);
@@ -623,5 +620,4 @@ int main(void)
     tcase_add_test(tcase, stop_closes_idle_connections_at_once);
     tcase_add_test(tcase, idle_loop_turns_all_the_same);
     tcase_add_test(tcase, loops_that_never_started_can_be_freed);
-    return run_suite("http_loops", tcase);
 }

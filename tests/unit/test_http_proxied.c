@@ -169,12 +169,9 @@ START_TEST(full_node_tells_a_proxy_its_health)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_proxied)
 {
-    TCase *tcase = tcase_create("http_proxied");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_loop_test(tcase, header_names_the_caller_of_every_request, 0, COUNT(taken));
     tcase_add_loop_test(tcase, header_may_come_byte_by_byte, 0, COUNT(taken));
     tcase_add_loop_test(tcase, malformed_header_is_refused, 0, COUNT(malformed));
@@ -183,5 +180,4 @@ int main(void)
     tcase_add_test(tcase, half_a_header_does_not_keep_the_loop_busy);
     tcase_add_loop_test(tcase, silent_connection_ends_with_its_peer_or_a_stop, 0, 2);
     tcase_add_test(tcase, full_node_tells_a_proxy_its_health);
-    return run_suite("http_proxied", tcase);
 }

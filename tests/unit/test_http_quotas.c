@@ -71,15 +71,11 @@ START_TEST(full_table_shuts_nobody_out_and_forgets_nobody_connected)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_quotas)
 {
-    TCase *tcase = tcase_create("http_quotas");
-
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, rate_refills_evenly_up_to_one_second);
     tcase_add_test(tcase, new_connection_does_not_refill);
     tcase_add_test(tcase, few_connections_past_the_limit_are_kept);
     tcase_add_test(tcase, full_table_shuts_nobody_out_and_forgets_nobody_connected);
-    return run_suite("http_quotas", tcase);
 }

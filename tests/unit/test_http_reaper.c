@@ -123,10 +123,8 @@ START_TEST(ten_thousand_idle_ones_expire_in_order)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_reaper)
 {
-    TCase *tcase = tcase_create("http_reaper");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, nothing_watched_has_no_deadline);
     tcase_add_test(tcase, headers_expire_at_their_deadline_and_not_before);
@@ -137,5 +135,4 @@ int main(void)
     tcase_add_test(tcase, entering_again_starts_anew);
     tcase_add_test(tcase, the_first_deadline_of_all_phases_counts);
     tcase_add_test(tcase, ten_thousand_idle_ones_expire_in_order);
-    return run_suite("http_reaper", tcase);
 }

@@ -425,12 +425,9 @@ START_TEST(target_of_thousands_of_parameters_is_taken)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_refusal)
 {
-    TCase *tcase = tcase_create("http_refusal");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, length_and_coding_together_are_refused);
     tcase_add_test(tcase, length_and_coding_together_on_a_get_are_refused);
     tcase_add_test(tcase, two_equal_lengths_are_refused);
@@ -465,5 +462,4 @@ int main(void)
     tcase_add_test(tcase, longest_target_is_taken);
     tcase_add_test(tcase, target_of_one_byte_more_is_refused);
     tcase_add_test(tcase, target_of_thousands_of_parameters_is_taken);
-    return run_suite("http_refusal", tcase);
 }

@@ -458,12 +458,9 @@ START_TEST(draining_lets_an_answer_under_way_end_and_closes)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_server)
 {
-    TCase *tcase = tcase_create("http_server");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, get_is_answered_and_the_connection_kept);
     tcase_add_test(tcase, target_reaches_the_handler_as_it_came);
     tcase_add_test(tcase, request_says_where_it_comes_from);
@@ -497,5 +494,4 @@ int main(void)
     tcase_add_test(tcase, closing_what_is_idle_spares_a_request_that_nobody_has_read);
     tcase_add_test(tcase, draining_answers_what_is_in_flight_and_closes);
     tcase_add_test(tcase, draining_lets_an_answer_under_way_end_and_closes);
-    return run_suite("http_server", tcase);
 }

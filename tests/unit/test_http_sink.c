@@ -113,16 +113,12 @@ START_TEST(other_bodies_are_gathered_as_ever)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_sink)
 {
-    TCase *tcase = tcase_create("http_sink");
-
     tcase_add_checked_fixture(tcase, setup, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, body_past_all_that_is_gathered_goes_into_the_sink);
     tcase_add_test(tcase, length_above_the_sinks_limit_is_refused_unread);
     tcase_add_test(tcase, sink_that_wants_no_more_says_why_and_ends_the_connection);
     tcase_add_test(tcase, client_that_goes_in_the_middle_closes_the_sink);
     tcase_add_test(tcase, other_bodies_are_gathered_as_ever);
-    return run_suite("http_sink", tcase);
 }

@@ -232,12 +232,9 @@ START_TEST(completing_what_is_not_suspended_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(http_suspend)
 {
-    TCase *tcase = tcase_create("http_suspend");
-
     tcase_add_checked_fixture(tcase, session_init, session_end);
-    tcase_set_timeout(tcase, 30);
     tcase_add_loop_test(tcase, waiting_exchange_is_answered_from_another_thread, 0, WAYS_TO_WAIT);
     tcase_add_test(tcase, no_turn_ends_without_its_end_being_told);
     tcase_add_loop_test(tcase, exchange_may_wait_twice, 0, WAYS_TO_WAIT);
@@ -254,5 +251,4 @@ int main(void)
     tcase_add_test(tcase, abandoning_answers_what_was_completed);
     tcase_add_test(tcase, abandoning_closes_what_comes_in_meanwhile);
     tcase_add_test_raise_signal(tcase, completing_what_is_not_suspended_aborts, SIGABRT);
-    return run_suite("http_suspend", tcase);
 }

@@ -66,14 +66,11 @@ START_TEST(empty_log_is_kept_as_well)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(identity_kept)
 {
-    TCase *tcase = tcase_create("identity_kept");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, cluster_is_not_named_before_it_is_certain);
     tcase_add_test(tcase, claimant_names_the_cluster_that_it_claims_a_place_in);
     tcase_add_test(tcase, what_was_restored_is_kept_whole);
     tcase_add_test(tcase, empty_log_is_kept_as_well);
-    return run_suite("identity_kept", tcase);
 }

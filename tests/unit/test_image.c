@@ -645,10 +645,8 @@ START_TEST(nothing_at_all_is_no_image)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(image)
 {
-    TCase *tcase = tcase_create("image");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, everything_applied_comes_back_and_goes_on_the_same, 0, 50);
     tcase_add_test(tcase, equal_states_give_equal_bytes);
@@ -665,5 +663,4 @@ int main(void)
     tcase_add_test(tcase, records_out_of_order_are_refused);
     tcase_add_test(tcase, a_table_cut_into_smaller_records_is_refused);
     tcase_add_test(tcase, nothing_at_all_is_no_image);
-    return run_suite("image", tcase);
 }

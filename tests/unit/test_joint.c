@@ -66,14 +66,11 @@ START_TEST(learner_goes_at_once)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(joint)
 {
-    TCase *tcase = tcase_create("joint");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, old_half_is_who_voted_before);
     tcase_add_test(tcase, voter_that_is_taken_away_stays_in_the_old_half_until_that_is_left);
     tcase_add_test(tcase, voters_that_are_taken_away_together_share_an_old_half);
     tcase_add_test(tcase, learner_goes_at_once);
-    return run_suite("joint", tcase);
 }

@@ -265,10 +265,8 @@ START_TEST(integers_are_whole_to_the_last)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(json_read)
 {
-    TCase *tcase = tcase_create("json_read");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, document_is_taken, 0, sizeof(good) / sizeof(good[0]));
     tcase_add_loop_test(tcase, no_document_is_refused_with_a_reason, 0,
@@ -283,5 +281,4 @@ int main(void)
     tcase_add_test(tcase, elements_come_in_order);
     tcase_add_test(tcase, escapes_are_undone);
     tcase_add_test(tcase, integers_are_whole_to_the_last);
-    return run_suite("json_read", tcase);
 }

@@ -232,9 +232,8 @@ START_TEST(ceiling_shows_in_the_status_of_the_buffer)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(json_write)
 {
-    TCase *tcase = tcase_create("json_write");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, commas_stand_between_members_only);
     tcase_add_test(tcase, pretty_indents_by_four_and_ends_with_a_newline);
@@ -252,5 +251,4 @@ int main(void)
     tcase_add_test_raise_signal(tcase, end_after_name_aborts, SIGABRT);
     tcase_add_test_raise_signal(tcase, end_without_begin_aborts, SIGABRT);
     tcase_add_test(tcase, ceiling_shows_in_the_status_of_the_buffer);
-    return run_suite("json_write", tcase);
 }

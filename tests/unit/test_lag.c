@@ -157,10 +157,8 @@ START_TEST(catalog_is_not_waited_for_for_ever)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(lag)
 {
-    TCase *tcase = tcase_create("lag");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_was_there_at_the_start_is_applied_first);
     tcase_add_test(tcase, end_of_the_log_that_is_gone_is_not_waited_for);
@@ -170,5 +168,4 @@ int main(void)
     tcase_add_test(tcase, always_a_little_behind_is_no_lag);
     tcase_add_test(tcase, node_waits_until_the_catalog_has_it);
     tcase_add_test(tcase, catalog_is_not_waited_for_for_ever);
-    return run_suite("lag", tcase);
 }

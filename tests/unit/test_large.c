@@ -221,10 +221,8 @@ START_TEST(who_waits_longest_is_next)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(large)
 {
-    TCase *tcase = tcase_create("large");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, write_is_large_from_its_size_on_unless_it_is_a_part_of_a_restore);
     tcase_add_test(tcase, clients_writes_wait_up_to_a_bound);
@@ -236,5 +234,4 @@ int main(void)
     tcase_add_test(tcase, batches_come_back_oldest_first_each_at_its_time);
     tcase_add_test(tcase, one_batch_too_many_is_not_held);
     tcase_add_test(tcase, who_waits_longest_is_next);
-    return run_suite("large", tcase);
 }

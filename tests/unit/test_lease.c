@@ -99,9 +99,8 @@ START_TEST(a_lease_is_shorter_than_any_promise)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(lease)
 {
-    TCase *tcase = tcase_create("lease");
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, a_read_of_all_that_is_committed_is_answered);
     tcase_add_test(tcase, a_read_of_less_than_is_committed_is_not_answered);
@@ -110,5 +109,4 @@ int main(void)
     tcase_add_test(tcase, pitfall_107_a_pause_between_is_seen);
     tcase_add_test(tcase, pitfall_107_a_lease_renewed_after_a_pause_is_another_one);
     tcase_add_test(tcase, a_lease_is_shorter_than_any_promise);
-    return run_suite("lease", tcase);
 }

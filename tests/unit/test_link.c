@@ -662,12 +662,9 @@ static void add_faults(TCase *tcase)
     tcase_add_test(tcase, freeing_gives_no_results);
 }
 
-int main(void)
+TEST_SUITE(link)
 {
-    TCase *tcase = tcase_create("link");
-
     tcase_add_checked_fixture(tcase, open_all, close_all);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_post_comes_back_with_the_answer);
     tcase_add_test(tcase, a_request_carries_nothing_that_is_not_needed);
     tcase_add_test(tcase, without_a_body_it_is_a_get);
@@ -681,5 +678,4 @@ int main(void)
     tcase_add_test(tcase, a_post_asks_for_a_turn_at_once);
     tcase_add_test(tcase, a_link_without_requests_rests);
     add_faults(tcase);
-    return run_suite("link", tcase);
 }

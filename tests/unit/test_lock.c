@@ -625,11 +625,8 @@ START_TEST(lock_tells_why_it_cannot_be_had)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(lock)
 {
-    TCase *tcase = tcase_create("lock");
-
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, lock_runs_the_command_with_its_fence_and_passes_its_status_on);
     tcase_add_test(tcase, lock_names_the_variable_of_the_fence);
     tcase_add_test(tcase, lock_says_as_a_shell_that_a_command_cannot_be_started);
@@ -654,5 +651,4 @@ int main(void)
     tcase_add_test(tcase, command_has_the_terminal);
     tcase_add_test(tcase, command_ends_with_the_terminal);
     tcase_add_test(tcase, lock_tells_why_it_cannot_be_had);
-    return run_suite("lock", tcase);
 }

@@ -336,9 +336,8 @@ START_TEST(queue_never_takes_more_than_its_room)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log)
 {
-    TCase *tcase = tcase_create("log");
     const int cases_count = (int)(sizeof(value_cases) / sizeof(value_cases[0]));
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, line_has_time_level_subsystem_event_and_fields);
@@ -358,5 +357,4 @@ int main(void)
     tcase_add_test(tcase, last_words_come_last_and_whole);
     tcase_add_test(tcase, lines_are_whole_where_writes_do_not_wait);
     tcase_add_test_raise_signal(tcase, failed_assertion_does_not_wait_for_a_reader, SIGABRT);
-    return run_suite("log", tcase);
 }

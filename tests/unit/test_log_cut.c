@@ -201,10 +201,8 @@ START_TEST(peer_may_hold_back_many_snapshots_worth)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log_cut)
 {
-    TCase *tcase = tcase_create("log_cut");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, log_goes_but_for_what_trails);
     tcase_add_test(tcase, without_a_snapshot_nothing_goes);
@@ -214,5 +212,4 @@ int main(void)
     tcase_add_test(tcase, core_hears_of_the_newest_once_it_is_applied);
     tcase_add_test(tcase, log_that_a_snapshot_replaced_begins_there);
     tcase_add_test(tcase, peer_may_hold_back_many_snapshots_worth);
-    return run_suite("log_cut", tcase);
 }

@@ -9,6 +9,7 @@
 #include "base/frame.h"
 #include "storage/log_store_mem.h"
 #include "store_fixture.h"
+#include "support/run.h"
 
 enum { KIND_MEM, KIND_SQLITE, KIND_COUNT, OPERATIONS_MAX = 1000 };
 
@@ -462,11 +463,8 @@ START_TEST(room_of_a_burst_is_given_back)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log_snapshots)
 {
-    TCase *tcase = tcase_create("log_snapshots");
-
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, store_begin, store_end);
     tcase_add_loop_test(tcase, a_new_store_has_no_snapshot, 0, KIND_COUNT);
     tcase_add_loop_test(tcase, compaction_moves_the_base_slice_by_slice, 0, KIND_COUNT);
@@ -489,5 +487,4 @@ int main(void)
     tcase_add_loop_test(tcase, power_loss_leaves_each_step_that_was_done, 0, 4);
     tcase_add_test(tcase, a_log_in_its_rhythm_keeps_its_file);
     tcase_add_test(tcase, room_of_a_burst_is_given_back);
-    return run_suite_in_dir("log_snapshots", tcase);
 }

@@ -12,10 +12,11 @@
 #include "storage/log_store_mem.h"
 #include "storage/log_store_sqlite.h"
 #include "storage_support.h"
+#include "support/run.h"
 
 enum { KIND_MEM, KIND_SQLITE, KIND_COUNT };
 
-static char dir[MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
 static struct made *made;
 static struct log_store *store;
 
@@ -25,7 +26,7 @@ static struct log_store *open_kind(int kind)
         const struct log_store_mem_options options = {.node_name = "n1", .incarnation = 7};
         return log_store_mem_new(&options);
     }
-    char path[2 * MADE_PATH_SIZE];
+    char path[2 * TEST_DIR_SIZE];
     char message[512] = "";
     struct log_store *opened = NULL;
     (void)snprintf(path, sizeof(path), "%s/raft.db", dir);
@@ -580,12 +581,10 @@ static void add_faults(TCase *tcase)
     tcase_add_test(tcase, memory_store_is_full_at_its_ceiling);
 }
 
-int main(void)
+TEST_SUITE(log_store)
 {
-    TCase *tcase = tcase_create("log_store");
     tcase_add_checked_fixture(tcase, setup, teardown);
     add_positive(tcase);
     add_negative(tcase);
     add_faults(tcase);
-    return run_suite_in_dir("log_store", tcase);
 }

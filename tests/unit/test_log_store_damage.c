@@ -7,6 +7,7 @@
 
 #include "base/prng.h"
 #include "store_fixture.h"
+#include "support/run.h"
 
 /* ---- damage ---- */
 
@@ -107,8 +108,8 @@ START_TEST(row_of_another_history_is_corrupt_and_named)
     ck_assert_int_eq(append_one(5, 1, 60), RK_OK);
     must_append(6, 9, 1);
     close_store();
-    char other_path[2 * MADE_PATH_SIZE];
-    char sql[3 * MADE_PATH_SIZE];
+    char other_path[2 * TEST_DIR_SIZE];
+    char sql[3 * TEST_DIR_SIZE];
     (void)snprintf(other_path, sizeof(other_path), "%s/other.db", dir);
     ck_assert_int_eq(rename(db_path, other_path), 0);
     (void)snprintf(sql, sizeof(sql), "%s-wal", other_path);
@@ -253,10 +254,8 @@ START_TEST(flipped_bit_in_the_wal_shortens_the_log)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log_store_damage)
 {
-    TCase *tcase = tcase_create("log_store_damage");
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, store_begin, store_end);
     tcase_add_loop_test(tcase, damaged_identity_or_vote_is_corrupt_at_open, 0, 8);
     tcase_add_loop_test(tcase, damaged_row_at_an_end_is_named_by_the_scan, 0, 6);
@@ -266,5 +265,4 @@ int main(void)
     tcase_add_test(tcase, flipped_bit_of_an_entry_is_found_and_named);
     tcase_add_loop_test(tcase, flipped_bit_anywhere_never_changes_an_entry, 0, 4);
     tcase_add_test(tcase, flipped_bit_in_the_wal_shortens_the_log);
-    return run_suite_in_dir("log_store_damage", tcase);
 }

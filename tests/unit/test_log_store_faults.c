@@ -8,6 +8,7 @@
 #include "base/frame.h"
 #include "base/prng.h"
 #include "store_fixture.h"
+#include "support/run.h"
 
 /* ---- a disk that fails ---- */
 
@@ -250,15 +251,12 @@ START_TEST(killed_process_loses_nothing_that_was_acknowledged)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log_store_faults)
 {
-    TCase *tcase = tcase_create("log_store_faults");
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, store_begin, store_end);
     tcase_add_loop_test(tcase, failed_operation_loses_nothing_that_was_acknowledged, 0, 3);
     tcase_add_test(tcase, full_disk_is_said_as_such);
     tcase_add_loop_test(tcase, power_loss_loses_nothing_that_was_acknowledged, 0, 4);
     tcase_add_loop_test(tcase, power_loss_while_it_is_made_leaves_none, 0, 3);
     tcase_add_test(tcase, killed_process_loses_nothing_that_was_acknowledged);
-    return run_suite_in_dir("log_store_faults", tcase);
 }

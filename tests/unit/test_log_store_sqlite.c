@@ -9,6 +9,7 @@
 
 #include "storage/log_store_sqlite.h"
 #include "store_fixture.h"
+#include "support/run.h"
 
 /* ---- opening ---- */
 
@@ -203,10 +204,8 @@ START_TEST(batch_of_writes_is_one_write_and_one_sync)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log_store_sqlite)
 {
-    TCase *tcase = tcase_create("log_store_sqlite");
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, store_begin, store_end);
     tcase_add_test(tcase, reopen_gives_what_was_acknowledged);
     tcase_add_test(tcase, large_terms_and_incarnations_come_back);
@@ -223,5 +222,4 @@ int main(void)
     tcase_add_test(tcase, maintain_keeps_the_wal_at_its_size);
     tcase_add_test(tcase, maintain_cuts_a_wal_that_a_burst_left_large);
     tcase_add_test(tcase, batch_of_writes_is_one_write_and_one_sync);
-    return run_suite_in_dir("log_store_sqlite", tcase);
 }

@@ -6,6 +6,7 @@
 #include "base/prng.h"
 #include "storage/log_vfs.h"
 #include "store_fixture.h"
+#include "support/run.h"
 
 enum { FRAME_SIZE = 4120, MODEL_SIZE = 1 << 20, PIECE_SIZE_MAX = 65536, STEPS_COUNT = 400 };
 
@@ -222,11 +223,8 @@ START_TEST(any_calls_do_what_they_do_without_the_layer)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(log_vfs)
 {
-    TCase *tcase = tcase_create("log_vfs");
-
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, file_begin, file_end);
     tcase_add_test(tcase, writes_that_follow_one_another_reach_the_file_in_one);
     tcase_add_test(tcase, write_that_fails_is_told_by_the_sync_and_never_tried_again);
@@ -236,5 +234,4 @@ int main(void)
     tcase_add_test(tcase, sync_without_a_change_is_spared_and_after_one_is_not);
     tcase_add_test(tcase, what_waits_at_the_close_is_written);
     tcase_add_loop_test(tcase, any_calls_do_what_they_do_without_the_layer, 0, 10);
-    return run_suite_in_dir("log_vfs", tcase);
 }

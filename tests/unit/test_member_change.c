@@ -502,10 +502,8 @@ START_TEST(candidate_waits_while_the_new_half_could_not_decide)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(member_change)
 {
-    TCase *tcase = tcase_create("member_change");
-
     tcase_add_test(tcase, new_node_is_a_learner_that_was_not_seen_and_wants_a_vote);
     tcase_add_test(tcase, candidate_does_not_vote_before_it_has_caught_up);
     tcase_add_test(tcase, candidate_that_has_caught_up_votes_through_a_joint_configuration);
@@ -533,5 +531,4 @@ int main(void)
     tcase_add_test(tcase, configuration_of_another_index_is_not_changed);
     tcase_add_test(tcase, joint_configuration_is_left_only_when_it_is_committed);
     tcase_add_test(tcase, candidate_waits_while_the_new_half_could_not_decide);
-    return run_suite("member_change", tcase);
 }

@@ -187,10 +187,8 @@ START_TEST(cluster_tolerates_the_failure_of_voters_it_does_not_need)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(member_facts)
 {
-    TCase *tcase = tcase_create("member_facts");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, member_answers_until_it_was_silent_for_an_election_timeout);
     tcase_add_test(tcase, nobody_answers_who_does_not_lead);
@@ -201,5 +199,4 @@ int main(void)
     tcase_add_test(tcase, learner_far_behind_or_not_written_down_has_not_caught_up);
     tcase_add_test(tcase, time_since_which_a_member_answers_is_kept);
     tcase_add_test(tcase, cluster_tolerates_the_failure_of_voters_it_does_not_need);
-    return run_suite("member_facts", tcase);
 }

@@ -50,12 +50,9 @@ START_TEST(who_replaces_another_is_meant_rather_than_that_one)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(member_find)
 {
-    TCase *tcase = tcase_create("member_find");
-
     tcase_add_test(tcase, member_is_found_by_name_then_by_id);
     tcase_add_test(tcase, address_is_looked_for_as_an_address_alone);
     tcase_add_test(tcase, who_replaces_another_is_meant_rather_than_that_one);
-    return run_suite("member_find", tcase);
 }

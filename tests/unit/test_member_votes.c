@@ -41,11 +41,8 @@ START_TEST(votes_of_the_next_configuration_are_found_by_id)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(member_votes)
 {
-    TCase *tcase = tcase_create("member_votes");
-
     tcase_add_test(tcase, votes_are_those_of_voters_that_could_vote_now);
     tcase_add_test(tcase, votes_of_the_next_configuration_are_found_by_id);
-    return run_suite("member_votes", tcase);
 }

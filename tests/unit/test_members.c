@@ -329,10 +329,8 @@ START_TEST(stop_ends_all_that_wait)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(members)
 {
-    TCase *tcase = tcase_create("members");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, learner_that_wants_a_vote_gets_it_once_it_has_caught_up);
     tcase_add_test(tcase, joint_configuration_is_left_when_it_is_committed);
@@ -342,5 +340,4 @@ int main(void)
     tcase_add_test(tcase, request_of_a_stranger_or_of_other_bytes_is_refused);
     tcase_add_test(tcase, next_turn_is_due_for_who_waits_least);
     tcase_add_test(tcase, stop_ends_all_that_wait);
-    return run_suite("members", tcase);
 }

@@ -381,9 +381,8 @@ START_TEST(text_that_is_no_cluster_id_is_invalid)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(membership)
 {
-    TCase *tcase = tcase_create("membership");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, membership_is_encoded_as_in_version_1);
     tcase_add_test(tcase, membership_with_a_change_is_encoded_as_in_version_2);
@@ -404,5 +403,4 @@ int main(void)
     tcase_add_test(tcase, core_sees_both_halves_and_learners);
     tcase_add_test(tcase, cluster_id_is_32_digits_both_ways);
     tcase_add_test(tcase, text_that_is_no_cluster_id_is_invalid);
-    return run_suite("membership", tcase);
 }

@@ -106,9 +106,8 @@ START_TEST(recent_reaches_back_one_to_two_spans)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(meter)
 {
-    TCase *tcase = tcase_create("meter");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, every_measure_is_named_once_and_says_what_it_is);
     tcase_add_test(tcase, loops_of_one_role_are_read_together);
@@ -116,5 +115,4 @@ int main(void)
     tcase_add_test(tcase, time_before_its_beginning_counts_as_none);
     tcase_add_test(tcase, loop_is_busy_from_waking_to_resting);
     tcase_add_test(tcase, recent_reaches_back_one_to_two_spans);
-    return run_suite("meter", tcase);
 }

@@ -146,10 +146,8 @@ START_TEST(an_open_descriptor_is_counted)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(metrics)
 {
-    TCase *tcase = tcase_create("metrics");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, times_are_seconds_and_nothing_is_rounded);
     tcase_add_test(tcase, what_is_absent_has_no_series);
@@ -159,5 +157,4 @@ int main(void)
     tcase_add_test(tcase, json_has_the_shape_of_consul);
     tcase_add_test(tcase, a_reading_with_all_series_is_under_200_kb);
     tcase_add_test(tcase, an_open_descriptor_is_counted);
-    return run_suite("metrics", tcase);
 }

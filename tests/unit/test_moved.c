@@ -79,15 +79,12 @@ START_TEST(member_tells_the_leader_where_clients_find_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(moved)
 {
-    TCase *tcase = tcase_create("moved");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, member_waits_until_its_cluster_knows_it_there);
     tcase_add_test(tcase, directory_that_is_not_the_members_has_not_moved);
     tcase_add_test(tcase, only_voter_has_nobody_to_wait_for);
     tcase_add_test(tcase, operator_is_told_what_to_type);
     tcase_add_test(tcase, member_tells_the_leader_where_clients_find_it);
-    return run_suite("moved", tcase);
 }

@@ -66,13 +66,10 @@ START_TEST(what_is_no_network_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(network)
 {
-    TCase *tcase = tcase_create("network");
-
     tcase_add_test(tcase, network_has_the_addresses_that_begin_like_it);
     tcase_add_test(tcase, mapped_address_is_the_ipv4_one);
     tcase_add_test(tcase, address_is_written_as_it_was_read);
     tcase_add_test(tcase, what_is_no_network_is_refused);
-    return run_suite("network", tcase);
 }

@@ -155,14 +155,11 @@ START_TEST(append_whose_answer_does_not_count_is_sent_again_with_the_next_heartb
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_appends)
 {
-    TCase *tcase = tcase_create("appends");
-
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
     tcase_add_test(tcase, large_appends_do_not_crowd_the_line);
     tcase_add_test(tcase, append_on_its_way_is_not_sent_again);
     tcase_add_test(tcase, appends_given_up_before_they_left_do_not_leave);
     tcase_add_test(tcase, append_whose_answer_does_not_count_is_sent_again_with_the_next_heartbeat);
-    return run_suite("node_appends", tcase);
 }

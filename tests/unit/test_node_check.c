@@ -311,10 +311,8 @@ START_TEST(no_snapshot_is_taken_of_memory_that_has_changed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_check)
 {
-    TCase *tcase = tcase_create("node_check");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, the_leader_asks_at_an_entry_that_all_come_by);
     tcase_add_test(tcase, equal_states_accuse_nobody_and_end_the_round);
@@ -332,5 +330,4 @@ int main(void)
     tcase_add_test(tcase, one_that_differs_gives_no_vote);
     tcase_add_test(tcase, one_that_differs_asks_for_no_vote);
     tcase_add_exit_test(tcase, no_snapshot_is_taken_of_memory_that_has_changed, FIXTURE_ENDED);
-    return run_suite("node_check", tcase);
 }

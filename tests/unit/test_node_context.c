@@ -65,14 +65,11 @@ START_TEST(nothing_is_proposed_while_leadership_is_uncertain)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_context)
 {
-    TCase *tcase = tcase_create("node_context");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, leader_of_nobody_leads_nobody);
     tcase_add_test(tcase, leader_proposes_when_its_entry_before_is_applied);
     tcase_add_test(tcase, entry_of_a_former_term_is_not_waited_for);
     tcase_add_test(tcase, nothing_is_proposed_while_leadership_is_uncertain);
-    return run_suite("node_context", tcase);
 }

@@ -173,15 +173,12 @@ START_TEST(next_slice_waits_only_while_nothing_is_late)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_expire)
 {
-    TCase *tcase = tcase_create("node_expire");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, leader_ends_a_session_when_its_time_has_come_and_not_before);
     tcase_add_test(tcase, pitfall_131_one_expiry_is_under_way_at_a_time);
     tcase_add_test(tcase, pitfall_123_who_does_not_lead_ends_nothing);
     tcase_add_test(tcase, leader_ends_keys_when_their_time_has_come_and_not_before);
     tcase_add_test(tcase, next_slice_waits_only_while_nothing_is_late);
-    return run_suite("node_expire", tcase);
 }

@@ -228,10 +228,8 @@ START_TEST(what_an_old_leader_cannot_read_is_not_passed_on_to_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_feature)
 {
-    TCase *tcase = tcase_create("node_feature");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, what_all_versions_read_is_written_at_once);
     tcase_add_test(tcase, the_first_write_that_needs_more_raises_the_level_and_follows);
@@ -242,5 +240,4 @@ int main(void)
     tcase_add_test(tcase, a_node_that_is_held_back_is_in_the_way_itself);
     tcase_add_test(tcase, what_an_old_leader_cannot_read_is_not_passed_on_to_it);
     tcase_add_test(tcase, a_raise_that_is_passed_on_is_refused);
-    return run_suite("node_feature", tcase);
 }

@@ -12,10 +12,11 @@
 #include "node_fixture.h"
 #include "storage/log_store_sqlite.h"
 #include "storage_support.h"
+#include "support/run.h"
 
 enum { LAST = 50, OLDER = 20, NEWEST = 40, FILLING = 300, PAGE_SIZE = 4096 };
 
-static char dir[MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
 static char message[512];
 static struct membership membership; /* that of the newest configuration */
 static raft_index config_index;      /* of its entry */
@@ -147,7 +148,7 @@ static void take(void)
 
 static const char *path_of_snapshot(raft_index index)
 {
-    static char name[MADE_PATH_SIZE];
+    static char name[TEST_DIR_SIZE];
 
     (void)snprintf(name, sizeof(name), "snapshots/snap-%016x-%016x.rks", 1U, (unsigned)index);
     return test_dir_path(dir, name);
@@ -487,7 +488,7 @@ END_TEST
 enum { FILES = 4, FILE_SIZE_MAX = 1 << 20, FLIPS_A_PAGE = 12 };
 
 struct kept_file {
-    char name[MADE_PATH_SIZE];
+    char name[TEST_DIR_SIZE];
     uint8_t *bytes;
     size_t size;
 };
@@ -515,7 +516,7 @@ static void put_back(const struct kept_file *file)
 
 static void keep_directory(void)
 {
-    char name[MADE_PATH_SIZE];
+    char name[TEST_DIR_SIZE];
     const unsigned snapshots[] = {OLDER, NEWEST};
 
     keep_file(&kept[0], "raft.db");
@@ -603,11 +604,8 @@ START_TEST(bit_rot_in_any_page_of_the_database_gives_no_wrong_answer)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_heal)
 {
-    TCase *tcase = tcase_create("node_heal");
-
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, begin, end);
     tcase_add_test(tcase, whole_directory_is_not_recovering);
     tcase_add_loop_test(tcase, damaged_newest_snapshot_falls_back_where_the_log_reaches, 0, 4);
@@ -623,5 +621,4 @@ int main(void)
     tcase_add_loop_test(tcase, newest_configuration_says_whether_there_are_others, 0, 4);
     tcase_add_test(tcase, failing_directory_of_snapshots_is_named);
     tcase_add_loop_test(tcase, bit_rot_in_any_page_of_the_database_gives_no_wrong_answer, 0, 2);
-    return run_suite_in_dir("node_heal", tcase);
 }

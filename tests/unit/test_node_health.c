@@ -277,10 +277,8 @@ START_TEST(sessions_of_nobody_are_ended)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_health)
 {
-    TCase *tcase = tcase_create("node_health");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, leader_writes_down_itself_and_whom_it_hears);
     tcase_add_test(tcase, nothing_is_written_before_all_can_read_it);
@@ -292,5 +290,4 @@ int main(void)
     tcase_add_test(tcase, sessions_of_a_critical_member_end_before_it_passes);
     tcase_add_test(tcase, former_member_is_critical_first_and_then_forgotten);
     tcase_add_test(tcase, sessions_of_nobody_are_ended);
-    return run_suite("node_health", tcase);
 }

@@ -624,10 +624,8 @@ START_TEST(only_voter_at_another_address_asks_nobody)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_identity)
 {
-    TCase *tcase = tcase_create("node_identity");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, node_forms_at_once_when_all_are_new);
     tcase_add_test(tcase, node_forms_with_a_new_majority_only_after_some_patience);
@@ -658,5 +656,4 @@ int main(void)
     tcase_add_test(tcase, leader_writes_down_a_member_that_starts_late);
     tcase_add_test(tcase, member_at_another_address_is_silent_until_the_cluster_knows_it_there);
     tcase_add_test(tcase, only_voter_at_another_address_asks_nobody);
-    return run_suite("node_identity", tcase);
 }

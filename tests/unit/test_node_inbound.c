@@ -401,10 +401,8 @@ START_TEST(forwarded_command_is_given_back_by_one_who_does_not_lead)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_inbound)
 {
-    TCase *tcase = tcase_create("node_inbound");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, timeout_now_is_answered);
     tcase_add_test(tcase, message_with_the_own_id_is_refused_and_answered);
@@ -423,5 +421,4 @@ int main(void)
     tcase_add_test(tcase, forwarded_command_that_cannot_be_read_does_not_enter_the_log);
     tcase_add_test(tcase, forwarded_command_is_answered_when_it_is_applied);
     tcase_add_test(tcase, forwarded_command_is_given_back_by_one_who_does_not_lead);
-    return run_suite("node_inbound", tcase);
 }

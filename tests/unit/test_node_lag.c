@@ -111,15 +111,12 @@ START_TEST(catalog_that_never_has_the_node_does_not_keep_it_back_for_ever)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_lag)
 {
-    TCase *tcase = tcase_create("lag");
-
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
     tcase_add_test(tcase, node_is_not_ready_before_it_has_applied_what_is_committed);
     tcase_add_test(tcase, node_that_lags_longer_than_a_read_may_take_is_not_ready);
     tcase_add_test(tcase, node_that_is_always_a_little_behind_is_ready);
     tcase_add_test(tcase, node_is_not_ready_before_the_catalog_has_it);
     tcase_add_test(tcase, catalog_that_never_has_the_node_does_not_keep_it_back_for_ever);
-    return run_suite("node_lag", tcase);
 }

@@ -297,10 +297,8 @@ START_TEST(node_that_is_to_stop_waits_for_large_writes_too)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_large)
 {
-    TCase *tcase = tcase_create("large");
-
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, large_writes_wait_for_those_on_their_way_and_small_ones_pass);
     tcase_add_test(tcase, large_write_goes_on_once_those_before_it_are_applied);
@@ -313,5 +311,4 @@ int main(void)
     tcase_add_test(tcase, forwarded_large_write_is_taken_at_once_where_nothing_waits);
     tcase_add_loop_test(tcase, who_waits_longest_is_next, 0, 2);
     tcase_add_test(tcase, node_that_is_to_stop_waits_for_large_writes_too);
-    return run_suite("node_large", tcase);
 }

@@ -350,10 +350,8 @@ START_TEST(client_that_was_given_back_gives_up_at_its_own_time)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_members)
 {
-    TCase *tcase = tcase_create("node_members");
-
     tcase_add_checked_fixture(tcase, open_all, close_all);
     tcase_add_loop_test(tcase, bytes_that_are_no_request_are_answered_with_400, 0, 4);
     tcase_add_loop_test(tcase, request_that_is_no_administrators_is_refused_and_not_done, 0, 3);
@@ -366,5 +364,4 @@ int main(void)
     tcase_add_test(tcase, voter_counts_once_it_has_said_that_its_log_is_whole);
     tcase_add_loop_test(tcase, answer_that_leaves_the_outcome_open_is_not_asked_for_again, 0, 3);
     tcase_add_test(tcase, client_that_was_given_back_gives_up_at_its_own_time);
-    return run_suite("node_members", tcase);
 }

@@ -117,12 +117,10 @@ START_TEST(read_waits_until_its_round_is_confirmed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_meter)
 {
-    TCase *tcase = tcase_create("node_meter");
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, times_of_a_write_follow_each_other);
     tcase_add_test(tcase, write_whose_fate_is_open_has_no_time);
     tcase_add_test(tcase, read_waits_until_its_round_is_confirmed);
-    return run_suite("node_meter", tcase);
 }

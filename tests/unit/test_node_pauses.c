@@ -165,10 +165,8 @@ START_TEST(slices_of_compaction_are_as_long_as_they_may_take)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_pauses)
 {
-    TCase *tcase = tcase_create("pauses");
-
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
     tcase_add_test(tcase, after_a_read_for_a_peer_that_lags_the_disk_is_the_writes);
     tcase_add_test(tcase, another_append_does_not_end_the_pause);
@@ -176,5 +174,4 @@ int main(void)
     tcase_add_test(tcase, pause_after_a_read_has_an_end);
     tcase_add_test(tcase, after_a_slice_of_compaction_the_disk_is_the_writes);
     tcase_add_test(tcase, slices_of_compaction_are_as_long_as_they_may_take);
-    return run_suite("node_pauses", tcase);
 }

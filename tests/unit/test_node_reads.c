@@ -328,10 +328,8 @@ START_TEST(round_reaches_a_follower_that_stands_by_after_its_pause)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_reads)
 {
-    TCase *tcase = tcase_create("node_reads");
-
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, stale_reads_of_a_node_just_started_wait_for_what_its_log_held);
     tcase_add_test(tcase, read_is_answered_when_its_round_is_confirmed);
@@ -346,5 +344,4 @@ int main(void)
     tcase_add_test(tcase, lease_is_published_when_it_is_asked_for);
     tcase_add_test(tcase, lease_serves_reads_but_strict_ones);
     tcase_add_test(tcase, round_reaches_a_follower_that_stands_by_after_its_pause);
-    return run_suite("node_reads", tcase);
 }

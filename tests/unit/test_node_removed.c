@@ -318,9 +318,8 @@ START_TEST(removed_node_names_the_leader_that_told_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_removed)
 {
-    TCase *tcase = tcase_create("removed");
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
     tcase_add_test(tcase, member_that_hears_a_leader_asks_nobody);
     tcase_add_test(tcase, pitfall_86_leaders_word_removes);
@@ -338,5 +337,4 @@ int main(void)
     tcase_add_test(tcase, node_that_led_does_not_ask_itself);
     tcase_add_test(tcase, leader_that_was_named_is_forgotten_when_one_is_heard);
     tcase_add_test(tcase, removed_node_names_the_leader_that_told_it);
-    return run_suite("node_removed", tcase);
 }

@@ -135,14 +135,11 @@ START_TEST(backup_that_could_not_be_kept_is_not_worked_on)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_restore)
 {
-    TCase *tcase = tcase_create("node_restore");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, other_writes_are_refused_from_the_begin_to_the_end);
     tcase_add_test(tcase, configuration_waits_too);
     tcase_add_test(tcase, restore_that_nobody_goes_on_with_is_given_up);
     tcase_add_test(tcase, backup_that_could_not_be_kept_is_not_worked_on);
-    return run_suite("node_restore", tcase);
 }

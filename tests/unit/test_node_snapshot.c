@@ -65,12 +65,10 @@ START_TEST(one_is_taken_when_it_is_asked_for)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_snapshot)
 {
-    TCase *tcase = tcase_create("snapshot");
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
     tcase_add_test(tcase, one_is_taken_when_it_is_asked_for);
     tcase_add_test(tcase, core_hears_of_the_newest_once_it_is_applied);
     tcase_add_test(tcase, offer_of_one_that_is_gone_fails_and_is_made_again);
-    return run_suite("node_snapshot", tcase);
 }

@@ -665,10 +665,8 @@ START_TEST(of_older_ones_only_the_one_before_is_kept)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_snapshots)
 {
-    TCase *tcase = tcase_create("node_snapshots");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, one_is_taken_of_what_is_applied);
     tcase_add_test(tcase, none_is_taken_before_its_time);
@@ -696,5 +694,4 @@ int main(void)
     tcase_add_test(tcase, the_former_state_stays_while_it_is_read);
     tcase_add_test(tcase, a_file_on_its_way_is_not_removed);
     tcase_add_test(tcase, of_older_ones_only_the_one_before_is_kept);
-    return run_suite("node_snapshots", tcase);
 }

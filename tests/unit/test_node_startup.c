@@ -134,13 +134,10 @@ START_TEST(cluster_time_comes_back_from_a_snapshot_that_holds_the_whole_log)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_startup)
 {
-    TCase *tcase = tcase_create("node_startup");
-
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
     tcase_add_test(tcase, a_log_that_cannot_do_without_its_snapshot_is_refused_at_every_start);
     tcase_add_test(tcase, the_one_before_stays_over_a_start_while_the_log_reaches_back);
     tcase_add_test(tcase, cluster_time_comes_back_from_a_snapshot_that_holds_the_whole_log);
-    return run_suite("node_startup", tcase);
 }

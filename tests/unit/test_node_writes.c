@@ -170,9 +170,8 @@ START_TEST(entry_of_the_waiters_term_is_its_own)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(node_writes)
 {
-    TCase *tcase = tcase_create("node_writes");
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, turn_of_large_entries_ends_in_time);
     tcase_add_test(tcase, leader_stamps_the_time_since_the_first_entry);
@@ -181,5 +180,4 @@ int main(void)
     tcase_add_test(tcase, write_before_what_is_truncated_goes_on_waiting);
     tcase_add_test(tcase, pitfall_114_entry_of_another_term_is_not_the_waiters);
     tcase_add_test(tcase, entry_of_the_waiters_term_is_its_own);
-    return run_suite("node_writes", tcase);
 }

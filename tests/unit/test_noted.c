@@ -203,10 +203,8 @@ START_TEST(those_that_cannot_be_read_at_start_go_with_the_next)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(noted)
 {
-    TCase *tcase = tcase_create("noted");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, snapshot_counts_once_it_is_noted_down);
     tcase_add_test(tcase, entry_of_another_term_is_another_snapshot);
@@ -216,5 +214,4 @@ int main(void)
     tcase_add_test(tcase, there_is_a_place_unless_all_stay);
     tcase_add_test(tcase, one_whose_file_is_missing_counts_no_more_and_goes_with_the_next);
     tcase_add_test(tcase, those_that_cannot_be_read_at_start_go_with_the_next);
-    return run_suite("noted", tcase);
 }

@@ -447,16 +447,13 @@ START_TEST(what_a_version_replaced_goes_when_all_roots_have_that_version)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(omap)
 {
-    TCase *tcase = tcase_create("omap");
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 120);
     tcase_add_loop_test(tcase, random_changes_leave_what_a_sorted_array_holds, 0, 4);
     tcase_add_loop_test(tcase, held_roots_stay_as_they_were, 0, 4);
     tcase_add_test(tcase, digest_does_not_depend_on_the_shape);
     tcase_add_test(tcase, keys_in_order_fill_the_nodes);
     tcase_add_test(tcase, prefix_delete_touches_only_the_borders);
     tcase_add_test(tcase, what_a_version_replaced_goes_when_all_roots_have_that_version);
-    return run_suite("omap", tcase);
 }

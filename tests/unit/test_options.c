@@ -681,12 +681,9 @@ static void refusing_tests_add(TCase *tcase)
     tcase_add_test(tcase, dev_with_a_data_directory_is_refused);
 }
 
-int main(void)
+TEST_SUITE(options)
 {
-    TCase *tcase = tcase_create("options");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     accepting_tests_add(tcase);
     refusing_tests_add(tcase);
-    return run_suite("options", tcase);
 }

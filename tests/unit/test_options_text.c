@@ -248,9 +248,8 @@ START_TEST(pipe_is_read_to_its_end)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(options_text)
 {
-    TCase *tcase = tcase_create("options_text");
     tcase_add_loop_test(tcase, file_is_read_as_any_editor_saves_it, 0, COUNT(files));
     tcase_add_test(tcase, peer_port_is_known_to_be_on_loopback);
     tcase_add_test(tcase, utf16_is_called_that);
@@ -264,5 +263,4 @@ int main(void)
     tcase_add_test(tcase, check_makes_no_directory);
     tcase_add_test(tcase, pipe_without_a_writer_is_given_up);
     tcase_add_test(tcase, pipe_is_read_to_its_end);
-    return run_suite("options_text", tcase);
 }

@@ -71,11 +71,8 @@ START_TEST(clients_are_told_the_truth_at_a_stop)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(outgoing)
 {
-    TCase *tcase = tcase_create("outgoing");
-
     tcase_add_loop_test(tcase, requests_end_in_any_order, 0, 3);
     tcase_add_test(tcase, clients_are_told_the_truth_at_a_stop);
-    return run_suite("outgoing", tcase);
 }

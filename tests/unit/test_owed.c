@@ -130,14 +130,11 @@ START_TEST(word_on_the_offer_before_is_dropped)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(owed)
 {
-    TCase *tcase = tcase_create("owed");
-
     tcase_add_test(tcase, offer_is_answered_once_with_what_is_there);
     tcase_add_test(tcase, next_offer_ends_the_one_before);
     tcase_add_test(tcase, core_says_at_once_that_it_is_over);
     tcase_add_test(tcase, pitfall_68_core_says_later_that_it_is_over);
     tcase_add_test(tcase, word_on_the_offer_before_is_dropped);
-    return run_suite("owed", tcase);
 }

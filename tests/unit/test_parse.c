@@ -305,9 +305,8 @@ START_TEST(percent_leaves_what_needs_no_escape)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(parse)
 {
-    TCase *tcase = tcase_create("parse");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, u64_is_decimal_digits_only, 0, COUNT(u64_cases));
     tcase_add_loop_test(tcase, hex64_is_one_to_sixteen_digits, 0, COUNT(hex_cases));
@@ -320,5 +319,4 @@ int main(void)
     tcase_add_test(tcase, base64_takes_line_breaks);
     tcase_add_loop_test(tcase, base64_refuses_what_is_not_standard, 0, COUNT(base64_refused));
     tcase_add_test(tcase, base64_past_the_ceiling_is_too_large);
-    return run_suite("parse", tcase);
 }

@@ -88,10 +88,8 @@ START_TEST(a_ceiling_below_the_base_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(peer)
 {
-    TCase *tcase = tcase_create("peer");
-
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, a_new_peer_may_be_tried_at_once);
     tcase_add_loop_test(tcase, the_nth_delay_is_in_the_upper_half_of_its_ceiling, 1, 12);
@@ -99,5 +97,4 @@ int main(void)
     tcase_add_test(tcase, a_success_forgets_the_failures);
     tcase_add_test(tcase, a_count_at_its_end_stays_there);
     tcase_add_test_raise_signal(tcase, a_ceiling_below_the_base_aborts, SIGABRT);
-    return run_suite("peer", tcase);
 }

@@ -110,14 +110,11 @@ START_TEST(why_nothing_comes_back_is_told_apart)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(peer_reports)
 {
-    TCase *tcase = tcase_create("peer_reports");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, peer_that_goes_and_comes_is_reported_once_each_time);
     tcase_add_test(tcase, each_reason_to_refuse_is_reported_until_it_answers);
     tcase_add_test(tcase, reason_of_any_length_is_cut);
     tcase_add_loop_test(tcase, why_nothing_comes_back_is_told_apart, 0, 3);
-    return run_suite("peer_reports", tcase);
 }

@@ -161,10 +161,8 @@ START_TEST(leader_may_be_unwritten_if_this_node_elected_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(peer_trust)
 {
-    TCase *tcase = tcase_create("sender");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, member_with_its_directory_is_heard);
     tcase_add_test(tcase, member_with_a_new_directory_is_not_heard_whatever_it_says);
@@ -177,5 +175,4 @@ int main(void)
     tcase_add_test(tcase, incarnation_that_was_heard_counts_while_forming_alone);
     tcase_add_test(tcase, leader_may_be_unwritten_if_the_cluster_is_certain);
     tcase_add_test(tcase, leader_may_be_unwritten_if_this_node_elected_it);
-    return run_suite("sender", tcase);
 }

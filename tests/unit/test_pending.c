@@ -94,14 +94,11 @@ START_TEST(write_numbers_that_fall_abort)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(pending)
 {
-    TCase *tcase = tcase_create("pending");
-
     tcase_add_test(tcase, waiters_come_out_in_the_order_of_their_entries);
     tcase_add_test_raise_signal(tcase, pitfall_114_second_waiter_for_an_index_aborts, SIGABRT);
     tcase_add_test(tcase, held_messages_leave_when_their_write_is_durable);
     tcase_add_test(tcase, outbox_keeps_order_while_it_grows);
     tcase_add_test_raise_signal(tcase, write_numbers_that_fall_abort, SIGABRT);
-    return run_suite("pending", tcase);
 }

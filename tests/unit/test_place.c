@@ -138,10 +138,8 @@ START_TEST(configuration_without_any_of_initial_cluster_is_another_clusters_dire
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(place)
 {
-    TCase *tcase = tcase_create("place");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, new_directory_asks);
     tcase_add_test(tcase, term_without_a_log_is_of_forming_and_of_nothing_else);
@@ -152,5 +150,4 @@ int main(void)
     tcase_add_test(tcase, configuration_without_the_node_is_another_nodes_directory);
     tcase_add_test(tcase,
                    configuration_without_any_of_initial_cluster_is_another_clusters_directory);
-    return run_suite("place", tcase);
 }

@@ -153,10 +153,8 @@ START_TEST(time_asleep_counts_towards_the_next_trial)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(poll_policy)
 {
-    TCase *tcase = tcase_create("poll_policy");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, idle_node_and_rare_requests_never_poll);
     tcase_add_test(tcase, client_that_gains_is_polled_for_within_its_first_second);
@@ -170,5 +168,4 @@ int main(void)
     tcase_add_test(tcase, trials_tell_what_was_gained);
     tcase_add_test(tcase, rhythm_of_the_load_is_no_gain);
     tcase_add_test(tcase, time_asleep_counts_towards_the_next_trial);
-    return run_suite("poll_policy", tcase);
 }

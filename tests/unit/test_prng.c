@@ -87,14 +87,12 @@ START_TEST(below_zero_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(prng)
 {
-    TCase *tcase = tcase_create("prng");
     tcase_add_loop_test(tcase, numbers_of_a_seed_never_change, 0, 2);
     tcase_add_loop_test(tcase, below_stays_below, 0, 7);
     tcase_add_test(tcase, below_has_no_bias);
     tcase_add_test(tcase, every_value_below_a_small_bound_comes);
     tcase_add_test(tcase, chance_is_per_mille);
     tcase_add_test_raise_signal(tcase, below_zero_aborts, SIGABRT);
-    return run_suite("prng", tcase);
 }

@@ -313,13 +313,10 @@ START_TEST(lack_of_descriptors_is_not_blamed_on_the_target)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(probe)
 {
-    TCase *tcase = tcase_create("probe");
-
     tcase_add_unchecked_fixture(tcase, servers_start, servers_stop);
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, http_status_decides);
     tcase_add_test(tcase, request_is_as_defined);
     tcase_add_test(tcase, malformed_definition_is_named_and_not_tried);
@@ -336,5 +333,4 @@ int main(void)
     tcase_add_test(tcase, hanging_probes_hold_up_neither_others_nor_a_stop);
     tcase_add_test(tcase, no_connection_is_kept);
     tcase_add_test(tcase, lack_of_descriptors_is_not_blamed_on_the_target);
-    return run_suite("probe", tcase);
 }

@@ -296,10 +296,8 @@ START_TEST(configuration_is_an_entry_behind_what_was_gathered)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(proposals)
 {
-    TCase *tcase = tcase_create("proposals");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, write_is_answered_when_its_entry_is_applied);
     tcase_add_test(tcase, pitfall_114_entry_of_another_term_is_not_the_waiters);
@@ -313,5 +311,4 @@ int main(void)
     tcase_add_test(tcase, own_command_is_an_entry_behind_what_was_gathered);
     tcase_add_test(tcase, own_command_that_is_not_taken_is_no_entry);
     tcase_add_test(tcase, configuration_is_an_entry_behind_what_was_gathered);
-    return run_suite("proposals", tcase);
 }

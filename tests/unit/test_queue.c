@@ -294,10 +294,8 @@ START_TEST(free_of_no_queue_is_allowed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(queue)
 {
-    TCase *tcase = tcase_create("queue");
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, items_come_out_in_the_order_they_went_in);
     tcase_add_test(tcase, ring_wraps_around);
@@ -315,5 +313,4 @@ int main(void)
     tcase_add_test(tcase, a_growing_ring_keeps_its_items_and_their_order);
     tcase_add_test_raise_signal(tcase, queue_without_room_aborts, SIGABRT);
     tcase_add_test(tcase, free_of_no_queue_is_allowed);
-    return run_suite("queue", tcase);
 }

@@ -111,9 +111,8 @@ START_TEST(leadership_is_handed_over_within_a_few_messages)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_basic)
 {
-    TCase *tcase = tcase_create("basic");
     tcase_add_checked_fixture(tcase, NULL, stop);
     tcase_add_test(tcase, a_single_voter_elects_itself_at_once_and_commits_by_its_own_disk);
     tcase_add_loop_test(tcase, a_leader_is_elected_and_a_write_reaches_every_node, 2, 6);
@@ -121,5 +120,4 @@ int main(void)
     tcase_add_test(tcase, followers_refuse_proposals_reads_and_transfers);
     tcase_add_test(tcase, another_leader_takes_over_from_a_crashed_one);
     tcase_add_test(tcase, leadership_is_handed_over_within_a_few_messages);
-    return run_suite("raft_basic", tcase);
 }

@@ -124,14 +124,11 @@ START_TEST(pitfall_79_both_halves_commit_what_is_of_the_own_term)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_commit)
 {
     logs_count = solo_all_logs(logs, LOGS_MAX, LENGTH_MAX, TERMS);
-    TCase *tcase = tcase_create("commit");
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, pitfall_28_a_majority_commits_what_is_of_the_own_term, 0,
                         (int)logs_count);
     tcase_add_loop_test(tcase, pitfall_79_both_halves_commit_what_is_of_the_own_term, 0,
                         (int)logs_count);
-    return run_suite("raft_commit", tcase);
 }

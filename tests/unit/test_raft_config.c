@@ -165,9 +165,8 @@ START_TEST(taking_two_configurations_back_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_config)
 {
-    TCase *tcase = tcase_create("config");
     tcase_add_test(tcase, valid_are_disjoint_learners_and_old_voters_with_successors);
     tcase_add_test(tcase, lists_out_of_order_repeated_zero_or_too_long_are_invalid);
     tcase_add_test(tcase, pitfall_81_quorums_of_successive_configurations_always_meet);
@@ -176,5 +175,4 @@ int main(void)
     tcase_add_test(tcase, pitfall_109_alone_means_alone_in_both_halves);
     tcase_add_test(tcase, pitfall_78_truncation_rolls_the_configuration_back);
     tcase_add_test_raise_signal(tcase, taking_two_configurations_back_aborts, SIGABRT);
-    return run_suite("raft_config", tcase);
 }

@@ -136,9 +136,8 @@ START_TEST(a_leader_stays_until_its_removal_is_committed)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_edges)
 {
-    TCase *tcase = tcase_create("edges");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, an_acceptance_behind_the_own_log_is_dropped);
     tcase_add_test(tcase, a_lost_message_is_the_leaders_affair);
@@ -146,5 +145,4 @@ int main(void)
     tcase_add_test(tcase, without_check_quorum_a_lonely_leader_stays_and_voters_vote);
     tcase_add_test(tcase, a_learner_is_no_heir);
     tcase_add_test(tcase, a_leader_stays_until_its_removal_is_committed);
-    return run_suite("raft_edges", tcase);
 }

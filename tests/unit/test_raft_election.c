@@ -290,9 +290,8 @@ START_TEST(roles_have_names)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_election)
 {
-    TCase *tcase = tcase_create("election");
     tcase_add_checked_fixture(tcase, election_start, puppet_stop);
     tcase_add_test(tcase, a_newer_term_makes_a_follower_of_every_role);
     tcase_add_test(tcase, a_response_of_a_newer_term_deposes_a_leader);
@@ -315,5 +314,4 @@ int main(void)
     tcase_add_test(tcase, nodes_draw_differently);
     tcase_add_test(tcase, misdirected_messages_are_dropped);
     tcase_add_test(tcase, roles_have_names);
-    return run_suite("raft_election", tcase);
 }

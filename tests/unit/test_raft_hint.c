@@ -112,12 +112,9 @@ START_TEST(pitfall_32_every_pair_of_logs_converges_within_a_probe_per_term)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_hint)
 {
     logs_count = solo_all_logs(logs, LOGS_MAX, LENGTH_MAX, TERMS);
-    TCase *tcase = tcase_create("hint");
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, pitfall_32_every_pair_of_logs_converges_within_a_probe_per_term, 0,
                         (int)logs_count);
-    return run_suite("raft_hint", tcase);
 }

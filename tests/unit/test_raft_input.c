@@ -284,10 +284,8 @@ START_TEST(a_refusal_of_what_was_never_sent_is_ignored)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_input)
 {
-    TCase *tcase = tcase_create("raft_input");
-
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, a_second_leader_of_a_term_is_not_obeyed);
     tcase_add_test(tcase, pitfall_43_an_entry_of_no_term_is_refused);
@@ -305,5 +303,4 @@ int main(void)
     tcase_add_test(tcase, an_answered_probe_that_teaches_nothing_new_still_starts_the_pipeline);
     tcase_add_test(tcase, pitfall_30_a_refusal_that_names_another_place_is_not_the_probes);
     tcase_add_test(tcase, a_refusal_of_what_was_never_sent_is_ignored);
-    return run_suite("raft_input", tcase);
 }

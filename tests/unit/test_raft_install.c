@@ -479,9 +479,8 @@ START_TEST(a_new_node_becomes_a_member_by_the_snapshot)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_install)
 {
-    TCase *tcase = tcase_create("install");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, pitfall_63_a_snapshot_of_what_is_committed_is_answered_and_ignored);
     tcase_add_test(tcase, pitfall_63_a_snapshot_that_ends_in_a_known_entry_moves_commit_only);
@@ -512,5 +511,4 @@ int main(void)
     tcase_add_loop_test(tcase, pitfall_43_a_malformed_offer_is_refused, 0, 6);
     tcase_add_loop_test(tcase, a_crash_leaves_the_log_before_or_the_snapshot, 0, 2);
     tcase_add_test(tcase, a_new_node_becomes_a_member_by_the_snapshot);
-    return run_suite("raft_install", tcase);
 }

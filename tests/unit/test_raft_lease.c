@@ -351,9 +351,8 @@ START_TEST(a_lease_as_long_as_the_promise_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_lease)
 {
-    TCase *tcase = tcase_create("lease");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, pitfall_103_a_lease_counts_from_when_the_round_was_sent);
     tcase_add_test(tcase, without_an_answer_there_is_no_lease);
@@ -376,5 +375,4 @@ int main(void)
     tcase_add_test(tcase, pitfall_105_a_restart_does_not_free_a_voter_of_its_promise);
     tcase_add_test_raise_signal(tcase, leases_without_check_quorum_abort, SIGABRT);
     tcase_add_test_raise_signal(tcase, a_lease_as_long_as_the_promise_aborts, SIGABRT);
-    return run_suite("raft_lease", tcase);
 }

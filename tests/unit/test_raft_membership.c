@@ -371,9 +371,8 @@ START_TEST(pitfall_88_a_single_voter_commits_only_what_is_durable)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_membership)
 {
-    TCase *tcase = tcase_create("membership");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, a_transfer_stops_proposals);
     tcase_add_test(tcase, timeout_now_leaves_once_the_target_has_everything);
@@ -399,5 +398,4 @@ int main(void)
     tcase_add_test(tcase, a_server_that_alone_holds_its_removal_may_still_win);
     tcase_add_test(tcase, pitfall_85_messages_from_outside_the_configuration_are_processed);
     tcase_add_test(tcase, pitfall_88_a_single_voter_commits_only_what_is_durable);
-    return run_suite("raft_membership", tcase);
 }

@@ -259,9 +259,8 @@ START_TEST(voter_among_five_is_hurried_once_and_not_all_the_way)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_pre_vote)
 {
-    TCase *tcase = tcase_create("pre_vote");
     tcase_add_checked_fixture(tcase, election_start, puppet_stop);
     tcase_add_test(tcase, pre_candidates_leave_their_term_alone);
     tcase_add_test(tcase, pitfall_7_a_pre_vote_grant_echoes_the_term_asked_about);
@@ -280,5 +279,4 @@ int main(void)
     tcase_add_test(tcase, voter_that_hears_the_leader_is_not_hurried);
     tcase_add_test(tcase, voter_is_not_hurried_by_one_who_can_win);
     tcase_add_test(tcase, voter_among_five_is_hurried_once_and_not_all_the_way);
-    return run_suite("raft_pre_vote", tcase);
 }

@@ -284,9 +284,8 @@ START_TEST(refused_piece_of_a_probe_is_not_taken_for_under_way)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_progress)
 {
-    TCase *tcase = tcase_create("progress");
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, one_probe_is_under_way_at_a_time);
     tcase_add_test(tcase, an_accepted_probe_starts_the_pipeline);
@@ -309,5 +308,4 @@ int main(void)
     tcase_add_test(tcase, a_late_acknowledgement_short_of_the_snapshot_changes_nothing_else);
     tcase_add_test(tcase, a_late_refusal_does_not_end_a_snapshot);
     tcase_add_test(tcase, refused_piece_of_a_probe_is_not_taken_for_under_way);
-    return run_suite("raft_progress", tcase);
 }

@@ -110,13 +110,10 @@ START_TEST(nobody_reaches_nothing)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_quorum)
 {
-    TCase *tcase = tcase_create("quorum");
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, joint_quorum_is_a_majority_of_both_halves, 1, 6);
     tcase_add_test(tcase, simple_quorum_is_a_majority);
     tcase_add_test(tcase, quorum_size_is_more_than_half);
     tcase_add_test(tcase, nobody_reaches_nothing);
-    return run_suite("raft_quorum", tcase);
 }

@@ -269,9 +269,8 @@ START_TEST(pitfall_109_a_joint_configuration_confirms_reads_in_both_halves)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_read)
 {
-    TCase *tcase = tcase_create("read");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, a_read_sends_a_round_of_heartbeats_at_once);
     tcase_add_test(tcase, pitfall_95_a_leader_that_nobody_answers_serves_no_read);
@@ -288,5 +287,4 @@ int main(void)
     tcase_add_test(tcase, too_many_waiting_reads_are_refused);
     tcase_add_test(tcase, a_single_voter_confirms_its_reads_itself);
     tcase_add_test(tcase, pitfall_109_a_joint_configuration_confirms_reads_in_both_halves);
-    return run_suite("raft_read", tcase);
 }

@@ -184,10 +184,8 @@ START_TEST(log_that_a_leader_shortens_after_the_recovery_is_whole)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_recovering)
 {
-    TCase *tcase = tcase_create("raft_recovering");
-
     tcase_add_test(tcase, whole_log_votes_and_stands);
     tcase_add_test(tcase, pitfall_49_shortened_log_does_not_stand);
     tcase_add_test(tcase, pitfall_49_shortened_log_does_not_vote);
@@ -195,5 +193,4 @@ int main(void)
     tcase_add_test(tcase, refilled_log_votes_and_stands_again);
     tcase_add_test(tcase, entry_of_a_later_term_ends_the_recovery);
     tcase_add_test(tcase, log_that_a_leader_shortens_after_the_recovery_is_whole);
-    return run_suite("raft_recovering", tcase);
 }

@@ -604,9 +604,8 @@ START_TEST(peers_are_seen_by_leaders_only)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_replication)
 {
-    TCase *tcase = tcase_create("replication");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, appends_after_an_entry_that_is_missing_or_different_are_refused);
     tcase_add_test(tcase, a_conflicting_suffix_is_replaced_in_one_write);
@@ -643,5 +642,4 @@ int main(void)
     tcase_add_test(tcase, pitfall_35_an_old_completion_does_not_make_new_entries_durable);
     tcase_add_test(tcase, appends_from_below_base_are_taken);
     tcase_add_test(tcase, peers_are_seen_by_leaders_only);
-    return run_suite("raft_replication", tcase);
 }

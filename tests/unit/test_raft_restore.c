@@ -266,13 +266,10 @@ START_TEST(a_start_finds_what_log_and_snapshot_say)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_restore)
 {
     logs_count = solo_all_logs(logs, LOGS_MAX, LENGTH_MAX, TERMS);
-    TCase *tcase = tcase_create("restore");
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, pitfall_62_to_66_the_boundary_decides_what_becomes_of_the_log, 0,
                         (int)logs_count);
     tcase_add_loop_test(tcase, a_start_finds_what_log_and_snapshot_say, 0, (int)logs_count);
-    return run_suite("raft_restore", tcase);
 }

@@ -299,9 +299,8 @@ START_TEST(a_pre_vote_is_refused_to_a_log_that_is_behind)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_sentences)
 {
-    TCase *tcase = tcase_create("sentences");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, every_request_gets_one_answer);
     tcase_add_test(tcase, a_candidate_whose_time_is_over_begins_another_election);
@@ -318,5 +317,4 @@ int main(void)
     tcase_add_test(tcase, what_leaves_a_joint_configuration_commits_by_the_new_majority);
     tcase_add_test(tcase, pre_votes_of_a_minority_raise_no_term);
     tcase_add_test(tcase, a_pre_vote_is_refused_to_a_log_that_is_behind);
-    return run_suite("raft_sentences", tcase);
 }

@@ -383,9 +383,8 @@ START_TEST(events_about_nobodys_transfer_are_harmless)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_snapshot)
 {
-    TCase *tcase = tcase_create("snapshot");
     tcase_add_checked_fixture(tcase, set_up, puppet_stop);
     tcase_add_test(tcase, compaction_moves_base_and_nothing_else);
     tcase_add_test(tcase, an_older_snapshot_than_the_newest_changes_nothing);
@@ -411,5 +410,4 @@ int main(void)
     tcase_add_test(tcase, a_leader_compacts_past_the_start_of_its_term);
     tcase_add_test(tcase, a_restart_begins_at_the_snapshot);
     tcase_add_test(tcase, events_about_nobodys_transfer_are_harmless);
-    return run_suite("raft_snapshot", tcase);
 }

@@ -156,9 +156,8 @@ START_TEST(pitfall_56_a_leader_with_a_stalled_disk_steps_down)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_standing)
 {
-    TCase *tcase = tcase_create("standing");
     tcase_add_checked_fixture(tcase, election_start, puppet_stop);
     tcase_add_test(tcase, a_leader_without_a_quorum_steps_down);
     tcase_add_test(tcase, a_leader_that_one_of_two_answers_stays);
@@ -169,5 +168,4 @@ int main(void)
     tcase_add_test(tcase, pitfall_18_a_learner_votes_when_it_is_asked);
     tcase_add_test(tcase, pitfall_36_no_campaign_with_an_unpersisted_suffix);
     tcase_add_test(tcase, pitfall_56_a_leader_with_a_stalled_disk_steps_down);
-    return run_suite("raft_standing", tcase);
 }

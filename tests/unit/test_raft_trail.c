@@ -163,9 +163,8 @@ START_TEST(a_reset_log_is_empty_behind_its_base)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_trail)
 {
-    TCase *tcase = tcase_create("trail");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, terms_are_those_of_the_runs);
     tcase_add_test(tcase, pitfall_37_there_is_no_term_outside_the_log);
@@ -177,5 +176,4 @@ int main(void)
     tcase_add_test_raise_signal(tcase, a_full_trail_takes_no_new_term, SIGABRT);
     tcase_add_loop_test(tcase, compaction_keeps_every_term_behind_it, 0, 8);
     tcase_add_test(tcase, a_reset_log_is_empty_behind_its_base);
-    return run_suite("raft_trail", tcase);
 }

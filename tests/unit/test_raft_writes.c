@@ -92,9 +92,8 @@ START_TEST(completing_a_write_that_was_not_handed_out_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(raft_writes)
 {
-    TCase *tcase = tcase_create("writes");
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, each_completion_makes_its_entries_durable);
     tcase_add_test(tcase, one_completion_covers_all_before_it_and_old_ones_change_nothing);
@@ -103,5 +102,4 @@ int main(void)
     tcase_add_test(tcase, truncation_takes_back_what_was_durable);
     tcase_add_test(tcase, a_full_ring_joins_its_newest_writes);
     tcase_add_test_raise_signal(tcase, completing_a_write_that_was_not_handed_out_aborts, SIGABRT);
-    return run_suite("raft_writes", tcase);
 }

@@ -89,14 +89,11 @@ START_TEST(what_is_confirmed_outlives_a_change_of_the_leader)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(read_batches)
 {
-    TCase *tcase = tcase_create("read_batches");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, read_is_due_when_it_is_confirmed_and_its_index_applied);
     tcase_add_test(tcase, later_read_waits_for_the_one_before);
     tcase_add_test(tcase, newest_is_taken_back_alone);
     tcase_add_test(tcase, what_is_confirmed_outlives_a_change_of_the_leader);
-    return run_suite("read_batches", tcase);
 }

@@ -271,10 +271,8 @@ START_TEST(who_asks_is_known_to_have_clients)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(read_index)
 {
-    TCase *tcase = tcase_create("read_index");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, question_goes_to_the_leader_with_all_that_wait);
     tcase_add_test(tcase, question_that_cannot_be_sent_gives_the_reads_back);
@@ -284,5 +282,4 @@ int main(void)
     tcase_add_test(tcase, question_of_a_stranger_is_refused);
     tcase_add_test(tcase, bytes_that_are_no_question_are_refused);
     tcase_add_test(tcase, who_asks_is_known_to_have_clients);
-    return run_suite("read_index", tcase);
 }

@@ -442,10 +442,8 @@ START_TEST(stop_ends_every_read)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(reads)
 {
-    TCase *tcase = tcase_create("reads");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, read_is_served_when_its_index_is_confirmed_and_applied);
     tcase_add_test(tcase, reads_that_wait_together_share_a_round_and_later_ones_do_not);
@@ -461,5 +459,4 @@ int main(void)
     tcase_add_test(tcase, lease_serves_at_once_all_but_strict_reads);
     tcase_add_test(tcase, lost_leadership_keeps_what_is_confirmed_and_asks_again_for_the_rest);
     tcase_add_test(tcase, stop_ends_every_read);
-    return run_suite("reads", tcase);
 }

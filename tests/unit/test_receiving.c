@@ -366,10 +366,8 @@ START_TEST(answer_to_the_offer_before_is_dropped)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(receiving)
 {
-    TCase *tcase = tcase_create("receiving");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, offer_is_answered_with_what_is_there);
     tcase_add_test(tcase, offer_that_is_not_wanted_does_not_reach_the_disk);
@@ -383,5 +381,4 @@ int main(void)
     tcase_add_test(tcase, snapshot_for_which_there_is_no_room_is_given_up);
     tcase_add_exit_test(tcase, disk_that_fails_ends_the_node, ENDED);
     tcase_add_test(tcase, answer_to_the_offer_before_is_dropped);
-    return run_suite("receiving", tcase);
 }

@@ -5,11 +5,12 @@
 #include "base/frame.h"
 #include "storage/high_water.h"
 #include "storage/log_store_sqlite.h"
+#include "support/run.h"
 #include "unit/storage_support.h"
 
 enum { INCARNATION = 7, LOG_TERM = 3, VOTE_TERM = 9 };
 
-static char dir[MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
 static char message[RECOVER_MESSAGE_SIZE];
 static const struct cluster_id cluster = {.high = 1, .low = 2};
 
@@ -128,11 +129,8 @@ START_TEST(node_is_alone_in_a_term_above_all_that_it_knows)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(recover)
 {
-    TCase *tcase = tcase_create("recover");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, node_is_alone_in_a_term_above_all_that_it_knows);
-    return run_suite_in_dir("recover", tcase);
 }

@@ -151,13 +151,10 @@ START_TEST(no_expression_takes_long)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(regexp)
 {
-    TCase *tcase = tcase_create("regexp");
-
     tcase_add_loop_test(tcase, text_matches_as_re2_reads_it, 0, sizeof(cases) / sizeof(cases[0]));
     tcase_add_loop_test(tcase, what_cannot_be_read_is_said, 0, sizeof(faults) / sizeof(faults[0]));
     tcase_add_test(tcase, groups_nest_as_deeply_as_is_said);
     tcase_add_loop_test(tcase, no_expression_takes_long, 0, 3);
-    return run_suite("regexp", tcase);
 }

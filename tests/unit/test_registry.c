@@ -434,10 +434,8 @@ START_TEST(tags_of_a_service_are_listed_once)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(registry)
 {
-    TCase *tcase = tcase_create("registry");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, instances_stand_by_node_and_then_by_id);
     tcase_add_test(tcase, instance_that_gets_another_name_leaves_the_old_service);
@@ -457,5 +455,4 @@ int main(void)
     tcase_add_test(tcase, orders_follow_from_the_rows);
     tcase_add_test(tcase, instance_with_a_check_takes_less_than_two_kibibytes);
     tcase_add_test(tcase, tags_of_a_service_are_listed_once);
-    return run_suite("registry", tcase);
 }

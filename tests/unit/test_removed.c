@@ -93,14 +93,11 @@ START_TEST(removed_member_comes_back_to_what_it_was)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(removed)
 {
-    TCase *tcase = tcase_create("removed");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, member_asks_once_no_leader_has_talked_to_it_for_long);
     tcase_add_test(tcase, word_of_a_leader_removes);
     tcase_add_test(tcase, word_of_nobody_else_removes);
     tcase_add_test(tcase, removed_member_comes_back_to_what_it_was);
-    return run_suite("removed", tcase);
 }

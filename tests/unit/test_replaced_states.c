@@ -84,13 +84,10 @@ START_TEST(many_are_freed_over_several_turns)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(replaced_states)
 {
-    TCase *tcase = tcase_create("former");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, state_is_freed_once_nobody_reads_a_root_of_it);
     tcase_add_test(tcase, older_state_goes_before_a_newer_one);
     tcase_add_test(tcase, many_are_freed_over_several_turns);
-    return run_suite("former", tcase);
 }

@@ -286,10 +286,8 @@ START_TEST(node_alone_reads_its_state_from_its_disk_again)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(replica_check)
 {
-    TCase *tcase = tcase_create("check");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, round_ends_when_all_that_answer_have_said);
     tcase_add_test(tcase, round_does_not_wait_for_ever);
@@ -305,5 +303,4 @@ int main(void)
     tcase_add_exit_test(tcase, node_that_cannot_note_it_down_ends_as_with_any_broken_disk, ENDED);
     tcase_add_exit_test(tcase, memory_that_changed_by_itself_is_filled_by_the_others, ENDED);
     tcase_add_exit_test(tcase, node_alone_reads_its_state_from_its_disk_again, ENDED);
-    return run_suite("check", tcase);
 }

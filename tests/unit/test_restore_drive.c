@@ -247,10 +247,8 @@ START_TEST(stop_after_the_end_was_sent_leaves_it_open)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(restore_drive)
 {
-    TCase *tcase = tcase_create("restore_drive");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, backup_is_sent_piece_by_piece_each_once_the_one_before_is_applied);
     tcase_add_test(tcase, backup_with_services_begins_with_a_command_that_says_so);
@@ -262,5 +260,4 @@ int main(void)
     tcase_add_test(tcase, backup_that_cannot_be_read_again_ends_the_restore);
     tcase_add_test(tcase, client_of_a_node_that_stops_hears_whether_it_may_have_happened);
     tcase_add_test(tcase, stop_after_the_end_was_sent_leaves_it_open);
-    return run_suite("restore_drive", tcase);
 }

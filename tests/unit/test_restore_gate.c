@@ -132,10 +132,8 @@ START_TEST(gate_of_a_former_term_is_open)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(restore_gate)
 {
-    TCase *tcase = tcase_create("restore_gate");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, other_writes_are_refused_from_the_begin_to_the_end);
     tcase_add_test(tcase, parts_of_another_restore_are_refused);
@@ -144,5 +142,4 @@ int main(void)
     tcase_add_test(tcase, restore_that_nobody_goes_on_with_is_given_up);
     tcase_add_test(tcase, end_that_was_not_taken_is_proposed_again_after_a_while);
     tcase_add_test(tcase, gate_of_a_former_term_is_open);
-    return run_suite("restore_gate", tcase);
 }

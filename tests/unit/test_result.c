@@ -69,12 +69,10 @@ START_TEST(result_of_wrong_size_or_content_is_corrupt)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(result)
 {
-    TCase *tcase = tcase_create("result");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, result_is_encoded_as_in_version_2);
     tcase_add_test(tcase, result_comes_back_whole);
     tcase_add_test(tcase, result_of_wrong_size_or_content_is_corrupt);
-    return run_suite("result", tcase);
 }

@@ -126,14 +126,11 @@ START_TEST(readers_and_publisher_race_without_harm)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(root)
 {
-    TCase *tcase = tcase_create("root");
-
     tcase_add_test(tcase, nobody_reading_leaves_only_the_current_version);
     tcase_add_test(tcase, held_root_keeps_its_version_from_being_freed);
     tcase_add_test(tcase, equal_versions_are_told_apart);
     tcase_add_test_raise_signal(tcase, slot_used_twice_aborts, SIGABRT);
     tcase_add_test(tcase, readers_and_publisher_race_without_harm);
-    return run_suite("root", tcase);
 }

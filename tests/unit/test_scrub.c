@@ -93,14 +93,11 @@ START_TEST(a_walk_goes_on_over_what_is_deleted_under_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(scrub)
 {
-    TCase *tcase = tcase_create("scrub");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_is_whole_is_found_whole_again_and_again);
     tcase_add_loop_test(tcase, one_flipped_bit_is_found_wherever_it_is, 0, 3);
     tcase_add_test(tcase, the_digest_does_not_see_a_flipped_bit);
     tcase_add_test(tcase, a_walk_goes_on_over_what_is_deleted_under_it);
-    return run_suite("scrub", tcase);
 }

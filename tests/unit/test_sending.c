@@ -342,10 +342,8 @@ START_TEST(peer_that_cannot_take_one_is_left_alone_for_longer_each_time)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sending)
 {
-    TCase *tcase = tcase_create("sending");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, peer_is_asked_first_what_it_has);
     tcase_add_test(tcase, pieces_leave_at_the_rate_asked_for);
@@ -359,5 +357,4 @@ int main(void)
     tcase_add_test(tcase, answer_to_the_offer_before_says_nothing);
     tcase_add_test(tcase, who_leads_no_more_sends_no_more);
     tcase_add_test(tcase, peer_that_cannot_take_one_is_left_alone_for_longer_each_time);
-    return run_suite("sending", tcase);
 }

@@ -83,14 +83,11 @@ START_TEST(newer_answer_takes_the_place_of_the_last)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(shared_answer)
 {
-    TCase *tcase = tcase_create("shared_answer");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, same_question_gets_the_same_answer_and_a_hold_of_it);
     tcase_add_test(tcase, another_question_or_state_gets_none);
     tcase_add_test(tcase, old_answer_is_not_given_again);
     tcase_add_test(tcase, newer_answer_takes_the_place_of_the_last);
-    return run_suite("shared_answer", tcase);
 }

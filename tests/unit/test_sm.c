@@ -477,11 +477,9 @@ START_TEST(applying_an_index_again_aborts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm)
 {
-    TCase *tcase = tcase_create("sm");
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, put_stores_value_and_indexes);
     tcase_add_test(tcase, second_put_keeps_the_create_index);
     tcase_add_test(tcase, put_of_the_same_moves_no_index);
@@ -508,5 +506,4 @@ int main(void)
     tcase_add_test(tcase, digest_differs_when_contents_do);
     tcase_add_test(tcase, unknown_command_is_corrupt_and_changes_nothing);
     tcase_add_test_raise_signal(tcase, applying_an_index_again_aborts, SIGABRT);
-    return run_suite("sm", tcase);
 }

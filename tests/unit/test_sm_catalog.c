@@ -420,10 +420,8 @@ START_TEST(waiters_wake_for_their_own_part)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm_catalog)
 {
-    TCase *tcase = tcase_create("sm_catalog");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, node_set_is_encoded_as_in_version_1);
     tcase_add_test(tcase, node_clear_is_encoded_as_in_version_1);
@@ -442,5 +440,4 @@ int main(void)
     tcase_add_test(tcase, node_goes_when_nobody_is_tied_any_more);
     tcase_add_test(tcase, nodes_that_sessions_are_tied_to_are_named_once_each);
     tcase_add_test(tcase, waiters_wake_for_their_own_part);
-    return run_suite("sm_catalog", tcase);
 }

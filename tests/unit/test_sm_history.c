@@ -425,12 +425,9 @@ START_TEST(history_that_no_writer_writes_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm_history)
 {
-    TCase *tcase = tcase_create("sm_history");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, changes_come_one_by_one_in_the_order_of_the_log);
     tcase_add_test(tcase, place_is_gone_on_from_without_a_gap_or_a_duplicate);
     tcase_add_test(tcase, events_of_one_entry_are_counted_and_the_last_is_known);
@@ -445,5 +442,4 @@ int main(void)
     tcase_add_test(tcase, history_that_was_read_is_written_the_same);
     tcase_add_test(tcase, history_that_begins_within_an_entry_is_read);
     tcase_add_test(tcase, history_that_no_writer_writes_is_refused);
-    return run_suite("sm_history", tcase);
 }

@@ -570,14 +570,11 @@ START_TEST(prefix_indexes_never_fall_nor_move_on_unrelated_writes)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm_model)
 {
-    TCase *tcase = tcase_create("sm_model");
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 120);
     tcase_add_loop_test(tcase, answers_are_those_of_the_model, 0, 3);
     tcase_add_loop_test(tcase, services_are_those_of_the_model, 0, 3);
     tcase_add_loop_test(tcase, held_roots_keep_answering, 0, 3);
     tcase_add_loop_test(tcase, prefix_indexes_never_fall_nor_move_on_unrelated_writes, 0, 2);
-    return run_suite("sm_model", tcase);
 }

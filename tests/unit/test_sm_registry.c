@@ -664,10 +664,8 @@ START_TEST(restored_maintenance_lasts_for_what_was_left_of_it)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm_registry)
 {
-    TCase *tcase = tcase_create("sm_registry");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, commands_are_encoded_as_in_version_1);
     tcase_add_test(tcase, commands_come_back_whole);
@@ -689,5 +687,4 @@ int main(void)
     tcase_add_loop_test(tcase, restored_services_stand_where_the_member_was_or_is, 0, 2);
     tcase_add_test(tcase, report_maintenance_and_tied_session_are_encoded_as_in_version_1);
     tcase_add_test(tcase, restored_maintenance_lasts_for_what_was_left_of_it);
-    return run_suite("sm_registry", tcase);
 }

@@ -558,10 +558,8 @@ START_TEST(parts_are_encoded_as_in_version_1)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm_restore)
 {
-    TCase *tcase = tcase_create("sm_restore");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, end_puts_the_backup_in_the_place_of_everything);
     tcase_add_test(tcase, all_that_is_restored_has_the_index_of_the_end);
@@ -582,5 +580,4 @@ int main(void)
     tcase_add_test(tcase, nodes_of_the_cluster_stay_what_they_are);
     tcase_add_test(tcase, stream_of_changes_begins_anew);
     tcase_add_test(tcase, parts_are_encoded_as_in_version_1);
-    return run_suite("sm_restore", tcase);
 }

@@ -483,9 +483,8 @@ static void add_ends(TCase *tcase)
     tcase_add_test(tcase, id_that_is_taken_makes_no_second_session);
 }
 
-int main(void)
+TEST_SUITE(sm_session)
 {
-    TCase *tcase = tcase_create("sm_session");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, case_42_one_holder_and_a_lock_index_that_counts_them);
     tcase_add_test(tcase, case_41_unknown_session_takes_nothing);
@@ -497,5 +496,4 @@ int main(void)
     tcase_add_test(tcase, deleted_key_is_not_held_and_can_be_taken);
     tcase_add_test(tcase, session_holds_so_many_keys_and_no_more);
     add_ends(tcase);
-    return run_suite("sm_session", tcase);
 }

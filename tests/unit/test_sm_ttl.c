@@ -465,9 +465,8 @@ static void add_ends(TCase *tcase)
     tcase_add_test(tcase, time_to_live_comes_back_from_an_image);
 }
 
-int main(void)
+TEST_SUITE(sm_ttl)
 {
-    TCase *tcase = tcase_create("sm_ttl");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, key_ends_when_its_time_has_come_and_not_before);
     tcase_add_test(tcase, entry_says_its_time_to_live);
@@ -482,5 +481,4 @@ int main(void)
     tcase_add_test(tcase, end_of_the_session_that_holds_it_leaves_its_time_to_live);
     tcase_add_test(tcase, transaction_sees_that_a_set_makes_the_key_stay);
     add_ends(tcase);
-    return run_suite("sm_ttl", tcase);
 }

@@ -526,9 +526,8 @@ START_TEST(transaction_comes_to_what_its_operations_come_to)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(sm_txn)
 {
-    TCase *tcase = tcase_create("sm_txn");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, all_operations_have_one_index);
     tcase_add_test(tcase, case_50_one_failure_undoes_all);
@@ -544,5 +543,4 @@ int main(void)
     tcase_add_test(tcase, empty_transaction_is_done);
     tcase_add_test(tcase, reading_at_a_root_is_what_applying_answers);
     tcase_add_loop_test(tcase, transaction_comes_to_what_its_operations_come_to, 0, 4);
-    return run_suite("sm_txn", tcase);
 }

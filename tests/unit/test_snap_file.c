@@ -254,10 +254,8 @@ START_TEST(a_disk_that_does_not_read_is_not_called_damage)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(snap_file)
 {
-    TCase *tcase = tcase_create("snap_file");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_was_written_comes_back);
     tcase_add_test(tcase, golden_bytes);
@@ -268,5 +266,4 @@ int main(void)
     tcase_add_test(tcase, the_largest_frame_comes_back);
     tcase_add_test(tcase, it_may_come_in_any_pieces);
     tcase_add_test(tcase, a_disk_that_does_not_read_is_not_called_damage);
-    return run_suite("snap_file", tcase);
 }

@@ -11,6 +11,7 @@
 #include "snapshots/work.h"
 #include "statemachine/query.h"
 #include "storage_support.h"
+#include "support/run.h"
 #include "support/sm_commands.h"
 
 enum { GOLDEN_INDEX = 24, GOLDEN_SIZE = 1463, SERVICES_INDEX = 16, SERVICES_SIZE = 2196 };
@@ -18,7 +19,7 @@ enum { GOLDEN_INDEX = 24, GOLDEN_SIZE = 1463, SERVICES_INDEX = 16, SERVICES_SIZE
 #define GOLDEN   "snap-0000000000000001-0000000000000018.rks"
 #define SERVICES "snap-0000000000000001-0000000000000010.rks"
 
-static char dir[MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
 static struct snap_store *snaps;
 static struct snap_info info;
 static struct sm *sm;
@@ -223,10 +224,8 @@ START_TEST(checks_are_read_with_their_definition)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(snap_golden)
 {
-    TCase *tcase = tcase_create("snap_golden");
-
     tcase_add_checked_fixture(tcase, begin, end);
     tcase_add_test(tcase, head_and_numbers_are_read);
     tcase_add_test(tcase, keys_are_read_with_flags_and_indexes);
@@ -235,5 +234,4 @@ int main(void)
     tcase_add_test(tcase, tombstones_are_read);
     tcase_add_test(tcase, services_are_read_with_all_that_is_known_of_them);
     tcase_add_test(tcase, checks_are_read_with_their_definition);
-    return run_suite_in_dir("snap_golden", tcase);
 }

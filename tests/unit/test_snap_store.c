@@ -13,6 +13,7 @@
 #include "storage/snap_store.h"
 #include "storage_support.h"
 #include "support/quick.h"
+#include "support/run.h"
 
 enum { KIND_MEM, KIND_FILE, KIND_COUNT, STEPS_MAX = 200, EXIT_CRASH = 9, RECORD_SIZE = 100 };
 
@@ -112,8 +113,8 @@ int __wrap_unlinkat(int fd, const char *name, int flags)
 
 /* ---- the store under test ---- */
 
-static char dir[MADE_PATH_SIZE];
-static char path[2 * MADE_PATH_SIZE];
+static char dir[TEST_DIR_SIZE];
+static char path[2 * TEST_DIR_SIZE];
 static char message[512];
 static struct snap_store *store;
 
@@ -620,11 +621,8 @@ START_TEST(each_flipped_byte_is_found)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(snap_store)
 {
-    TCase *tcase = tcase_create("snap_store");
-
-    tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, what_was_taken_is_read_back, 0, KIND_COUNT);
     tcase_add_loop_test(tcase, records_are_visited_in_order, 0, KIND_COUNT);
@@ -647,5 +645,4 @@ int main(void)
     tcase_add_loop_test(tcase, each_failure_leaves_a_whole_snapshot, 0, 2);
     tcase_add_test(tcase, a_crash_at_each_step_leaves_a_whole_snapshot);
     tcase_add_test(tcase, each_flipped_byte_is_found);
-    return run_suite_in_dir("snap_store", tcase);
 }

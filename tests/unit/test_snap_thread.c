@@ -151,14 +151,11 @@ START_TEST(without_a_snapshot_to_take_nobody_looks_at_the_clock)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(snap_thread)
 {
-    TCase *tcase = tcase_create("snap_thread");
-
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, slices_leave_the_disk_to_the_writes);
     tcase_add_test(tcase, after_a_slow_slice_the_pause_is_as_long);
     tcase_add_test(tcase, after_a_disk_that_hung_the_pause_is_a_second);
     tcase_add_test(tcase, without_a_snapshot_to_take_nobody_looks_at_the_clock);
-    return run_suite("snap_thread", tcase);
 }

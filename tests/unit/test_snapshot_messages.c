@@ -194,15 +194,12 @@ START_TEST(only_the_peers_whole_answer_counts)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(snapshot_messages)
 {
-    TCase *tcase = tcase_create("snapshot_messages");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, piece_comes_with_the_whole_offer);
     tcase_add_test(tcase, offer_of_a_stranger_is_refused);
     tcase_add_test(tcase, offer_of_a_term_that_no_election_comes_to_is_refused);
     tcase_add_test(tcase, offer_without_a_configuration_is_refused);
     tcase_add_test(tcase, only_the_peers_whole_answer_counts);
-    return run_suite("snapshot_messages", tcase);
 }

@@ -111,15 +111,11 @@ static void set_up(void)
     spare = (struct spare){0};
 }
 
-int main(void)
+TEST_SUITE(spare)
 {
-    TCase *tcase = tcase_create("spare");
-
     tcase_add_checked_fixture(tcase, set_up, NULL);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, what_was_deleted_is_told_once_and_when_all_is_gone);
     tcase_add_test(tcase, little_that_was_deleted_is_not_worth_it);
     tcase_add_test(tcase, memory_between_what_is_in_use_goes_back);
     tcase_add_test(tcase, process_that_may_not_grow_keeps_its_memory_and_goes_on);
-    return run_suite("spare", tcase);
 }

@@ -63,13 +63,10 @@ START_TEST(without_a_directory_there_is_none)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(spool)
 {
-    TCase *tcase = tcase_create("spool");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_was_put_in_comes_out_anywhere);
     tcase_add_test(tcase, nothing_of_it_has_a_name);
     tcase_add_test(tcase, without_a_directory_there_is_none);
-    return run_suite("spool", tcase);
 }

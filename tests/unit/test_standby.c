@@ -179,10 +179,8 @@ START_TEST(leader_with_a_slow_disk_needs_both_followers)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(standby)
 {
-    TCase *tcase = tcase_create("standby");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, slower_follower_stands_by_until_it_overtakes);
     tcase_add_test(tcase, heartbeats_go_to_the_quickest_whatever_its_log_holds);
@@ -194,5 +192,4 @@ int main(void)
     tcase_add_test(tcase, what_passed_at_once_is_not_owed);
     tcase_add_test(tcase, follower_with_clients_is_sent_to_at_once);
     tcase_add_test(tcase, leader_with_a_slow_disk_needs_both_followers);
-    return run_suite("standby", tcase);
 }

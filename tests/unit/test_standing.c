@@ -65,14 +65,11 @@ START_TEST(log_that_lost_its_end_counts_for_who_may_be_a_member)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(standing)
 {
-    TCase *tcase = tcase_create("standing");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, member_says_what_the_core_says);
     tcase_add_test(tcase, member_that_differs_says_so);
     tcase_add_test(tcase, node_outside_a_cluster_says_what_it_waits_for);
     tcase_add_test(tcase, log_that_lost_its_end_counts_for_who_may_be_a_member);
-    return run_suite("standing", tcase);
 }

@@ -197,10 +197,8 @@ START_TEST(requests_are_judged_by_the_options_that_the_node_started_with)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(status)
 {
-    TCase *tcase = tcase_create("status");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, numbers_are_there_at_once_and_the_rest_when_it_has_changed);
     tcase_add_test(tcase, leader_shows_how_far_the_others_are_now_and_then);
@@ -210,5 +208,4 @@ int main(void)
     tcase_add_test(tcase, leader_is_ready_once_an_entry_of_its_term_is_committed);
     tcase_add_test(tcase, state_that_differs_is_the_reason_before_all_others);
     tcase_add_test(tcase, requests_are_judged_by_the_options_that_the_node_started_with);
-    return run_suite("status", tcase);
 }

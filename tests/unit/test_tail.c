@@ -241,10 +241,8 @@ START_TEST(what_blocks_hold_beside_their_entries_is_bounded_too)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(tail)
 {
-    TCase *tcase = tcase_create("tail");
-
     tcase_add_checked_fixture(tcase, open_tail, close_tail);
     tcase_add_test(tcase, bytes_behind_an_index_are_those_of_the_entries_that_are_held);
     tcase_add_test(tcase, new_tail_knows_only_the_chain_it_goes_on_from);
@@ -259,5 +257,4 @@ int main(void)
     tcase_add_test(tcase, a_block_counts_the_room_that_its_buffer_had);
     tcase_add_test(tcase, a_block_counts_once_and_whole);
     tcase_add_test(tcase, what_blocks_hold_beside_their_entries_is_bounded_too);
-    return run_suite("tail", tcase);
 }

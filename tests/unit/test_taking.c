@@ -244,10 +244,8 @@ START_TEST(one_that_fails_ends_the_node)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(taking)
 {
-    TCase *tcase = tcase_create("taking");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, one_is_taken_of_what_is_applied);
     tcase_add_test(tcase, next_is_taken_after_so_many_entries);
@@ -257,5 +255,4 @@ int main(void)
     tcase_add_test(tcase, none_is_taken_while_another_is_noted_down_or_there_is_no_place);
     tcase_add_test(tcase, without_room_it_is_tried_again_later);
     tcase_add_loop_exit_test(tcase, one_that_fails_ends_the_node, ENDED, 0, 2);
-    return run_suite("taking", tcase);
 }

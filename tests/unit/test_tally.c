@@ -74,14 +74,10 @@ START_TEST(a_reader_beside_the_writer_sees_counts_only_grow)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(tally)
 {
-    TCase *tcase = tcase_create("tally");
-
-    tcase_set_timeout(tcase, 120);
     tcase_add_checked_fixture(tcase, clear, NULL);
     tcase_add_test(tcase, pairs_that_want_one_cell_are_counted_apart);
     tcase_add_test(tcase, pairs_without_room_are_counted_together);
     tcase_add_test(tcase, a_reader_beside_the_writer_sees_counts_only_grow);
-    return run_suite("tally", tcase);
 }

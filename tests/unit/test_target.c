@@ -161,11 +161,8 @@ START_TEST(socket_is_only_for_what_was_judged_and_is_permitted)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(target)
 {
-    TCase *tcase = tcase_create("target");
-
-    tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, origin_is_allowed);
     tcase_add_test(tcase, any_other_address_must_be_listed);
     tcase_add_test(tcase, reserved_address_is_forbidden_even_as_a_listed_origin);
@@ -173,5 +170,4 @@ int main(void)
     tcase_add_test(tcase, connector_can_be_confined_to_loopback);
     tcase_add_test(tcase, confined_connector_resolves_nothing);
     tcase_add_test(tcase, socket_is_only_for_what_was_judged_and_is_permitted);
-    return run_suite("target", tcase);
 }

@@ -55,11 +55,7 @@ START_TEST(node_past_the_last_that_may_be_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(txn_registry)
 {
-    TCase *tcase = tcase_create("txn_registry");
-
-    tcase_set_timeout(tcase, 60); /* with sanitizers */
     tcase_add_test(tcase, node_past_the_last_that_may_be_is_refused);
-    return run_suite("txn_registry", tcase);
 }

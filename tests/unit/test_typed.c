@@ -117,13 +117,11 @@ START_TEST(distance_of_long_texts_stays_inside_them)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(typed)
 {
-    TCase *tcase = tcase_create("typed");
     tcase_add_loop_test(tcase, duration_is_what_people_mean, 0, COUNT(duration_cases));
     tcase_add_loop_test(tcase, size_is_what_people_mean, 0, COUNT(size_cases));
     tcase_add_test(tcase, number_alone_lacks_its_unit);
     tcase_add_test(tcase, distance_counts_slips_of_the_finger);
     tcase_add_test(tcase, distance_of_long_texts_stays_inside_them);
-    return run_suite("typed", tcase);
 }

@@ -147,10 +147,8 @@ START_TEST(disk_that_does_not_answer_is_not_alive)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(view)
 {
-    TCase *tcase = tcase_create("view");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, numbers_are_of_this_moment_and_the_rest_of_its_version);
     tcase_add_test(tcase, leader_that_is_silent_makes_a_node_unready_without_a_turn_of_its_own);
@@ -161,5 +159,4 @@ int main(void)
     tcase_add_test(tcase, node_that_lags_is_not_ready);
     tcase_add_test(tcase, loop_that_does_not_turn_is_not_alive);
     tcase_add_test(tcase, disk_that_does_not_answer_is_not_alive);
-    return run_suite("view", tcase);
 }

@@ -272,10 +272,8 @@ START_TEST(stop_answers_every_wait_with_what_is_there)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(waits)
 {
-    TCase *tcase = tcase_create("waits");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, change_ends_the_wait_in_the_turn_that_applies_it);
     tcase_add_test(tcase, wait_ends_at_its_time_and_not_before);
@@ -288,5 +286,4 @@ int main(void)
     tcase_add_test(tcase, wait_of_a_client_that_went_before_it_began_never_begins);
     tcase_add_test(tcase, crowd_is_woken_over_several_turns);
     tcase_add_test(tcase, stop_answers_every_wait_with_what_is_there);
-    return run_suite("waits", tcase);
 }

@@ -495,12 +495,9 @@ START_TEST(wakes_whom_looking_at_every_watcher_would_wake)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(watch)
 {
-    TCase *tcase = tcase_create("watch");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, change_of_a_key_wakes_its_watcher_once);
     tcase_add_test(tcase, write_that_changes_nothing_wakes_nobody);
     tcase_add_test(tcase, deletion_wakes_the_watcher_of_the_key);
@@ -520,5 +517,4 @@ int main(void)
     tcase_add_test(tcase, deletion_whose_tombstone_was_given_up_still_wakes);
     tcase_add_test(tcase, state_that_takes_the_place_of_another_wakes_whom_it_concerns);
     tcase_add_loop_test(tcase, wakes_whom_looking_at_every_watcher_would_wake, 0, 4);
-    return run_suite("watch", tcase);
 }

@@ -340,17 +340,13 @@ static void add_faults(TCase *tcase)
     tcase_add_test_raise_signal(tcase, encoding_an_answer_of_no_status_aborts, SIGABRT);
 }
 
-int main(void)
+TEST_SUITE(wire_admin)
 {
-    TCase *tcase = tcase_create("wire_admin");
-
     tcase_add_checked_fixture(tcase, open_all, close_all);
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, a_request_is_read_back_as_it_was_written, 0, 5);
     tcase_add_test(tcase, a_request_without_target_and_body_is_read_back);
     tcase_add_test(tcase, the_longest_target_and_any_bytes_are_read_back);
     tcase_add_loop_test(tcase, an_answer_is_read_back_as_it_was_written, 0, 5);
     tcase_add_loop_test(tcase, an_answer_of_every_status_is_read_back, 0, RK_STATUS_COUNT);
     add_faults(tcase);
-    return run_suite("wire_admin", tcase);
 }

@@ -97,10 +97,7 @@ START_TEST(every_example_is_a_message)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(wire_docs)
 {
-    TCase *tcase = tcase_create("wire_docs");
-
     tcase_add_test(tcase, every_example_is_a_message);
-    return run_suite("wire_docs", tcase);
 }

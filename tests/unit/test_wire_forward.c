@@ -342,16 +342,12 @@ static void add_faults(TCase *tcase)
     tcase_add_test_raise_signal(tcase, encoding_a_result_past_its_limit_aborts, SIGABRT);
 }
 
-int main(void)
+TEST_SUITE(wire_forward)
 {
-    TCase *tcase = tcase_create("wire_forward");
-
     tcase_add_checked_fixture(tcase, open_all, close_all);
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, a_batch_is_read_back_as_it_was_written, 0, 4);
     tcase_add_test(tcase, an_answer_is_read_back_as_it_was_written);
     tcase_add_loop_test(tcase, a_read_index_is_read_back_as_it_was_written, 0, RK_STATUS_COUNT);
     tcase_add_loop_test(tcase, statuses_keep_their_numbers, 0, RK_STATUS_COUNT);
     add_faults(tcase);
-    return run_suite("wire_forward", tcase);
 }

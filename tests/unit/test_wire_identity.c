@@ -163,10 +163,8 @@ START_TEST(an_identity_cut_short_anywhere_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(wire_identity)
 {
-    TCase *tcase = tcase_create("wire_identity");
-
     tcase_add_checked_fixture(tcase, open_all, close_all);
     tcase_add_test(tcase, an_identity_is_read_back_as_it_was_written);
     tcase_add_test(tcase, a_node_of_no_cluster_may_say_so);
@@ -175,5 +173,4 @@ int main(void)
     tcase_add_test(tcase, an_address_with_blanks_or_control_bytes_is_refused);
     tcase_add_test(tcase, a_text_past_its_limit_is_refused);
     tcase_add_test(tcase, an_identity_cut_short_anywhere_is_refused);
-    return run_suite("wire_identity", tcase);
 }

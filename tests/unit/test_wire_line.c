@@ -247,16 +247,12 @@ START_TEST(a_numeral_that_does_not_fit_is_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(wire_line)
 {
-    TCase *tcase = tcase_create("wire_line");
-
     tcase_add_checked_fixture(tcase, set_up, NULL);
-    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, it_takes_what_jansson_takes_and_reads_the_same);
     tcase_add_test(tcase, escapes_are_for_values_only);
     tcase_add_test(tcase, more_members_than_a_line_may_have_are_refused);
     tcase_add_test(tcase, members_are_found_in_any_order);
     tcase_add_test(tcase, a_numeral_that_does_not_fit_is_refused);
-    return run_suite("wire_line", tcase);
 }

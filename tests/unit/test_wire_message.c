@@ -617,17 +617,13 @@ static void add_faults(TCase *tcase)
     tcase_add_test_raise_signal(tcase, encoding_a_count_that_does_not_fit_aborts, SIGABRT);
 }
 
-int main(void)
+TEST_SUITE(wire_message)
 {
-    TCase *tcase = tcase_create("wire_message");
-
     tcase_add_checked_fixture(tcase, open_all, close_all);
-    tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, every_message_is_read_back_as_it_was_written, RAFT_VOTE_REQUEST,
                         RAFT_TIMEOUT_NOW + 1);
     tcase_add_loop_test(tcase, an_append_is_read_back_with_every_entry, 0, 5);
     tcase_add_test(tcase, a_vote_request_looks_as_documented);
     tcase_add_test(tcase, requests_have_paths);
     add_faults(tcase);
-    return run_suite("wire_message", tcase);
 }

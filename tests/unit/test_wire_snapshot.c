@@ -157,10 +157,8 @@ START_TEST(other_messages_are_refused)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(wire_snapshot)
 {
-    TCase *tcase = tcase_create("wire_snapshot");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, an_offer_is_read_back_as_it_was_written);
     tcase_add_test(tcase, an_offer_without_a_piece_is_read_back);
@@ -171,5 +169,4 @@ int main(void)
     tcase_add_test(tcase, a_configuration_cut_short_is_refused);
     tcase_add_test_raise_signal(tcase, no_piece_past_the_end_is_written, SIGABRT);
     tcase_add_test(tcase, other_messages_are_refused);
-    return run_suite("wire_snapshot", tcase);
 }

@@ -181,10 +181,8 @@ START_TEST(leader_waits_with_its_own_addresses_for_a_change_under_way)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(write_down)
 {
-    TCase *tcase = tcase_create("write_down");
-
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, newcomer_is_written_down_with_its_incarnation_and_address);
     tcase_add_test(tcase, only_a_leader_whose_term_is_committed_writes_down);
@@ -195,5 +193,4 @@ int main(void)
     tcase_add_test(tcase, leader_writes_its_own_addresses_down_where_they_changed);
     tcase_add_test(tcase, leader_writes_its_own_incarnation_down_where_it_is_missing);
     tcase_add_test(tcase, leader_waits_with_its_own_addresses_for_a_change_under_way);
-    return run_suite("write_down", tcase);
 }

@@ -437,10 +437,8 @@ START_TEST(who_leads_no_more_gathers_nothing)
 }
 END_TEST
 
-int main(void)
+TEST_SUITE(writes)
 {
-    TCase *tcase = tcase_create("writes");
-
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, leader_proposes_all_that_wait_at_once);
     tcase_add_test(tcase, leader_whose_term_has_not_committed_proposes_nothing);
@@ -462,5 +460,4 @@ int main(void)
     tcase_add_test(tcase, small_batch_goes_when_it_has_grown);
     tcase_add_test(tcase, small_batch_does_not_wait_for_a_slow_commit);
     tcase_add_test(tcase, who_leads_no_more_gathers_nothing);
-    return run_suite("writes", tcase);
 }
