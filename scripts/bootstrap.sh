@@ -1,17 +1,22 @@
 #!/bin/sh
-# bootstrap.sh [clients|bench|ci] -- installs what building and testing on Debian 12 need, and says what.
-# Quick when nothing is missing. Servers that it installs are not started, now or at the next boot.
-#   clients   also the stock programs that make check-clients drives
+# bootstrap.sh [build|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
+# Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
+#   build     only what the build and scripts/simulate_cluster.sh need
+#   clients   also the third-party programs that make check-clients runs
 #   bench     also etcd, unbound and the load generators
-#   ci        also the clients, the second compiler and the linters
+#   ci        also the clients, clang and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-build='autoconf automake make gcc libc6-dev pkg-config libsqlite3-dev libmicrohttpd-dev
-    libcurl4-openssl-dev libgnutls28-dev libjansson-dev zlib1g-dev'
-check='check universal-ctags clang-format mandoc shellcheck binutils curl jq openssl python3
-    python3-yaml python3-consul python3-dnspython iproute2 valgrind'
-ci='clang libclang-rt-14-dev xz-utils zsh fish clang-tidy flake8 eslint node-v8-compile-cache
+build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
+    libcurl4-openssl-dev libgnutls28-dev libjansson-dev zlib1g-dev check curl jq'
+check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-yaml python3-consul
+    python3-dnspython iproute2 e2fsprogs valgrind'
+# scripts/check-format needs clang-format 14, which later releases do not have.
+if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
+    check="$check clang-format"
+fi
+ci='clang libclang-rt-dev git procps xz-utils zsh fish clang-tidy flake8 eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container'
 clients='bind9-dnsutils knot-dnsutils dnsmasq-base haproxy nginx patroni'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk'
@@ -19,16 +24,17 @@ bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk'
 command -v npm >/dev/null || clients="$clients nodejs npm"
 
 command -v dpkg-query >/dev/null || {
-    echo "bootstrap.sh: not Debian; see README.md for what is needed" >&2
+    echo "bootstrap.sh: not Debian; docs/installing.md lists the packages to install" >&2
     exit 0
 }
 # shellcheck disable=SC2086 # lists of words
 case ${1:-} in
 '') missing=$(packages_missing $build $check) ;;
+build) missing=$(packages_missing $build) ;;
 clients) missing=$(packages_missing $build $check $clients) ;;
 bench) missing=$(packages_missing $build $check $bench) ;;
 ci) missing=$(packages_missing $build $check $clients $ci) ;;
-*) die "usage: bootstrap.sh [clients|bench|ci]" ;;
+*) die "usage: bootstrap.sh [build|clients|bench|ci]" ;;
 esac
 [ -n "$missing" ] || exit 0
 
@@ -68,10 +74,10 @@ done
 [ -z "$servers" ] || servers_hold_back
 
 say "installing $missing"
-export DEBIAN_FRONTEND=noninteractive
 $sudo apt-get update -q
 # shellcheck disable=SC2086
-$sudo apt-get -o DPkg::Lock::Timeout=300 install -q -y --no-install-recommends $missing
+$sudo env DEBIAN_FRONTEND=noninteractive \
+    apt-get -o DPkg::Lock::Timeout=300 install -q -y --no-install-recommends $missing
 for server in $servers; do
     server_disable "$server" || say "$server could not be disabled: it may start at the next boot"
 done

@@ -1,6 +1,6 @@
 #!/bin/sh
-# package.sh [--build DIR] [--output DIR] [--suffix TEXT] -- makes raftkv_VERSION_ARCH.deb on Debian 12, from a
-# clone or the tarball. Any user may run it; it installs nothing, and says what is missing.
+# package.sh [--build DIR] [--output DIR] [--suffix TEXT] -- makes raftkv_VERSION_ARCH.deb on Debian 12 or 13,
+# from a clone or the tarball. Any user may run it; it installs nothing, and says what is missing.
 #
 #   --build DIR     packs what is built in DIR; without it, all is built anew with Debian's flags
 #   --output DIR    where the package goes; the default is the current directory
@@ -42,7 +42,7 @@ arguments_check() {
 tools_check() {
     command -v dpkg-query >/dev/null || die "this needs Debian"
     # shellcheck disable=SC2046 # a list of words
-    missing=$(packages_missing debhelper gcc libc6-dev pkg-config \
+    missing=$(packages_missing debhelper gcc libc6-dev pkgconf \
         $(grep -oE '[a-z0-9-]+-dev\b' "$top/deploy/debian/control"))
     [ -z "$missing" ] || die "first run: apt-get install $missing"
 }
@@ -53,8 +53,9 @@ source_time() {
 }
 
 changelog() {
-    printf 'raftkv (%s) bookworm; urgency=medium\n\n  * See /usr/share/doc/raftkv/CHANGELOG.md.\n\n -- %s  %s\n' \
-        "$version" "$maintainer" "$(date -u -R -d "@${SOURCE_DATE_EPOCH:-$(source_time)}")"
+    codename=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+    printf 'raftkv (%s) %s; urgency=medium\n\n  * See /usr/share/doc/raftkv/CHANGELOG.md.\n\n -- %s  %s\n' \
+        "$version" "${codename:-unstable}" "$maintainer" "$(date -u -R -d "@${SOURCE_DATE_EPOCH:-$(source_time)}")"
 }
 
 lay_out() {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# simulate_cluster.sh [--keep] [--tls] -- from a bare Debian 12 to a three-node cluster that takes writes,
+# simulate_cluster.sh [--keep] [--tls] -- from a bare Debian 12 or 13 to a three-node cluster that takes writes,
 # loses its leader to kill -9 under load, and goes on with every acknowledged write; then proves it
 # by reading everything back from every node. A service that was registered at the killed leader is found
 # at the others. Exit 0: all of it held. Leaves nothing behind but build/; with --keep the cluster stays
@@ -19,7 +19,7 @@ for argument; do
     esac
 done
 
-scripts/bootstrap.sh
+scripts/bootstrap.sh build
 tree_build
 set +e # from here on, what fails says so itself
 export RK_BUILD=$PWD/build
