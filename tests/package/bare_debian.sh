@@ -1,25 +1,41 @@
 #!/bin/bash
-# bare_debian.sh [--check] [--folder DIR] -- a user's first hour on a bare Debian 12, made by debootstrap from
-# this machine's mirror. In one copy of it, "builder", scripts/simulate_cluster.sh installs, builds and runs, and
-# the package is made of that build. Another, "target", has no compiler; it boots its own systemd without a
-# network, and runs installed.sh. Ends with "N passed, N failed, N skipped".
+# bare_debian.sh [--release 12|13] [--http|--check|--arm64] [--folder DIR] -- tests this tree on a minimal Debian
+# system, which debootstrap installs from the host's mirror. Ends with "N passed, N failed, N skipped".
 #
-#   --check         scripts/check.sh runs in the builder too
-#   --folder DIR    both are kept there and used again; without it they are in memory, some 2 GB
+# One copy of the system, "builder", runs scripts/simulate_cluster.sh, plain and with TLS, and builds the package.
+# Another, "target", has no compiler; it boots its own systemd without a network and runs installed.sh.
 #
-# CONFIGURE_FLAGS go to the build. Skipped without root, a mirror, debootstrap or systemd-container. All runs in
-# mount and pid namespaces that end with this script, however it ends.
+#   --release N     the Debian release, independent of the host's; the default is 12
+#   --http          also runs the HTTP, TLS and contract tests (make check-http)
+#   --check         also runs scripts/check.sh
+#   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
+#   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2 GB of memory
+#
+# CONFIGURE_FLAGS are passed to configure. The test is skipped without root, a mirror, debootstrap or
+# systemd-container. Everything runs in mount and PID namespaces that end with this script.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source-path=SCRIPTDIR source=../../scripts/lib.sh
 . "$here/../../scripts/lib.sh"
 
-export WITH_CHECK='' FOLDER='' MIRROR='' CGROUP='' WORK=''
+usage="usage: bare_debian.sh [--release 12|13] [--http|--check|--arm64] [--folder DIR]"
+export CODENAME=bookworm MODE='' FOLDER='' MIRROR='' CGROUP='' WORK=''
 while [ $# -gt 0 ]; do
     case $1 in
-    --check) WITH_CHECK=yes ;;
+    --release)
+        shift
+        case ${1:-} in
+        12) CODENAME=bookworm ;;
+        13) CODENAME=trixie ;;
+        *) die "--release must be 12 or 13" ;;
+        esac
+        ;;
+    --http | --check | --arm64)
+        [ -z "$MODE" ] || die "$usage"
+        MODE=${1#--}
+        ;;
     --folder) FOLDER=$(realpath -e -- "${2:?--folder needs a directory}") && shift || exit 1 ;;
-    *) die "usage: bare_debian.sh [--check] [--folder DIR]" ;;
+    *) die "$usage" ;;
     esac
     shift
 done
@@ -31,12 +47,12 @@ skip() {
 
 mirror_find() {
     # shellcheck disable=SC2016 # apt fills it in
-    MIRROR=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Codename: bookworm' | head -n 1)
-    [ -n "$MIRROR" ] || skip "apt knows no mirror of Debian 12; apt-get update may help"
+    MIRROR=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | head -n 1)
+    [ -n "$MIRROR" ] || skip "apt knows no Debian mirror; apt-get update may help"
     eval "$(apt-config shell http_proxy Acquire::http::Proxy)"
     export http_proxy
-    /usr/lib/apt/apt-helper download-file "${MIRROR}dists/bookworm/InRelease" "$WORK/release" &>/dev/null ||
-        skip "the mirror does not answer"
+    /usr/lib/apt/apt-helper download-file "${MIRROR}dists/$CODENAME/InRelease" "$WORK/release" &>/dev/null ||
+        skip "the mirror does not serve $CODENAME"
 }
 
 # Below our own: the systemd that is booted sees and manages only this one.
@@ -60,7 +76,7 @@ clean_up() {
 }
 
 [ "$(id -u)" -eq 0 ] || skip "needs root"
-for tool in apt-get debootstrap systemd-nspawn pkill; do
+for tool in apt-get debootstrap systemd-nspawn ip pkill; do
     command -v $tool >/dev/null || skip "needs $tool"
 done
 unshare --mount --pid --net --cgroup --fork true || skip "namespaces cannot be made here"

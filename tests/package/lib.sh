@@ -4,7 +4,7 @@
 # step FUNCTION: runs it up to its first command that fails, and says "ok" or "FAIL", into the file RESULTS too;
 # after a failure, its last commands and their output. Not to be called in a condition, which turns `set -e` off.
 step() {
-    local log since=$SECONDS result=ok
+    local log counts since=$SECONDS result=ok
     log=$(mktemp -p "${RESULTS%/*}")
     (
         set -ex
@@ -12,8 +12,9 @@ step() {
     ) &>"$log" </dev/null
     # shellcheck disable=SC2181 # see above
     [ $? -eq 0 ] || result=FAIL
-    echo "$result $1, $((SECONDS - since)) s" | tee -a "$RESULTS"
-    [ $result = ok ] || tail -n 30 "$log" | cut -c 1-300 | sed 's/^/    /'
+    counts=$(grep -xE '[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped' "$log" | tail -n 1)
+    echo "$result $1, $((SECONDS - since)) s${counts:+ ($counts)}" | tee -a "$RESULTS"
+    [ $result = ok ] || tail -n 100 "$log" | cut -c 1-300 | sed 's/^/    /'
 }
 
 # `set -e` does not look at a command behind `!`.

@@ -1,0 +1,23 @@
+#!/bin/sh
+# arm64.sh -- cross-compiles the tree for arm64 in build-arm64/ and runs the unit tests, which include the golden
+# data files, under qemu-user. `make check-arm64` runs it in a chroot that has the toolchain and the libraries.
+# The emulator is called explicitly, so no binfmt_misc registration is needed.
+set -eu
+cd "$(dirname "$0")/../.."
+. scripts/lib.sh
+
+[ -x configure ] || autoreconf -fi
+mkdir -p build-arm64
+cd build-arm64
+# shellcheck disable=SC2086 # a list of flags
+../configure -q --build="$(uname -m)-linux-gnu" --host=aarch64-linux-gnu --enable-werror CFLAGS=-O2 ${CONFIGURE_FLAGS:-}
+
+# The default CPU has pointer authentication, which is very slow to emulate.
+export QEMU_CPU=neoverse-n1
+status=0
+tests_forget .
+# shellcheck disable=SC2016 # make expands it
+quietly check.log make -s -k -j"$(cores)" check LOG_COMPILER=qemu-aarch64 \
+    check_LIBRARIES= check_PROGRAMS='$(unit_programs)' TESTS='$(unit_programs)' || status=1
+tests_count . | awk -v status=$status '{ print $1 " passed, " ($2 ? $2 : status) " failed, " $3 " skipped" }'
+exit $status
