@@ -53,6 +53,7 @@ def main():
     build = os.path.abspath(sys.argv[1])
     npm_install(build)  # while the user's proxy is still set
     environment_prepare()
+    os.environ["RAFTKV_ELECTION_TIMEOUT"] = "2s"  # a busy machine must not cause an election
     with Registry(build) as cluster:
         counts = collections.Counter(outcome_of(test, cluster) for test in tests)
     print(", ".join(f"{counts[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped")))

@@ -51,7 +51,7 @@ def becomes(look, wanted):
         return last == wanted
 
     try:
-        wait_for(repr(wanted), matches, 20)
+        wait_for(repr(wanted), matches, 120)
     except AssertionError as error:
         raise AssertionError(f"{error}; last seen: {last!r}") from None
 

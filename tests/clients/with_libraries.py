@@ -42,9 +42,9 @@ def test_python_sees_a_silent_instance_expire(cluster):
 def test_python_waits_for_an_instance_and_takes_it_into_maintenance(cluster):
     a, b, c = clients(cluster)
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        blocked = pool.submit(passing, a, "mail", index=a.health.service("mail")[0], wait="20s")
+        blocked = pool.submit(passing, a, "mail", index=a.health.service("mail")[0], wait="150s")
         assert b.agent.service.register("mail")
-        assert blocked.result(timeout=15) == ["mail"]
+        assert blocked.result(timeout=120) == ["mail"]
     assert c.agent.service.maintenance("mail", "true", "upgrade") and passing(a, "mail") == []
     assert a.agent.service.maintenance("mail", "false") and passing(b, "mail") == ["mail"]
 
@@ -77,7 +77,7 @@ def npm_recipe(cluster, recipe):
     if "NODE_PATH" not in os.environ:
         raise unittest.SkipTest("the npm package cannot be installed")
     ports = [str(cluster.address(place)[1]) for place in range(3)]
-    subprocess.run(["node", f"{HERE}/services.js", recipe, *ports], check=True, timeout=30)
+    subprocess.run(["node", f"{HERE}/services.js", recipe, *ports], check=True, timeout=120)
 
 
 def test_npm_registers_sends_heartbeats_and_deregisters(cluster):

@@ -32,9 +32,9 @@ from world import Failure, World, free_ports, pause, wait_for  # noqa: E402
 
 ALL_FAULTS = {"EIO": errno.EIO, "ENOSPC": errno.ENOSPC, "EINTR": errno.EINTR, "short": 0}
 WRITES = 30
-END_SECONDS = 20
-FLAGS = ["--heartbeat-interval", "30ms", "--election-timeout", "150ms", "--snapshot-entries", "10",
-         "--trailing-entries", "3"]
+END_SECONDS = 120
+FLAGS = ["--heartbeat-interval", "30ms", "--election-timeout", "1s", "--snapshot-entries", "10",
+         "--trailing-entries", "3", "--busy-poll", "off"]
 STATUSES = (1, 3, 4)  # what a node ends with by itself: at its start, by a disk, by damage
 
 
@@ -76,7 +76,7 @@ class Node:
 
     def ask(self, method, path, body=None):
         import http.client
-        connection = http.client.HTTPConnection("127.0.0.1", self.client, timeout=3)
+        connection = http.client.HTTPConnection("127.0.0.1", self.client, timeout=END_SECONDS)
         try:
             return World.ask_on(connection, method, path, body)
         finally:

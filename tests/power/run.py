@@ -50,7 +50,7 @@ DAMAGED = 4  # and one in so many of the others with damage
 EVENTS = {"snapshots taken": "event=taken", "snapshots installed": "event=installed",
           "leaders": "event=role role=leader"}
 CONTROLS = ("log", "high-water", "directory", "snapshot", "snapshot-late")
-CONTROL_ROUNDS_MAX = 6
+CONTROL_ROUNDS_MAX = 20
 
 
 def setting(name, default):

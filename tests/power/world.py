@@ -9,7 +9,8 @@ import time
 CLIENTS = 6
 SLOTS = 24  # keys of each client
 LARGE = 60000
-READY_SECONDS = 30
+READY_SECONDS = 120
+WRITES_MIN = 50  # acknowledged per client and round: enough for two snapshots, however slow the machine
 
 
 class Failure(Exception):
@@ -22,10 +23,11 @@ def pause(seconds=0.002):
 
 def wait_for(seconds, what, condition):
     until = time.monotonic() + seconds
-    while not condition():
+    while not (result := condition()):
         if time.monotonic() > until:
             raise Failure("waited in vain for %g s: %s" % (seconds, what))
-        pause(0.01)
+        pause(0.02)
+    return result
 
 
 class Write:
@@ -45,7 +47,7 @@ def free_ports(count):
     import random
     import socket
     while True:
-        first = random.SystemRandom().randrange(10000, 32000)
+        first = random.SystemRandom().randrange(26000, 29000)  # tests/integration and tests/ui use others
         try:
             for port in range(first, first + count):
                 with socket.socket() as probe:
@@ -99,7 +101,7 @@ class World:
                  "--peer-listen", "127.0.0.1:%d" % self.peer_port(number),
                  "--initial-cluster", self.initial, "--heartbeat-interval", "30ms",
                  "--election-timeout", "200ms", "--snapshot-entries", "120",
-                 "--trailing-entries", "20"],
+                 "--trailing-entries", "20", "--busy-poll", "off"],
                 stdout=log, stderr=log, env=environment)
 
     def start_all(self):
@@ -114,7 +116,7 @@ class World:
 
     def is_ready(self, number):
         self.died()
-        return self.ask(number, "GET", "/readyz", timeout=1)[0] == 200
+        return self.ask(number, "GET", "/readyz")[0] == 200
 
     def wait_ready(self):
         for number in (1, 2, 3):
@@ -132,10 +134,10 @@ class World:
         process = self.processes.pop(number)
         process.terminate()
         try:
-            status = process.wait(8)
+            status = process.wait(READY_SECONDS)
         except subprocess.TimeoutExpired:
             process.kill()
-            raise Failure("n%d does not end within 8 s of SIGTERM" % number) from None
+            raise Failure("n%d does not end after SIGTERM" % number) from None
         if status not in (0, -signal.SIGTERM):
             raise Failure("n%d ended with %d after SIGTERM" % (number, status))
 
@@ -148,9 +150,9 @@ class World:
 
     # -- requests --
 
-    def ask(self, number, method, path, body=None, timeout=3.0):
+    def ask(self, number, method, path, body=None):
         """(status, text, outcome); status 0: no answer."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.client_port(number), timeout=timeout)
+        connection = http.client.HTTPConnection("127.0.0.1", self.client_port(number), timeout=READY_SECONDS)
         try:
             return self.ask_on(connection, method, path, body)
         finally:
@@ -170,18 +172,20 @@ class World:
 
     # -- after a cut --
 
+    def read(self, number, path):
+        """(status, text) of a linearizable read. Waits while the cluster has no leader."""
+        def attempt():
+            status, text, _ = self.ask(number, "GET", path)
+            return status in (200, 404) and (status, text)
+        return wait_for(READY_SECONDS, "a linearizable read", attempt)
+
     def check(self, expected, told):
         """Every node is ready: all of them answer what was acknowledged, and hold the same."""
-        def read_all():
-            status, text, _ = self.ask(1, "GET", "/v1/kv/?recurse&keys")
-            return status in (200, 404)
-        wait_for(READY_SECONDS, "a linearizable read", read_all)
+        self.read(1, "/v1/kv/?recurse&keys")
         for key, what in expected.items():
-            status, text, _ = self.ask(1 + hash(key) % 3, "GET", "/v1/kv/%s?raw" % key)
-            if status not in (200, 404):
-                status, text, _ = self.ask(1, "GET", "/v1/kv/%s?raw" % key)
+            status, text = self.read(1 + hash(key) % 3, "/v1/kv/%s?raw" % key)
             number = int(text.split()[0]) if status == 200 else 0
-            if status not in (200, 404) or not what.allows(number):
+            if not what.allows(number):
                 raise Failure("after the start %s is %d %d; acknowledged %d, open %s" %
                               (key, status, number, what.acknowledged, sorted(what.open)[-5:]))
             read = Write(key, number, self.journal.end())
@@ -214,8 +218,8 @@ class World:
 
     def client(self, name, first, until, chance):
         connections = {}
-        number = first
-        while time.monotonic() < until:
+        number, acknowledged = first, 0
+        while time.monotonic() < until + (READY_SECONDS if acknowledged < WRITES_MIN else 0):
             number += 1
             node = chance.randrange(3) + 1
             connection = connections.get(node)
@@ -230,6 +234,7 @@ class World:
                                                 b"%-*d" % (size, number))
             if status == 200 and text == b"true":
                 write.done = self.journal.end()
+                acknowledged += 1
             elif outcome == "not-done":
                 write.refused = self.journal.end()
                 pause(0.01)

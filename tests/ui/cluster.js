@@ -7,7 +7,8 @@ const children = require('./children');
 const { until } = require('./wait');
 
 // Below the ports that the system hands out, so that no connection takes one while its node is down.
-let nextPort = 10000 + Math.floor(Math.random() * 20000);
+// tests/integration and tests/power use the ports below 29000.
+let nextPort = 29000 + Math.floor(Math.random() * 3000);
 
 function freeAddress() {
   const port = nextPort++;
@@ -84,7 +85,7 @@ async function startCluster(size, flags = []) {
     members.push(new Member(`node${i}`, await freeAddress(), await freeAddress()));
   }
   const initial = members.map(({ name, peer }) => `${name}=${peer}`).join();
-  members.forEach((member) => member.start(['--initial-cluster', initial, '--election-timeout', '1500ms', ...flags]));
+  members.forEach((member) => member.start(['--initial-cluster', initial, '--election-timeout', '2s', ...flags]));
   await Promise.all(members.map((member) => until(`${member.name} is ready`, () => isReady(member))));
   return members;
 }

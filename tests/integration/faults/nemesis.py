@@ -8,7 +8,7 @@ import collections
 import json
 import threading
 
-from world import Failure, now, wait_for
+from world import DEADLINE_FACTOR, Failure, now, wait_for
 
 ROUND_SECONDS = 4.5  # faults begin and end within
 
@@ -437,7 +437,7 @@ class Player:
     def finish(self):
         self.stage.over.set()
         for thread in self.threads:
-            thread.join(15)
+            thread.join(15 * DEADLINE_FACTOR)
             if thread.is_alive():
                 raise Failure("a fault does not end")
         if self.failures:

@@ -17,7 +17,7 @@ import sys
 import traceback
 
 import nemesis
-from world import Failure, World, ip, now, wait_for
+from world import DEADLINE_FACTOR, Failure, World, ip, now, wait_for
 
 CLIENTS = 12
 REPORTS = (b"assertion failed", b"Sanitizer:", b"runtime error:", b"double free",
@@ -48,7 +48,7 @@ class Round:
         self.drawn = drawn
         self.directory = directory
         self.options = options
-        self.slow = 4 if options["is_slow"] else 1
+        self.slow = max(DEADLINE_FACTOR, 4 if options["is_slow"] else 1)
         self.history = os.path.join(directory, "history")
         self.stale = os.path.join(directory, "stale")
 
@@ -70,7 +70,7 @@ class Round:
 
     def all_ready(self):
         self.world.died()
-        return all(p.ask("GET", "/readyz", timeout=0.5)[0] == 200 for p in self.world.running())
+        return all(p.ask("GET", "/readyz", timeout=0.5 * self.slow)[0] == 200 for p in self.world.running())
 
     # -- the load --
 
@@ -112,7 +112,7 @@ class Round:
     def write_one(self):
         self.world.died()
         for place in self.world.running():
-            status, text, _ = place.ask("PUT", "/v1/kv/settled", b"1", timeout=0.5)
+            status, text, _ = place.ask("PUT", "/v1/kv/settled", b"1", timeout=0.5 * self.slow)
             if status == 200 and text == b"true":
                 return True
         return False

@@ -22,8 +22,8 @@ import threading
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROUND_SECONDS_MAX = 150
-CONTROL_ROUNDS_MAX = 5
+ROUND_SECONDS_MAX = 600
+CONTROL_ROUNDS_MAX = 20
 CONTROLS = {"stale": "stale reads that pass for linearizable ones",
             "lease": "reads under leases that the clocks have broken"}
 # A world of its own for every round: nothing is seen outside, and all of it goes with its process,

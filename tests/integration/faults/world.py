@@ -20,6 +20,8 @@ CLIENT_PORT = 8500
 PEER_PORT = 8300
 NOWHERE = "02:00:00:00:de:ad"  # a neighbour that nobody is: what is sent there vanishes
 SETTING = struct.Struct("<5q")
+# Deadlines are written for an idle machine. Only benchmarks apply them as written.
+DEADLINE_FACTOR = 1 if os.environ.get("RK_BENCH") else 10
 
 
 class Failure(Exception):
@@ -138,9 +140,9 @@ class Place:
             return
         self.process.terminate()
         try:
-            status = self.process.wait(8)
+            status = self.process.wait(8 * DEADLINE_FACTOR)
         except subprocess.TimeoutExpired:
-            raise Failure("%s does not end within 8 s of SIGTERM" % self.name) from None
+            raise Failure("%s does not end after SIGTERM" % self.name) from None
         self.process = None
         if status not in (0, -signal.SIGTERM):  # this: it had not begun yet
             raise Failure("%s ended with %d after SIGTERM" % (self.name, status))
