@@ -36,6 +36,12 @@ class Game:
         print("fault: " + text, flush=True)
         return {"ok": False}
 
+    def publish(self, name, count):
+        """Writes a count to a file that the test script polls."""
+        with open(f"{self.directory}/.{name}", "w", encoding="ascii") as file:
+            file.write(str(count))
+        os.replace(f"{self.directory}/.{name}", f"{self.directory}/{name}")
+
     # -- holders --
 
     def enter(self, it):
@@ -50,9 +56,8 @@ class Game:
         self.holders[what][who] = it["until"]
         self.counts[f"{what} {it['client']}"] += 1
         self.tenures += 1
-        with open(self.directory + "/.tenures", "w", encoding="ascii") as file:
-            file.write(str(self.tenures))
-        os.replace(self.directory + "/.tenures", self.directory + "/tenures")
+        self.publish("tenures", self.tenures)
+        self.publish(f"{what}-{it['client']}", self.counts[f"{what} {it['client']}"])
         return {"ok": True}
 
     def write(self, it):
@@ -97,9 +102,7 @@ class Game:
             watcher, key, knows, value = self.missing(it["values"])[0]
             return self.fault(f"{watcher} knows {knows!r} of {key}, after {it['within_s']} s not {value!r}")
         self.counts["changes"] += it["changes"]
-        with open(self.directory + "/.changes", "w", encoding="ascii") as file:
-            file.write(str(self.counts["changes"]))
-        os.replace(self.directory + "/.changes", self.directory + "/changes")
+        self.publish("changes", self.counts["changes"])
         return {"ok": True}
 
     def say(self, it):

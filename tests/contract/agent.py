@@ -49,7 +49,7 @@ def snapshot(site):
     check(saved.body[:2] == b"\x1f\x8b" and saved.index >= 1, "gzip and index")
     site.delete("", "recurse").is_true()
     site.put("c66/watched", "x").is_true()
-    watch = site.watch(f"kv/c66/watched?index={site.get('c66/watched').index}&wait=60s")
+    watch = site.watch(f"kv/c66/watched?index={site.get('c66/watched').index}&wait=10m")
     watch.sleeps_for(0.05)
     restored = site.ask("PUT", "snapshot", saved.body, chunked=True)
     same((restored.status, restored.body), (200, b""), str(restored))

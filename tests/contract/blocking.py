@@ -20,7 +20,7 @@ def short_wait(site):
 def wakes(site):
     site.put("c23", "old").is_true()
     before = site.get("c23").index
-    watch = site.watch(f"kv/c23?index={before}&wait=30s")
+    watch = site.watch(f"kv/c23?index={before}&wait=10m")
     watch.sleeps_for(0.05)
     site.put("c23", "new").is_true()
     answer = watch.result()
@@ -32,7 +32,7 @@ def wakes(site):
 def creation(site):
     site.delete("c24").is_true()
     before = site.get("c24").index
-    watch = site.watch(f"kv/c24?index={before}&wait=30s")
+    watch = site.watch(f"kv/c24?index={before}&wait=10m")
     watch.sleeps_for(0.05)
     site.put("c24", "x").is_true()
     check(watch.result().entry() and watch.answer.index > before, "index")
@@ -42,7 +42,7 @@ def creation(site):
 def empty_prefix(site):
     site.delete("c25/", "recurse").is_true()
     before = site.get("c25/", "recurse").index
-    watch = site.watch(f"kv/c25/?recurse&index={before}&wait=30s")
+    watch = site.watch(f"kv/c25/?recurse&index={before}&wait=10m")
     watch.sleeps_for(0.05)
     site.put("c25/x", "x").is_true()
     same(len(watch.result().json()), 1, "entries")
@@ -54,7 +54,7 @@ def deletion(site):
     for i in range(10):
         site.put(f"c26/{i}", "x").is_true()
     before = site.get("c26/", "recurse").index
-    watch = site.watch(f"kv/c26/?recurse&index={before}&wait=30s")
+    watch = site.watch(f"kv/c26/?recurse&index={before}&wait=10m")
     watch.sleeps_for(0.05)
     site.delete("c26/3").is_true()
     answer = watch.result()
@@ -84,7 +84,7 @@ def wake_rules(site):
     check(watch.answer.took_s >= 0.15, f"an identical write woke after {watch.answer.took_s} s")
     ahead = site.get("c1.7", f"index={before + 1000000}&wait=50ms")
     check(ahead.took_s >= 0.05 and ahead.index == before, f"ahead: {ahead.took_s} s, index {ahead.index}")
-    old = site.get("c1.7", "index=1&wait=30s")
+    old = site.get("c1.7", "index=1&wait=10m")
     check(old.took_s < 10 * wire.SLOW and old.index == before, f"old: {old.took_s} s")
     for wait in ("50ms", "0.05s"):
         check(site.get("c1.7", f"index={before}&wait={wait}").took_s < LATE_S * wire.SLOW, wait)

@@ -56,7 +56,7 @@ def event_wait(site):
     index = high ^ low
     for other in (index - 1, index + 1):
         same(site.watch(f"event/list?name=e&index={other}").result().index, index, "index")
-    watch = site.watch(f"event/list?name=e&index={index}&wait=60s")
+    watch = site.watch(f"event/list?name=e&index={index}&wait=10m")
     check(site.ask("GET", f"event/list?name=e&index={index}&wait=20ms").took_s >= 0.02, "it did not wait")
     put(site, "event/fire/not-e").json()
     watch.sleeps_for(0.02)

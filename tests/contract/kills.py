@@ -120,9 +120,9 @@ class Holder(threading.Thread):
 @case(67, "a holder that dies is succeeded after its TTL's bound and the lock-delay, and its monitor notices",
       kind="slow")
 def takeover(site):
-    key, ttl_s, delay_s = f"c67-{site.name}", 1, 1
+    key, ttl_s, delay_s = f"c67-{site.name}", 2, 1
     if sessions.ttl_min_s(site) > ttl_s:
-        raise wire.Left("it runs where a TTL of 1 s is allowed")
+        raise wire.Left(f"it runs where a TTL of {ttl_s} s is allowed")
     site.delete(key).is_true()
     first = site.session(TTL=f"{ttl_s}s", LockDelay=f"{delay_s}s", Name="Consul API Lock")
     second = site.session(Name="Consul API Lock")
@@ -138,5 +138,6 @@ def takeover(site):
     check(ended - holder.renewed >= 2 * ttl_s - 0.05, f"lost {ended - holder.renewed} s after the last renewal")
     got = until(10, "the successor to hold it", lambda: (
         answer := site.put(key, b"2", f"acquire={second}&flags=3304740253564472344")).body == b"true" and answer)
-    check(time.monotonic() - ended >= delay_s - 0.2, f"taken over {time.monotonic() - ended} s after the loss")
+    took_s = time.monotonic() - holder.renewed
+    check(took_s >= 2 * ttl_s + delay_s - 0.05, f"taken over {took_s} s after the last renewal")
     check(int(got.header("X-Raftkv-Fence")) > int(taken.header("X-Raftkv-Fence")), "fence")

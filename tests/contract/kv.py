@@ -7,7 +7,6 @@ from registry import case
 from wire import b64, check, same
 
 CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
-
 MEMBERS = ["LockIndex", "Key", "Flags", "Value", "CreateIndex", "ModifyIndex"]
 
 
@@ -324,5 +323,5 @@ def parameters(site):
     site.get("c1.5", "dc=dc2").is_text(500, "No path to datacenter")
     same(site.get("c1.5", "dc=&raw&ns=default&partition=").body, b"x", "empty and default")
     began = time.monotonic()
-    site.get("c1.5", "wait=10s")
+    site.get("c1.5", "wait=10m")
     check(time.monotonic() - began < 5 * wire.SLOW, "wait without index waits")

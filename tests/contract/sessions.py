@@ -91,7 +91,7 @@ def lists(site):
     for path in ("session/list", f"session/node/{site.name}"):
         answer = site.ask("GET", path)
         check(answer.index >= 1 and session in [shown["ID"] for shown in answer.json()], path)
-    watch = site.watch(f"session/list?index={site.ask('GET', 'session/list').index}&wait=30s")
+    watch = site.watch(f"session/list?index={site.ask('GET', 'session/list').index}&wait=10m")
     watch.sleeps_for(0.05)
     site.ask("PUT", f"session/destroy/{session}").is_true()
     check(session not in [shown["ID"] for shown in watch.result().json()], "a session that is destroyed")
@@ -142,7 +142,7 @@ def advisory(site):
 
 @case(44, "after the end of a session its key stays, free, and is not to be had during the lock-delay", kind="slow")
 def delay(site):
-    key, delay_s = f"c44-{site.name}", 1
+    key, delay_s = f"c44-{site.name}", 3
     site.delete(key).is_true()
     s1, s2 = site.session(LockDelay=f"{delay_s}s", Behavior="release"), site.session()
     acquire(site, key, s1).is_true()
@@ -152,8 +152,7 @@ def delay(site):
     after = site.get(key).entry()
     same((after["Value"], after["LockIndex"], after.get("Session")), (before["Value"], 1, None), "entry")
     check(after["ModifyIndex"] > before["ModifyIndex"], "ModifyIndex")
-    acquire(site, key, s2).is_false()
-    until(10, "the lock-delay to end", lambda: acquire(site, key, s2).body == b"true")
+    until(10, "the lock-delay to end", lambda: acquire(site, key, s2).json())
     check(time.monotonic() - ended >= delay_s, f"taken after {time.monotonic() - ended} s")
 
 
@@ -163,7 +162,7 @@ def deleted(site):
     session = site.session(LockDelay="0s", Behavior="delete")
     acquire(site, "c45", session).is_true()
     before = site.get("c45").index
-    watch = site.watch(f"kv/c45?index={before}&wait=30s")
+    watch = site.watch(f"kv/c45?index={before}&wait=10m")
     watch.sleeps_for(0.05)
     site.ask("PUT", f"session/destroy/{session}").is_true()
     check(watch.result().is_empty(404).index > before, "index of the watcher")
@@ -172,9 +171,9 @@ def deleted(site):
 
 @case(46, "a session that is not renewed lives for its TTL and is gone by twice that", kind="slow")
 def expiry(site):
-    ttl_s = ttl_min_s(site)
-    if ttl_s > 1:
-        raise wire.Left(f"its TTL would be {ttl_s:g} s here; it runs where shorter ones are allowed")
+    ttl_s = 2
+    if ttl_min_s(site) > ttl_s:
+        raise wire.Left(f"it runs where a TTL of {ttl_s} s is allowed")
     key = f"c46-{site.name}"
     site.delete(key).is_true()
     session = site.session(TTL=f"{ttl_s:g}s", Behavior="delete")
@@ -182,9 +181,7 @@ def expiry(site):
     began = time.monotonic()
     site.ask("PUT", f"session/renew/{session}").json()
     threading.Event().wait(ttl_s)
-    asked = time.monotonic()
-    if asked - began < 2 * ttl_s:
-        same(len(info(site, session)), 1, f"{asked - began} s after the last renewal")
+    check(len(info(site, session)) == 1 or time.monotonic() - began >= 2 * ttl_s, "gone within its TTL")
     until(10, "the session to end", lambda: not info(site, session))
     took_s = time.monotonic() - began
     check(2 * ttl_s - 0.05 <= took_s, f"gone after {took_s} s")

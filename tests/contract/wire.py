@@ -10,7 +10,8 @@ import threading
 import time
 import urllib.parse
 
-SLOW = 1  # times what a wait may last; run.py sets it for slow builds
+SLOW = 1  # times what a wait may last; run.py sets it to DEADLINE_FACTOR of tests/integration/lib.sh
+REUSE_S = 30  # a node closes a connection that has been idle for 60 s
 TEXT = "text/plain; charset=utf-8"
 JSON = "application/json"
 
@@ -113,6 +114,9 @@ class Site:
     def connection(self):
         if getattr(self.local, "connection", None) is None:
             self.local.connection = http.client.HTTPConnection(self.host, self.port, timeout=60 * SLOW)
+        elif time.monotonic() - self.local.used > REUSE_S:
+            self.local.connection.close()  # the next request opens it again
+        self.local.used = time.monotonic()
         return self.local.connection
 
     def ask(self, method, path, body=None, headers=None, chunked=False):
@@ -213,4 +217,4 @@ def until(seconds, what, condition):
         if got:
             return got
         check(time.monotonic() < ends, f"waited {seconds * SLOW} s in vain: {what}")
-        threading.Event().wait(0.01)
+        threading.Event().wait(0.03)

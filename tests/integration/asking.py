@@ -56,7 +56,7 @@ def go_on(number):
     while True:
         try:
             if link is None:
-                link = http.client.HTTPConnection(HOST, int(PORT), timeout=10)
+                link = http.client.HTTPConnection(HOST, int(PORT), timeout=60)
                 link.used = time.monotonic()
                 link.connect()
         except ConnectionRefusedError:
@@ -83,7 +83,7 @@ def go_on(number):
 def wait(path, what):
     """Waits for one answer to its end."""
     try:
-        link = socket.create_connection((HOST, int(PORT)), timeout=20)
+        link = socket.create_connection((HOST, int(PORT)), timeout=300)
         link.sendall(f"GET {path} HTTP/1.1\r\nHost: n\r\n\r\n".encode())
         BEGUN.release()
         got = b""

@@ -12,7 +12,7 @@ takes() {
     expect_status 200
     [ "$(header Content-Type)" = application/x-gzip ] || fail "Content-Type $(header Content-Type)"
     [ "$(header X-Consul-Index)" -gt 1 ] || fail "X-Consul-Index $(header X-Consul-Index)"
-    curl -sf --noproxy '*' -m 30 -o "$2" "$(url "$1")/v1/snapshot${3:-}" || fail "no backup"
+    curl -sf --noproxy '*' -m 60 -o "$2" "$(url "$1")/v1/snapshot${3:-}" || fail "no backup"
     gzip -t "$2" || fail "not gzip"
     "$RAFTKV" snapshot verify "$2" >/dev/null || fail "a backup of node $1 is not whole"
 }
@@ -21,7 +21,7 @@ takes() {
 gives() {
     local to=$1 file=$2
     shift 2
-    http PUT "$(url "$to")/v1/snapshot" -m $((60 * SLOW)) -T "$file" "$@"
+    http PUT "$(url "$to")/v1/snapshot" -m $((60 * DEADLINE_FACTOR)) -T "$file" "$@"
 }
 
 # restores I FILE [CURL ARGUMENT...]: must be done. On a busy machine an election may come in between; then
@@ -48,12 +48,11 @@ refused() {
 
 cluster_new 3 --max-restore-size 64MiB
 cluster_start
-leader_wait
 catalog_wait
 put 1 color blue
 put 1 app/a 1
 follower_find
-session=$(curl -s --noproxy '*' -X PUT -d '{"TTL": "60s"}' "$(url 1)/v1/session/create" | jq -r .ID)
+session=$(curl -s --noproxy '*' -X PUT -d '{"TTL": "1h"}' "$(url 1)/v1/session/create" | jq -r .ID)
 http PUT "$(url 1)/v1/kv/lock?acquire=$session" -d me
 fence=$(header X-Raftkv-Fence)
 
@@ -91,13 +90,13 @@ waits=()
 for i in 1 2 3; do
     for key in color never/there app/; do
         http GET "$(url $i)/v1/kv/$key?recurse"
-        curl -s --noproxy '*' -m $((30 * SLOW)) -o /dev/null \
-            "$(url $i)/v1/kv/$key?recurse&index=$(header X-Consul-Index)&wait=60s" &
+        curl -s --noproxy '*' -m $((30 * DEADLINE_FACTOR)) -o /dev/null \
+            "$(url $i)/v1/kv/$key?recurse&index=$(header X-Consul-Index)&wait=10m" &
         waits+=($!)
         CHILDREN+=($!)
     done
+    wait_for 10 "three blocking reads at node $i" watchers_are $i 3
 done
-pause 0.3
 restores "$FOLLOWER" "$WORK/saved" -H 'Transfer-Encoding: chunked'
 [ -z "$BODY" ] || fail "a body: $BODY"
 restored=$(header X-Consul-Index)
@@ -130,7 +129,7 @@ for round in 1 2; do
     put "$LEADER" color "new$round"
     follower_find
     lines=$(grep -c 'sub=restore event=begins' "$WORK/n$FOLLOWER.log")
-    (curl -s --noproxy '*' -m $((60 * SLOW)) -o "$WORK/said" -T "$WORK/large" -w '%{http_code}' \
+    (curl -s --noproxy '*' -m $((60 * DEADLINE_FACTOR)) -o "$WORK/said" -T "$WORK/large" -w '%{http_code}' \
         "$(url "$FOLLOWER")/v1/snapshot" >"$WORK/status") &
     CHILDREN+=($!)
     client=$!

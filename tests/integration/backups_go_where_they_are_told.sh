@@ -12,7 +12,6 @@ verify() { # FILE
 
 cluster_new 1
 cluster_start
-leader_wait
 put 1 a 1
 RAFTKV_ADDR=$(url 1)
 export RAFTKV_ADDR

@@ -9,14 +9,14 @@ import time
 import urllib.error
 import urllib.request
 
-SLACK_S = 1.0  # a busy machine; what must not wake is given longer than that
+DEADLINE_S = 120  # far below the wait of a read that must be woken
 
 
 def ask(method, url, body=None):
     request = urllib.request.Request(url, data=body, method=method)
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(request, timeout=60) as answer:
+        with opener.open(request, timeout=DEADLINE_S) as answer:
             return answer.status, answer.headers, answer.read()
     except urllib.error.HTTPError as error:
         return error.code, error.headers, error.read()
@@ -46,9 +46,9 @@ class Watch(threading.Thread):
         self.answer = ask("GET", self.url)
         self.took_s = time.monotonic() - began
 
-    def result(self, within_s):
-        self.join(within_s)
-        check(self.answer is not None, f"no answer within {within_s} s: {self.url}")
+    def result(self):
+        self.join(DEADLINE_S)
+        check(self.answer is not None, f"no answer within {DEADLINE_S} s: {self.url}")
         return self.answer
 
 
@@ -66,7 +66,7 @@ class Node:
     def index(self, target):
         return index_of(ask("GET", self.watched + target)[1])
 
-    def watch(self, target, wait="30s"):
+    def watch(self, target, wait="10m"):
         join = "&" if "?" in target else "?"
         return Watch(f"{self.watched}{target}{join}index={self.index(target)}&wait={wait}")
 
@@ -81,7 +81,7 @@ class Node:
         watch.join(0.1)
         check(watch.answer is None, f"{target} was answered before it changed")
         change()
-        answer = watch.result(10)
+        answer = watch.result()
         check(answer[0] == status, f"{target}: status {answer[0]}")
         check(index_of(answer[1]) > before, f"{target}: index {index_of(answer[1])} <= {before}")
         return answer
@@ -91,7 +91,7 @@ class Node:
         before = self.index(target)
         watch = self.watch(target, "300ms")
         change()
-        answer = watch.result(10)
+        answer = watch.result()
         check(watch.took_s >= 0.3, f"{target} was answered after {watch.took_s} s")
         check(index_of(answer[1]) == before, f"{target}: its index moved")
 
@@ -101,9 +101,8 @@ def case_22(node):
     before = node.index("k22")
     for wait_ms in (1, 20):
         watch = node.watch("k22", f"{wait_ms}ms")
-        answer = watch.result(10)
+        answer = watch.result()
         check(watch.took_s * 1000 >= wait_ms, f"answered after {watch.took_s} s")
-        check(watch.took_s < wait_ms / 1000 + SLACK_S, f"answered after {watch.took_s} s")
         check(index_of(answer[1]) == before, "index moved")
 
 
@@ -152,14 +151,14 @@ def index_ahead(node):
     node.put("ahead", b"1")
     before = node.index("ahead")
     watch = Watch(f"{node.watched}ahead?index={before + 100000}&wait=300ms&stale")
-    answer = watch.result(10)
+    answer = watch.result()
     check(watch.took_s >= 0.3 and index_of(answer[1]) == before, "an index ahead did not wait")
 
 
 def old_index(node):
     node.put("old", str(time.monotonic()).encode())
-    watch = Watch(f"{node.watched}old?index=1&wait=30s")
-    check(index_of(watch.result(10)[1]) > 1, "an old index waited")
+    watch = Watch(f"{node.watched}old?index=1&wait=10m")
+    check(index_of(watch.result()[1]) > 1, "an old index waited")
 
 
 def crowd(node):
@@ -168,7 +167,7 @@ def crowd(node):
         node.put(f"crowd/{i:02}", b"x" * 10000)
     watches = [node.watch("crowd/?recurse") for _ in range(100)]
     node.put("crowd/00", str(time.monotonic()).encode())
-    bodies = {(watch.result(20)[0], watch.result(20)[2]) for watch in watches}
+    bodies = {(watch.result()[0], watch.result()[2]) for watch in watches}
     check(len(bodies) == 1, f"{len(bodies)} different answers to one question")
     status, body = bodies.pop()
     check(status == 200 and len(body) > 200000, f"status {status}, {len(body)} bytes")

@@ -12,20 +12,16 @@ answer_read() {
 
 # Starts a blocking read at node $1 with index $2, its answer to the file $3.
 wait_start() {
-    python3 "$BLOCKING" wait watched "$2" 60s "$(url "$1")" >"$3" &
+    wait_for 10 "earlier blocking reads to end" watchers_are "$1" 0
+    python3 "$BLOCKING" wait watched "$2" 10m "$(url "$1")" >"$3" &
     CHILDREN+=($!)
     WAITER=$!
-}
-
-# The request of somebody who is still connected has come in.
-# shellcheck disable=SC2317 # wait_for calls it
-is_asked() {
-    ss -Htin state established "( sport = :${CLIENT[$1]##*:} )" | grep -q bytes_received:
+    wait_for 10 "the blocking read" watchers_are "$1" 1
 }
 
 cluster_new 3
 cluster_start
-leader_wait
+catalog_wait
 mapfile -t all < <(for i in 1 2 3; do url $i; done)
 python3 "$BLOCKING" cases "${all[@]}" || fail "the cases do not hold"
 
@@ -35,7 +31,6 @@ put 1 watched first
 http GET "$(url "$FOLLOWER")/v1/kv/watched"
 index=$(header X-Consul-Index)
 wait_start "$FOLLOWER" "$index" "$WORK/waited"
-wait_for 10 "the question" is_asked "$FOLLOWER"
 node_kill "$LEADER"
 leader_wait
 put "$LEADER" watched second
@@ -52,7 +47,6 @@ holds_nobody() {
 }
 
 wait_start "$FOLLOWER" "$ANSWER_INDEX" "$WORK/gone"
-wait_for 10 "the question" is_asked "$FOLLOWER"
 kill -KILL "$WAITER"
 wait "$WAITER" 2>/dev/null
 wait_for 10 "the node to forget who went" holds_nobody "$FOLLOWER"
@@ -60,7 +54,6 @@ wait_for 10 "the node to forget who went" holds_nobody "$FOLLOWER"
 # A node that is asked to stop answers those who wait with what is there.
 index=$ANSWER_INDEX
 wait_start "$FOLLOWER" "$index" "$WORK/stopped"
-wait_for 10 "the question" is_asked "$FOLLOWER"
 node_stop "$FOLLOWER"
 wait "$WAITER"
 answer_read "$WORK/stopped"

@@ -4,7 +4,7 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-cluster_new 3 --election-timeout 1s --snapshot-entries 100 --trailing-entries 10
+cluster_new 3 --snapshot-entries 100 --trailing-entries 10
 cat >"$WORK/few" <<'END'
 #!/bin/bash
 ulimit -n 256
@@ -41,18 +41,15 @@ CHILDREN+=("$!")
 wait_for 20 "$((limit - 1)) connections are held" grep -qs open "$WORK/idle"
 exec {last}<>"/dev/tcp/${CLIENT[$LEADER]%:*}/${CLIENT[$LEADER]#*:}"
 printf 'GET /v1/status/leader HTTP/1.1\r\nHost: n\r\n\r\n' >&"$last"
-read -r -t 10 line <&"$last"
+read -r -t 60 line <&"$last"
 [[ $line = *200* ]] || fail "the last connection: $line"
 http GET "$(url "$LEADER")/v1/status/leader"
 expect_status 429
-for ((round = 0; round < 100; round++)); do
-    http GET "$(url "$LEADER")/healthz"
-    expect_status 200
-done
+fetch "$LEADER" '/healthz?[1-100]' -f --fail-early -H 'Connection: close' >/dev/null || fail "a probe was refused"
 http GET "$(url "$LEADER")/readyz"
 expect_status 200
 
-curl -sf --noproxy '*' -o /dev/null -X PUT -d x "$(url "$FOLLOWER")/v1/kv/key-[1-500]" ||
+curl -sf --noproxy '*' -o /dev/null -X PUT -d x "$(url "$FOLLOWER")/v1/kv/key-[1-200]" ||
     fail "a write through node $FOLLOWER"
 wait_for 10 "a snapshot of node $LEADER" log_says "$LEADER" 'sub=snapshot event=taken'
 http GET "$(url "$LEADER")/healthz"

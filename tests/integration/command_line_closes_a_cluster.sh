@@ -34,8 +34,7 @@ must tls init
 must tls cert n1 n2 n3
 must tls cert --client admin
 must tls init --dir other
-cluster_new 3 --tls-ca ca.pem --peer-tls require --client-tls require --client-certs require --acl on \
-    --session-ttl-min 1s --election-timeout 1s
+cluster_new 3 --tls-ca ca.pem --peer-tls require --client-tls require --client-certs require --acl on
 for i in 1 2 3; do
     EXTRA[$i]="--tls-cert n$i.pem --tls-key n$i-key.pem"
     node_start $i
@@ -86,7 +85,7 @@ says 1 'no token was sent' kv get app/a --token=
 
 # One holds a lock and one waits for it when their token is revoked: both end, and say why.
 for who in holder waiter; do
-    timeout 60 raftkv lock app/lock --ttl 3s --token-file app.token -- \
+    timeout 300 raftkv lock app/lock --ttl 10s --token-file app.token -- \
         sh -c 'touch held; exec tail -f /dev/null' 2>$who.err &
     CHILDREN+=($!)
     wait_for 30 "the lock is held" test -e held

@@ -71,7 +71,6 @@ built() {
 
 cluster_new 3
 cluster_start
-leader_wait
 RAFTKV_ADDR=$(url 2)
 export RAFTKV_ADDR
 
@@ -152,7 +151,7 @@ says "lock with a TTL that is refused" 1 "--ttl 1s: must be from" lock l --ttl 1
 says "lock without a command" 2 "usage: lock NAME" lock l
 says "lock without a name" 2 "usage: lock NAME" lock -- echo ran
 says "lock without the dashes before a command's flags" 2 "goes behind --" lock l sh -c true
-session=$(curl -s -X PUT "$RAFTKV_ADDR/v1/session/create" -d '{"Name":"mine","TTL":"20s"}' | jq -r .ID)
+session=$(curl -s -X PUT "$RAFTKV_ADDR/v1/session/create" -d '{"Name":"mine","TTL":"1h"}' | jq -r .ID)
 run 0 session list
 [[ $OUT == *"$session"*mine* ]] || fail "session list: $OUT"
 fact "session list is a line each"

@@ -31,10 +31,11 @@ cases_run() {
     for ((i = 1; i <= COUNT; i++)); do
         nodes+=("n$i=${CLIENT[$i]}=${PEER[$i]}")
     done
-    coproc CONTRACT { exec "$contract" --slow "$SLOW" --only "${CASES:-}" \
+    coproc CONTRACT { exec "$contract" --slow "$DEADLINE_FACTOR" --only "${CASES:-}" \
         --after "$(grep -c . "$tap")" "${nodes[@]}" 2>&1 {PAUSE_FD}>&-; }
     CHILDREN+=("$CONTRACT_PID")
-    local from=${CONTRACT[0]} to=${CONTRACT[1]} pid=$CONTRACT_PID
+    local from to=${CONTRACT[1]} pid=$CONTRACT_PID
+    exec {from}<&"${CONTRACT[0]}" # bash closes the original when the process exits, even with lines unread
     while read -r line <&"$from"; do
         case $line in
         @*)
@@ -45,6 +46,7 @@ cases_run() {
         *) echo "$line" >>"$tap" ;;
         esac
     done
+    exec {from}<&-
     wait "$pid"
     status=$?
     [ $status = 0 ] || fail "$(grep -A 1 '^not ok' "$tap" || tail -n 20 "$tap")"
@@ -52,12 +54,14 @@ cases_run() {
 
 cluster_new 1
 cluster_start
+catalog_wait
 cases_run
 node_stop 1
 rm -rf "$WORK/d1"
 
 cluster_new 3 --session-ttl-min 1s
 cluster_start
+catalog_wait
 cases_run
 
 note "$(grep '^ok' "$tap" | grep -vc '# SKIP') hold, $(grep -c '# SKIP' "$tap") are left out"

@@ -3,6 +3,7 @@
 # within two election timeouts, gives no old value, acknowledges no write, and follows when the cut
 # heals. Also when only its packets vanish and the others' arrive (correctness 3.1: a neighbour
 # entry that leads nowhere). Each node has a network namespace of its own; needs root.
+ELECTION_MS=600
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -58,8 +59,7 @@ another_leads() {
     local i
     for i in 1 2 3; do
         [ "$i" = "$old" ] && continue
-        [ "$(node_field "$i" '.role + " " + (.ready | tostring)')" = "leader true" ] &&
-            LEADER=$i && return 0
+        node_leads "$i" && LEADER=$i && return 0
     done
     return 1
 }

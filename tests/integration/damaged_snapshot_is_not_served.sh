@@ -18,10 +18,11 @@ fill() {
     rm -rf "$WORK/d1"
     : >"$WORK/n1.log"
     cluster_start
-    for ((i = 1; i <= 70; i++)); do
-        put 1 "key$i" "$i"
-        ((i % 20)) || wait_for 10 "snapshot $((i / 20))" taken_are $((i / 20))
+    for i in 1 2 3; do
+        put_range 1 key $((20 * i - 19)) $((20 * i))
+        wait_for 10 "snapshot $i" taken_are $i
     done
+    put_range 1 key 61 70
     node_stop 1
 }
 
@@ -85,10 +86,8 @@ rm -rf "$WORK"/d*
 : >"$WORK/n1.log"
 cluster_new 3 --snapshot-entries 20 --trailing-entries 2
 cluster_start
-for ((i = 1; i <= 70; i++)); do
-    put 1 "key$i" "$i"
-done
-nodes_are_level || wait_for 10 "all nodes are level" nodes_are_level
+put_range 1 key 1 70
+wait_for 10 "all nodes are level" nodes_are_level
 follower_find
 hurt=$FOLLOWER
 for i in 1 2 3; do
@@ -121,7 +120,7 @@ node_start "$leader"
 cluster_wait
 log_comes_to_say "$hurt" 'event=installed'
 log_comes_to_say "$hurt" 'event=log_refilled'
-checksums_are_equal || fail "the nodes differ"
+wait_for 10 "equal replicas" checksums_are_equal
 for i in 1 35 70; do
     expect_get "$hurt" "key$i" "$i" stale
 done
@@ -139,8 +138,7 @@ for row in 'SELECT max(idx) - 2 FROM log' 'SELECT max(idx) FROM log'; do
     wait_for 10 "all nodes are level" nodes_are_level
     log_comes_to_say "$hurt" 'event=damage_found'
     # Where its newest snapshot stands for all that the log held, nothing is missing.
-    log_says "$hurt" 'event=log_refilled' || log_says "$hurt" 'event=log_gives_way_to_snapshot' ||
-        fail "its log does not say that it was refilled"
+    log_comes_to_say "$hurt" 'event=log_refilled\|event=log_gives_way_to_snapshot'
     checksums_are_equal || fail "the nodes differ"
 done
 finish

@@ -2,6 +2,7 @@
 # A leader that slept through its successor's election and write answers with the new value or an
 # error, never with the old one, to a default and to a ?consistent read (diss. 6.4; pitfalls 97, 98);
 # and to a write with the truth. The requests wait in its socket before it wakes.
+ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -15,13 +16,13 @@ news=0
 errors=0
 
 # shellcheck disable=SC2317 # wait_for calls it
-another_leads() {
-    leader_find && [ "$LEADER" != "$old" ]
+requests_are_queued() {
+    [ "$(ss -Htn state established "( sport = :${CLIENT[$old]##*:} )" | grep -c '^[1-9]')" -gt $((2 * readers)) ]
 }
 
 read_later() {
     local n=$1 query=$2
-    curl -s --noproxy '*' -m 20 -o "$WORK/read-$n" -w '%{http_code}' \
+    curl -s --noproxy '*' -m 60 -o "$WORK/read-$n" -w '%{http_code}' \
         "$(url "$old")/v1/kv/register?raw$query" >"$WORK/code-$n" 2>/dev/null &
     CHILDREN+=("$!")
     pids+=("$!")
@@ -41,11 +42,11 @@ for ((round = 1; round <= 4; round++)); do
         read_later $i ''
         read_later $((readers + i)) '&consistent'
     done
-    curl -s --noproxy '*' -m 20 -X PUT -d late -o "$WORK/write" -w '%{http_code}' \
+    curl -s --noproxy '*' -m 60 -X PUT -d late -o "$WORK/write" -w '%{http_code}' \
         "$(url "$old")/v1/kv/late-$round" >"$WORK/write-code" 2>/dev/null &
     writer=$!
     CHILDREN+=("$writer")
-    pause 0.2 # for the connections to be made
+    wait_for 10 "all requests in the sockets of node $old" requests_are_queued
     PID[$old]=$pid
     node_resume "$old"
     wait "${pids[@]}" "$writer"

@@ -22,9 +22,8 @@ everything() {
 cluster_new 1 --snapshot-entries 40 --trailing-entries 10
 cluster_start
 cluster=$(node_field 1 .cluster_id)
-for i in $(seq 60); do
-    put 1 "key/$i" "value $i"
-done
+catalog_wait
+put_range 1 key/ 1 60
 # shellcheck disable=SC2317 # wait_for calls it
 has_snapshot() { compgen -G "$WORK/d1/snapshots/snap-*.rks" >/dev/null; }
 wait_for 10 "a snapshot" has_snapshot

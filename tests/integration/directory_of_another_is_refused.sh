@@ -7,8 +7,8 @@
 cluster_new 1
 cluster_start
 put 1 kept yes
-other=$((PORT + 1000))
-port_is_free $other || other=$((PORT + 1100))
+ports_choose 4
+other=$PORT
 
 # refuses WORDS FLAG...: a start that must fail so.
 refuses() {

@@ -5,7 +5,7 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-ELECTION_MS=800
+! is_benchmark || ELECTION_MS=800
 SHIM=$RK_BUILD/tests/integration/faults/shim.so
 [ -f "$SHIM" ] || skip "no $SHIM"
 [ "$SLOW" = 1 ] || skip "a sanitizer wants to be loaded before anything else"
@@ -42,6 +42,7 @@ if [ "$(id -u)" -eq 0 ] && command -v mkfs.ext4 >/dev/null; then
     fi
 fi
 cluster_start
+catalog_wait
 put 1 before 1
 
 another_leads() {
@@ -56,22 +57,22 @@ level() {
 # -- a leader whose disk hangs: it gives up within three election timeouts (F9) --
 leader_wait
 old=$LEADER
-shim "$old" 0 0 60
+shim "$old" 0 0 600
 began=$(now_ms)
 http PUT "$(url "$old")/v1/kv/hangs" -d 1 -m 1 # its fate is open
 wait_for 10 "another leader" another_leads "$old"
 gave_up=$(grep 'event=role role=follower .*leader=""' "$WORK/n$old.log" | tail -n 1 | grep -o '^time=[^ ]*')
 took=$(($(date -d "${gave_up#time=}" +%s%3N) - began))
 note "the leader gave up after $took ms"
-[ "$took" -le $((3 * ELECTION_MS)) ] || fail "the leader gave up after $took ms only"
-[ "$took" -ge $ELECTION_MS ] || fail "the leader gave up after $took ms: not because of its disk"
+bench_limit "$took" $((3 * ELECTION_MS)) "milliseconds until the leader gave up"
+[ "$took" -ge "$ELECTION_MS" ] || fail "the leader gave up after $took ms: not because of its disk"
 put "$LEADER" during 2
 shim "$old" 0 0 0
 level
 expect_get "$old" during 2
 
 # -- clocks --
-http PUT "$(url 1)/v1/session/create" -d '{"TTL": "60s"}'
+http PUT "$(url 1)/v1/session/create" -d '{"TTL": "1h"}'
 session=$(jq -r .ID <<<"$BODY")
 session_lives() {
     http GET "$(url 1)/v1/session/info/$session"
@@ -83,7 +84,7 @@ for i in 1 2 3; do # the clocks of the wall: nothing is measured by them
     shim "$i" $((i % 2 == 0 ? 86400 : -86400)) 0 0
 done
 put 1 wall 3
-session_lives || fail "a session with 60 s to live ended by the wall's clock"
+session_lives || fail "a session with an hour to live ended by the wall's clock"
 [ "$(node_field 1 .term)" = "$term" ] || fail "the clock of the wall cost an election"
 follower_find
 shim "$FOLLOWER" 0 600 0 # a machine that slept: it asks before it disturbs
@@ -104,9 +105,7 @@ node_stop "$FOLLOWER"
 cp "$WORK/d$FOLLOWER/raft.db" "$WORK/old.db"
 node_start "$FOLLOWER"
 cluster_wait
-for ((i = 1; i <= 20; i++)); do
-    put 1 "later$i" "$i"
-done
+put_range 1 later 1 20
 wait_for 10 "all nodes are level" nodes_are_level
 node_stop "$FOLLOWER"
 cp "$WORK/old.db" "$WORK/d$FOLLOWER/raft.db"

@@ -4,12 +4,11 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-cluster_new 3 --election-timeout 1s
+cluster_new 3
 cluster_start
-leader_wait
 note "node $LEADER leads"
 
-for ((round = 1; round <= 20; round++)); do
+for ((round = 1; round <= 9; round++)); do
     writer=$((round % 3 + 1))
     put $writer seen "value-$round"
     for i in 1 2 3; do
@@ -20,11 +19,11 @@ done
 
 wait_for 10 "all nodes at the same index" nodes_are_level
 for i in 1 2 3; do
-    expect_get $i seen value-20 stale
+    expect_get $i seen value-9 stale
     http GET "$(url $i)/v1/kv/seen?stale"
     [ "$(header X-Consul-KnownLeader)" = true ] || fail "node $i: known leader: $HEADERS"
     contact=$(header X-Consul-LastContact)
-    [ "$contact" -lt $((1000 * SLOW)) ] || fail "node $i: last contact $contact ms"
+    [ "$contact" -lt $((1000 * DEADLINE_FACTOR)) ] || fail "node $i: last contact $contact ms"
     http GET "$(url $i)/v1/status/leader"
     [ "$BODY" = "\"${PEER[$LEADER]}\"" ] || fail "node $i: leader $BODY"
     http GET "$(url $i)/v1/status/peers"

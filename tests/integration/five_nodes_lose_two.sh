@@ -1,16 +1,16 @@
 #!/bin/bash
 # Five nodes go on without any two of them, the leader among them; without a third they refuse, and
 # go on when it is back.
+ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
 cluster_new 5
 cluster_start
-leader_wait
 first=$LEADER
 follower_find
 second=$FOLLOWER
-load_start 6 8 five
+writers_start five 8 20
 nodes_kill "$first" "$second"
 wait_for 10 "another leader" leader_find
 put "$LEADER" with-three yes
@@ -29,7 +29,7 @@ for i in "${!PID[@]}"; do
 done
 node_start "$first"
 node_start "$second"
-load_wait five
+writers_stop five
 load_verify_all five
 note "$LOAD"
 finish

@@ -9,13 +9,13 @@ cluster_start
 for ((round = 1; round <= rounds; round++)); do
     follower_find
     killed=$FOLLOWER
-    AT_LEAST=1000 load_start 4 8 "round-$round"
-    pause 0.3
+    writers_start "round-$round" 8 0
+    writers_advance "round-$round" 300
     node_kill "$killed"
-    before=$(grep -c " acknowledged$" "$WORK/round-$round.acks")
-    wait_for 5 "200 more writes without it" acknowledged_are "round-$round" $((before + 200))
+    writers_advance "round-$round" 200
     node_start "$killed"
-    load_wait "round-$round"
+    wait_for 20 "node $killed ready" node_is_ready "$killed"
+    writers_stop "round-$round"
     load_verify_all "round-$round"
 done
 note "$rounds rounds; the last: $LOAD"

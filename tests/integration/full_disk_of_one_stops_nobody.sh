@@ -25,10 +25,10 @@ if [ "$LEADER" = 3 ]; then
 fi
 [ "$LEADER" != 3 ] || fail "node 3 leads again"
 
-load_start 4 8 filling
+writers_start filling 8 0
 head -c 64M /dev/zero >>"$WORK/disk/filler" 2>/dev/null
-load_wait filling
-[ "${LOAD_COUNT[acknowledged]}" -gt 100 ] || fail "the cluster did not go on: $LOAD"
+writers_advance filling 2000
+writers_stop filling
 if ! node_runs $follower; then
     node_wait $follower
     [ "$ENDED" -eq 3 ] || fail "the full disk ended node $follower with $ENDED"

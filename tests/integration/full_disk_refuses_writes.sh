@@ -13,8 +13,9 @@ MOUNTS+=("$WORK/disk")
 cluster_new 1
 EXTRA[1]="--data-dir $WORK/disk/data"
 cluster_start
-load_start 2 4 before
-load_wait before
+writers_start before 4 0
+writers_advance before 1000
+writers_stop before
 
 # shellcheck disable=SC2317 # wait_for calls it
 is_refused() {

@@ -21,7 +21,6 @@ answers() { # I PATH CONDITION
 
 cluster_new 3 --trusted-proxies 127.0.0.1
 cluster_start
-leader_wait
 catalog_wait
 registers 1 stays 1h
 registers 2 goes 1h

@@ -22,7 +22,7 @@ open_files() {
     find "/proc/${PID[1]}/fd" -mindepth 1 2>/dev/null | wc -l
 }
 memory_before=$(memory)
-files_before=$(($(open_files) - 1)) # the last request's connection may be open still
+files_before=$(open_files)
 
 python3 "$(dirname "$0")/idle.py" "${CLIENT[1]}" $count >"$WORK/idle" 2>&1 &
 idle=$!
@@ -30,7 +30,7 @@ CHILDREN+=("$idle")
 # shellcheck disable=SC2317 # wait_for calls it
 are_open() {
     kill -0 "$idle" 2>/dev/null || fail "idle.py: $(cat "$WORK/idle")"
-    [ "$(open_files)" -ge $((files_before + count)) ]
+    grep -qs open "$WORK/idle"
 }
 wait_for 20 "$count connections are open" are_open
 note "$count idle connections: $((($(memory) - memory_before) * 1024 / count)) bytes of memory each"
@@ -41,11 +41,13 @@ for i in 1 2 3; do
     put $i "served-$i" yes
     expect_get $i "served-$i" yes
 done
-load_start 3 8 idle
-load_wait idle
+writers_start idle 8 0
+writers_advance idle 300
+writers_stop idle
 note "and a load through all nodes meanwhile: $LOAD"
 kill -0 "$idle" || fail "idle.py: $(cat "$WORK/idle")"
-[ "$(open_files)" -ge $((files_before + count)) ] || fail "idle connections were closed early"
+[ "$(ss -Htn state established "( sport = :${CLIENT[1]##*:} )" | wc -l)" -ge $count ] ||
+    fail "idle connections were closed early"
 
 kill "$idle"
 # shellcheck disable=SC2317 # wait_for calls it

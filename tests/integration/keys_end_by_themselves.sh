@@ -5,11 +5,12 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-TTL_S=5
+TTL_S=10
 STORM=3000
 RAFTKV=$RK_BUILD/raftkv
 
 # is_gone I KEY: node I's own state has it no more.
+# shellcheck disable=SC2317 # wait_for calls it
 is_gone() {
     http GET "$(url "$1")/v1/kv/$2?stale"
     [ "$STATUS" = 404 ]
@@ -22,12 +23,12 @@ keys_are() {
 
 cluster_new 3 --snapshot-entries 100 --trailing-entries 10
 cluster_start
-leader_wait
 follower_find
 witness=$((6 - LEADER - FOLLOWER)) # stays up
 curl -sN --noproxy '*' "$(url "$witness")/v1/watch/life" >"$WORK/events" &
 CHILDREN+=($!)
 
+wait_for 10 "the stream to begin" grep -qs 'event: start' "$WORK/events"
 begun=$(now_ms)
 http PUT "$(url "$FOLLOWER")/v1/kv/life?ttl=${TTL_S}s" -d x
 [ "$STATUS $BODY" = "200 true" ] || fail "the put: $STATUS $BODY"
@@ -36,9 +37,7 @@ http PUT "$(url "$FOLLOWER")/v1/kv/stays" -d y
 [ "$STATUS $BODY" = "200 true" ] || fail "the put that makes it stay: $STATUS $BODY"
 
 # A state out of a snapshot knows when it ends, too; and so does the next leader.
-for ((i = 0; i < 110; i++)); do
-    put "$LEADER" "fill/$i" "$i"
-done
+put_range "$LEADER" fill/ 0 109
 node_kill "$FOLLOWER"
 node_start "$FOLLOWER"
 wait_for 30 "the follower to be back" node_is_ready "$FOLLOWER"
@@ -46,10 +45,7 @@ old=$LEADER
 node_kill "$LEADER"
 leader_wait
 
-until is_gone "$LEADER" life; do
-    [ $(($(now_ms) - begun)) -lt $(((TTL_S + 10 * SLOW) * 1000)) ] || fail "it does not end"
-    pause
-done
+wait_for $((TTL_S + 10)) "the key to expire" is_gone "$LEADER" life
 lived=$(($(now_ms) - begun))
 [ "$lived" -ge $((TTL_S * 1000)) ] || fail "ended after only $lived ms"
 node_start "$old"

@@ -1,7 +1,7 @@
 /* kvload.c -- writes unique keys through every node of a cluster, notes what became of each, and
  * later looks whether that was the truth.
  *
- *   kvload write  --nodes URL,URL,... --seconds S --clients N --prefix P --out FILE [--at-least N]
+ *   kvload write  --nodes URL,URL,... --seconds S --clients N --prefix P --out FILE [--pause-ms N]
  *   kvload mixed  the same, but each key is read back, rewritten and deleted: a load of a fixed size
  *   kvload churn  the same, but each client writes the same keys over and over: as a fixed state
  *   kvload verify --node URL --in FILE [--stale] [--clients N]
@@ -9,7 +9,7 @@
  * write: every client repeats PUT of a key never used before, on the next node in turn, and appends
  * a line "KEY VALUE FATE" to FILE: `acknowledged` only once the answer was 200 `true`; `refused`
  * where the node said that the write was not done, or could not be reached; `unknown` for the rest.
- * Prints one line:
+ * A client pauses for --pause-ms after each write. SIGTERM ends the load early. Prints one line:
  *   acknowledged=N refused=N unknown=N unlabelled=N gap_ms=N
  * unlabelled: answers that refuse a write without saying what became of it, which also makes the
  * exit 1; gap_ms: the longest time in which no client got an acknowledgement.
@@ -24,7 +24,9 @@
  * verify: what was acknowledged is there with its value; what was refused is not; what is unknown is
  * there whole or not at all. Exit 1, and the first that are wrong, otherwise.
  */
+#include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -44,7 +46,7 @@ enum {
     FATE_SIZE = 16,
     WRONG_SHOWN_MAX = 10,
     WRITE_TIMEOUT_MS = 5000,
-    READ_TIMEOUT_MS = 10000,
+    READ_TIMEOUT_MS = 60000,
     MIXED_KEYS = 64, /* of each client */
     CHURN_KEYS = 500,
     CHURN_VALUE_SIZE = 256,
@@ -61,7 +63,7 @@ struct arguments {
     const char *nodes[NODES_MAX];
     uint32_t nodes_count;
     uint32_t seconds;
-    uint32_t at_least; /* acknowledged writes, for which it goes on beyond its seconds */
+    uint32_t pause_ms;
     uint32_t clients;
     const char *prefix;
     const char *file;
@@ -160,9 +162,17 @@ static void write_one(struct client *client, uint64_t number)
     (void)pthread_mutex_unlock(&run->file_lock);
 }
 
+static atomic_bool is_stopping;
+
+static void stop_on_signal(int number)
+{
+    (void)number;
+    atomic_store(&is_stopping, true);
+}
+
 static bool shall_write(const struct run *run)
 {
-    return now_ms() < run->until_ms || run->fates[FATE_ACKNOWLEDGED] < run->arguments->at_least;
+    return now_ms() < run->until_ms && !atomic_load(&is_stopping);
 }
 
 static void *write_main(void *context)
@@ -172,6 +182,9 @@ static void *write_main(void *context)
     requester_open(&client->requester, WRITE_TIMEOUT_MS);
     for (uint64_t number = 0; shall_write(client->run); number++) {
         write_one(client, number);
+        if (client->run->arguments->pause_ms > 0) {
+            (void)poll(NULL, 0, (int)client->run->arguments->pause_ms);
+        }
     }
     requester_close(&client->requester);
     return NULL;
@@ -208,7 +221,7 @@ static void *mixed_main(void *context)
     struct client *client = context;
 
     requester_open(&client->requester, WRITE_TIMEOUT_MS);
-    for (uint64_t number = 0; now_ms() < client->run->until_ms; number++) {
+    for (uint64_t number = 0; shall_write(client->run); number++) {
         mixed_one(client, number);
     }
     requester_close(&client->requester);
@@ -302,7 +315,7 @@ static void *churn_main(void *context)
         abort();
     }
     requester_open(&client->requester, WRITE_TIMEOUT_MS);
-    for (uint64_t number = 1; now_ms() < client->run->until_ms; number++) {
+    for (uint64_t number = 1; shall_write(client->run); number++) {
         if (number % CHURN_READ_EVERY == 0) {
             churn_read(client, keys, number % CHURN_KEYS);
         }
@@ -441,8 +454,8 @@ static bool parse(int argc, char **argv, struct arguments *arguments)
             split_nodes(argv[++i], arguments);
         } else if (strcmp(argv[i], "--seconds") == 0) {
             arguments->seconds = (uint32_t)strtoul(argv[++i], NULL, 10);
-        } else if (strcmp(argv[i], "--at-least") == 0) {
-            arguments->at_least = (uint32_t)strtoul(argv[++i], NULL, 10);
+        } else if (strcmp(argv[i], "--pause-ms") == 0) {
+            arguments->pause_ms = (uint32_t)strtoul(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--clients") == 0) {
             arguments->clients = (uint32_t)strtoul(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--prefix") == 0) {
@@ -482,6 +495,7 @@ static int run_command(const struct command *command, const struct arguments *ar
         return EXIT_FAILURE;
     }
     (void)pthread_mutex_init(&run.file_lock, NULL);
+    (void)sigaction(SIGTERM, &(struct sigaction){.sa_handler = stop_on_signal}, NULL);
     run_clients(&run, command->client_main);
     const bool is_good = command->report(&run);
     if (fclose(run.file) != 0) {

@@ -11,18 +11,18 @@ gaps=()
 for ((round = 1; round <= 3; round++)); do
     leader_wait
     old=$LEADER
-    AT_LEAST=1000 load_start 4 8 "round-$round"
-    wait_for 10 "300 writes" acknowledged_are "round-$round" 300
+    writers_start "round-$round" 8 2
+    writers_advance "round-$round" 300
     from=$(now_ms)
     node_stop "$old"
     took=$(($(now_ms) - from))
     times+=("$took")
-    [ $took -le $((5000 * SLOW)) ] || fail "stopping took $took ms"
+    bench_limit "$took" 5000 "milliseconds to stop"
     log_comes_to_say "$old" 'event=handing_over'
     log_comes_to_say "$old" 'event=stopped'
     wait_for 5 "another leader" leader_find
     node_start "$old"
-    load_wait "round-$round"
+    writers_stop "round-$round"
     gaps+=("${LOAD_COUNT[gap_ms]}")
     # At most what every client had under way at that moment.
     [ "${LOAD_COUNT[unknown]}" -le 8 ] || fail "too many open outcomes: $LOAD"

@@ -8,6 +8,9 @@
 #
 # Needs RK_BUILD, the build directory, as `make check-integration` sets it; RAFTKVD may name another
 # program than the one there.
+#
+# Results must not depend on the machine's load, so deadlines are generous and limits on speed and memory are
+# not enforced. RK_BENCH=1 (`make bench-integration`) enforces them, with the product's default timeouts.
 set -u -o pipefail
 
 RK_BUILD=${RK_BUILD:-$(pwd)}
@@ -34,6 +37,20 @@ if grep -qaE '__(asan|tsan)_init' "$RAFTKVD"; then
     SLOW=4
 else
     SLOW=1
+fi
+
+is_benchmark() {
+    [ -n "${RK_BENCH:-}" ]
+}
+
+# Deadlines are written for an idle machine and multiplied by DEADLINE_FACTOR.
+# TEST_FLAGS precede a test's own flags. The election timeout is long enough that the leader changes only when
+# the test causes it. A test that waits for many timeouts may set a lower ELECTION_MS before sourcing this file.
+if is_benchmark; then
+    DEADLINE_FACTOR=$SLOW ELECTION_MS=400 TEST_FLAGS=()
+else
+    DEADLINE_FACTOR=$((SLOW > 1 ? 12 : 6)) ELECTION_MS=${ELECTION_MS:-2000}
+    TEST_FLAGS=(--election-timeout "${ELECTION_MS}ms" --heartbeat-interval 100ms --busy-poll off)
 fi
 
 # A pause without a process: a read from a pipe that nobody writes to.
@@ -67,13 +84,21 @@ skip() {
     exit 77
 }
 
+# bench_limit VALUE MAXIMUM WHAT: a limit that depends on the machine's load. Only benchmarks enforce it.
+bench_limit() {
+    ! is_benchmark || [ "$1" -le "$2" ] || fail "$3: $1, the limit is $2"
+}
+
 # wait_for SECONDS WHAT COMMAND...: until the command succeeds; past the deadline the test fails.
+# Most conditions start processes, so the interval grows from 50 to 400 ms.
 wait_for() {
-    local until=$(($(now_ms) + $1 * SLOW * 1000)) what=$2
+    local until=$((SECONDS + 1 + $1 * DEADLINE_FACTOR)) what=$2 interval_ms=50 interval
     shift 2
     until "$@"; do
-        [ "$(now_ms)" -lt "$until" ] || fail "waited in vain: $what"
-        pause
+        [ "$SECONDS" -lt "$until" ] || fail "waited in vain: $what"
+        printf -v interval '0.%03d' $interval_ms
+        pause "$interval"
+        interval_ms=$((interval_ms < 400 ? interval_ms + 50 : 400))
     done
 }
 
@@ -137,11 +162,11 @@ port_is_free() {
 }
 
 # A run of up to 32 free ports below those that the system hands out, so that nobody takes them while a
-# node is down. Sets PORT to the first.
+# node is down. Sets PORT to the first. tests/power and tests/ui use the ports from 26000 up.
 ports_choose() {
     local count=$1 i tries
     for ((tries = 0; tries < 200; tries++)); do
-        PORT=$((10000 + RANDOM % 680 * 32))
+        PORT=$((10000 + RANDOM % 500 * 32))
         mkdir "${WORK%/*}/raftkv-ports-$PORT" 2>/dev/null || continue
         CLAIMS+=("${WORK%/*}/raftkv-ports-$PORT")
         for ((i = 0; i < count; i++)); do
@@ -184,7 +209,7 @@ cluster_use_tls() {
 tls_run() {
     ports_choose 8
     env -C "$WORK" python3 -B "$(realpath "$(dirname "${BASH_SOURCE[0]}")/../tls/$1.py")" \
-        "$(realpath "$RAFTKVD")" "$(realpath "$RK_BUILD/raftkv")" "$PORT" "$SLOW" "${@:2}" &
+        "$(realpath "$RAFTKVD")" "$(realpath "$RK_BUILD/raftkv")" "$PORT" "$DEADLINE_FACTOR" "${@:2}" &
     CHILDREN+=($!)
     wait $! || fail "$1.py"
     unset 'CHILDREN[-1]'
@@ -194,7 +219,7 @@ tls_run() {
 # JOIN[I], a peer address, it joins. WRAP[I] (words) stands before the program.
 node_flags() {
     printf '%s\n' --node-id "n$1" --data-dir "$WORK/d$1" --client-listen "${CLIENT[$1]}" \
-        --peer-listen "${PEER[$1]}" --http-threads 2 "${FLAGS[@]}"
+        --peer-listen "${PEER[$1]}" --http-threads 2 "${TEST_FLAGS[@]}" "${FLAGS[@]}"
     if [ -n "${JOIN[$1]:-}" ]; then
         printf '%s\n' --join "${JOIN[$1]}"
     else
@@ -218,9 +243,9 @@ node_runs() {
 
 # Waits for the end of a node that was told to end, or ends by itself; its exit status is in ENDED.
 node_wait() {
-    local pid=${PID[$1]} until=$(($(now_ms) + ${2:-10} * SLOW * 1000))
+    local pid=${PID[$1]} until=$((SECONDS + 1 + ${2:-10} * DEADLINE_FACTOR))
     while kill -0 "$pid" 2>/dev/null; do
-        [ "$(now_ms)" -lt "$until" ] || fail "node $1 does not end"
+        [ "$SECONDS" -lt "$until" ] || fail "node $1 does not end"
         pause 0.02
     done
     wait "$pid"
@@ -289,16 +314,17 @@ urls() {
 http() {
     local method=$1 url=$2 said
     shift 2
-    said=$(curl -s --noproxy '*' -m $((15 * SLOW)) -X "$method" -o "$WORK/.body" \
+    : >"$WORK/.body"
+    : >"$WORK/.headers"
+    said=$(curl -s --noproxy '*' -m $((15 * DEADLINE_FACTOR)) -X "$method" -o "$WORK/.body" \
         -D "$WORK/.headers" -w '%{http_code} %{time_total}' "$@" "$url" 2>/dev/null)
     STATUS=${said% *}
     said=${said#* }
     # shellcheck disable=SC2034 # for the tests
     TOOK_MS=$((10#${said/./} / 1000))
-    HEADERS=$(tr -d '\r' <"$WORK/.headers" 2>/dev/null)
-    BODY=$(tr -d '\0' <"$WORK/.body" 2>/dev/null)
-    : >"$WORK/.body"
-    : >"$WORK/.headers"
+    HEADERS=$(<"$WORK/.headers")
+    HEADERS=${HEADERS//$'\r'/}
+    { BODY=$(<"$WORK/.body"); } 2>/dev/null # bash warns when it drops NUL bytes
 }
 
 header() {
@@ -315,6 +341,17 @@ put() {
         note "put $2 at node $1, try $try: $STATUS $BODY"
     done
     fail "put $2 at node $1: $STATUS $BODY"
+}
+
+# put_range I PREFIX FIRST LAST: sets the key PREFIXn to n for each number, in order, with one process.
+put_range() {
+    local n base requests=() responses
+    base=$(url "$1")/v1/kv/$2
+    for ((n = $3; n <= $4; n++)); do
+        requests+=(--next -s --noproxy '*' -m $((15 * DEADLINE_FACTOR)) -X PUT -d "$n" -w '\n' "$base$n")
+    done
+    responses=$(curl "${requests[@]:1}")
+    [ "$(grep -cx true <<<"$responses")" = $(($4 - $3 + 1)) ] || fail "put $2 at node $1: $(sort -u <<<"$responses")"
 }
 
 # get_is I KEY VALUE [QUERY]: what the node answers now.
@@ -338,17 +375,21 @@ expect_body() {
     esac
 }
 
+# fetch I PATH [CURL ARGUMENT...]: prints the response body. Unlike `http`, it leaves STATUS and BODY alone.
+fetch() {
+    curl -s --noproxy '*' -m $((5 * DEADLINE_FACTOR)) "${@:3}" "$SCHEME://${CLIENT[$1]}$2"
+}
+
 # node_field I FILTER: of /v1/status/node, as jq says it.
 node_field() {
-    curl -s --noproxy '*' -m 2 "$(url "$1")/v1/status/node" 2>/dev/null | jq -r "$2" 2>/dev/null
+    fetch "$1" /v1/status/node | jq -r "$2" 2>/dev/null
 }
 
 # -- members --
 
 # member_list I FILTER: of the leader's list of members, whoever is asked, as jq says it.
 member_list() {
-    curl -s --noproxy '*' -m 5 "$(url "$1")/v1/cluster/members?consistent" 2>/dev/null |
-        jq -r "$2" 2>/dev/null
+    fetch "$1" '/v1/cluster/members?consistent' | jq -r "$2" 2>/dev/null
 }
 
 # member_add I J: asks node J to add node I, which is to vote.
@@ -365,38 +406,42 @@ member_remove() {
 
 # voters_are I N: node I's leader counts N voters, and no change is in flight.
 voters_are() {
-    [ "$(member_list "$1" 'map(select(.role == "voter")) | length')" = "$2" ] &&
-        [ "$(member_list "$1" 'map(select(.role == "leaving")) | length')" = 0 ]
+    [ "$(member_list "$1" 'select(all(.role != "leaving")) | map(select(.role == "voter")) | length')" = "$2" ]
 }
 
 # all_answer I: node I's leader hears from every member.
 all_answer() {
-    [ "$(curl -s --noproxy '*' -m 5 -o /dev/null -w '%{http_code}' \
-        "$(url "$1")/v1/operator/autopilot/health")" = 200 ]
+    fetch "$1" /v1/operator/autopilot/health -f >/dev/null
 }
 
 readyz_says() {
-    case $(curl -s --noproxy '*' -m 2 "$(url "$1")/readyz") in
-    *"$2"*) return 0 ;;
-    esac
-    return 1
+    [[ $(fetch "$1" /readyz) == *"$2"* ]]
 }
 
 # -- conditions --
 
 node_is_ready() {
-    [ "$(curl -s --noproxy '*' -m 2 -o /dev/null -w '%{http_code}' "$(url "$1")/readyz")" = 200 ]
+    fetch "$1" /readyz -f >/dev/null
 }
 
 answers_health() {
-    [ "$(curl -s --noproxy '*' -m 2 -o /dev/null -w '%{http_code}' "$(url "$1")/healthz")" = 200 ]
+    fetch "$1" /healthz -f >/dev/null
+}
+
+node_leads() {
+    [[ $(fetch "$1" /v1/status/node) == *'"role":"leader"'*'"ready":true'* ]]
+}
+
+# watchers_are I COUNT: that many blocking reads wait at the node.
+watchers_are() {
+    [[ $(fetch "$1" /metrics) == *$'\n'"raftkv_watchers $2"$'\n'* ]]
 }
 
 # Sets LEADER to the number of the running node that leads and could serve a read now.
 leader_find() {
     local i
     for i in "${!PID[@]}"; do
-        if [ "$(node_field "$i" '.role + " " + (.ready | tostring)')" = "leader true" ]; then
+        if node_leads "$i"; then
             LEADER=$i
             return 0
         fi
@@ -441,11 +486,11 @@ cluster_wait() {
 
 # Every running node has applied the same index.
 nodes_are_level() {
-    local i all=()
+    local i first=
     for i in "${!PID[@]}"; do
-        all+=("$(node_field "$i" .last_applied)")
+        [[ $(fetch "$i" /v1/status/node) =~ \"last_applied\":([0-9]+) ]] || return 1
+        [ "${first:=${BASH_REMATCH[1]}}" = "${BASH_REMATCH[1]}" ] || return 1
     done
-    [ "$(printf '%s\n' "${all[@]}" | sort -u | wc -l)" = 1 ] && [ "${all[0]}" != "" ]
 }
 
 # What is in a node's own state, as a checksum.
@@ -476,15 +521,34 @@ log_comes_to_say() {
 
 # -- load --
 
-# load_start SECONDS CLIENTS PREFIX [URLS]: writes in the background; into WORK/PREFIX.acks. It goes on
-# until AT_LEAST writes are acknowledged.
-load_start() {
-    "$KVLOAD" write --nodes "${4:-$(urls)}" --seconds "$1" --clients "$2" --prefix "$3" \
-        --at-least "${AT_LEAST:-0}" \
-        --out "$WORK/$3.acks" >"$WORK/$3.load" 2>&1 {PAUSE_FD}>&- &
+# kvload_start PREFIX ARGUMENT...: writes in the background, and records each outcome in WORK/PREFIX.acks.
+kvload_start() {
+    "$KVLOAD" write --prefix "$1" --out "$WORK/$1.acks" "${@:2}" >"$WORK/$1.load" 2>&1 {PAUSE_FD}>&- &
     LOAD_PID=$!
     CHILDREN+=("$LOAD_PID")
-    wait_for 10 "the load's first acknowledgement" test -s "$WORK/$3.acks"
+    wait_for 10 "the load's first acknowledgement" grep -qs ' acknowledged$' "$WORK/$1.acks"
+}
+
+# load_start SECONDS CLIENTS PREFIX: writes at full speed for a fixed time; load_wait waits for the end.
+load_start() {
+    kvload_start "$3" --nodes "$(urls)" --seconds "$1" --clients "$2"
+}
+
+# writers_start PREFIX CLIENTS PAUSE_MS [URLS]: writes until writers_stop. Each client pauses after each write.
+writers_start() {
+    kvload_start "$1" --nodes "${4:-$(urls)}" --seconds 3600 --clients "$2" --pause-ms "$3"
+}
+
+# writers_advance PREFIX COUNT: waits until COUNT more writes are acknowledged.
+writers_advance() {
+    wait_for 30 "$2 more writes" acknowledged_are "$1" $(($(grep -c ' acknowledged$' "$WORK/$1.acks") + $2))
+}
+
+# writers_stop PREFIX: verifies that writes still succeed, then ends the load as load_wait does.
+writers_stop() {
+    writers_advance "$1" 30
+    kill -TERM "$LOAD_PID"
+    load_wait "$1"
 }
 
 # The end of the load: LOAD holds its line, LOAD_COUNT[name] its numbers.
@@ -512,7 +576,6 @@ load_verify() {
 load_verify_all() {
     local i
     cluster_wait
-    leader_wait
     load_verify "$1" "$LEADER"
     wait_for 20 "all nodes at the same index" nodes_are_level
     for i in "${!PID[@]}"; do

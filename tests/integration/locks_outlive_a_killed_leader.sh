@@ -24,7 +24,6 @@ acquire() {
 
 cluster_new 3 --session-ttl-min 1s
 cluster_start
-leader_wait
 follower_find
 
 # Case 41: from leader and follower alike, and nothing in front of the text.
@@ -36,7 +35,7 @@ done
 
 session_create "$FOLLOWER" ${TTL_S}s
 holder=$SESSION
-session_create "$FOLLOWER" 60s
+session_create "$FOLLOWER" 1h
 heir=$SESSION
 acquire "$FOLLOWER" lock "$holder" || fail "the lock is not to be had: $STATUS $BODY"
 fence=$(header X-Raftkv-Fence)

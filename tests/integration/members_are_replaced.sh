@@ -23,11 +23,12 @@ cluster_wait
 for i in 4 5 6; do
     JOIN[$i]=${PEER[1]}
 done
-load_start $((8 * SLOW)) 4 replace "$(url 1)"
+writers_start replace 4 20 "$(url 1)"
 
 # n3 dies; n4 takes its place.
 node_kill 3
 node_start 4
+leader_wait
 replace 1 "{\"old\": \"n3\", \"name\": \"n4\", \"peer_address\": \"${PEER[4]}\"}"
 wait_for 20 "n4 in the place of n3" names_are 1 "n1 n2 n4"
 wait_for 10 "n4 ready" node_is_ready 4
@@ -74,7 +75,7 @@ for to in 5 6 1; do
     leader_wait
     [ "$LEADER" = "$to" ] || fail "node $LEADER leads, not $to"
 done
-load_wait replace
+writers_stop replace
 load_verify_all replace
 note "replaced and handed over: $LOAD"
 

@@ -34,7 +34,7 @@ for i in 1 2 3; do
     expect_refusal "$i"
 done
 
-load_start $((4 * SLOW)) 4 upgrade
+writers_start upgrade 4 20
 leader_wait
 last=$LEADER
 for i in 1 2 3 "$last"; do
@@ -48,7 +48,7 @@ for i in 1 2 3 "$last"; do
 done
 [ -z "${EXTRA[1]}${EXTRA[2]}${EXTRA[3]}" ] || fail "not all were upgraded"
 wait_for 10 "what is new is accepted" is_accepted 1
-load_wait upgrade
+writers_stop upgrade
 load_verify_all upgrade
 grep -hq 'event=level_raised level=2' "$WORK"/n[123].log || fail "no line says that the level was raised"
 for i in 1 2 3; do

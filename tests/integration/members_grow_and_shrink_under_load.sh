@@ -4,7 +4,6 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-seconds=$((6 * SLOW))
 cluster_new 5
 INITIAL=n1=${PEER[1]}
 for i in 2 3 4 5; do
@@ -12,13 +11,13 @@ for i in 2 3 4 5; do
 done
 node_start 1
 wait_for 15 "the first node" cluster_is_ready
-load_start "$seconds" 4 grow "$(url 1)"
+writers_start grow 4 20 "$(url 1)"
 for i in 2 3 4 5; do
     node_start "$i"
     wait_for 10 "node $i waits to be added" readyz_says "$i" "not a member yet"
     began=$(now_ms)
     if [ "$i" = 5 ]; then # once as an operator does it
-        "$RK_BUILD/raftkv" member add n5 "${PEER[5]}" --addr "$(url 4)" --timeout 20s \
+        "$RK_BUILD/raftkv" member add n5 "${PEER[5]}" --addr "$(url 4)" --timeout 120s \
             >"$WORK/add" 2>&1 || fail "raftkv member add: $(cat "$WORK/add")"
         tail -n 1 "$WORK/add" | grep -qx 'n5 votes' || fail "no vote in: $(cat "$WORK/add")"
     else
@@ -28,7 +27,7 @@ for i in 2 3 4 5; do
     note "node $i votes after $(($(now_ms) - began)) ms"
     wait_for 10 "node $i ready" node_is_ready "$i"
 done
-load_wait grow
+writers_stop grow
 load_verify_all grow
 note "1 -> 5: $LOAD"
 grown=${LOAD_COUNT[gap_ms]}
@@ -37,8 +36,7 @@ grown=${LOAD_COUNT[gap_ms]}
 leader_wait
 removed=$LEADER
 stays=$((removed % 5 + 1))
-load_start "$seconds" 4 shrink "$(url "$stays")"
-pause 0.5
+writers_start shrink 4 20 "$(url "$stays")"
 began=$(now_ms)
 member_remove "$removed" "$stays"
 wait_for 10 "four voters under another leader" voters_are "$stays" 4
@@ -54,7 +52,7 @@ for i in "${!PID[@]}"; do
     wait_for 10 "$left voters" voters_are "$stays" "$left"
     node_stop "$i"
 done
-load_wait shrink
+writers_stop shrink
 leader_wait
 [ "$LEADER" = "$stays" ] || fail "node $LEADER leads, not $stays"
 for load in grow shrink; do
@@ -63,6 +61,6 @@ done
 note "5 -> 1: $LOAD"
 # An election takes up to two timeouts (400 ms), and twice that when votes split.
 for gap in "$grown" "${LOAD_COUNT[gap_ms]}"; do
-    [ "$gap" -le $((1600 * SLOW)) ] || fail "writes stopped for $gap ms"
+    bench_limit "$gap" 1600 "milliseconds without an acknowledged write"
 done
 finish

@@ -17,7 +17,7 @@ registers() {
 
 # checks FILTER: of all checks, as jq says it.
 checks() {
-    curl -s --noproxy '*' -m 10 "$(url "$AT")/v1/health/state/any" | jq -r "$1" 2>/dev/null
+    curl -s --noproxy '*' -m 60 "$(url "$AT")/v1/health/state/any" | jq -r "$1" 2>/dev/null
 }
 
 # shows ID PATTERN: "STATUS: OUTPUT" of the instance's check.
@@ -39,7 +39,7 @@ host_has_answered() {
 }
 
 runs() {
-    curl -s --noproxy '*' -m 10 "$TARGET/runs" | jq ".$1 // 0"
+    curl -s --noproxy '*' -m 60 "$TARGET/runs" | jq ".$1 // 0"
 }
 
 has_run() {
@@ -52,7 +52,7 @@ share_of() {
 
 python3 "$(dirname "$0")/checked.py" >"$WORK/ports" &
 CHILDREN+=("$!")
-cluster_new 3 --health-timeout 3s
+cluster_new 3 --health-timeout 5s
 cluster_start
 catalog_wait
 wait_for 10 "the target's ports" test -s "$WORK/ports"

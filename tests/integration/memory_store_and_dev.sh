@@ -7,8 +7,9 @@
 
 cluster_new 3 --log-store memory
 cluster_start
-load_start 2 8 memory
-load_wait memory
+writers_start memory 8 2
+writers_advance memory 500
+writers_stop memory
 load_verify_all memory
 for i in 1 2 3; do
     log_comes_to_say $i 'level=warn.*event=log_store_memory'

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A scrape of a node with 1,000 services takes at most 5 ms of CPU and 200 KB.
+# A scrape of a node with 1,000 services takes at most 200 KB and, in a benchmark, 5 ms of CPU.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source-path=SCRIPTDIR source=../metrics/lib.sh

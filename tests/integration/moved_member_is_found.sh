@@ -26,7 +26,7 @@ old=${PEER[$moved]} new=127.0.0.1:$fresh
 ! cli "$other" member update "n$moved" "$new" 2>"$WORK/err" || fail "a member that answers was moved"
 grep -q 'still answers at its old address' "$WORK/err" || fail "it says: $(cat "$WORK/err")"
 
-load_start $((6 * SLOW)) 4 moved "$(url $other)"
+writers_start moved 4 20 "$(url $other)"
 node_stop "$moved"
 cp -r "$WORK/d$moved" "$WORK/left"
 PEER[$moved]=$new
@@ -36,13 +36,13 @@ node_start "$moved"
 wait_for 10 "it names the old address" readyz_says "$moved" "at peer address $old"
 readyz_says "$moved" "raftkv member update n$moved $new" || fail "it does not name the command"
 # For an election timeout after its last answer, the leader takes it to be where it was.
-wait_for 10 "the leader to miss it" knows_at "$other" "n$moved" "contact_age_ms | . == null or . > $((500 * SLOW))" true
+wait_for 10 "the leader to miss it" knows_at "$other" "n$moved" "contact_age_ms | . == null or . > $((ELECTION_MS + 100))" true
 cli "$other" member update "n$moved" "$new" || fail "the cluster was not told"
 wait_for 10 "node $moved ready at its new address" node_is_ready "$moved"
 knows_at "$other" "n$moved" peer_address "$new" || fail "the leader has another address"
 voters_are "$other" 3 || fail "not three voters"
 expect_get "$moved" before yes
-load_wait moved
+writers_stop moved
 
 # The new address is in its log: nothing is to be told at the next start. Clients may find it elsewhere.
 node_stop "$moved"
@@ -53,7 +53,7 @@ wait_for 10 "its client address is known" knows_at "$other" "n$moved" client_add
 
 # What was left behind comes up, as a machine does that nobody has switched off.
 "$RAFTKVD" --node-id "n$moved" --data-dir "$WORK/left" --client-listen "127.0.0.1:$((fresh + 2))" \
-    --peer-listen "$old" --initial-cluster "$initial" >>"$WORK/n4.log" 2>&1 &
+    --peer-listen "$old" --initial-cluster "$initial" "${TEST_FLAGS[@]}" >>"$WORK/n4.log" 2>&1 &
 PID[4]=$! CLIENT[4]=127.0.0.1:$((fresh + 2))
 wait_for 10 "the copy is up" answers_health 4
 leader_wait

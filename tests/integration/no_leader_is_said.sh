@@ -1,6 +1,7 @@
 #!/bin/bash
 # A node without a leader: reads and writes get 500 `No cluster leader` after a moment and never
 # hang, the write says that it was not done, ?stale goes on, /readyz says why, /healthz is well.
+ELECTION_MS=600
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -20,7 +21,7 @@ for method in GET PUT DELETE; do
     expect_status 500
     expect_body 'No cluster leader'
     [ "$TOOK_MS" -ge 1000 ] || fail "$method did not wait for a leader: $TOOK_MS ms"
-    [ "$TOOK_MS" -le $((5000 * SLOW)) ] || fail "$method hung: $TOOK_MS ms"
+    [ "$TOOK_MS" -le $((5000 * DEADLINE_FACTOR)) ] || fail "$method hung: $TOOK_MS ms"
     [ $method = GET ] || [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "outcome: $HEADERS"
 done
 # Nor does an administrator wait for ever; and what cannot be said is refused before anybody waits.
@@ -29,7 +30,7 @@ for request in 'GET /v1/operator/raft/configuration' 'DELETE /v1/cluster/members
     http "${request% *}" "$(url 1)${request#* }"
     expect_status 500
     expect_body 'No cluster leader'
-    [ "$TOOK_MS" -le $((5000 * SLOW)) ] || fail "$request hung: $TOOK_MS ms"
+    [ "$TOOK_MS" -le $((5000 * DEADLINE_FACTOR)) ] || fail "$request hung: $TOOK_MS ms"
     [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "outcome: $HEADERS"
 done
 http POST "$(url 1)/v1/cluster/members" -d '{"name": 4}'
@@ -58,7 +59,7 @@ expect_status 500
 expect_body 'No cluster leader'
 
 # Who waits for a leader is served when one comes.
-curl -s --noproxy '*' -m $((15 * SLOW)) -X PUT -d waited "$(url 1)/v1/kv/waited" >"$WORK/answer" &
+curl -s --noproxy '*' -m $((15 * DEADLINE_FACTOR)) -X PUT -d waited "$(url 1)/v1/kv/waited" >"$WORK/answer" &
 waiter=$!
 CHILDREN+=("$waiter")
 node_start 2

@@ -16,8 +16,8 @@ follower_find
 away=$FOLLOWER
 node_kill "$away"
 others=$(for i in 1 2 3; do [ "$i" = "$away" ] || url "$i"; done | paste -sd,)
-AT_LEAST=4000 load_start 6 8 away "$others"
-wait_for 20 "writes by the thousand" acknowledged_are away 2000
+writers_start away 8 15 "$others"
+writers_advance away 2000
 node_start "$away"
 wait_for 20 "node $away has installed a snapshot" log_says "$away" event=installed
 wait_for 20 "node $away ready" node_is_ready "$away"
@@ -27,7 +27,7 @@ wait_for 10 "node 4 waits to be added" readyz_says 4 "not a member yet"
 member_add 4 "$LEADER"
 wait_for 20 "four voters" voters_are "$LEADER" 4
 log_comes_to_say 4 event=installed
-load_wait away
+writers_stop away
 load_verify_all away
 note "$LOAD"
 

@@ -25,9 +25,9 @@ ended() {
     [ "$BODY" = '[]' ]
 }
 
-cluster_new 3 --health-timeout 1s
+cluster_new 3 --health-timeout 5s
 cluster_start
-leader_wait
+catalog_wait
 follower_find
 for i in 1 2 3; do
     wait_for 10 "node $i to pass at all" status_is "$i" 3 passing
@@ -47,12 +47,13 @@ expect_body true
 http GET "$(url "$LEADER")/v1/health/state/any"
 index=$(header X-Consul-Index)
 
-node_kill "$FOLLOWER"
 killed=$(now_ms)
-http GET "$(url "$LEADER")/v1/health/state/critical?index=$index&wait=60s"
+put "$FOLLOWER" contact yes # the leader has heard from it after the time taken above
+node_kill "$FOLLOWER"
+http GET "$(url "$LEADER")/v1/health/state/critical?index=$index&wait=10m"
 took=$(($(now_ms) - killed))
 [ "$(jq -r '.[].Node' <<<"$BODY")" = "n$FOLLOWER" ] || fail "critical: $BODY"
-[ $took -ge 900 ] || fail "called critical after only $took ms"
+[ $took -ge 4500 ] || fail "called critical after only $took ms"
 wait_for 10 "the session of the dead node to end" ended "$tied"
 http GET "$(url "$LEADER")/v1/kv/lock"
 [ "$(jq 'has("Session")' <<<"$(jq '.[0]' <<<"$BODY")")" = false ] || fail "still locked: $BODY"

@@ -2,6 +2,7 @@
 # `raftkv lock` on three nodes: whoever waits goes on while leaders are killed and while one of its addresses
 # is a dead node's, no two commands ever run at once, and a lock is free at once when its holder is told to
 # end, a moment after its session was destroyed, and by itself when raftkv was killed.
+ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -10,7 +11,6 @@ ROUNDS=3 WORKERS=4
 
 cluster_new 3 --session-ttl-min 1s
 cluster_start
-leader_wait
 RAFTKV_ADDR=$(urls)
 export RAFTKV_ADDR
 
@@ -58,7 +58,7 @@ note "$((15 * WORKERS)) turns of $WORKERS workers, $ROUNDS leaders killed meanwh
 lock_start() {
     rm -f "$WORK/worker.pid"
     # shellcheck disable=SC2016
-    "$raftkv" lock "$1" --ttl "${2:-4s}" -- sh -c 'tail -f /dev/null & echo $! >"$0"; wait' "$WORK/worker.pid" &
+    "$raftkv" lock "$1" --ttl "${2:-15s}" -- sh -c 'tail -f /dev/null & echo $! >"$0"; wait' "$WORK/worker.pid" &
     LOCK_PID=$!
     CHILDREN+=($!)
     wait_for 10 "the worker" test -s "$WORK/worker.pid"
@@ -96,10 +96,10 @@ wait "$LOCK_PID"
 [ $? = 1 ] || fail "a lost lock: another status than 1"
 worker_ended || fail "the worker goes on without the lock"
 
-lock_start killed
+lock_start killed 6s
 kill -KILL "$LOCK_PID"
 wait "$LOCK_PID"
 holds 1 killed || fail "the lock ended before what it guards"
 wait_for 10 "the worker's end after SIGKILL of raftkv" worker_ended
-"$raftkv" lock killed --wait 30s -- true || fail "the lock of who was killed does not end"
+"$raftkv" lock killed --wait 120s -- true || fail "the lock of who was killed does not end"
 finish

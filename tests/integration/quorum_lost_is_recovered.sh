@@ -25,9 +25,7 @@ one_was_refused() {
 
 cluster_new 3 --snapshot-entries 60 --trailing-entries 10
 cluster_start
-for i in $(seq 100); do
-    put 1 "key/$i" "$i"
-done
+put_range 1 key/ 1 100
 wait_for 10 "replicas level" nodes_are_level
 cluster=$(node_field 1 .cluster_id)
 refuses 'in use by another process' --data-dir "$WORK/d1" --cluster-id "$cluster"

@@ -19,13 +19,13 @@ expect_gone() {
     http GET "$(url "$1")/v1/kv/register?raw"
     expect_status 500
     expect_body "No cluster leader"
-    [ "$TOOK_MS" -lt $((1000 * SLOW)) ] || fail "it let its client wait: $TOOK_MS ms"
+    [ "$TOOK_MS" -lt $((5 * ELECTION_MS / 2)) ] || fail "it let its client wait: $TOOK_MS ms"
     http PUT "$(url "$1")/v1/kv/register" -d new
     expect_status 500
     [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "outcome '$(header X-Raftkv-Outcome)'"
     http GET "$(url "$1")/v1/kv/register?raw&stale"
     expect_status 500
-    [ "$TOOK_MS" -lt $((1000 * SLOW)) ] || fail "it let its client wait: $TOOK_MS ms"
+    [ "$TOOK_MS" -lt $((5 * ELECTION_MS / 2)) ] || fail "it let its client wait: $TOOK_MS ms"
 }
 
 follower_find
@@ -34,6 +34,7 @@ for away in 1 2 3 4 5; do
     [ "$away" != "$runs" ] && [ "$away" != "$LEADER" ] && break
 done
 put "$LEADER" register old
+wait_for 10 "every voter answers" all_answer "$LEADER"
 node_pause "$away"
 member_remove "$runs" "$LEADER"
 expect_gone "$runs"

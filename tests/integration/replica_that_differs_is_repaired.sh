@@ -60,7 +60,7 @@ repair() {
 
 # Enough entries for the next look; a node that falls silent meanwhile takes some of them.
 write_some() {
-    curl -s --noproxy '*' -m 20 -o "$WORK/some" -X PUT -d "$2" "$(url "$1")/v1/kv/k[1-70]" ||
+    curl -s --noproxy '*' -m 60 -o "$WORK/some" -X PUT -d "$2" "$(url "$1")/v1/kv/k[1-70]" ||
         fail "cannot write at node $1"
 }
 

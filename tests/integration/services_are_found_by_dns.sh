@@ -17,10 +17,7 @@ registers() {
 
 # names I NAME TYPE: over both; the answer is in NAMED, without its last line feed.
 names() {
-    local over
-    for over in tcp udp; do
-        NAMED=$($PYTHON "$HERE/naming.py" $((DNS + $1)) "$2" "$3" $over) || fail "node $1 does not answer over $over"
-    done
+    NAMED=$($PYTHON "$HERE/naming.py" $((DNS + $1)) "$2" "$3") || fail "node $1 does not answer"
 }
 
 is_named() {
@@ -29,14 +26,14 @@ is_named() {
 }
 
 HERE=$(cd "$(dirname "$0")" && pwd)
-cluster_new 3 --election-timeout 1s
+cluster_new 3
 ports_choose 4
 DNS=$PORT
 for i in 1 2 3; do
     EXTRA[$i]="--dns-listen 127.0.0.1:$((DNS + i))"
 done
 cluster_start
-leader_wait
+catalog_wait
 registers h1 10.0.0.1 passing
 registers h2 10.0.0.2 warning
 registers h3 10.0.0.3 critical

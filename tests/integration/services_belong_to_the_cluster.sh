@@ -22,7 +22,7 @@ lists() {
 
 cluster_new 3 --snapshot-entries 16
 cluster_start
-leader_wait
+catalog_wait
 registers 1 web h2 passing
 registers 2 web h1 passing
 registers 3 api h1 critical
@@ -35,11 +35,12 @@ done
 declare -A WAITS=()
 for service in web api; do
     http GET "$(url 2)/v1/health/service/$service"
-    curl -s --noproxy '*' -m 60 -o "$WORK/$service" \
-        "$(url 2)/v1/health/service/$service?passing&wait=50s&index=$(header X-Consul-Index)" &
+    curl -s --noproxy '*' -m 120 -o "$WORK/$service" \
+        "$(url 2)/v1/health/service/$service?passing&wait=10m&index=$(header X-Consul-Index)" &
     WAITS[$service]=$!
     CHILDREN+=($!)
 done
+wait_for 10 "both blocking reads" watchers_are 2 2
 registers 1 api h1 passing
 wait "${WAITS[api]}" || fail "who waits for api is not answered"
 [ "$(jq length "$WORK/api")" = 1 ] || fail "woken without the change: $(cat "$WORK/api")"
@@ -48,7 +49,7 @@ registers 3 web h3 passing
 wait "${WAITS[web]}" || fail "who waits for web is not answered"
 
 # A host is the same to every member: what it registered at one it lists, and takes out, at another.
-http PUT "$(url 1)/v1/agent/service/register" -d '{"Name": "job", "Check": {"TTL": "60s"}}'
+http PUT "$(url 1)/v1/agent/service/register" -d '{"Name": "job", "Check": {"TTL": "1h"}}'
 expect_status 200
 http PUT "$(url 2)/v1/agent/check/pass/service:job"
 expect_status 200

@@ -7,16 +7,14 @@
 
 cluster_new 3
 cluster_start
-for ((i = 1; i <= 40; i++)); do
-    put 1 "key-$i" "$i"
-done
+put_range 1 key- 1 40
 follower_find
 cut=$FOLLOWER
 for i in 1 2 3; do
     [ "$i" = "$cut" ] || [ "$i" = "$LEADER" ] || third=$i
 done
 leader=$LEADER
-nodes_are_level || wait_for 10 "all nodes are level" nodes_are_level
+wait_for 10 "all nodes are level" nodes_are_level
 node_stop "$cut" # in order: its mark is written
 nodes_kill "$leader" "$third"
 python3 - "$WORK/d$cut/raft.db" <<'END'
@@ -44,14 +42,12 @@ expect_status 500
 node_start "$leader"
 cluster_wait
 log_comes_to_say "$cut" 'event=log_refilled'
-for ((i = 1; i <= 40; i++)); do
-    expect_get "$cut" "key-$i" "$i"
-done
+[ "$(fetch "$cut" '/v1/kv/key-[1-40]?raw' -w '\n')" = "$(seq 40)" ] || fail "node $cut has lost values"
 checksums_are_equal || fail "the nodes differ"
 
 # All of the log is lost, and with it who the members are: the others say so, and the leader sends it.
 for lost in 'UPDATE log SET frame = zeroblob(80) WHERE idx = 1' 'DELETE FROM log'; do
-    nodes_are_level || wait_for 10 "all nodes are level" nodes_are_level
+    wait_for 10 "all nodes are level" nodes_are_level
     node_stop "$cut"
     : >"$WORK/n$cut.log"
     python3 -c 'import sqlite3, sys

@@ -53,9 +53,7 @@ wait_for 10 "all nodes hold the same bytes" checksums_are_equal
 node_kill "$away"
 leader_wait
 fill 2
-for ((i = 1; i <= 12; i++)); do
-    put "$LEADER" "small/$i" x
-done
+put_range "$LEADER" small/ 1 12
 # With one more to come the leader would send that one, and never finish what is damaged below.
 none_is_due() {
     local newest

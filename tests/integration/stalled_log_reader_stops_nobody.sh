@@ -23,7 +23,7 @@ done
 from=$(now_ms)
 node_stop 1
 took=$(($(now_ms) - from))
-[ $took -le $((5000 * SLOW)) ] || fail "stopping took $took ms"
+bench_limit "$took" 5000 "milliseconds to stop"
 cluster_wait
 put 2 still yes
 

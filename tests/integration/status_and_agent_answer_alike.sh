@@ -20,7 +20,7 @@ holds() {
 
 cluster_new 3
 cluster_start
-leader_wait
+wait_for 10 "every voter answers" all_answer 1
 leader="\"${PEER[$LEADER]}\""
 for i in 1 2 3; do
     says $i GET /v1/status/leader 200 "$leader"

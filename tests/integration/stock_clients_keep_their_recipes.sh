@@ -2,11 +2,12 @@
 # Debian's python3-consul and the npm package consul, as they come, on three nodes whose leader is killed
 # KILLS times meanwhile: the lock, the elected leader, the semaphore, and CHANGES watched changes
 # (tests/clients). Before that, what the two clients call, each once. Lines of TAP go beside the log.
+ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
 kills=${KILLS:-2}
-changes=${CHANGES:-$((1000 / SLOW))}
+changes=${CHANGES:-300}
 clients=$(cd "$(dirname "$0")/../clients" && pwd)
 tap=stock_clients_keep_their_recipes.log.tap
 export PYTHONDONTWRITEBYTECODE=1 NO_PROXY='*' no_proxy='*'
@@ -85,6 +86,10 @@ done
 wait_for 600 "all changes" count_is changes "$changes"
 tenures=$(cat "$WORK/tenures")
 wait_for 60 "holders after the last kill" count_is tenures $((tenures + 5))
+for recipe in lock leader semaphore; do
+    wait_for 60 "python to hold the $recipe" count_is "$recipe-python" 1
+    [ -n "$npm_missing" ] || wait_for 60 "npm to hold the $recipe" count_is "$recipe-npm" 1
+done
 wait "$writer" || fail "the writer: $(tail -n 5 "$WORK/writer.out" "$WORK/referee.out" "$WORK"/*.out)"
 : >"$WORK/stop"
 wait "$referee" || fail "$(tail -n 5 "$WORK"/*.out)"

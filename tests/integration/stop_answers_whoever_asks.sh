@@ -24,7 +24,7 @@ stop_is_polite() {
     took=$(($(now_ms) - from))
     wait "$asking" || fail "asking.py: $(cut -c 1-2000 "$WORK/asking")"
     note "stopped in $took ms: $(tail -n 1 "$WORK/asking")"
-    [ $took -le $((5000 * SLOW)) ] || fail "stopping took $took ms"
+    bench_limit "$took" 5000 "milliseconds to stop"
 }
 
 cluster_new 3

@@ -1,25 +1,29 @@
 #!/bin/bash
-# Who follows /v1/watch sees each of 10,000 changes once and in order, though it comes back at another
+# Who follows /v1/watch sees each of thousands of changes once and in order, though it comes back at another
 # node all the time, and the leader is killed twice meanwhile. A node that stops says so.
+ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
-changes=$((10000 / SLOW))
 
 # shellcheck disable=SC2317 # wait_for calls it
 are_written() {
-    [ "$(cat "$WORK/progress" 2>/dev/null || echo 0)" -ge "$1" ]
+    [ "$(wc -c <"$WORK/progress")" -ge "$1" ]
+}
+
+changes_advance() {
+    wait_for 60 "1,000 more changes" are_written $(($(wc -c <"$WORK/progress") + 1000))
 }
 
 cluster_new 3
 cluster_start
-leader_wait
 mapfile -t all < <(for i in 1 2 3; do url $i; done)
-python3 "$(dirname "$0")/watching.py" $changes "$WORK/progress" "${all[@]}" >"$WORK/watched" 2>&1 &
+: >"$WORK/progress"
+python3 "$(dirname "$0")/watching.py" "$WORK/progress" "${all[@]}" >"$WORK/watched" 2>&1 &
 watching=$!
 CHILDREN+=("$watching")
 
-for part in 1 2; do
-    wait_for 60 "part $part of the changes" are_written $((changes * part / 4))
+for _ in 1 2; do
+    changes_advance
     leader_wait
     killed=$LEADER
     node_kill "$killed"
@@ -27,6 +31,8 @@ for part in 1 2; do
     node_start "$killed"
     cluster_wait
 done
+changes_advance
+kill -TERM "$watching"
 wait "$watching" || fail "$(cat "$WORK/watched")"
 note "$(cat "$WORK/watched")"
 

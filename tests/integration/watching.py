@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""watching.py CHANGES PROGRESS URL...    writes CHANGES values through all nodes, and follows them
+"""watching.py PROGRESS URL...    writes values through all nodes until SIGTERM, and follows them
 
 Four writers count up, each in a key of its own. One reader follows /v1/watch/stream/, and comes back
 at the next node whenever its connection ends, and every few hundred events of its own accord. At the
 end: each acknowledged value was seen exactly once, nothing was seen that nobody wrote, and indexes
-only rose. The number of acknowledged values is written to the file PROGRESS now and then."""
+only rose. The file PROGRESS grows by one byte for each acknowledged value."""
 import base64
 import http.client
 import json
+import signal
 import sys
 import threading
 import time
@@ -16,18 +17,7 @@ import urllib.parse
 WRITERS = 4
 EVENTS_PER_CONNECTION = 700
 PATIENCE_S = 120
-
-
-class Count:
-    def __init__(self, path):
-        self.path, self.value, self.lock = path, 0, threading.Lock()
-
-    def add(self):
-        with self.lock:
-            self.value += 1
-            if self.value % 100 == 0:
-                with open(self.path, "w") as file:
-                    file.write(str(self.value))
+STOP = threading.Event()
 
 
 def address(url):
@@ -37,19 +27,19 @@ def address(url):
 class Writer(threading.Thread):
     """Values 0, 1, 2, ... into one key; one whose fate is open is not repeated."""
 
-    def __init__(self, urls, key, count, done):
+    def __init__(self, urls, key, progress):
         super().__init__(daemon=True)
-        self.urls, self.key, self.count, self.done = urls, key, count, done
+        self.urls, self.key, self.progress = urls, key, progress
         self.acknowledged, self.unknown = set(), set()
         self.start()
 
     def run(self):
         turn, value, connection = 0, 0, None
-        while value < self.count:
+        while not STOP.is_set():
             if connection is None:
                 turn += 1
                 connection = http.client.HTTPConnection(address(self.urls[turn % len(self.urls)]),
-                                                        timeout=10)
+                                                        timeout=60)
             try:
                 connection.request("PUT", "/v1/kv/" + self.key, body=str(value))
                 answer = connection.getresponse()
@@ -63,7 +53,7 @@ class Writer(threading.Thread):
                 continue
             if body == b"true":
                 self.acknowledged.add(value)
-                self.done.add()
+                self.progress.write(b".")
                 value += 1
                 if value % 50 == 0:
                     connection = None
@@ -157,7 +147,7 @@ def put_end(urls):
     while time.monotonic() < until:
         for url in urls:
             try:
-                connection = http.client.HTTPConnection(address(url), timeout=10)
+                connection = http.client.HTTPConnection(address(url), timeout=60)
                 connection.request("PUT", "/v1/kv/stream/end", body="end")
                 if connection.getresponse().read() == b"true":
                     return
@@ -167,13 +157,15 @@ def put_end(urls):
 
 
 def main():
-    changes, progress, urls = int(sys.argv[1]), sys.argv[2], sys.argv[3:]
-    connection = http.client.HTTPConnection(address(urls[0]), timeout=10)
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+    progress, urls = open(sys.argv[1], "ab", buffering=0), sys.argv[2:]
+    connection = http.client.HTTPConnection(address(urls[0]), timeout=60)
     connection.request("PUT", "/v1/kv/before", body="before")
     since = connection.getresponse().headers["X-Consul-Index"]
     reader = Reader(urls, since)
-    done = Count(progress)
-    writers = [Writer(urls, f"stream/{i}", changes // WRITERS, done) for i in range(WRITERS)]
+    writers = [Writer(urls, f"stream/{i}", progress) for i in range(WRITERS)]
+    signal.sigwait({signal.SIGTERM})
+    STOP.set()
     for writer in writers:
         writer.join(PATIENCE_S)
         check(not writer.is_alive(), "a writer did not end")

@@ -15,8 +15,8 @@ import traceback
 from pathlib import Path
 
 RAFTKVD, RAFTKV = sys.argv[1:3]
-FIRST_PORT, SLOW = map(int, sys.argv[3:5])
-PATIENCE = 30 * SLOW
+FIRST_PORT, DEADLINE_FACTOR = map(int, sys.argv[3:5])
+PATIENCE = 15 * DEADLINE_FACTOR
 HOST = "127.0.0.1"
 FILES = {"tls_cert": "old/n1.pem", "tls_key": "old/n1-key.pem", "tls_ca": "old/ca.pem"}
 

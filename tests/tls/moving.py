@@ -6,10 +6,10 @@ import signal
 import textwrap
 import threading
 
-from harness import HOST, SLOW, Node, ask, connect, context, members, pair, run, same, wait_for
+from harness import HOST, Node, ask, connect, context, members, pair, run, same, wait_for
 
 # So long that a busy machine causes no election, in which a write may fail for reasons of its own.
-COMMON = {"election_timeout": "2s" if SLOW == 1 else "4s", "trailing_entries": 0, "log_store": "sqlite"}
+COMMON = {"election_timeout": "4s", "busy_poll": "off", "trailing_entries": 0, "log_store": "sqlite"}
 
 
 class Writer(threading.Thread):
