@@ -35,7 +35,8 @@ static void stream_close(void *context)
 }
 
 /* Takes body or stream out of *response. */
-static struct MHD_Response *answer_of_body(struct http_response *response)
+static struct MHD_Response *answer_of_body(struct http_response *response,
+                                           struct rk_bytes *ret_body)
 {
     static char nothing[1];
     struct http_stream *stream = response->stream;
@@ -48,30 +49,29 @@ static struct MHD_Response *answer_of_body(struct http_response *response)
     if (response->body.size == 0) {
         return MHD_create_response_from_buffer(0, nothing, MHD_RESPMEM_PERSISTENT);
     }
-    if (response->body.is_lent) {
-        return MHD_create_response_from_buffer(response->body.size, response->body.data,
-                                               MHD_RESPMEM_MUST_COPY);
-    }
     struct rk_buf body = response->body;
-    rk_buf_init(&response->body, body.size_max);
+    if (body.is_lent) {
+        body.data = memcpy(rk_heap_alloc(body.size), body.data, body.size);
+    } else {
+        rk_buf_init(&response->body, body.size_max);
+    }
+    *ret_body = (struct rk_bytes){body.data, (uint32_t)body.size};
     return MHD_create_response_from_buffer_with_free_callback(body.size, body.data, rk_heap_free);
 }
 
 struct http_answer *http_answer_new(struct http_response *response, bool closes_connection)
 {
     const bool is_stream = response->stream != NULL;
-    const bool has_body = !is_stream && response->body.size > 0;
     struct http_answer *answer = rk_heap_alloc(sizeof(*answer));
 
     *answer = (struct http_answer){
-        .mhd = answer_of_body(response),
         .status = response->status,
         .is_bulk = response->is_bulk,
         .is_stream = is_stream,
-        .has_body = has_body,
         .holders = 1,
         .head_size = OWN_HEAD_SIZE_MAX,
     };
+    answer->mhd = answer_of_body(response, &answer->body);
     RK_ASSERT(answer->mhd != NULL);
     for (uint32_t i = 0; i < response->headers_count; i++) {
         answer->head_size += (uint32_t)(strlen(response->headers[i].name) +
@@ -109,23 +109,53 @@ void http_answer_drop(struct http_answer *answer)
     }
 }
 
+static void write_status(uint32_t status, struct rk_buf *buf)
+{
+    rk_buf_append_text(buf, "HTTP/1.1 ");
+    rk_buf_append_u64(buf, status);
+    rk_buf_append_byte(buf, ' ');
+    rk_buf_append_text(buf, MHD_get_reason_phrase_for(status));
+    rk_buf_append_text(buf, "\r\nConnection: close\r\n");
+}
+
+static enum MHD_Result write_field(void *buf, enum MHD_ValueKind kind, const char *name,
+                                   const char *value)
+{
+    (void)kind;
+    if (strcmp(name, "Connection") != 0) {
+        rk_buf_append_text(buf, name);
+        rk_buf_append_text(buf, ": ");
+        rk_buf_append_text(buf, value);
+        rk_buf_append_text(buf, "\r\n");
+    }
+    return MHD_YES;
+}
+
+static void write_length(size_t size, struct rk_buf *buf)
+{
+    rk_buf_append_text(buf, "Content-Length: ");
+    rk_buf_append_u64(buf, size);
+    rk_buf_append_text(buf, "\r\n\r\n");
+}
+
 void http_answer_write(const struct http_response *response, struct rk_buf *buf)
 {
     RK_ASSERT(response->stream == NULL);
-    rk_buf_append_text(buf, "HTTP/1.1 ");
-    rk_buf_append_u64(buf, response->status);
-    rk_buf_append_byte(buf, ' ');
-    rk_buf_append_text(buf, MHD_get_reason_phrase_for(response->status));
-    rk_buf_append_text(buf, "\r\nConnection: close\r\n");
+    write_status(response->status, buf);
     for (uint32_t i = 0; i < response->headers_count; i++) {
-        rk_buf_append_text(buf, response->headers[i].name);
-        rk_buf_append_text(buf, ": ");
-        rk_buf_append_text(buf, response->headers[i].value);
-        rk_buf_append_text(buf, "\r\n");
+        (void)write_field(buf, MHD_HEADER_KIND, response->headers[i].name,
+                          response->headers[i].value);
     }
-    rk_buf_append_text(buf, "Content-Length: ");
-    rk_buf_append_u64(buf, response->body.size);
-    rk_buf_append_text(buf, "\r\n\r\n");
+    write_length(response->body.size, buf);
     rk_buf_append(buf, response->body.data, response->body.size);
+    RK_ASSERT(rk_buf_status(buf) == RK_OK);
+}
+
+void http_answer_write_head(const struct http_answer *answer, struct rk_buf *buf)
+{
+    RK_ASSERT(!answer->is_stream);
+    write_status(answer->status, buf);
+    (void)MHD_get_response_headers(answer->mhd, write_field, buf);
+    write_length(answer->body.size, buf);
     RK_ASSERT(rk_buf_status(buf) == RK_OK);
 }

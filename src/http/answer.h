@@ -19,7 +19,7 @@ struct http_answer {
     bool is_bulk;       /* see struct http_response */
     bool is_pooled;     /* by answer_pool.h: it is kept until it is sent, and held once only */
     bool is_stream;
-    bool has_body; /* that is neither empty nor a stream */
+    struct rk_bytes body; /* valid as long as `mhd`; empty for a stream */
 };
 
 /* Takes body and stream out of *response, without a copy, and ends it; the caller holds the answer.
@@ -32,5 +32,8 @@ void http_answer_drop(struct http_answer *answer); /* NULL is allowed */
 /* The answer as it goes over the wire, with `Connection: close`, for where libmicrohttpd takes
  * none. *response has a body, not a stream. */
 void http_answer_write(const struct http_response *response, struct rk_buf *buf);
+
+/* The same for an answer that is not a stream, without its body. */
+void http_answer_write_head(const struct http_answer *answer, struct rk_buf *buf);
 
 #endif

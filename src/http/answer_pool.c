@@ -140,7 +140,7 @@ static struct spare_answer *spare_new(const struct http_response *response)
         .mhd = MHD_create_response_from_buffer(body_size, spare->body, MHD_RESPMEM_PERSISTENT),
         .holders = 1,
         .is_pooled = true,
-        .has_body = body_size > 0,
+        .body = {spare->body, (uint32_t)body_size},
     };
     RK_ASSERT(spare->answer.mhd != NULL);
     for (uint32_t i = 0; i < response->headers_count; i++) {

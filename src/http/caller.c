@@ -38,11 +38,10 @@ bool http_caller_is_among(int socket, const struct rk_networks *networks)
     return rk_networks_have(networks, address);
 }
 
-/* Not by recv(), which takes what it reads for a part of a request (received.h). */
 enum http_proxy_verdict http_caller_take_header(int socket, struct http_proxy_header *ret)
 {
     uint8_t bytes[HTTP_PROXY_HEADER_SIZE_MAX];
-    const ssize_t size = recvfrom(socket, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT, NULL, NULL);
+    const ssize_t size = recv(socket, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
 
     if (size <= 0) {
         *ret = (struct http_proxy_header){.size = 0};
@@ -51,8 +50,16 @@ enum http_proxy_verdict http_caller_take_header(int socket, struct http_proxy_he
     const enum http_proxy_verdict verdict =
         http_proxy_header_parse((struct rk_bytes){bytes, (uint32_t)size}, ret);
     if (verdict == HTTP_PROXY_PRESENT &&
-        recvfrom(socket, bytes, ret->size, MSG_DONTWAIT, NULL, NULL) != (ssize_t)ret->size) {
+        recv(socket, bytes, ret->size, MSG_DONTWAIT) != (ssize_t)ret->size) {
         return HTTP_PROXY_MALFORMED;
     }
     return verdict;
+}
+
+uint64_t http_socket_id(int socket)
+{
+    uint64_t id = 0;
+    socklen_t size = sizeof id;
+
+    return getsockopt(socket, SOL_SOCKET, SO_COOKIE, &id, &size) == 0 ? id : 0;
 }

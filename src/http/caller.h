@@ -17,4 +17,7 @@ bool http_caller_is_among(int socket, const struct rk_networks *networks);
  * A connection that has ended without a byte has none. */
 enum http_proxy_verdict http_caller_take_header(int socket, struct http_proxy_header *ret);
 
+/* Identifies a socket: unlike a descriptor, the value is never reused. 0 if the kernel does not provide it. */
+uint64_t http_socket_id(int socket);
+
 #endif

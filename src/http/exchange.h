@@ -13,9 +13,9 @@
 #include "base/buf.h"
 #include "base/http.h"
 #include "base/limits.h"
+#include "http/compat.h"
 #include "http/quotas.h"
 #include "http/reaper.h"
-#include "http/received.h"
 
 struct http_server;
 struct http_shard;
@@ -44,6 +44,9 @@ struct http_connection {
     uint8_t peer[HTTP_PEER_SIZE]; /* see http_request */
     struct http_secure *secure;   /* NULL: plain, or closed */
     struct http_claim claim;
+    uint64_t socket_id; /* see http_socket_id() */
+    struct http_connection *next_starting;
+    bool is_starting; /* added to a daemon, which has not reported it yet: it has no `mhd` */
     bool is_greeting; /* its first bytes are awaited: it has no `mhd` and no `shard` */
     bool awaits_proxy_header;
     bool is_hangup_watched;
@@ -60,15 +63,13 @@ struct http_exchange {
     bool is_stream;   /* SENDING: what it answers is made while it is sent */
     bool is_chunked;  /* its body comes in chunks */
     bool target_too_long;
-    const char *target_in_place; /* where libmicrohttpd has it: only compared, never read */
-    size_t target_size;          /* up to the first NUL there */
-    size_t room;                 /* bytes that its head has left for the head of the answer */
+    struct http_compat_target target_position;
+    size_t room; /* bytes that its head has left for the head of the answer */
     void *user;
-    struct http_answer *answer; /* NULL, or to be queued, or (a pooled one) being sent */
+    struct http_answer *answer; /* NULL, or to be queued, or being sent */
     uint64_t body_received;     /* bytes, those swallowed too */
     struct rk_buf target;       /* with its NUL */
     struct rk_buf body;
-    struct http_body chunked; /* followed where is_chunked */
     struct http_request request;
     struct http_field fields[RK_HEADERS_MAX];
 };

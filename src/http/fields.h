@@ -1,44 +1,30 @@
-/* fields.h -- the head of a request, taken out of libmicrohttpd for the judge (head.h), and
- * what it has left of the connection's memory.
+/* fields.h -- collects a request's header fields from libmicrohttpd for validation (head.h).
  *
- * libmicrohttpd 0.9.75 keeps the head where it was received and overwrites colons and line ends with
- * NULs; a text ends at its first NUL, and a folded line is hung onto the *name* of its field. So a
- * head was read as it stands if all that is reported lies one behind the other, with nothing in between.
- *
- * Thread: the loop's.
+ * The library keeps the request head and the response head in one block of memory per connection. This
+ * module also estimates how much of the block is free, so that a request that leaves no room for its
+ * response is rejected before it is executed. Thread: the loop's.
  */
 #ifndef RK_HTTP_FIELDS_H
 #define RK_HTTP_FIELDS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "http/head.h"
 
-struct MHD_Connection;
 struct http_exchange;
 
-enum {
-    /* What libmicrohttpd holds for each connection, idle or not: the longest request line with
-     * room for ordinary fields, and the head of the answer. It is overwritten with zeros after each
-     * request, so that every KiB has its price. */
-    HTTP_CONNECTION_MEMORY_SIZE = 20 * 1024,
-    HTTP_ANSWER_HEAD_SIZE = 1024, /* of it, for the head of any ordinary answer */
-};
+enum { HTTP_ANSWER_HEAD_SIZE = 1024 }; /* enough for the head of any ordinary response */
 
-/* The request line is there, the fields are not read yet: keeps libmicrohttpd from taking query and
- * cookies apart, which nobody asks it for. `target` is where it has it. */
-void http_fields_hide(struct MHD_Connection *mhd, const char *target);
+/* The size of each connection's block. */
+size_t http_fields_memory_size(void);
 
-/* Puts the fields into exchange->request, and the memory that is left for the head of an answer into
- * exchange->room. `method` and `version` are as libmicrohttpd gives them. */
+/* Fills in the headers of exchange->request, sets exchange->room, and validates the head. `method` and
+ * `version` are the pointers that the access handler received. */
 struct http_verdict http_fields_judge(struct http_exchange *exchange, const char *method,
                                       const char *version);
 
-/* Where the head ends: behind its empty line. */
-const char *http_fields_end(const struct http_exchange *exchange, const char *method);
-
-/* A body in chunks is whole: its trailers have taken from exchange->room. False: they were not read as
- * they stand. */
+/* Subtracts the trailers of a chunked body from exchange->room. Returns false if they are malformed. */
 bool http_fields_take_trailers(struct http_exchange *exchange);
 
 #endif

@@ -1,6 +1,6 @@
-/* greeting.c -- new connections, until their first bytes show whether they begin with a PROXY header (those
- * of a trusted proxy), and then whether they speak TLS (where it is accepted). Only then does libmicrohttpd
- * get them. Meanwhile they count as connections, and have the deadline of a request's head. */
+/* greeting.c -- holds a new connection until its first bytes show whether it begins with a PROXY header (from
+ * a trusted proxy only) and whether it uses TLS, and then adds it to a libmicrohttpd daemon. Meanwhile it
+ * counts as a connection and has the deadline of a request head. */
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -10,6 +10,7 @@
 #include "http/caller.h"
 #include "http/server_internal.h"
 #include "tls/first_bytes.h"
+#include "tls/report.h"
 
 enum { REFUSAL_SIZE_MAX = 1024 };
 
@@ -24,19 +25,21 @@ static bool admit(struct http_connection *connection)
     return false;
 }
 
-void http_greeting_begin(struct http_server *server, int socket, bool is_proxy)
+void http_greeting_begin(struct http_server *server, int socket)
 {
     struct http_connection *connection = rk_heap_zalloc(1, sizeof *connection);
 
     connection->server = server;
     connection->is_greeting = true;
-    connection->awaits_proxy_header = is_proxy;
+    connection->socket_id = http_socket_id(socket);
     http_caller_of(socket, connection->peer);
+    connection->awaits_proxy_header =
+        rk_networks_have(&server->options.trusted_proxies, connection->peer);
     http_watch_init(&connection->watch, socket);
     http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
     http_hangups_add_peeker(&server->hangups, socket, connection);
     server->counts.connections++;
-    if (!is_proxy) {
+    if (!connection->awaits_proxy_header) {
         (void)admit(connection);
     }
 }
@@ -47,7 +50,7 @@ static void greeting_end(struct http_connection *connection)
     http_hangups_remove(&connection->server->hangups, connection->watch.socket);
 }
 
-void http_greeting_say_bad(int socket, const char *text)
+static void send_bad_request(int socket, const char *text)
 {
     struct http_response response;
     struct rk_buf bytes;
@@ -62,30 +65,88 @@ void http_greeting_say_bad(int socket, const char *text)
     http_response_done(&response);
 }
 
-static void refuse(struct http_connection *connection)
+static void refuse(struct http_connection *connection, const char *text)
 {
     const int socket = connection->watch.socket;
 
     connection->server->counts.refused++;
     greeting_end(connection);
-    http_greeting_say_bad(socket,
-                          "Bad request: the PROXY protocol header is malformed or over 4096 bytes");
+    send_bad_request(socket, text);
     if (!http_linger_begin(connection)) {
         http_server_end_connection(connection);
     }
     (void)close(socket);
 }
 
-static void hand_over(struct http_connection *connection, bool is_tls)
+/* libmicrohttpd would wait for the end of a request line. TLS clients recognize an HTTP response. */
+static void refuse_tls(struct http_connection *connection)
+{
+    const enum tls_port port = connection->server->options.tls_port;
+    const char *cause = port == TLS_PEER_PORT ? "TLS to a node with peer-tls = off"
+                                              : "TLS to a node with client-tls = off";
+
+    tls_report_refusal(port, connection->peer, cause);
+    refuse(connection, cause);
+}
+
+static void restart_deadline(struct http_connection *connection)
 {
     struct http_server *server = connection->server;
 
+    http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
+}
+
+struct http_connection *http_greeting_take_starting(struct http_server *server, int socket)
+{
+    for (struct http_connection **link = &server->starting; *link != NULL;
+         link = &(*link)->next_starting) {
+        struct http_connection *connection = *link;
+        if (connection->watch.socket == socket) {
+            *link = connection->next_starting;
+            connection->is_starting = false;
+            return connection;
+        }
+    }
+    return NULL;
+}
+
+static void drop_starting(struct http_server *server, int socket)
+{
+    struct http_connection *connection = http_greeting_take_starting(server, socket);
+
+    server->counts.refused++;
+    if (connection != NULL) {
+        connection->shard->connections_count--;
+        http_server_end_connection(connection);
+    }
+}
+
+void http_greeting_drop_starting(struct http_server *server)
+{
+    while (server->starting != NULL) {
+        drop_starting(server, server->starting->watch.socket);
+    }
+}
+
+static void hand_over(struct http_connection *connection, bool is_tls)
+{
+    struct http_server *server = connection->server;
+    const int socket = connection->watch.socket;
+
+    connection->shard = http_shards_find_room(server->shards, is_tls);
+    if (connection->shard == NULL) {
+        server->counts.refused++;
+        http_linger_end(connection);
+        return;
+    }
     greeting_end(connection);
-    server->greeted = connection;
-    server->counts.refused +=
-        http_shards_add(server->shards, connection->watch.socket, is_tls) != RK_OK;
-    server->greeted = NULL;
-    http_server_end_connection(connection);
+    connection->shard->connections_count++;
+    connection->is_starting = true;
+    connection->next_starting = server->starting;
+    server->starting = connection;
+    if (http_shard_add(connection->shard, socket) != RK_OK) {
+        drop_starting(server, socket);
+    }
 }
 
 /* False: more must come, or the connection is over. */
@@ -99,10 +160,12 @@ static bool take_proxy_header(struct http_connection *connection)
         return false;
     }
     if (verdict == HTTP_PROXY_MALFORMED) {
-        refuse(connection);
+        refuse(connection,
+               "Bad request: the PROXY protocol header is malformed or over 4096 bytes");
         return false;
     }
     connection->awaits_proxy_header = false;
+    restart_deadline(connection);
     if (header.has_source) {
         memcpy(connection->peer, header.source, sizeof connection->peer);
     }
@@ -116,10 +179,13 @@ void http_greeting_go_on(struct http_connection *connection)
     if (connection->awaits_proxy_header && !take_proxy_header(connection)) {
         return;
     }
-    const enum tls_first_bytes first = tls_is_accepted(options->tls, options->tls_port)
-                                           ? tls_first_bytes_peek(connection->watch.socket)
-                                           : TLS_FIRST_PLAIN;
-    if (first == TLS_FIRST_PLAIN || first == TLS_FIRST_RECORD) {
-        hand_over(connection, first == TLS_FIRST_RECORD);
+    const enum tls_first_bytes first = tls_first_bytes_peek(connection->watch.socket);
+    if (first == TLS_FIRST_PLAIN) {
+        hand_over(connection, false);
+    } else if (first != TLS_FIRST_NONE && !tls_is_accepted(options->tls, options->tls_port)) {
+        refuse_tls(connection);
+    } else if (first == TLS_FIRST_RECORD) {
+        restart_deadline(connection);
+        hand_over(connection, true);
     }
 }

@@ -19,7 +19,7 @@ struct http_head {
     uint32_t fields_count;
     bool target_too_long; /* longer than RK_TARGET_SIZE_MAX; `target` is then cut */
     bool fields_too_many; /* more than RK_HEADERS_MAX */
-    bool has_control;     /* a NUL in the request line, a control character in a value */
+    bool has_control;     /* a control character in a value */
     bool has_gap; /* something of it is in none of the texts here, or in another one's place */
     bool origin_form_only; /* refuse absolute-form targets */
 };

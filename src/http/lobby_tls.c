@@ -45,8 +45,8 @@ static ssize_t read_all(struct http_lobby_tls *tls)
 
     tls->is_open = result == 0;
     while (tls->is_open && tls->size < sizeof tls->head) {
-        result = gnutls_record_recv_seq(tls->session.gnutls, tls->head + tls->size,
-                                        sizeof tls->head - tls->size, NULL);
+        result = gnutls_record_recv(tls->session.gnutls, tls->head + tls->size,
+                                    sizeof tls->head - tls->size);
         if (result <= 0) {
             break;
         }
@@ -59,8 +59,10 @@ ssize_t http_lobby_tls_peek(struct http_lobby_tls *tls, char ret[HTTP_LOBBY_HEAD
 {
     const ssize_t result = read_all(tls);
 
-    if (result < 0 && result != GNUTLS_E_AGAIN) {
-        tls_session_fail(&tls->session, (int)result);
+    if (result < 0 && result != GNUTLS_E_AGAIN && result != GNUTLS_E_INTERRUPTED) {
+        if (!tls->is_open) {
+            tls_session_report_incomplete(&tls->session);
+        }
         return 0;
     }
     memcpy(ret, tls->head, tls->size);

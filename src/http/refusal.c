@@ -56,12 +56,26 @@ enum MHD_Result http_cut_off(struct http_exchange *exchange, uint32_t status, co
     refusal_init(exchange, status, text, &response);
     rk_buf_init(&bytes, BY_HAND_SIZE_MAX);
     http_answer_write(&response, &bytes);
-    http_secure_send(exchange->connection, rk_buf_bytes(&bytes));
+    (void)http_secure_send(exchange->connection, rk_buf_bytes(&bytes));
     rk_buf_done(&bytes);
     http_response_done(&response);
     exchange->connection->is_cut_short = true;
     exchange->state = EXCHANGE_CUT_OFF;
     return MHD_NO;
+}
+
+void http_send_directly(struct http_exchange *exchange)
+{
+    struct rk_buf head;
+
+    rk_buf_init(&head, http_fields_memory_size());
+    http_answer_write_head(exchange->answer, &head);
+    if (http_secure_send(exchange->connection, rk_buf_bytes(&head)) &&
+        exchange->request.method != HTTP_HEAD) {
+        (void)http_secure_send(exchange->connection, exchange->answer->body);
+    }
+    rk_buf_done(&head);
+    exchange->connection->is_cut_short = true;
 }
 
 /* Clients look for "too large" or for "Value exceeds" (contract 1.9). */

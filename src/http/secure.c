@@ -1,6 +1,6 @@
 #include "http/secure.h"
 
-#include <dlfcn.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -11,15 +11,13 @@
 #include "tls/report.h"
 #include "tls/session.h"
 
-enum { EMPTY_READS_MAX = 16, KEPT_HEAD_SIZE_MAX = 500, JOINED_SIZE_MAX = 4096 };
+enum { CORKED_SIZE_MAX = 4096 };
 
 struct http_secure {
-    struct tls_session session; /* first: the transport pointer is this struct too */
+    struct tls_session session; /* first, so that on_established() can cast it */
     struct http_connection *connection;
     bool is_in_handshake;
-    bool keeps_next_head;
-    size_t head_size; /* 0: none is kept */
-    uint8_t head[KEPT_HEAD_SIZE_MAX];
+    bool is_corked;
 };
 
 static void report(const struct http_connection *connection, const char *cause)
@@ -47,6 +45,11 @@ static void handshake_end(struct http_secure *secure)
     secure->connection->shard->handshakes_count--;
 }
 
+static void on_established(struct tls_session *session)
+{
+    handshake_end((struct http_secure *)session);
+}
+
 static void handshake_begin(struct http_secure *secure)
 {
     struct http_handshakes *all = &secure->connection->server->handshakes;
@@ -69,6 +72,9 @@ void http_secure_report_late(const struct http_connection *connection)
     if (is_partial || (connection->secure != NULL && connection->secure->is_in_handshake)) {
         report(connection, "the handshake did not end in time");
     }
+    if (connection->secure != NULL) {
+        handshake_end(connection->secure);
+    }
 }
 
 /* ---- connections ---- */
@@ -84,6 +90,7 @@ void http_secure_begin(struct http_connection *connection)
         .state = connection->server->options.tls,
         .port = connection->server->options.tls_port,
         .socket = connection->watch.socket,
+        .on_established = on_established,
         .has_moved = &connection->shard->is_stirred,
     };
     memcpy(secure->session.from, connection->peer, sizeof connection->peer);
@@ -95,6 +102,9 @@ void http_secure_begin(struct http_connection *connection)
 void http_secure_end(struct http_connection *connection)
 {
     if (connection->secure != NULL) {
+        if (connection->secure->is_in_handshake && !connection->server->is_draining) {
+            tls_session_report_incomplete(&connection->secure->session);
+        }
         handshake_end(connection->secure);
         tls_session_end(&connection->secure->session);
         rk_heap_free(connection->secure);
@@ -117,157 +127,51 @@ const char *http_secure_refusal(struct http_connection *connection)
                                                 "use https:// (client-tls = require)";
 }
 
-void http_secure_send(struct http_connection *connection, struct rk_bytes bytes)
+/* ---- sending ---- */
+
+bool http_secure_send(struct http_connection *connection, struct rk_bytes bytes)
 {
-    if (connection->secure != NULL) {
-        (void)gnutls_record_send(connection->secure->session.gnutls, bytes.data, bytes.size);
-    } else if (!connection->shard->is_tls) {
-        (void)send(connection->watch.socket, bytes.data, bytes.size, MSG_NOSIGNAL | MSG_DONTWAIT);
-    }
-}
-
-/* The newest first, which it nearly always is. */
-static const struct http_connection *find_new(const struct http_server *server, int socket)
-{
-    const struct http_watch *ring = &server->reaper.lists[HTTP_PHASE_HEADERS];
-
-    for (const struct http_watch *watch = ring->previous; watch != ring; watch = watch->previous) {
-        if (watch->socket == socket) {
-            return (const struct http_connection *)watch;
-        }
-    }
-    return NULL;
-}
-
-/* False: these were not the first bytes of a connection. TLS libraries know an HTTP answer when they see one. */
-static bool refuse_on_plain(int socket)
-{
-    const struct http_shard *shard = http_shard_running();
-    const struct http_connection *connection =
-        shard != NULL ? find_new(shard->owner, socket) : NULL;
-
-    if (connection == NULL || connection->exchange != NULL) {
+    if (connection->shard->is_tls && connection->secure == NULL) {
         return false;
     }
-    const char *cause = connection->server->options.tls_port == TLS_PEER_PORT
-                            ? "TLS to a node with peer-tls = off"
-                            : "TLS to a node with client-tls = off";
-    report(connection, cause);
-    http_greeting_say_bad(socket, cause);
+    for (size_t at = 0; at < bytes.size;) {
+        const ssize_t sent = connection->secure != NULL
+                                 ? gnutls_record_send(connection->secure->session.gnutls,
+                                                      bytes.data + at, bytes.size - at)
+                                 : send(connection->watch.socket, bytes.data + at, bytes.size - at,
+                                        MSG_NOSIGNAL | MSG_DONTWAIT);
+        if (sent <= 0) {
+            return false;
+        }
+        at += (size_t)sent;
+    }
     return true;
 }
 
-/* ---- between libmicrohttpd and GnuTLS ---- */
-
-static int (*library_handshake)(gnutls_session_t session);
-
-__attribute__((constructor)) static void step_in(void)
+/* The library considers corked data sent and would not retry it, so the socket must have room. */
+void http_secure_cork(struct http_connection *connection, const struct http_answer *answer)
 {
-    void *found = dlsym(RTLD_NEXT, "gnutls_handshake");
+    struct pollfd socket = {.fd = connection->watch.socket, .events = POLLOUT};
 
-    memcpy(&library_handshake, &found, sizeof(found)); /* POSIX; C has no cast for it */
-    http_received_on_handshake(refuse_on_plain);
+    if (connection->secure != NULL && answer->body.size > 0 &&
+        answer->head_size + answer->body.size <= CORKED_SIZE_MAX && poll(&socket, 1, 0) == 1 &&
+        socket.revents == POLLOUT) {
+        gnutls_record_cork(connection->secure->session.gnutls);
+        connection->secure->is_corked = true;
+        connection->shard->corked_count++;
+    }
 }
 
-/* NULL: the caller is somebody else, such as the lobby or libcurl. */
-static struct http_secure *secure_of(gnutls_session_t session)
+void http_secure_uncork(struct http_connection *connection)
 {
-    return http_shard_running() != NULL ? gnutls_transport_get_ptr(session) : NULL;
-}
+    struct http_secure *secure = connection->secure;
 
-static bool is_failure(ssize_t result)
-{
-    return result < 0 && result != GNUTLS_E_AGAIN && result != GNUTLS_E_INTERRUPTED;
-}
-
-int gnutls_handshake(gnutls_session_t session)
-{
-    struct http_secure *secure = secure_of(session);
-
-    if (secure != NULL && tls_session_still_waits(&secure->session)) {
-        return GNUTLS_E_AGAIN;
+    if (secure == NULL || !secure->is_corked) {
+        return;
     }
-    const int result = library_handshake(session);
-    if (secure != NULL && result == GNUTLS_E_SUCCESS) {
-        handshake_end(secure);
-    } else if (secure != NULL && is_failure(result)) {
-        tls_session_fail(&secure->session, result);
+    secure->is_corked = false;
+    connection->shard->corked_count--;
+    if (gnutls_record_uncork(secure->session.gnutls, 0) < 0) {
+        (void)shutdown(connection->watch.socket, SHUT_RDWR);
     }
-    return result;
-}
-
-/* After a key update GnuTLS says "again" though the socket has more, of which no event would tell. */
-static ssize_t read_on(struct tls_session *session, void *data, size_t size)
-{
-    ssize_t got = GNUTLS_E_AGAIN;
-
-    session->is_drained = false;
-    for (int i = 0; i < EMPTY_READS_MAX && got == GNUTLS_E_AGAIN && !session->is_drained; i++) {
-        got = gnutls_record_recv_seq(session->gnutls, data, size, NULL);
-    }
-    return got;
-}
-
-ssize_t gnutls_record_recv(gnutls_session_t session, void *data, size_t data_size)
-{
-    struct http_secure *secure = secure_of(session);
-
-    if (secure == NULL) {
-        return gnutls_record_recv_seq(session, data, data_size, NULL);
-    }
-    const ssize_t got = read_on(&secure->session, data, data_size);
-    if (got > 0) {
-        *secure->session.has_moved = true;
-        http_received(secure->session.socket, data, (size_t)got);
-    } else if (is_failure(got)) {
-        tls_session_fail(&secure->session, (int)got);
-    }
-    return got;
-}
-
-void http_secure_expect(struct http_exchange *exchange, const struct http_answer *answer)
-{
-    const enum http_method method = exchange->request.method;
-
-    exchange->connection->secure->keeps_next_head = answer->has_body && answer->status == 200 &&
-                                                    method != HTTP_HEAD &&
-                                                    method != HTTP_METHOD_OTHER;
-}
-
-/* Counts only what was sent of the body. After "again" the library comes back with the same bytes. */
-static ssize_t send_behind_head(struct http_secure *secure, const void *body, size_t size)
-{
-    uint8_t joined[JOINED_SIZE_MAX];
-    const size_t head_size = secure->head_size;
-    const size_t part = size < sizeof joined - head_size ? size : sizeof joined - head_size;
-
-    memcpy(joined, secure->head, head_size);
-    memcpy(joined + head_size, body, part);
-    const ssize_t sent =
-        gnutls_record_send2(secure->session.gnutls, joined, head_size + part, 0, 0);
-    if (sent <= (ssize_t)head_size) {
-        return sent < 0 ? sent
-                        : GNUTLS_E_INTERNAL_ERROR; /* GnuTLS agrees to no records under 511 bytes */
-    }
-    secure->head_size = 0;
-    return sent - (ssize_t)head_size;
-}
-
-ssize_t gnutls_record_send(gnutls_session_t session, const void *data, size_t data_size)
-{
-    struct http_secure *secure = secure_of(session);
-
-    if (secure != NULL && secure->head_size > 0) {
-        return send_behind_head(secure, data, data_size);
-    }
-    if (secure != NULL && secure->keeps_next_head) {
-        secure->keeps_next_head = false;
-        if (data_size <= sizeof secure->head) {
-            memcpy(secure->head, data, data_size);
-            secure->head_size = data_size;
-            *secure->session.has_moved = true;
-            return (ssize_t)data_size;
-        }
-    }
-    return gnutls_record_send2(session, data, data_size, 0, 0);
 }

@@ -1,9 +1,7 @@
 /* secure.h -- connections under libmicrohttpd's TLS: inside http_server only.
  *
- * The library makes the GnuTLS session; credentials and verification are set on it before the handshake.
- * It tells nobody when a handshake ends, why one failed, or what it has decrypted. So secure.c defines
- * gnutls_handshake() and gnutls_record_recv() in the place of those it would call, as received.c does with
- * recv(). Who is let in does not depend on that. Thread: the loop's.
+ * The library creates the GnuTLS session and drives it. Credentials, verification and callbacks are set on
+ * the session before the handshake (tls/session.h). Thread: the loop's.
  */
 #ifndef RK_HTTP_SECURE_H
 #define RK_HTTP_SECURE_H
@@ -27,12 +25,14 @@ void http_secure_end(
 /* Why this connection, plain or not, may make no request under the settings in force (static), or NULL. */
 const char *http_secure_refusal(struct http_connection *connection);
 
-/* Before an answer is queued on a TLS connection. The library would make two records and two system calls of
- * head and body; gnutls_record_send() is replaced too, and joins them where a body is sure to follow. */
-void http_secure_expect(struct http_exchange *exchange, const struct http_answer *answer);
+/* The library sends head and body as separate TLS records. Corking the session before a small response is
+ * queued, and uncorking it when the request is complete, sends one. Neither affects a plain connection. */
+void http_secure_cork(struct http_connection *connection, const struct http_answer *answer);
+void http_secure_uncork(struct http_connection *connection);
 
-/* Past the library, as far as the socket takes it; nothing once a TLS connection has lost its session. */
-void http_secure_send(struct http_connection *connection, struct rk_bytes bytes);
+/* Sends without the library and without waiting. Returns false if the socket did not take everything, or if a
+ * TLS connection has lost its session. */
+bool http_secure_send(struct http_connection *connection, struct rk_bytes bytes);
 
 /* Its time is up: the log says so if that was in a handshake. */
 void http_secure_report_late(const struct http_connection *connection);

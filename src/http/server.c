@@ -12,6 +12,7 @@
 #include "base/queue.h"
 #include "http/answer.h"
 #include "http/caller.h"
+#include "http/compat.h"
 #include "http/exchange.h"
 #include "http/fields.h"
 #include "http/hangups.h"
@@ -35,11 +36,6 @@ void http_server_end_exchange(struct http_exchange *exchange)
     if (exchange->request.sink != NULL) {
         exchange->request.sink->close(exchange->request.sink);
         exchange->request.sink = NULL;
-    }
-    http_received_forget();
-    if (exchange->is_chunked) {
-        http_body_unfollow(&exchange->chunked);
-        exchange->is_chunked = false;
     }
     http_answer_pool_put_back(&server->answers, exchange->answer);
     exchange->answer = NULL;
@@ -76,32 +72,27 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     struct http_server *server = exchange->connection->server;
     const bool closes = response->close_connection || server->is_draining;
 
-    http_exchange_answer(exchange, http_answer_pool_make(&server->answers, response, closes));
+    /* The pool rewrites the body of an existing response, which the library's API does not provide for. */
+    http_exchange_answer(exchange, http_compat_is_legacy()
+                                       ? http_answer_pool_make(&server->answers, response, closes)
+                                       : http_answer_new(response, closes));
 }
 
 bool http_server_send(struct http_exchange *exchange)
 {
     struct http_connection *connection = exchange->connection;
     struct http_server *server = connection->server;
-    struct http_answer *answer = exchange->answer;
-    const bool is_pooled = answer->is_pooled;
+    const struct http_answer *answer = exchange->answer;
 
-    if (!is_pooled) {
-        exchange->answer = NULL;
+    if (exchange->state != EXCHANGE_SENDING) {
+        exchange->state = EXCHANGE_SENDING;
+        exchange->is_stream = answer->is_stream;
+        connection->shard->streams_count += answer->is_stream;
+        http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_ANSWER, server->now_ms);
+        connection->watch.is_bulk = answer->is_bulk;
+        http_secure_cork(connection, answer);
     }
-    exchange->state = EXCHANGE_SENDING;
-    exchange->is_stream = answer->is_stream;
-    connection->shard->streams_count += answer->is_stream;
-    http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_ANSWER, server->now_ms);
-    connection->watch.is_bulk = answer->is_bulk;
-    if (connection->secure != NULL) {
-        http_secure_expect(exchange, answer);
-    }
-    const enum MHD_Result queued = MHD_queue_response(connection->mhd, answer->status, answer->mhd);
-    if (!is_pooled) {
-        http_answer_drop(answer);
-    }
-    return queued == MHD_YES;
+    return MHD_queue_response(connection->mhd, answer->status, answer->mhd) == MHD_YES;
 }
 
 static enum MHD_Result answer_queue(struct http_exchange *exchange)
@@ -168,10 +159,6 @@ static enum MHD_Result on_head(struct http_exchange *exchange, const char *metho
         return http_refuse_size(exchange, true);
     }
     exchange->is_chunked = verdict.has_body && verdict.content_length == 0;
-    if (exchange->is_chunked) {
-        http_body_follow(&exchange->chunked, connection->watch.socket,
-                         (char *)(uintptr_t)http_fields_end(exchange, method));
-    }
     exchange->state = EXCHANGE_BODY;
     http_reaper_enter(&server->reaper, &connection->watch,
                       verdict.has_body ? HTTP_PHASE_BODY : HTTP_PHASE_NONE, server->now_ms);
@@ -224,10 +211,6 @@ static enum MHD_Result on_whole(struct http_exchange *exchange)
     if (exchange->is_chunked && !http_fields_take_trailers(exchange)) {
         return http_refuse(exchange, 400, "Bad request: folded line or NUL in the trailers", true);
     }
-    if (exchange->is_chunked &&
-        !http_chunks_agree(&exchange->chunked.chunks, exchange->body_received)) {
-        return http_refuse(exchange, 400, "Bad request: a blank behind a chunk's size", true);
-    }
     if (exchange->room < HTTP_ANSWER_HEAD_SIZE) {
         return http_cut_off(exchange, 431, "Request trailers too large");
     }
@@ -259,6 +242,7 @@ static void hang_up(const struct http_watch *watch)
     (void)shutdown(watch->socket, SHUT_RDWR);
 }
 
+/* NULL if the library reported the connection later than expected; its requests then fail. */
 static struct http_connection *connection_of(struct MHD_Connection *mhd)
 {
     const union MHD_ConnectionInfo *info =
@@ -272,17 +256,19 @@ static void *on_request_line(void *context, const char *target, struct MHD_Conne
 {
     struct http_server *server = ((struct http_shard *)context)->owner;
     struct http_connection *connection = connection_of(mhd);
-    struct http_exchange *exchange = http_exchange_take(&server->exchanges, connection);
+    const size_t target_size = strlen(target);
 
+    if (connection == NULL) {
+        return NULL;
+    }
+    struct http_exchange *exchange = http_exchange_take(&server->exchanges, connection);
     connection->shard->busy_count++;
     connection->shard->is_stirred = true;
-    exchange->target_in_place = target;
-    exchange->target_size = strlen(target);
-    exchange->target_too_long = exchange->target_size > RK_TARGET_SIZE_MAX;
+    exchange->target_too_long = target_size > RK_TARGET_SIZE_MAX;
     rk_buf_append(&exchange->target, target,
-                  exchange->target_too_long ? RK_TARGET_SIZE_MAX : exchange->target_size);
+                  exchange->target_too_long ? RK_TARGET_SIZE_MAX : target_size);
     rk_buf_append_byte(&exchange->target, 0);
-    http_fields_hide(mhd, target);
+    exchange->target_position = http_compat_begin_request(mhd, target);
     /* A new connection keeps the deadline of its accept. */
     if (connection->watch.phase != HTTP_PHASE_HEADERS) {
         http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
@@ -298,6 +284,9 @@ static enum MHD_Result on_progress(void *context, struct MHD_Connection *mhd, co
 
     (void)mhd;
     (void)url;
+    if (exchange == NULL) {
+        return MHD_NO;
+    }
     if (exchange->is_held) {
         http_suspend_look_at_held(exchange);
         return MHD_YES;
@@ -306,7 +295,7 @@ static enum MHD_Result on_progress(void *context, struct MHD_Connection *mhd, co
     if (exchange->state == EXCHANGE_HEAD) {
         return on_head(exchange, method, version);
     }
-    if (exchange->state == EXCHANGE_ANSWERED) {
+    if (exchange->state == EXCHANGE_ANSWERED || exchange->state == EXCHANGE_SENDING) {
         return answer_queue(exchange);
     }
     if (exchange->state == EXCHANGE_CUT_OFF) {
@@ -329,49 +318,40 @@ static void on_completed(void *context, struct MHD_Connection *mhd, void **reque
     struct http_connection *connection = connection_of(mhd);
 
     *request_context = NULL;
-    if (exchange != NULL && exchange->is_held) {
+    if (exchange == NULL) {
+        return;
+    }
+    if (exchange->is_held) {
         http_suspend_orphan(exchange);
         return;
     }
-    if (exchange != NULL) {
-        connection->is_cut_short |= exchange->state <= EXCHANGE_CUT_OFF;
-        http_server_end_exchange(exchange);
+    http_secure_uncork(connection);
+    /* The other errors at this stage are socket errors, after which this write fails as well. */
+    if (code == MHD_REQUEST_TERMINATED_WITH_ERROR && exchange->state == EXCHANGE_SENDING &&
+        !exchange->is_stream) {
+        http_send_directly(exchange);
     }
+    connection->is_cut_short |= exchange->state <= EXCHANGE_CUT_OFF;
+    http_server_end_exchange(exchange);
     const bool is_kept = code == MHD_REQUEST_TERMINATED_COMPLETED_OK;
     http_reaper_enter(&server->reaper, &connection->watch,
                       is_kept ? HTTP_PHASE_ANSWERED : HTTP_PHASE_NONE, server->now_ms);
 }
 
-static void identify(struct http_connection *connection, struct http_connection *greeted)
-{
-    if (greeted != NULL) {
-        memcpy(connection->peer, greeted->peer, sizeof connection->peer);
-        connection->claim = greeted->claim;
-        greeted->claim.quota = NULL;
-    } else {
-        http_caller_of(connection->watch.socket, connection->peer);
-    }
-}
-
 static void connection_started(struct http_shard *shard, struct MHD_Connection *mhd,
                                void **socket_context)
 {
-    struct http_server *server = shard->owner;
-    struct http_connection *connection = rk_heap_zalloc(1, sizeof *connection);
+    struct http_connection *connection = http_greeting_take_starting(
+        shard->owner, MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd);
 
-    connection->server = server;
-    connection->shard = shard;
+    *socket_context = connection;
+    if (connection == NULL) {
+        return;
+    }
     connection->mhd = mhd;
-    http_watch_init(&connection->watch,
-                    MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd);
-    identify(connection, server->greeted);
     if (shard->is_tls) {
         http_secure_begin(connection);
     }
-    http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
-    *socket_context = connection;
-    server->counts.connections++;
-    shard->connections_count++;
 }
 
 void http_server_end_connection(struct http_connection *connection)
@@ -394,11 +374,18 @@ static void on_connection(void *context, struct MHD_Connection *mhd, void **sock
         connection_started(shard, mhd, socket_context);
         return;
     }
+    if (connection == NULL) {
+        return;
+    }
     *socket_context = NULL;
     shard->connections_count--;
     http_secure_end(connection);
     if (connection->mhd == NULL) {
         return; /* a completion is owed to it still */
+    }
+    /* The library does not promise that the socket is still open, and its descriptor could be reused. */
+    if (http_socket_id(connection->watch.socket) != connection->socket_id) {
+        connection->watch.socket = -1;
     }
     if (connection->exchange != NULL) {
         http_refuse_unread_head(connection->exchange);
@@ -435,7 +422,7 @@ static struct MHD_Daemon *daemon_start(struct http_shard *shard, uint32_t connec
                             MHD_OPTION_URI_LOG_CALLBACK, on_request_line, shard,
                             MHD_OPTION_UNESCAPE_CALLBACK, leave_escapes, shard,
                             MHD_OPTION_CONNECTION_LIMIT, (unsigned int)connections_max,
-                            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_CONNECTION_MEMORY_SIZE,
+                            MHD_OPTION_CONNECTION_MEMORY_LIMIT, http_fields_memory_size(),
                             MHD_OPTION_CONNECTION_TIMEOUT, 0U, MHD_OPTION_STRICT_FOR_CLIENT, 1,
                             shard->is_tls ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END,
                             no_certificate, MHD_OPTION_END);
@@ -507,22 +494,14 @@ void http_server_free(struct http_server *server)
 
 enum rk_status http_server_add(struct http_server *server, int socket)
 {
-    const struct http_server_options *options = &server->options;
-    const bool is_proxy = http_caller_is_among(socket, &options->trusted_proxies);
-    enum rk_status status = RK_BUSY;
-
     server->now_ms = rk_monotonic_ms(); /* the last run may be long ago */
     if (server->counts.connections >= server->options.connections_max) {
         (void)close(socket);
-    } else if (is_proxy || options->quotas != NULL ||
-               tls_is_accepted(options->tls, options->tls_port)) {
-        http_greeting_begin(server, socket, is_proxy);
-        status = RK_OK;
-    } else {
-        status = http_shards_add(server->shards, socket, false);
+        server->counts.refused++;
+        return RK_BUSY;
     }
-    server->counts.refused += status != RK_OK;
-    return status;
+    http_greeting_begin(server, socket);
+    return RK_OK;
 }
 
 int http_server_fd(const struct http_server *server)
@@ -555,7 +534,7 @@ static void reap(struct http_server *server)
         struct http_connection *connection = (struct http_connection *)watch;
         server->counts.reaped++;
         http_secure_report_late(connection);
-        if (connection->mhd == NULL) {
+        if (connection->mhd == NULL && !connection->is_starting) {
             http_linger_end(connection);
         } else if (!http_refuse_late(connection)) {
             hang_up(watch);
@@ -567,6 +546,7 @@ static void reap(struct http_server *server)
 void http_server_run_shards(struct http_server *server)
 {
     http_shards_run(server->shards);
+    http_greeting_drop_starting(server);
     if (server->options.on_run_end != NULL) {
         server->options.on_run_end(server->options.context);
     }

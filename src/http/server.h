@@ -88,7 +88,7 @@ bool http_server_is_draining(const struct http_server *server);
  * is left who could complete them. */
 void http_server_abandon(struct http_server *server);
 
-/* Takes over an accepted, connected socket. Errors: RK_BUSY (connections_max, or no descriptors);
+/* Takes over an accepted, connected socket. Errors: RK_BUSY (connections_max);
  * the socket is then closed. */
 RK_MUST_USE enum rk_status http_server_add(struct http_server *server, int socket);
 

@@ -24,14 +24,15 @@ struct http_server {
     struct http_answer_pool answers;
     uint64_t now_ms;
     uint64_t hold_due_ms; /* when to look at those that are held; UINT64_MAX: there are none */
-    struct http_connection *greeted; /* the connection that is being added, if it was greeting */
+    struct http_connection *starting; /* the list of connections with is_starting */
     bool is_draining;
     struct http_server_counts counts;
     struct http_handshakes handshakes;
 };
 
 void http_server_run_shards(struct http_server *server); /* and then on_run_end */
-/* Hands an ANSWERED exchange to libmicrohttpd, which may end it at once; whether it took it. */
+/* Hands an ANSWERED exchange to libmicrohttpd, which may end it at once. Returns false if the library did not
+ * accept the response; the next call of the access handler then offers it again. */
 bool http_server_send(struct http_exchange *exchange);
 void http_server_end_exchange(struct http_exchange *exchange);
 void http_server_end_connection(struct http_connection *connection); /* without an exchange */
@@ -47,6 +48,9 @@ struct http_answer *http_refuse_answer(struct http_exchange *exchange, struct ht
  * after. */
 enum MHD_Result http_cut_off(struct http_exchange *exchange, uint32_t status, const char *text);
 enum MHD_Result http_cut_off_size(struct http_exchange *exchange);
+/* Writes a response that libmicrohttpd accepted and then could not send, as far as the socket takes it. This
+ * happens when pipelined requests fill the memory that the library needs for the response head. */
+void http_send_directly(struct http_exchange *exchange);
 /* The connection closes before libmicrohttpd has shown the head to anybody: its memory was full of it,
  * and it has not said so. */
 void http_refuse_unread_head(struct http_exchange *exchange);
@@ -64,9 +68,13 @@ void http_linger_end_all(struct http_server *server); /* once libmicrohttpd has 
 
 /* greeting.c: a new connection that may begin with a PROXY header or with TLS.
  * Having no `mhd`, it is ended like one that lingers. */
-void http_greeting_begin(struct http_server *server, int socket, bool is_proxy);
+void http_greeting_begin(struct http_server *server, int socket);
 void http_greeting_go_on(struct http_connection *connection); /* more has come */
-void http_greeting_say_bad(int socket, const char *text);     /* 400, in plain HTTP */
+/* Returns the connection that was added to a daemon with this socket, or NULL. The library may report a
+ * connection while it is being added or during its next run. */
+struct http_connection *http_greeting_take_starting(struct http_server *server, int socket);
+/* Frees the connections that the library has closed without reporting them. Call it after a run. */
+void http_greeting_drop_starting(struct http_server *server);
 
 /* admission.c */
 /* Once its peer is known. False: it is to be closed without an answer. */

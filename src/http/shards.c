@@ -10,8 +10,6 @@
 
 enum { EVENTS_PER_RUN_MAX = 64, QUIET_STREAM_RUNS_MAX = 8, KINDS = 2 /* plain and TLS */ };
 
-static _Thread_local const struct http_shard *running;
-
 struct http_shards {
     struct http_shards_options options;
     int epoll; /* over every daemon's own, and wake_fds */
@@ -99,7 +97,7 @@ int http_shards_fd(const struct http_shards *shards)
 }
 
 /* The first with room: the others stay empty and cost nothing. */
-static struct http_shard *shard_with_room(struct http_shards *shards, bool is_tls)
+struct http_shard *http_shards_find_room(struct http_shards *shards, bool is_tls)
 {
     for (uint32_t i = 0; i < shards->count; i++) {
         if (shards->shards[i]->is_tls == is_tls &&
@@ -110,15 +108,10 @@ static struct http_shard *shard_with_room(struct http_shards *shards, bool is_tl
     return shards->count < shards->count_max ? shard_open(shards, is_tls) : NULL;
 }
 
-enum rk_status http_shards_add(struct http_shards *shards, int socket, bool is_tls)
+enum rk_status http_shard_add(struct http_shard *shard, int socket)
 {
     const struct sockaddr_in nobody = {.sin_family = AF_INET};
-    struct http_shard *shard = shard_with_room(shards, is_tls);
 
-    if (shard == NULL) {
-        (void)close(socket);
-        return RK_BUSY;
-    }
     http_shard_wake(shard);
     /* On failure libmicrohttpd closes the socket. */
     const enum MHD_Result added =
@@ -197,6 +190,9 @@ static bool has_more_to_do(struct http_shard *shard)
     if (MHD_get_timeout(shard->daemon, &wait_ms) != MHD_YES || wait_ms != 0) {
         return false;
     }
+    if (shard->corked_count > 0) {
+        return true;
+    }
     if (shard->handshakes_count > 0) {
         return is_worth_a_run(shard);
     }
@@ -207,9 +203,7 @@ static bool has_more_to_do(struct http_shard *shard)
 static void shard_run(struct http_shard *shard)
 {
     shard->is_stirred = false;
-    running = shard;
     const enum MHD_Result ran = MHD_run(shard->daemon);
-    running = NULL;
     RK_ASSERT(ran == MHD_YES);
     if (has_more_to_do(shard)) {
         http_shard_wake(shard);
@@ -232,9 +226,4 @@ void http_shards_run(struct http_shards *shards)
 bool http_shards_are_awake(const struct http_shards *shards)
 {
     return shards->awake != NULL;
-}
-
-const struct http_shard *http_shard_running(void)
-{
-    return running;
 }

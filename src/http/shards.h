@@ -32,6 +32,7 @@ struct http_shard {
     /* Kept by the owner, who hears of them. */
     uint32_t connections_count;
     uint32_t handshakes_count;
+    uint32_t corked_count;  /* TLS responses that are being collected into one record */
     uint32_t held_count;    /* requests that wait without libmicrohttpd knowing it */
     uint32_t busy_count;    /* requests that come in or are being answered */
     uint32_t streams_count; /* of these, answers that are made while they are sent */
@@ -55,11 +56,11 @@ void http_shards_free(struct http_shards *shards); /* NULL is allowed */
 
 int http_shards_fd(const struct http_shards *shards);
 
-/* Takes `socket` over. Errors: RK_BUSY (no room, no descriptors); it is then closed. */
-RK_MUST_USE enum rk_status http_shards_add(struct http_shards *shards, int socket, bool is_tls);
+/* Returns a shard that can take another connection, or NULL (no room, or no descriptors). */
+struct http_shard *http_shards_find_room(struct http_shards *shards, bool is_tls);
 
-/* The one whose daemon this thread is in; else NULL. */
-const struct http_shard *http_shard_running(void);
+/* Takes `socket` over. Errors: RK_BUSY (the library refused it); it is then closed. */
+RK_MUST_USE enum rk_status http_shard_add(struct http_shard *shard, int socket);
 
 /* The next http_shards_run() runs this one: a connection of it was resumed. */
 void http_shard_wake(struct http_shard *shard);

@@ -191,9 +191,8 @@ static void held_answer(struct http_exchange *exchange)
 
     hold_end(exchange);
     http_shard_wake(connection->shard);
-    if (!http_server_send(exchange)) {
-        exchange->state = EXCHANGE_CUT_OFF;
-    }
+    /* Queuing outside the access handler saves a run, but it is deprecated and may be refused. */
+    (void)http_server_send(exchange);
 }
 
 static void connection_resume(struct http_connection *connection, enum http_phase phase)

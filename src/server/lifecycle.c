@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <curl/curl.h>
+#include <gnutls/gnutls.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -17,6 +18,7 @@
 #include "base/log.h"
 #include "base/thread.h"
 #include "dns/server.h"
+#include "http/self_test.h"
 #include "node/node.h"
 #include "server/burst.h"
 #include "server/checking.h"
@@ -229,6 +231,11 @@ static enum rk_status start_all(struct lifecycle *life)
     enum rk_status status = probe_listeners(life);
 
     if (status == RK_OK) {
+        const bool needs_tls = tls_is_accepted(life->options->tls, TLS_CLIENT_PORT) ||
+                               tls_is_accepted(life->options->tls, TLS_PEER_PORT);
+        status = http_self_test(needs_tls, life->message, sizeof(life->message));
+    }
+    if (status == RK_OK) {
         status = open_store(life);
     }
     if (status == RK_OK) {
@@ -430,7 +437,10 @@ static void log_started(const struct options *options)
     rk_log(RK_LOG_INFO, "node", "started", RK_TEXT("node", options->node_id),
            RK_TEXT("client", options->client_listen), RK_TEXT("peer", options->peer_listen),
            RK_TEXT("data_dir", options->data_dir), RK_TEXT("sqlite", log_store_sqlite_version()),
-           RK_U64("max_connections", options->max_connections), RK_END);
+           RK_U64("max_connections", options->max_connections),
+           RK_TEXT("libmicrohttpd", http_library_version()),
+           RK_TEXT("libcurl", curl_version_info(CURLVERSION_NOW)->version),
+           RK_TEXT("gnutls", gnutls_check_version(NULL)), RK_END);
 }
 
 enum rk_status lifecycle_run(struct options *options, char *message, size_t message_size)

@@ -27,7 +27,7 @@ static bool has_ended(int socket)
 enum tls_first_bytes tls_first_bytes_peek(int socket)
 {
     uint8_t bytes[TLS_RECORD_SIZE_MAX];
-    const ssize_t size = recvfrom(socket, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT, NULL, NULL);
+    const ssize_t size = recv(socket, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
 
     if (size <= 0) {
         return size < 0 && errno == EAGAIN ? TLS_FIRST_NONE : TLS_FIRST_PLAIN;

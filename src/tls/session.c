@@ -1,7 +1,6 @@
 #include "tls/session.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -10,12 +9,11 @@
 
 enum { HANDSHAKE_SIZE_MAX = 64 * 1024 };
 
-/* Not by recv(), which the HTTP server replaces to see plain text. */
 static ssize_t receive(struct tls_session *session, void *data, size_t size)
 {
-    const ssize_t got = recvfrom(session->socket, data, size, MSG_DONTWAIT, NULL, NULL);
+    const ssize_t got = recv(session->socket, data, size, MSG_DONTWAIT);
 
-    session->is_drained = got <= 0;
+    session->is_disconnected |= got == 0 || (got < 0 && errno != EAGAIN);
     *session->has_moved |= got > 0;
     return got;
 }
@@ -51,19 +49,14 @@ static ssize_t pull(gnutls_transport_ptr_t context, void *data, size_t size)
     return (ssize_t)taken;
 }
 
-bool tls_session_still_waits(struct tls_session *session)
-{
-    return session->is_drained && gnutls_record_get_direction(session->gnutls) == 0 &&
-           read_ahead(session) < 0 && errno == EAGAIN;
-}
-
 static ssize_t push(gnutls_transport_ptr_t context, const giovec_t *parts, int count)
 {
-    const struct tls_session *session = context;
+    struct tls_session *session = context;
     const struct msghdr message = {.msg_iov = (struct iovec *)(uintptr_t)parts,
                                    .msg_iovlen = (size_t)count};
     const ssize_t sent = sendmsg(session->socket, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
 
+    session->is_disconnected |= sent < 0 && errno != EAGAIN;
     *session->has_moved |= sent > 0;
     return sent;
 }
@@ -79,7 +72,29 @@ static int on_certificate(gnutls_session_t gnutls)
     struct tls_session *session = gnutls_transport_get_ptr(gnutls);
 
     verify_by(session, session->credentials);
-    return session->verdict.cause == NULL ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
+    if (session->verdict.cause == NULL) {
+        return 0;
+    }
+    tls_report_refusal(session->port, session->from, session->verdict.cause);
+    (void)gnutls_alert_send(gnutls, GNUTLS_AL_FATAL, session->verdict.alert);
+    return GNUTLS_E_CERTIFICATE_ERROR;
+}
+
+static int on_handshake_message(gnutls_session_t gnutls, unsigned type, unsigned when,
+                                unsigned is_incoming, const gnutls_datum_t *message)
+{
+    struct tls_session *session = gnutls_transport_get_ptr(gnutls);
+
+    (void)when;
+    (void)message;
+    session->has_negotiated |= type == GNUTLS_HANDSHAKE_SERVER_HELLO;
+    if (type == GNUTLS_HANDSHAKE_FINISHED && ++session->finished_count == 2 &&
+        session->on_established != NULL) {
+        session->on_established(session);
+    }
+    /* After a key update GnuTLS returns GNUTLS_E_AGAIN even if more records have arrived, and
+     * libmicrohttpd would then wait for an event that never comes. This error makes it read again. */
+    return type == GNUTLS_HANDSHAKE_KEY_UPDATE && is_incoming ? GNUTLS_E_INTERRUPTED : 0;
 }
 
 static void set_credentials(const struct tls_session *session)
@@ -105,6 +120,8 @@ void tls_session_begin(struct tls_session *session)
     set_credentials(session);
     gnutls_handshake_set_timeout(session->gnutls, 0); /* the owner has the deadline */
     gnutls_handshake_set_max_packet_length(session->gnutls, HANDSHAKE_SIZE_MAX);
+    gnutls_handshake_set_hook_function(session->gnutls, GNUTLS_HANDSHAKE_ANY, GNUTLS_HOOK_POST,
+                                       on_handshake_message);
     gnutls_transport_set_ptr(session->gnutls, session);
     gnutls_transport_set_pull_function(session->gnutls, pull);
     gnutls_transport_set_vec_push_function(session->gnutls, push);
@@ -115,46 +132,16 @@ void tls_session_end(struct tls_session *session)
     tls_credentials_drop(session->credentials);
 }
 
-static void report_alert(const struct tls_session *session)
+void tls_session_report_incomplete(const struct tls_session *session)
 {
-    const char *name = gnutls_alert_get_name(gnutls_alert_get(session->gnutls));
-    char cause[160];
-
-    (void)snprintf(cause, sizeof cause, "the other end gave up: %s",
-                   name != NULL ? name : "unknown alert");
-    tls_report_refusal(session->port, session->from, cause);
-}
-
-static struct tls_verdict verdict_of(const struct tls_session *session, int error)
-{
-    int level = 0;
-    const int alert = gnutls_error_to_alert(error, &level);
-
-    /* Under TLS 1.3 OpenSSL sends the alert that says so unencrypted. */
-    if (error == GNUTLS_E_DECRYPTION_FAILED && session->verified_generation == 0) {
-        return (struct tls_verdict){"the other end gave up in the handshake: it may not trust this "
-                                    "certificate's CA, names or dates",
-                                    GNUTLS_A_BAD_RECORD_MAC};
-    }
-    return (struct tls_verdict){error == GNUTLS_E_REHANDSHAKE ? "renegotiation is not allowed"
-                                                              : gnutls_strerror(error),
-                                (gnutls_alert_description_t)alert};
-}
-
-void tls_session_fail(struct tls_session *session, int error)
-{
-    if (error == GNUTLS_E_PREMATURE_TERMINATION || error == GNUTLS_E_PULL_ERROR ||
-        error == GNUTLS_E_PUSH_ERROR || error == GNUTLS_E_INVALID_SESSION) {
-        return; /* it has just gone away */
-    }
-    if (error == GNUTLS_E_FATAL_ALERT_RECEIVED) {
-        report_alert(session);
+    if (session->is_disconnected || session->verdict.cause != NULL) {
         return;
     }
-    const struct tls_verdict verdict =
-        session->verdict.cause != NULL ? session->verdict : verdict_of(session, error);
-    tls_report_refusal(session->port, session->from, verdict.cause);
-    (void)gnutls_alert_send(session->gnutls, GNUTLS_AL_FATAL, verdict.alert);
+    tls_report_refusal(session->port, session->from,
+                       session->has_negotiated
+                           ? "the other end gave up in the handshake: it may not trust this "
+                             "certificate's CA, names or dates"
+                           : "no common TLS version or cipher suite, or an invalid ClientHello");
 }
 
 const char *tls_session_refusal(struct tls_session *session)

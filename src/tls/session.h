@@ -17,12 +17,15 @@ struct tls_session {
     enum tls_port port;
     int socket;
     uint8_t from[RK_IP_SIZE];
-    bool *has_moved; /* set when bytes come or go */
+    bool *has_moved;                                     /* set when bytes come or go */
+    void (*on_established)(struct tls_session *session); /* the handshake has ended; may be NULL */
 
     struct tls_credentials *credentials;
     uint32_t verified_generation; /* 0: never */
     struct tls_verdict verdict;
-    bool is_drained; /* the last read found the socket empty */
+    bool has_negotiated; /* a version and a cipher suite were agreed */
+    bool is_disconnected;
+    uint32_t finished_count; /* Finished messages, sent or received */
     size_t ahead_at;
     size_t ahead_size;
     uint8_t ahead[TLS_READ_AHEAD_SIZE];
@@ -33,11 +36,10 @@ struct tls_session {
 void tls_session_begin(struct tls_session *session);
 void tls_session_end(struct tls_session *session);
 
-/* The handshake waited for bytes and none have come: much cheaper than asking GnuTLS. */
-bool tls_session_still_waits(struct tls_session *session);
-
-/* GnuTLS has returned `error`, and the connection is given up: tells the other end and the log why. */
-void tls_session_fail(struct tls_session *session, int error);
+/* Logs why the handshake did not complete, unless that is logged already or the client just disconnected.
+ * libmicrohttpd does not pass on the GnuTLS error, so the cause is derived from how far the handshake got.
+ * May be called after gnutls_deinit(). */
+void tls_session_report_incomplete(const struct tls_session *session);
 
 /* Before each request: why what is in force now does not let the other end in (static), or NULL. Verifies
  * once after a resumption, and once after each reload. */

@@ -7,7 +7,7 @@
 cluster_new 1
 cluster_start
 put 1 kept yes
-out=$(python3 "$(dirname "$0")/seam.py" "${CLIENT[1]}" $SLOW 2>&1) || fail "$out"
+out=$(python3 "$(dirname "$0")/seam.py" "${CLIENT[1]}" "$DEADLINE_FACTOR" 2>&1) || fail "$out"
 note "$out"
 
 head -c 524288 /dev/urandom >"$WORK/limit"

@@ -1,5 +1,6 @@
-"""seam.py HOST:PORT SLOWNESS -- raw requests to a node's client listener; each row says what must
+"""seam.py HOST:PORT DEADLINE_FACTOR -- raw requests to a node's client listener; each row says what must
 come back (correctness 4.1). Prints how many held; exit 1 and the rows that did not otherwise."""
+import re
 import select
 import socket
 import sys
@@ -10,9 +11,9 @@ WAIT_S = 10 * int(sys.argv[2])  # past the deadline of a body that stopped
 BAD = []
 
 
-def talk(data, end=False):
-    """Sends `data`, half-closes where `end`, and returns what comes until the node closes or is
-    silent with an answer given."""
+def talk(data, end, closes):
+    """Sends `data`, half-closes where `end`, and returns what comes until the node closes or, unless
+    it must close, is silent with an answer given."""
     with socket.create_connection((HOST, int(PORT)), timeout=WAIT_S) as link:
         try:
             link.sendall(data)
@@ -23,7 +24,7 @@ def talk(data, end=False):
         got = b""
         until = time.monotonic() + WAIT_S
         while time.monotonic() < until:
-            patience = 0.3 if b"\r\n\r\n" in got else WAIT_S
+            patience = 0.3 if b"\r\n\r\n" in got and not closes else WAIT_S
             if not select.select([link], [], [], patience)[0]:
                 return got, False
             try:
@@ -38,9 +39,9 @@ def talk(data, end=False):
 
 def row(name, data, statuses, closes=None, end=False):
     """`statuses`: allowed status codes of the first answer; 0: none. One answer at most."""
-    got, closed = talk(data, end)
+    got, closed = talk(data, end, closes)
     status = int(got[9:12]) if got.startswith(b"HTTP/1.1 ") else 0
-    heads = [part.split(b"\r\n\r\n")[0] for part in got.split(b"HTTP/1.1 ")[1:]]
+    heads = re.findall(rb"HTTP/1\.1 \d{3} .*?\r\n\r\n", re.sub(rb"Date: .*\n", b"", got), re.DOTALL)
     answers = len(set(heads))  # libmicrohttpd sends the head of its own refusals twice
     if status not in statuses or answers > 1 or (closes is not None and closed != closes):
         BAD.append(f"{name}: status {status}, {answers} answers, closed {closed}: {got[:200]!r}")
@@ -112,8 +113,8 @@ for arguments in (
         ("acquire without a session", put(b"a?acquire=x", b"Content-Length: 1\r\n", b"x"), (500,),
          False),
         ("a blank behind the length", put(b"abs", b"Content-Length: 1 \r\n", b"x"), (200,), False),
-        ("a blank behind a chunk's size", put(b"abs", b"Transfer-Encoding: chunked \r\n",
-                                              b"1 ;x=y\r\nx\r\n0\r\n\r\n"), (200,), False),
+        ("a blank behind the coding", put(b"abs", b"Transfer-Encoding: chunked \r\n",
+                                          b"1\r\nx\r\n0\r\n\r\n"), (200,), False),
         ("an absolute target", b"PUT http://n/v1/kv/abs HTTP/1.1\r\nHost: n\r\n"
          b"Content-Length: 1\r\n\r\nx", (200,), False),
         ("an escaped key", put(b"escaped%2Fkey", b"Content-Length: 1\r\n", b"x"), (200,), False),

@@ -190,12 +190,14 @@ def node_does_not_speak_to_who_is_no_peer():
 
 def renegotiation_and_old_versions_are_refused():
     with Node(client_tls="require", **FILES) as node:
-        for flag, cause in (("-tls1_2", "renegotiation is not allowed"), ("-tls1_1", "version")):
+        for flag in ("-tls1_2", "-tls1_1"):
             words = f"openssl s_client -connect {HOST}:{node.port} -cipher DEFAULT@SECLEVEL=0 {flag}".split()
             Path("typed").write_text("R\n")
             with open("typed") as typed:
-                subprocess.run(words, stdin=typed, capture_output=True, timeout=PATIENCE)
-            node.logs("event=client_connection_refused", cause)
+                done = subprocess.run([*words, "-msg"], stdin=typed, capture_output=True, timeout=PATIENCE)
+            hellos = done.stdout.count(b", ClientHello\n"), done.stdout.count(b", ServerHello\n")
+            same(hellos, (2, 1) if flag == "-tls1_2" else (1, 0))
+        node.logs("event=client_connection_refused", "version")
 
 
 def no_message_shows_the_dns_token():

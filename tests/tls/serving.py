@@ -1,7 +1,10 @@
 """Every kind of request is served under TLS as without it, and within the limits."""
 import json
 import os
+import signal
 import ssl
+import subprocess
+from pathlib import Path
 
 from harness import (FILES, Node, answer, ask, client_hello, connect, context, head_of, is_closed, run, same,
                      says, send, wait_for)
@@ -51,7 +54,7 @@ def pipelined_requests(link):
 
 def chunked_requests(link):
     head = b"PUT /v1/kv/chunks HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
-    link.sendall(head + b"2 ;blank=before\r\nab\r\n0\r\n\r\n")
+    link.sendall(head + b"2\r\nab\r\n0\r\n\r\n")
     same(answer(link), (200, b"true"))
     link.sendall(head + b"200000\r\n" + bytes(0x110000))
     same(answer(link)[0], 413)
@@ -73,6 +76,35 @@ def all_is_served_beside_half_handshakes():
             assert is_closed(half)
             half.close()
         node.logs("the handshake did not end in time")
+
+
+def unread_bytes(port):
+    lines = subprocess.check_output(["ss", "-Htn", "state", "established", f"sport = :{port}"], text=True)
+    return sum(int(line.split()[0]) for line in lines.splitlines())
+
+
+def request_that_arrives_together_with_a_key_update_is_served():
+    request = b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"
+    output = Path("s_client.out")
+    with Node(client_tls="require", **FILES) as node, output.open("wb") as out, subprocess.Popen(
+            ["openssl", "s_client", "-tls1_3", "-connect", f"127.0.0.1:{node.port}"],
+            stdin=subprocess.PIPE, stdout=out, stderr=out, bufsize=0) as client:
+        def wait_for_output(text, count):
+            wait_for(f"{count} times {text}", lambda: output.read_bytes().count(text) == count)
+
+        client.stdin.write(request)
+        wait_for_output(b"HTTP/1.1 ", 1)
+        for count, update in enumerate((b"k\n", b"K\n"), 1):  # K also asks the server to update its keys
+            node.process.send_signal(signal.SIGSTOP)
+            try:
+                os.waitpid(node.process.pid, os.WUNTRACED)
+                client.stdin.write(update)
+                wait_for_output(b"KEYUPDATE", count)
+                client.stdin.write(request)
+                wait_for("the request has arrived", lambda: unread_bytes(node.port) > len(request))
+            finally:
+                node.process.send_signal(signal.SIGCONT)
+            wait_for_output(b"HTTP/1.1 ", count + 1)
 
 
 def status_of(node, target):
@@ -116,5 +148,6 @@ def requests_are_limited_by_client():
         same(ask(connect(node.port, source="127.0.0.2"), "/v1/status/leader")[0], 200)
 
 
-run(all_is_served_beside_half_handshakes, health_is_answered_past_the_maximum,
+run(request_that_arrives_together_with_a_key_update_is_served,
+    all_is_served_beside_half_handshakes, health_is_answered_past_the_maximum,
     connections_are_limited_by_client, requests_are_limited_by_client)

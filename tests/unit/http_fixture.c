@@ -12,7 +12,19 @@
 #include "base/clock.h"
 #include "base/heap.h"
 
-enum { STREAM_SIZE = 100000, LARGE_SIZE = 16 << 20, LONG_HEADER_SIZE = 8000 };
+enum { STREAM_SIZE = 100000, LARGE_SIZE = 16 << 20, LONG_HEADER_SIZE = 8000, TURN_US = 50 };
+
+/* While a fixture is open, time advances only in fixture_turn(), by TURN_US plus any wait that timed
+ * out. A process that gets no CPU time therefore misses no deadline. 0: the real clock. */
+static uint64_t clock_us;
+
+uint64_t __real_rk_monotonic_ms(void);
+uint64_t __wrap_rk_monotonic_ms(void);
+
+uint64_t __wrap_rk_monotonic_ms(void)
+{
+    return clock_us != 0 ? clock_us / 1000 : __real_rk_monotonic_ms();
+}
 
 struct letters {
     struct http_stream stream; /* first */
@@ -224,6 +236,7 @@ void fixture_open(struct fixture *fixture)
     const enum rk_status status = http_listener_open("127.0.0.1:0", &fixture->listener, error);
 
     ck_assert_msg(status == RK_OK, "%s", error);
+    clock_us = rk_monotonic_us();
     fixture->server = http_server_new(&fixture->options);
     ck_assert_ptr_nonnull(fixture->server);
 }
@@ -232,6 +245,7 @@ void fixture_close(struct fixture *fixture)
 {
     http_server_free(fixture->server);
     http_listener_close(fixture->listener);
+    clock_us = 0;
     ck_assert_uint_eq(fixture->ends_count, fixture->requests_count);
 }
 
@@ -252,8 +266,10 @@ void fixture_turn(struct fixture *fixture)
     const uint64_t now_ms = rk_monotonic_ms();
     const uint64_t deadline_ms = http_server_deadline_ms(fixture->server, now_ms);
     const uint64_t until_ms = deadline_ms < now_ms + 20 ? deadline_ms : now_ms + 20;
+    const uint64_t wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
 
-    (void)poll(waits, 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
+    clock_us += poll(waits, 2, (int)wait_ms) == 0 ? wait_ms * 1000 : 0;
+    clock_us += TURN_US;
     accept_waiting(fixture);
     http_server_run(fixture->server, rk_monotonic_ms());
 }

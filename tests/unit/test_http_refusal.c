@@ -4,6 +4,9 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "http/compat.h"
+#include "http/fields.h"
+#include "http/self_test.h"
 #include "support/run.h"
 #include "unit/http_session.h"
 
@@ -30,7 +33,6 @@ START_TEST(length_and_coding_together_are_refused)
     REFUSED("PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n"
             "0\r\n\r\nGET /smuggled HTTP/1.1\r\nHost: x\r\n\r\n",
             "HTTP/1.1 400 ");
-    ck_assert_uint_eq(http_server_counts(fixture.server).refused, 1);
 }
 END_TEST
 
@@ -67,7 +69,9 @@ START_TEST(coding_other_than_chunked_is_not_implemented)
     const int size =
         snprintf(request, sizeof request,
                  "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: %s\r\n\r\n", other_codings[_i]);
-    assert_refused(request, (size_t)size, "HTTP/1.1 501 ");
+    assert_refused(request, (size_t)size, "HTTP/1.1 ");
+    ck_assert(raw_has(client, "HTTP/1.1 501 ") ||
+              (!http_compat_is_legacy() && raw_has(client, "HTTP/1.1 400 ")));
 }
 END_TEST
 
@@ -154,10 +158,8 @@ static const struct {
     BYTES("Content-Length:\r\n 5\r\n"),
     BYTES("Content-Length:\r\n\t5\r\n"),
     BYTES("Transfer-Encoding:\r\n chunked\r\n"),
-    BYTES("X-Other: a\r\n \r\n"),
-    BYTES("X-Other:      a\r\n b\r\n"),
-    BYTES("X-Other: a\r\n b\r\nX-More: c\r\n"),
-    BYTES("X-Other: a\n b\n"),
+    BYTES("X-Other: a\r\n Content-Length: 5\r\n"),
+    BYTES("X-Other: a\n\tTransfer-Encoding: chunked\n"),
     BYTES("X-Other: a\0Content-Length: 5\r\n"),
     BYTES("X-Other\0: a\r\n"),
     BYTES("X-Other: a\r\n\0Content-Length: 5\r\n"),
@@ -175,10 +177,31 @@ START_TEST(head_with_a_fold_or_a_nul_is_refused)
 }
 END_TEST
 
+static const char *const harmless_folds[] = {
+    "X-Other: a\r\n \r\n",
+    "X-Other:      a\r\n b\r\n",
+    "X-Other: a\r\n b\r\nX-More: c\r\n",
+    "X-Other: a\n b\n",
+};
+
+/* RFC 9112 5.2 allows both. */
+START_TEST(harmless_fold_is_unfolded_by_0_9_77_and_otherwise_refused)
+{
+    const bool unfolds = strcmp(http_library_version(), "0.9.77") == 0;
+
+    open_all();
+    raw_text(client, "GET /a HTTP/1.1\r\nHost: x\r\n");
+    raw_text(client, harmless_folds[_i]);
+    raw_text(client, "\r\n");
+    await_text(&fixture, client, unfolds ? "GET /a 0" : "HTTP/1.1 400 ");
+    ck_assert_uint_eq(fixture.requests_count, unfolds);
+}
+END_TEST
+
 START_TEST(trailers_with_a_fold_are_refused)
 {
     REFUSED("PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n"
-            "X-Other: a\r\n b\r\nX-More: c\r\n\r\n",
+            "X-Other: a\r\n b: c\r\nX-More: c\r\n\r\n",
             "HTTP/1.1 400 ");
 }
 END_TEST
@@ -191,8 +214,6 @@ END_TEST
 
 static const char *const legal_heads[] = {
     "GET /a HTTP/1.1\r\nHost: x\r\n\r\n",
-    "GET /a HTTP/1.1\nHost: x\n\n",
-    "GET /a HTTP/1.1\nHost: x\r\nX-Other: y\n\r\n",
     "\r\nGET /a HTTP/1.1\r\nHost:x\r\nX-Empty:\r\nX-Blank: \t \r\n\r\n",
     "GET /a HTTP/1.1\r\nHost: x \r\nX-Other: \t a b\t \r\n\r\n",
     "GET /a HTTP/1.0\r\n\r\n",
@@ -215,16 +236,37 @@ START_TEST(legal_head_is_taken_whole_and_byte_by_byte)
 }
 END_TEST
 
+static const char *const bare_line_feeds[] = {
+    "GET /a HTTP/1.1\nHost: x\n\n",
+    "GET /a HTTP/1.1\nHost: x\r\nX-Other: y\n\r\n",
+};
+
+/* RFC 9112 2.2 allows both. */
+START_TEST(bare_line_feed_is_accepted_by_0_9_and_rejected_by_1_0)
+{
+    open_all();
+    raw_text(client, bare_line_feeds[_i]);
+    await_text(&fixture, client, http_compat_is_legacy() ? "GET /a 0" : "HTTP/1.1 400 ");
+}
+END_TEST
+
 START_TEST(refusal_has_the_headers_of_the_side)
 {
     fixture.options.on_refusal = add_refusal_header;
     REFUSED("PUT /a%00b HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n", "X-Refused: 1\r\n");
+    ck_assert_uint_eq(http_server_counts(fixture.server).refused, 1);
 }
 END_TEST
 
 START_TEST(nul_in_the_target_is_refused)
 {
-    REFUSED("GET /v1/kv/a\0b HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 400 ");
+    static const char request[] = "GET /v1/kv/a\0b HTTP/1.1\r\nHost: x\r\n\r\n";
+
+    open_all();
+    raw_send(client, request, sizeof request - 1);
+    await_closed(&fixture, client);
+    ck_assert(raw_has(client, "HTTP/1.1 400 ") || !http_compat_is_legacy()); /* 1.0 just closes */
+    ck_assert_uint_eq(fixture.requests_count, 0);
 }
 END_TEST
 
@@ -292,14 +334,13 @@ static bool is_answered_or_closed(struct fixture *f)
 static const struct {
     const char *begin; /* repeated */
     size_t begin_count;
-    const char *field; /* repeated, and then one byte more with each request */
-    size_t field_size_min;
+    const char *field; /* repeated, and then longer with each request */
     const char *end;
 } memory_eaters[] = {
-    {"\r\n", 0, "X-Long", 18 * 1024, "\r\n\r\n0\r\n\r\n"},
-    {"\r\n", 0, "Cookie", 18 * 1024, "\r\n\r\n0\r\n\r\n"},
-    {"\r\n", 4000, "X-Long", 10 * 1024, "\r\n\r\n0\r\n\r\n"},
-    {"\r\n", 0, "X-Long", 15 * 1024,
+    {"\r\n", 0, "X-Long", "\r\n\r\n0\r\n\r\n"},
+    {"\r\n", 0, "Cookie", "\r\n\r\n0\r\n\r\n"},
+    {"\r\n", 4000, "X-Long", "\r\n\r\n0\r\n\r\n"},
+    {"\r\n", 0, "X-Long",
      "\r\n\r\n0\r\nX-A: 1\r\nX-B: 1\r\nX-C: 1\r\nX-D: 1\r\nX-E: 1\r\nX-F: 1\r\nX-G: 1\r\nX-H: 1\r\n"
      "X-I: 1\r\nX-J: 1\r\nX-K: 1\r\nX-L: 1\r\nX-M: 1\r\nX-N: 1\r\nX-O: 1\r\nX-P: 1\r\nX-Q: "
      "1\r\nX-R: 1\r\n"
@@ -310,26 +351,68 @@ static const struct {
 
 START_TEST(no_head_is_so_large_that_what_was_done_is_not_answered)
 {
-    const size_t size_min = memory_eaters[_i].field_size_min;
     uint32_t answers_count = 0;
+    uint32_t rejected_count = 0;
 
     fixture_open(&fixture);
-    for (size_t size = size_min; size < size_min + 3 * 1024; size += 32) {
+    for (size_t size = 10 * 1024; size < http_fields_memory_size() + 64; size += 64) {
         client = raw_open(&fixture);
-        send_repeated(memory_eaters[_i].begin, memory_eaters[_i].begin_count);
+        if (http_compat_is_legacy()) { /* 1.0 rejects repeated empty lines */
+            send_repeated(memory_eaters[_i].begin, memory_eaters[_i].begin_count);
+        }
         raw_text(client, "PUT /long HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n");
         raw_text(client, memory_eaters[_i].field);
         raw_text(client, ": ");
         send_repeated("0123456789abcdef0123456789abcdef", size / 32);
         raw_text(client, memory_eaters[_i].end);
         await_true(&fixture, is_answered_or_closed);
-        ck_assert_msg(raw_has(client, "HTTP/1.1 200 ") || raw_has(client, "HTTP/1.1 431 "),
+        /* 0.9 may close without a response, and without executing, when its memory is completely full. */
+        const bool may_close = http_compat_is_legacy() && size + 1024 > http_fields_memory_size();
+        ck_assert_msg(raw_has(client, "HTTP/1.1 200 ") || raw_has(client, "HTTP/1.1 431 ") ||
+                          may_close,
                       "a field of %zu bytes: %s", size, client->in);
         answers_count += raw_has(client, "HTTP/1.1 200 ");
+        rejected_count += raw_has(client, "HTTP/1.1 431 ");
         hang_up();
     }
     ck_assert_uint_gt(answers_count, 0);
-    ck_assert_uint_lt(answers_count, 96);
+    ck_assert_uint_eq(answers_count, fixture.requests_count);
+    ck_assert_uint_gt(rejected_count, 0);
+}
+END_TEST
+
+/* The library reads ahead into the memory that it needs for the response head. */
+START_TEST(executed_request_gets_its_response_despite_pipelined_data)
+{
+    fixture.mode = FIXTURE_LONG_HEADER;
+    fixture.options.connections_max = 500; /* each one waits for the rest of its second request */
+    fixture_open(&fixture);
+    for (size_t size = 8 * 1024; size < http_fields_memory_size() - 9 * 1024; size += 64) {
+        client = raw_open(&fixture);
+        raw_text(client, "PUT /a HTTP/1.1\r\nHost: x\r\nX-Long: ");
+        send_repeated("x", size);
+        raw_text(client, "\r\n\r\nGET /");
+        send_repeated("x", 8 * 1024);
+        await_text(&fixture, client, "\r\n\r\nPUT /a 0 .\n");
+        ck_assert_uint_eq(raw_count(client, "HTTP/1.1 200 "), 1);
+        ck_assert(raw_has(client, "X-Test: yes\r\n") && raw_has(client, "Content-Length: 11\r\n"));
+        hang_up();
+    }
+}
+END_TEST
+
+/* libmicrohttpd 1.0.1 crashes if such a request ends close to the end of its read buffer. */
+START_TEST(long_query_without_header_fields_gets_a_response)
+{
+    fixture_open(&fixture);
+    for (size_t size = 500; size < http_fields_memory_size(); size += 500) {
+        client = raw_open(&fixture);
+        raw_text(client, "GET /?");
+        send_repeated("a", size);
+        raw_text(client, " HTTP/1.0\r\n\r\n\r\n");
+        await_text(&fixture, client, size < RK_TARGET_SIZE_MAX ? "HTTP/1.1 200 " : "HTTP/1.1 414 ");
+        hang_up();
+    }
 }
 END_TEST
 
@@ -339,19 +422,28 @@ START_TEST(head_that_leaves_no_room_for_a_long_answer_is_told_so)
     open_all();
     raw_text(client, "GET /short HTTP/1.1\r\nHost: x\r\n\r\n");
     await_text(&fixture, client, "GET /short 0");
-    raw_text(client, "GET /long HTTP/1.1\r\nHost: x\r\nCookie: ");
-    send_repeated("0123456789abcdef", 800);
+    raw_text(client, "GET /long HTTP/1.1\r\nHost: x\r\nX-Long: ");
+    send_repeated("x", http_fields_memory_size() - 7000);
     raw_text(client, "\r\n\r\n");
     await_text(&fixture, client, "HTTP/1.1 431 ");
     await_closed(&fixture, client);
 }
 END_TEST
 
-/* libmicrohttpd would copy the field and note down each cookie, in the same memory. */
+/* libmicrohttpd 1.0 parses the cookies into the memory of the connection, which limits their number. */
 static const struct {
     const char *cookie;
     size_t count;
-} cookies[] = {{"a=b; ", 280}, {"a=b; ", 2000}, {"session=0123456789abcdef; ", 400}, {"a; ", 5000}};
+    bool is_too_many_for_1_0;
+} cookies[] = {
+    {"0123456789", 1024, false},
+    {"name=0123456789012345678901234567890123456789012345678901234567890123456789012; ", 128,
+     false},
+    {"a=b; ", 280, false},
+    {"a=b; ", 2000, true},
+    {"session=0123456789abcdef; ", 400, true},
+    {"a; ", 5000, false},
+};
 
 START_TEST(cookies_are_a_field_like_any_other)
 {
@@ -359,7 +451,8 @@ START_TEST(cookies_are_a_field_like_any_other)
     raw_text(client, "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\nCookie: ");
     send_repeated(cookies[_i].cookie, cookies[_i].count);
     raw_text(client, "\r\n\r\nhi");
-    await_text(&fixture, client, "PUT /a 2 hi");
+    const bool is_rejected = cookies[_i].is_too_many_for_1_0 && !http_compat_is_legacy();
+    await_text(&fixture, client, is_rejected ? "HTTP/1.1 431 " : "PUT /a 2 hi");
 }
 END_TEST
 
@@ -413,13 +506,18 @@ START_TEST(target_of_one_byte_more_is_refused)
 }
 END_TEST
 
-/* It is handed on whole: who takes it apart says what is too many. */
+/* It is handed on whole: who takes it apart says what is too many. From 1.0.10 on the library
+ * parses the query too, and runs out of memory first. */
 START_TEST(target_of_thousands_of_parameters_is_taken)
 {
     open_all();
     raw_text(client, "GET /?");
     send_repeated("a&", 5000);
     raw_text(client, "z HTTP/1.1\r\nHost: x\r\n\r\n");
+    if (strverscmp(http_library_version(), "1.0.10") >= 0) {
+        await_text(&fixture, client, "HTTP/1.1 431 ");
+        return;
+    }
     await_text(&fixture, client, "a&z 0 .\n");
     ck_assert_uint_ge(client->in_size, 10003);
 }
@@ -443,9 +541,13 @@ TEST_SUITE(http_refusal)
     tcase_add_test(tcase, control_character_in_a_field_is_refused);
     tcase_add_test(tcase, field_name_with_a_blank_is_refused);
     tcase_add_loop_test(tcase, head_with_a_fold_or_a_nul_is_refused, 0, COUNT(gaps));
+    tcase_add_loop_test(tcase, harmless_fold_is_unfolded_by_0_9_77_and_otherwise_refused, 0,
+                        COUNT(harmless_folds));
     tcase_add_test(tcase, trailers_with_a_fold_are_refused);
     tcase_add_test(tcase, request_line_with_a_doubled_blank_is_refused);
     tcase_add_loop_test(tcase, legal_head_is_taken_whole_and_byte_by_byte, 0, COUNT(legal_heads));
+    tcase_add_loop_test(tcase, bare_line_feed_is_accepted_by_0_9_and_rejected_by_1_0, 0,
+                        COUNT(bare_line_feeds));
     tcase_add_test(tcase, refusal_has_the_headers_of_the_side);
     tcase_add_test(tcase, nul_in_the_target_is_refused);
     tcase_add_test(tcase, escaped_nul_in_the_target_is_refused);
@@ -455,6 +557,8 @@ TEST_SUITE(http_refusal)
     tcase_add_test(tcase, header_of_40_kilobytes_is_refused);
     tcase_add_loop_test(tcase, no_head_is_so_large_that_what_was_done_is_not_answered, 0,
                         COUNT(memory_eaters));
+    tcase_add_test(tcase, executed_request_gets_its_response_despite_pipelined_data);
+    tcase_add_test(tcase, long_query_without_header_fields_gets_a_response);
     tcase_add_test(tcase, head_that_leaves_no_room_for_a_long_answer_is_told_so);
     tcase_add_loop_test(tcase, cookies_are_a_field_like_any_other, 0, COUNT(cookies));
     tcase_add_test(tcase, as_many_fields_as_allowed_are_taken);

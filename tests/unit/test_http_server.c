@@ -2,6 +2,7 @@
  * parser seam (pitfall F6). */
 #include <string.h>
 
+#include "http/compat.h"
 #include "http/shards.h"
 #include "support/run.h"
 #include "unit/http_session.h"
@@ -136,8 +137,24 @@ START_TEST(chunked_body_is_put_together)
 {
     open_all();
     raw_text(client, "PUT /c HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: Chunked\r\n\r\n"
-                     "3\r\nabc\r\n2;x=y\r\nde\r\n0\r\n\r\n");
+                     "3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n");
     await_text(&fixture, client, "PUT /c 5 abcde.\n");
+}
+END_TEST
+
+static const char *const chunk_extensions[] = {";x=y", " ;x=y", " \t ; x"};
+
+/* 1.0.1 rejects every chunk extension, and 0.9 one that follows whitespace. */
+START_TEST(chunk_extension_is_ignored_or_rejected_but_never_data)
+{
+    open_all();
+    raw_text(client, "PUT /c HTTP/1.1\r\nHost: x\r\nConnection: close\r\n"
+                     "Transfer-Encoding: chunked\r\n\r\n3");
+    raw_text(client, chunk_extensions[_i]);
+    raw_text(client, "\r\nabc\r\n0\r\n\r\n");
+    await_closed(&fixture, client);
+    ck_assert(raw_has(client, fixture.requests_count == 1 ? "PUT /c 3 abc.\n" : "HTTP/1.1 400 "));
+    ck_assert(fixture.requests_count == 1 || _i > 0 || !http_compat_is_legacy());
 }
 END_TEST
 
@@ -152,11 +169,10 @@ START_TEST(expectation_is_met_before_the_body)
 }
 END_TEST
 
-/* RFC 9110 5.5 and 9112 7.1.1: what libmicrohttpd would refuse by itself. */
+/* RFC 9110 5.5: what libmicrohttpd 0.9 would refuse by itself. */
 static const char *const blank_framings[] = {
     "Content-Length: 5 \t\r\n\r\nabcde",
     "Transfer-Encoding: chunked \r\n\r\n5\r\nabcde\r\n0\r\n\r\n",
-    "Transfer-Encoding: chunked\r\n\r\n3 ;x=y\r\nabc\r\n2 \t ; x\r\nde\r\n0 ;z\r\n\r\n",
 };
 
 START_TEST(blanks_in_the_framing_of_a_body_are_legal)
@@ -473,9 +489,10 @@ TEST_SUITE(http_server)
     tcase_add_test(tcase, get_with_length_zero_is_served);
     tcase_add_test(tcase, get_with_a_body_is_served_and_the_connection_kept);
     tcase_add_test(tcase, chunked_body_is_put_together);
+    tcase_add_loop_test(tcase, chunk_extension_is_ignored_or_rejected_but_never_data, 0, 3);
     tcase_add_test(tcase, expectation_is_met_before_the_body);
-    tcase_add_loop_test(tcase, blanks_in_the_framing_of_a_body_are_legal, 0, 3);
-    tcase_add_loop_test(tcase, blanks_in_the_framing_are_legal_wherever_a_packet_ends, 0, 3);
+    tcase_add_loop_test(tcase, blanks_in_the_framing_of_a_body_are_legal, 0, 2);
+    tcase_add_loop_test(tcase, blanks_in_the_framing_are_legal_wherever_a_packet_ends, 0, 2);
     tcase_add_test(tcase, chunks_that_come_with_the_request_before_are_taken_as_they_are);
     tcase_add_test(tcase, data_behind_a_head_that_was_moved_stays);
     tcase_add_loop_test(tcase, blank_behind_a_size_without_an_extension_is_refused, 0, 3);

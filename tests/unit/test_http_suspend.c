@@ -211,8 +211,9 @@ START_TEST(abandoning_closes_what_comes_in_meanwhile)
     suspend_one();
     fixture.mode = FIXTURE_SUSPEND;
     struct raw_client *other = raw_open(&fixture);
+    raw_text(other, "GET /late HTTP/1.1\r\n");
     fixture_turn(&fixture);
-    raw_text(other, "GET /late HTTP/1.1\r\nHost: x\r\n\r\n");
+    raw_text(other, "Host: x\r\n\r\n");
     http_server_abandon(fixture.server);
     ck_assert_uint_eq(fixture.requests_count, 2);
     ck_assert_uint_eq(http_server_counts(fixture.server).suspended, 0);
