@@ -20,7 +20,7 @@ RUN autoreconf -fi \
 FROM debian:12-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends \
-        libsqlite3-0 libmicrohttpd12 libcurl4 libjansson4 libgnutls30 zlib1g \
+        ca-certificates libsqlite3-0 libmicrohttpd12 libcurl4 libjansson4 libgnutls30 zlib1g \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 8500 --home-dir /var/lib/raftkv --create-home raftkv \
     && chmod 0700 /var/lib/raftkv

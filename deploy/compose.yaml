@@ -4,11 +4,8 @@ name: raftkv
 
 x-node: &node
   image: raftkv:0.1.0
-  build:
-    context: ..
-    dockerfile: deploy/Dockerfile
-  # No registry is asked for an image of that name, which would be somebody else's.
-  pull_policy: build
+  # n1 builds the image. An image of this name in a registry would be somebody else's.
+  pull_policy: never
   # After a reboot too.
   restart: unless-stopped
   # A node takes up to 5 s to answer what is under way.
@@ -26,6 +23,10 @@ x-cluster: &cluster
 services:
   n1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
+    pull_policy: build
     environment:
       <<: *cluster
       RAFTKV_NODE_ID: n1

@@ -7,6 +7,7 @@ Each rule is a function; what it yields is wrong.
 import os
 import re
 import sys
+from collections.abc import Iterator
 
 import yaml
 
@@ -98,10 +99,24 @@ def compose_comes_back():
     for name, service in yaml.safe_load(read("deploy/compose.yaml"))["services"].items():
         if service["restart"] not in ("always", "unless-stopped"):
             yield f"compose.yaml: {name} stays down after a reboot"
-        if service["pull_policy"] != "build":
+        if service["pull_policy"] != ("build" if "build" in service else "never"):
             yield f"compose.yaml: {name} may run somebody else's image"
         if seconds(service["stop_grace_period"]) <= STOP_SECONDS:
             yield f"compose.yaml: {name} is killed before it has answered"
+
+
+def compose_builds_image_once() -> Iterator[str]:
+    services = yaml.safe_load(read("deploy/compose.yaml"))["services"].values()
+    for image in {service["image"] for service in services}:
+        count = sum("build" in service for service in services if service["image"] == image)
+        if count != 1:
+            yield f"compose.yaml: {count} services build {image}; exactly one must"
+
+
+def image_has_ca_certificates() -> Iterator[str]:
+    last_stage = read("deploy/Dockerfile").split("\nFROM ")[-1]
+    if not re.search(r"apt-get install[^&#]* ca-certificates\s", last_stage):
+        yield "Dockerfile: HTTPS health checks need ca-certificates in the final image"
 
 
 # -- Kubernetes --
@@ -143,6 +158,7 @@ def names_are_those_of_the_pods():
 
 
 RULES = (context_has_sources_only, images_are_of_this_version, health_check_has_time, compose_comes_back,
+         compose_builds_image_once, image_has_ca_certificates,
          pod_ends_in_time, probes_fit, names_are_those_of_the_pods)
 
 
