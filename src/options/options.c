@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/cpu_quota.h"
 #include "base/utf8.h"
 #include "options/file.h"
 #include "options/load.h"
@@ -129,8 +130,10 @@ static uint32_t cores_usable(void)
     if (sched_getaffinity(0, sizeof(cores), &cores) != 0) {
         return 1;
     }
-    const int count = CPU_COUNT(&cores);
-    return count < 1 ? 1 : count > HTTP_THREADS_MAX ? HTTP_THREADS_MAX : (uint32_t)count;
+    const uint32_t allowed = (uint32_t)CPU_COUNT(&cores);
+    const uint32_t quota = rk_cpu_quota_cores();
+    const uint32_t count = quota < allowed ? quota : allowed;
+    return count > HTTP_THREADS_MAX ? HTTP_THREADS_MAX : count;
 }
 
 static enum rk_status node_id_derive(const struct options_loading *loading)

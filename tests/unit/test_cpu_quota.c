@@ -1,5 +1,5 @@
 /* Quotas of control groups, in a tree of the test's own. */
-#include "server/cpu_quota.h"
+#include "base/cpu_quota.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -32,42 +32,56 @@ static void teardown(void)
     ck_assert_int_eq(nftw(directory, remove_one, 4, FTW_DEPTH | FTW_PHYS), 0);
 }
 
-static bool is_set_with(const char *path, const char *text)
+static uint32_t cores_with(const char *path, const char *text)
 {
     FILE *file = fopen(path, "we");
 
     ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
-    return cpu_quota_is_set("groups", ".");
+    return rk_cpu_quota_read("groups", ".");
 }
 
 START_TEST(what_cannot_be_read_sets_none)
 {
-    ck_assert(!cpu_quota_is_set("groups", "."));
-    ck_assert(!is_set_with("groups", "nonsense\n\n0::/gone"));
+    ck_assert_uint_eq(rk_cpu_quota_read("groups", "."), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("groups", "nonsense\n\n0::/gone\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu.max", "50000\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu.max", "50000 0\n"), RK_CPU_QUOTA_NONE);
 }
 END_TEST
 
 START_TEST(own_group_and_those_above_count)
 {
-    ck_assert(!is_set_with("groups", "0::/a/b\n"));
-    ck_assert(is_set_with("a/b/cpu.max", "50000 100000\n"));
-    ck_assert(!is_set_with("a/b/cpu.max", "max 100000\n"));
-    ck_assert(is_set_with("a/cpu.max", "50000 100000\n"));
+    ck_assert_uint_eq(cores_with("groups", "0::/a/b\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("a/b/cpu.max", "max 100000\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("a/cpu.max", "250000 100000\n"), 3);
+    ck_assert_uint_eq(cores_with("a/b/cpu.max", "800000 100000\n"), 3);
+    ck_assert_uint_eq(cores_with("a/b/cpu.max", "50000 100000\n"), 1);
 }
 END_TEST
 
 START_TEST(container_sees_its_quota_at_the_root)
 {
-    ck_assert(!is_set_with("groups", "0::/\n"));
-    ck_assert(is_set_with("cpu.max", "200000 100000\n"));
+    ck_assert_uint_eq(cores_with("groups", "0::/\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu.max", "200000 100000\n"), 2);
 }
 END_TEST
 
 START_TEST(version_1_is_read_too)
 {
-    ck_assert(!is_set_with("groups", "3:cpu,cpuacct:/docker/1f\n"));
-    ck_assert(!is_set_with("cpu/cpu.cfs_quota_us", "-1\n"));
-    ck_assert(is_set_with("cpu/cpu.cfs_quota_us", "50000\n"));
+    ck_assert_uint_eq(cores_with("groups", "3:cpu,cpuacct:/docker/1f\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu/cpu.cfs_period_us", "10000\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu/cpu.cfs_quota_us", "-1\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu/cpu.cfs_quota_us", "50000\n"), 5);
+}
+END_TEST
+
+START_TEST(groups_of_other_controllers_are_ignored)
+{
+    ck_assert_int_eq(mkdir("cpu/a", 0700), 0);
+    ck_assert_uint_eq(cores_with("groups", "4:cpuset:/a\n3:cpu:/\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu/a/cpu.cfs_period_us", "10000\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("cpu/a/cpu.cfs_quota_us", "20000\n"), RK_CPU_QUOTA_NONE);
+    ck_assert_uint_eq(cores_with("groups", "3:cpuacct,cpu:/a\n"), 2);
 }
 END_TEST
 
@@ -78,4 +92,5 @@ TEST_SUITE(cpu_quota)
     tcase_add_test(tcase, own_group_and_those_above_count);
     tcase_add_test(tcase, container_sees_its_quota_at_the_root);
     tcase_add_test(tcase, version_1_is_read_too);
+    tcase_add_test(tcase, groups_of_other_controllers_are_ignored);
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/cpu_quota.h"
 #include "options/options.h"
 #include "options/table.h"
 #include "support/run.h"
@@ -132,7 +133,8 @@ START_TEST(threads_default_to_the_cores_in_use_less_one)
 
     CPU_ZERO(&one);
     ck_assert_int_eq(sched_getaffinity(0, sizeof(saved), &saved), 0);
-    const uint32_t cores = (uint32_t)CPU_COUNT(&saved);
+    const uint32_t allowed = (uint32_t)CPU_COUNT(&saved);
+    const uint32_t cores = rk_cpu_quota_cores() < allowed ? rk_cpu_quota_cores() : allowed;
     ck_assert_int_eq(LOAD_NAMED(NULL), RK_OK);
     ck_assert_uint_eq(options.http_threads, cores > 64 ? 63 : cores > 1 ? cores - 1 : 1);
     for (size_t i = 0; i < CPU_SETSIZE && CPU_COUNT(&one) == 0; i++) {
