@@ -174,13 +174,22 @@ enum probe_connection probe_transfer_connection(const struct probe_transfer *tra
     return number == ECONNREFUSED ? PROBE_REFUSED : PROBE_SILENT;
 }
 
+/* libcurl has limits of its own on the length and number of header lines. It reports them as
+ * CURLE_TOO_LARGE since 8.6 and as CURLE_OUT_OF_MEMORY before. */
+static bool has_oversized_headers(const struct probe_answer *answer, CURLcode code)
+{
+    const int too_large = 100; /* by number: the library may be newer than its header */
+
+    return answer->head_size > PROBE_HEAD_SIZE_MAX ||
+           (answer->head_size > 0 && (code == CURLE_OUT_OF_MEMORY || (int)code == too_large));
+}
+
 const char *probe_transfer_fault(struct probe_transfer *transfer, CURLcode code)
 {
     char text[CURL_ERROR_SIZE];
 
-    if (transfer->answer.head_size > PROBE_HEAD_SIZE_MAX ||
-        (code == CURLE_OUT_OF_MEMORY && transfer->answer.head_size > 0)) {
-        return "the answer's headers are larger than 64 KiB"; /* libcurl's word for one endless line */
+    if (has_oversized_headers(&transfer->answer, code)) {
+        return "the answer's headers are too many or larger than 64 KiB";
     }
     /* libcurl's text has the time in it, and would make each output differ from the last. */
     if (errno_of(transfer) != 0) {

@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
+#include "checks/probe_internal.h"
 
 #ifndef PROBE_SERVERS
 #define PROBE_SERVERS "tests/unit/probe_servers.py"
@@ -217,12 +219,32 @@ enum rk_status fixture_start(const struct definition *definition, struct outcome
 }
 
 /* Waits exactly as long as the prober says: a wake-up that it forgets runs into the test's timeout. */
+static void run_once(void)
+{
+    struct pollfd readable = {.fd = prober_fd(prober), .events = POLLIN};
+
+    (void)poll(&readable, 1, prober_timeout_ms(prober));
+    prober_run(prober);
+}
+
 void fixture_await(const struct outcome *outcome)
 {
     while (outcome->status == 0) {
-        struct pollfd readable = {.fd = prober_fd(prober), .events = POLLIN};
-        (void)poll(&readable, 1, prober_timeout_ms(prober));
-        prober_run(prober);
+        run_once();
+    }
+}
+
+/* Brings a stalled probe's timers forward. A short timeout could expire before the probe got this far. */
+static void skip_wait(void)
+{
+    struct probe *probe = TAILQ_FIRST(&prober->probes[PROBE_TRANSFERRING]);
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    if (probe != NULL && (probe->transfer->address.bytes[RK_IP_SIZE - 1] == 3 ||
+                          probe->transfer->answer.body_size > 0)) {
+        probe->deadline_ms -= probe->due_ms - now_ms;
+        probe->due_ms = now_ms;
+        prober->due_ms = now_ms;
     }
 }
 
@@ -231,6 +253,11 @@ struct outcome fixture_probe(const struct definition *definition)
     struct outcome outcome;
 
     RK_ASSERT(fixture_start(definition, &outcome) == RK_OK);
-    fixture_await(&outcome);
+    while (outcome.status == 0) {
+        run_once();
+        if (definition->skips_wait) {
+            skip_wait();
+        }
+    }
     return outcome;
 }

@@ -18,6 +18,7 @@ struct definition {
     const char *origin; /* NULL: 127.0.0.1 */
     const char *allowed, *client_port, *peer_port;
     bool uses_tls, skips_verify, disables_redirects;
+    bool skips_wait;     /* time jumps ahead at the silent address, and once a body has begun */
     uint32_t timeout_ms; /* 0: longer than a test may take */
     uint32_t output_size_max;
 };

@@ -47,6 +47,7 @@ __attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct
 {
     const int64_t now_ns = atomic_load(&held_ns);
 
+    clock = clock == CLOCK_MONOTONIC_RAW ? CLOCK_MONOTONIC : clock; /* libcurl may use either */
     if (now_ns == 0 || clock != CLOCK_MONOTONIC) {
         return (int)syscall(SYS_clock_gettime, clock, ret);
     }
@@ -116,7 +117,7 @@ static void open_with(uint32_t requests_max)
 {
     const struct link_options options = {.on_result = on_result,
                                          .context = &results,
-                                         .connect_timeout_ms = 2000,
+                                         .connect_timeout_ms = TIMEOUT_MS,
                                          .requests_max = requests_max,
                                          .answer_size_max = ANSWER_SIZE_MAX};
 
@@ -453,7 +454,8 @@ static void let_time_out(void)
         RK_OK);
     run_until_server(link_server_requests, 1);
     ck_assert_uint_eq(results_count, 0);
-    atomic_fetch_add(&held_ns, (int64_t)SHORT_MS * 1000000);
+    /* Well past the timeout: libcurl rounds its timers up. */
+    atomic_fetch_add(&held_ns, (int64_t)2 * SHORT_MS * 1000000);
     run_until(1);
     atomic_store(&held_ns, 0);
 }

@@ -138,7 +138,7 @@ START_TEST(names_lead_to_an_address_that_accepts)
          PASSES,
          "* Output: 127.0.0.2"},
         {{.http = "http://all.test:$0", .allowed = "127.0.0.4"}, PASSES, "* Output: 127.0.0.1"},
-        {{.tcp = "all.test:$0", .allowed = "127.0.0.3", .timeout_ms = 900}, PASSES, "*: Success"},
+        {{.tcp = "all.test:$0", .allowed = "127.0.0.3", .skips_wait = true}, PASSES, "*: Success"},
         {{.http = HERE, .host = "two.test", .origin = "two.test"}, PASSES, "* Output: 127.0.0.2"},
         {{.http = HERE, .host = "two.test", .origin = "one.test"}, NOT_LISTED},
         {{.http = HERE, .origin = "localhost"}, PASSES, "* Output: 127.0.0.1"},
@@ -193,7 +193,7 @@ START_TEST(timeout_says_how_far_it_came)
          FAILS(SILENT),
          "*not accepted"},
         {{.http = HERE "/never", .timeout_ms = 200}, FAILS(ANSWERED), "*no answer within 200ms"},
-        {{.http = HERE "/stalls", .timeout_ms = 1500}, PASSES, "* Output: begun"},
+        {{.http = HERE "/stalls", .skips_wait = true}, PASSES, "* Output: begun"},
     };
     expect(rows, COUNT(rows));
 }
@@ -254,7 +254,8 @@ START_TEST(grpc_passes_when_serving)
         {{.grpc = "one.test:$2/unsure"}, FAILS(ANSWERED), "*: serving status: UNKNOWN"},
         {{.grpc = "one.test:$2/other"}, FAILS(ANSWERED), "*code = NotFound desc = unknown service"},
         {{.grpc = "one.test:$2/garbled"}, FAILS(ANSWERED), "*not a HealthCheckResponse"},
-        {{.grpc = "one.test:$0"}, FAILS(ANSWERED), "*"},
+        /* Not HTTP/2. libcurl 8.14 does not end this transfer, so the check's timeout does. */
+        {{.grpc = "127.0.0.1:$0", .timeout_ms = 200}, FAILS(ANSWERED), "*"},
     };
     expect(rows, COUNT(rows));
 }
