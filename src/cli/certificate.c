@@ -226,6 +226,10 @@ const char *certificate_export(const struct certificate *certificate, struct rk_
 
 void certificate_done(struct certificate *certificate)
 {
-    gnutls_x509_crt_deinit(certificate->crt);
-    gnutls_x509_privkey_deinit(certificate->key);
+    if (certificate->crt != NULL) {
+        gnutls_x509_crt_deinit(certificate->crt);
+    }
+    if (certificate->key != NULL) {
+        gnutls_x509_privkey_deinit(certificate->key);
+    }
 }
