@@ -1,7 +1,6 @@
 #include "checks/connector.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -101,16 +100,5 @@ bool connector_is_local(const struct target_address *address)
 
 uint32_t connector_resolve(const char *name, struct target_address *ret, uint32_t max)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    uint32_t count = 0;
-
-    if (is_loopback_only() || getaddrinfo(name, NULL, &hints, &found) != 0) {
-        return 0;
-    }
-    for (const struct addrinfo *at = found; at != NULL && count < max; at = at->ai_next) {
-        (void)address_read(at->ai_addr, &ret[count++]);
-    }
-    freeaddrinfo(found);
-    return count;
+    return is_loopback_only() ? 0 : resolver_system(name, ret, max);
 }

@@ -8,8 +8,8 @@
 #ifndef RK_CHECKS_PROBE_RULES_H
 #define RK_CHECKS_PROBE_RULES_H
 
+#include "base/resolver.h"
 #include "checks/probe.h"
-#include "checks/resolver.h"
 
 struct probe_listener {
     char host[TARGET_NAME_SIZE];

@@ -10,18 +10,7 @@
 #define RK_CHECKS_TARGET_H
 
 #include "base/network.h"
-
-struct target_address {
-    uint8_t bytes[RK_IP_SIZE];
-};
-
-enum { TARGET_ADDRESSES_MAX = 8, TARGET_NAME_SIZE = 256 };
-
-/* Those of one name. */
-struct target_addresses {
-    uint32_t count;
-    struct target_address at[TARGET_ADDRESSES_MAX];
-};
+#include "base/resolver.h"
 
 /* A port on which a member of the cluster listens. */
 struct target_own_port {

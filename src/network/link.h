@@ -7,6 +7,9 @@
  * No proxy, no redirects, answers bounded. An answer without a Content-Length
  * could be cut short unseen, and counts as cut short. No request is ever sent twice.
  *
+ * Host names are resolved in the background, and requests use the last known addresses. A request waits
+ * only for a name's first lookup, and for no longer than it would wait for a connection.
+ *
  * Event loop: the link has an epoll descriptor of its own. The owner watches link_fd() for
  * reading, calls link_run() when it is readable or when link_deadline_ms() has passed, and gets
  * its results from inside link_run().
@@ -22,6 +25,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/resolver.h"
 #include "base/status.h"
 
 enum link_class {
@@ -29,6 +33,12 @@ enum link_class {
     LINK_BULK,     /* appends, forwarded writes */
     LINK_SNAPSHOT, /* pieces of snapshots */
     LINK_CLASSES,
+};
+
+enum link_lookup {
+    LINK_LOOKUP_OK,      /* an IP address of the peer is known */
+    LINK_LOOKUP_PENDING, /* the first lookup of its name has not finished */
+    LINK_LOOKUP_FAILED,  /* its name has never resolved */
 };
 
 struct link_result {
@@ -39,12 +49,17 @@ struct link_result {
     uint32_t http_status;  /* with RK_OK */
     struct rk_bytes body;  /* with RK_OK; lent during the callback */
     uint64_t round_trip_us;
+    enum link_lookup lookup; /* with RK_NOT_FOUND: whether the peer's name is the cause */
 };
 
 struct link_options {
     void (*on_result)(void *context, const struct link_result *result); /* exactly once each */
+    /* Optional. Lists the peers, ending with NULL. Their names are kept resolved even without requests:
+     * followers do not talk to each other until an election, which must not wait for a lookup. */
+    const char *(*peer_address)(void *context, uint32_t index);
     void *context;
-    struct tls_state *tls; /* borrowed; NULL: plain for ever */
+    resolver_function resolve; /* NULL: the system's */
+    struct tls_state *tls;     /* borrowed; NULL: plain for ever */
     uint32_t connect_timeout_ms;
     uint32_t requests_max; /* under way, of all classes together; past it link_post() is RK_BUSY */
     uint32_t answer_size_max;

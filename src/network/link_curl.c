@@ -9,27 +9,24 @@
  * connection was found dead in time). The count of bytes sent also tells RK_NOT_FOUND from
  * RK_UNKNOWN afterwards, whatever the error was. */
 #include <curl/curl.h>
-#include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/limits.h"
 #include "network/link.h"
+#include "network/link_route.h"
+#include "network/link_sockets.h"
 #include "network/link_tls.h"
 
 enum {
     EVENTS_MAX = 64, /* per epoll_wait */
-    WATCHED_STEP = 64,
-    ROUNDS_MAX = 4, /* of one link_run(): what callbacks post starts in the same run */
+    ROUNDS_MAX = 4,  /* of one link_run(): what callbacks post starts in the same run */
     ANSWER_HEADERS_SIZE_MAX = 16 * 1024,
-    NAMES_KEPT_S = 60,   /* a name's address, for new connections */
-    NAMES_DOUBTED_S = 1, /* the same, after a failure in the last */
-    DOUBT_MS = 10 * 1000,
+    PREFETCH_MS = 1000,       /* between passes over the list of peers */
+    NAMES_TAG = LINK_CLASSES, /* in place of a class, in events of the name cache */
     ANSWER_READ_SIZE =
         1024, /* at a time; each handle under way has such a buffer, made anew for each
                                 request, and nearly every answer is shorter */
@@ -59,6 +56,9 @@ struct request {
     uint32_t headers_size;
     uint64_t cookie;
     uint64_t posted_at_us;
+    uint32_t timeout_ms;
+    enum link_lookup lookup; /* libcurl has the request only if this is LINK_LOOKUP_OK */
+    struct link_route route;
     struct link_tls tls;
 };
 
@@ -68,25 +68,23 @@ struct channel {
     uint64_t timer_at_ms; /* UINT64_MAX: none; 0: at once */
 };
 
-/* What the epoll set knows of a descriptor. */
-struct watched {
-    uint32_t events;    /* 0: it is not in the set */
-    bool is_connection; /* else it is the resolver's, and closed without a word */
-    bool is_idle;       /* curl does not ask for it: it is kept for another request */
-};
-
 struct link {
     struct link_options options;
-    int epoll_fd;
-    struct watched *watched; /* by descriptor */
-    size_t watched_count;
+    struct link_sockets sockets;
     struct channel channels[LINK_CLASSES];
     struct curl_slist *headers;
     struct request *idle;
     struct request *under_way;
     uint32_t under_way_count;
-    uint64_t failed_at_ms; /* 0: never */
+    struct name_cache *names;
+    uint64_t unresolved_at_ms; /* when to revisit requests that wait for a lookup */
+    uint64_t prefetch_at_ms;
 };
+
+static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
 
 static enum link_class class_of(const struct channel *channel)
 {
@@ -95,77 +93,14 @@ static enum link_class class_of(const struct channel *channel)
 
 /* ---- What curl calls ---- */
 
-static struct watched *watched_at(struct link *link, curl_socket_t socket)
-{
-    const size_t at = (size_t)socket;
-
-    if (at >= link->watched_count) {
-        const size_t count = at + WATCHED_STEP;
-        link->watched = rk_heap_realloc(link->watched, count * sizeof *link->watched);
-        memset(link->watched + link->watched_count, 0,
-               (count - link->watched_count) * sizeof *link->watched);
-        link->watched_count = count;
-    }
-    return &link->watched[at];
-}
-
-static void unwatch(struct link *link, curl_socket_t socket)
-{
-    struct watched *watched = watched_at(link, socket);
-
-    if (watched->events != 0) {
-        /* A socket that is closed already has left the set by itself. */
-        (void)epoll_ctl(link->epoll_fd, EPOLL_CTL_DEL, socket, NULL);
-        watched->events = 0;
-    }
-}
-
-/* A kept connection stays in the set between its requests, for taking it out and putting it back is
- * two system calls a request; should it stir meanwhile, it is taken out then. */
 static int on_socket(CURL *easy, curl_socket_t socket, int what, void *context,
                      void *socket_context)
 {
     (void)easy;
     (void)socket_context;
     const struct channel *channel = context;
-    struct watched *watched = watched_at(channel->link, socket);
-    struct epoll_event event = {.data.u64 = (uint64_t)class_of(channel) << 32 | (uint32_t)socket};
 
-    watched->is_idle = what == CURL_POLL_REMOVE;
-    if (watched->is_idle) {
-        if (!watched->is_connection) {
-            unwatch(channel->link, socket);
-        }
-        return 0;
-    }
-    event.events = (what & CURL_POLL_IN ? (uint32_t)EPOLLIN : 0) |
-                   (what & CURL_POLL_OUT ? (uint32_t)EPOLLOUT : 0);
-    if (watched->events == event.events) {
-        return 0;
-    }
-    const int operation = watched->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-    watched->events = event.events;
-    return epoll_ctl(channel->link->epoll_fd, operation, socket, &event);
-}
-
-static curl_socket_t on_open(void *context, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    (void)purpose;
-    const int opened = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-
-    if (opened < 0) {
-        return CURL_SOCKET_BAD;
-    }
-    *watched_at(context, opened) = (struct watched){.is_connection = true};
-    return opened;
-}
-
-/* Its number may be anybody's next. */
-static int on_close(void *context, curl_socket_t socket)
-{
-    unwatch(context, socket);
-    *watched_at(context, socket) = (struct watched){0};
-    return close(socket);
+    return link_sockets_watch(&channel->link->sockets, socket, what, class_of(channel));
 }
 
 static int on_timer(CURLM *multi, long timeout_ms, void *context)
@@ -243,9 +178,6 @@ static void set_up(struct request *request)
     CURL *easy = request->easy;
 
     set_number(easy, CURLOPT_NOSIGNAL, 1);
-    /* A name is looked up in a thread. Should that take longer than the request may, curl would wait for
-     * the thread's end, and all other peers with it. */
-    set_number(easy, CURLOPT_QUICK_EXIT, 1);
     set_number(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
     set_number(easy, CURLOPT_FOLLOWLOCATION, 0);
     set_number(easy, CURLOPT_TCP_NODELAY, 1);
@@ -260,8 +192,8 @@ static void set_up(struct request *request)
     set_pointer(easy, CURLOPT_WRITEDATA, request);
     set_pointer(easy, CURLOPT_HEADERDATA, request);
     set_pointer(easy, CURLOPT_PREREQDATA, request);
-    set_pointer(easy, CURLOPT_OPENSOCKETDATA, link);
-    set_pointer(easy, CURLOPT_CLOSESOCKETDATA, link);
+    set_pointer(easy, CURLOPT_OPENSOCKETDATA, &link->sockets);
+    set_pointer(easy, CURLOPT_CLOSESOCKETDATA, &link->sockets);
     /* Function pointers are no data pointers, so these go without set_pointer(). */
     CURLcode code = curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_answer);
     RK_ASSERT(code == CURLE_OK);
@@ -269,9 +201,9 @@ static void set_up(struct request *request)
     RK_ASSERT(code == CURLE_OK);
     code = curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, before_sending);
     RK_ASSERT(code == CURLE_OK);
-    code = curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, on_open);
+    code = curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, link_sockets_open);
     RK_ASSERT(code == CURLE_OK);
-    code = curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
+    code = curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, link_sockets_close);
     RK_ASSERT(code == CURLE_OK);
 }
 
@@ -290,6 +222,7 @@ static struct request *request_new(struct link *link)
 static void request_free(struct request *request)
 {
     curl_easy_cleanup(request->easy);
+    link_route_done(&request->route);
     rk_buf_done(&request->body);
     rk_buf_done(&request->answer);
     rk_heap_free(request);
@@ -304,6 +237,12 @@ static struct request *take_idle(struct link *link)
     }
     link->idle = request->next;
     return request;
+}
+
+static void push_idle(struct link *link, struct request *request)
+{
+    request->next = link->idle;
+    link->idle = request;
 }
 
 static void push_under_way(struct link *link, struct request *request)
@@ -331,51 +270,16 @@ static void remove_under_way(struct link *link, struct request *request)
     link->under_way_count--;
 }
 
-static bool is_plain(const char *text, size_t size_max, const char *refused)
-{
-    for (size_t i = 0; i <= size_max; i++) {
-        if (text[i] == '\0') {
-            return i > 0;
-        }
-        if (text[i] <= ' ' || text[i] > '~' || strchr(refused, text[i]) != NULL) {
-            return false;
-        }
-    }
-    return false;
-}
-
-/* "host:port" and "/path": what would make the address anything else in a URL is refused. */
-static bool make_url(const char *address, const char *path, char url[URL_SIZE_MAX])
-{
-    if (!is_plain(address, RK_ADDRESS_SIZE_MAX, "/?#@\\%\"<>{}|^`") || path[0] != '/' ||
-        !is_plain(path, PATH_SIZE_MAX - 1, "#\\")) {
-        return false;
-    }
-    const size_t address_size = strlen(address);
-    memcpy(url, "http://", 7);
-    memcpy(url + 7, address, address_size);
-    memcpy(url + 7 + address_size, path, strlen(path) + 1);
-    return true;
-}
-
-/* A peer that came back may have another address than its name had. Only new connections ask for one, in
- * threads of curl's own, and while all is well the last answer will do: also when nobody answers. */
-static long names_kept_s(const struct link *link)
-{
-    const bool is_doubted =
-        link->failed_at_ms != 0 && rk_monotonic_ms() < link->failed_at_ms + DOUBT_MS;
-
-    return is_doubted ? NAMES_DOUBTED_S : NAMES_KEPT_S;
-}
-
-static void set_request(struct request *request, const char *url, bool is_post, uint32_t timeout_ms)
+static void set_request(struct request *request, const char *path, bool is_post)
 {
     CURL *easy = request->easy;
+    char url[URL_SIZE_MAX] = "http://";
+    const size_t address_size = strlen(request->route.address);
 
-    set_number(easy, CURLOPT_DNS_CACHE_TIMEOUT, names_kept_s(request->link));
+    memcpy(url + 7, request->route.address, address_size);
+    memcpy(url + 7 + address_size, path, strlen(path) + 1);
     link_tls_aim(&request->tls, request->link->options.tls, easy, url,
                  request->link->options.connect_timeout_ms);
-    set_number(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
     if (is_post) {
         const CURLcode code =
             curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.size);
@@ -398,37 +302,60 @@ static void take_body(struct rk_buf *body, struct rk_buf *ret)
     rk_buf_init(body, ret->size_max);
 }
 
-static void start(struct link *link, struct request *request)
+/* Hands the request to libcurl if its peer has an address. Otherwise returns whether to give it up. */
+static bool start_or_expire(struct link *link, struct request *request, uint64_t now_ms)
 {
-    push_under_way(link, request);
-    const CURLMcode code =
-        curl_multi_add_handle(link->channels[request->class].multi, request->easy);
-    RK_ASSERT(code == CURLM_OK);
+    const uint64_t posted_ms = request->posted_at_us / 1000;
+    const uint64_t end_ms = posted_ms + request->timeout_ms;
+    const uint64_t due_ms = earlier(end_ms, posted_ms + link->options.connect_timeout_ms);
+
+    if (now_ms >= end_ms) {
+        return true;
+    }
+    request->lookup =
+        link_route_apply(&request->route, link->names, request->easy, !request->tls.is_on);
+    if (request->lookup == LINK_LOOKUP_OK) {
+        set_number(request->easy, CURLOPT_TIMEOUT_MS, (long)(end_ms - now_ms));
+        const CURLMcode code =
+            curl_multi_add_handle(link->channels[request->class].multi, request->easy);
+        RK_ASSERT(code == CURLM_OK);
+        return false;
+    }
+    if (request->lookup == LINK_LOOKUP_FAILED || now_ms >= due_ms) {
+        return true;
+    }
+    link->unresolved_at_ms = earlier(link->unresolved_at_ms, due_ms);
+    return false;
 }
 
 enum rk_status link_post(struct link *link, enum link_class class, const char *address,
                          const char *path, struct rk_buf *body, uint32_t timeout_ms,
                          uint64_t cookie)
 {
-    char url[URL_SIZE_MAX];
     struct rk_buf taken;
 
-    RK_ASSERT(class < LINK_CLASSES);
+    RK_ASSERT(class < LINK_CLASSES && timeout_ms > 0);
     take_body(body, &taken);
-    const bool is_url = make_url(address, path, url);
+    struct request *request = take_idle(link);
+    const bool is_url = link_route_set(&request->route, address) && path[0] == '/' &&
+                        link_is_url_part(path, PATH_SIZE_MAX - 1, "#\\");
     if (!is_url || link->under_way_count >= link->options.requests_max) {
         rk_buf_done(&taken);
+        push_idle(link, request);
         return is_url ? RK_BUSY : RK_INVALID;
     }
-    struct request *request = take_idle(link);
+    request->timeout_ms = timeout_ms;
     request->class = class;
     request->cookie = cookie;
     request->posted_at_us = rk_monotonic_us();
     request->headers_size = 0;
     request->body = taken;
     rk_buf_reset(&request->answer);
-    set_request(request, url, body != NULL, timeout_ms);
-    start(link, request);
+    set_request(request, path, body != NULL);
+    push_under_way(link, request);
+    if (start_or_expire(link, request, request->posted_at_us / 1000)) {
+        link->unresolved_at_ms = 0; /* results come only from link_run() */
+    }
     return RK_OK;
 }
 
@@ -448,12 +375,16 @@ static bool is_whole(const struct request *request)
 
 static struct link_result result_of(const struct request *request, CURLcode code)
 {
-    struct link_result result = {.cookie = request->cookie};
+    struct link_result result = {.cookie = request->cookie, .lookup = request->lookup};
     long http_status = 0;
 
     result.round_trip_us = rk_monotonic_us() - request->posted_at_us;
+    if (request->lookup != LINK_LOOKUP_OK) {
+        result.status = RK_NOT_FOUND;
+        return result;
+    }
     if (code != CURLE_OK) {
-        link_tls_report(&request->tls, code);
+        link_tls_report(&request->tls, request->route.address, code);
         result.status = has_sent(request->easy) ? RK_UNKNOWN : RK_NOT_FOUND;
         return result;
     }
@@ -474,22 +405,28 @@ static struct link_result result_of(const struct request *request, CURLcode code
     return result;
 }
 
+static void detach(struct link *link, const struct request *request)
+{
+    if (request->lookup == LINK_LOOKUP_OK) {
+        const CURLMcode code =
+            curl_multi_remove_handle(link->channels[request->class].multi, request->easy);
+        RK_ASSERT(code == CURLM_OK);
+    }
+}
+
 /* The callback may post: so this one is no longer counted, but not yet up for reuse. */
 static void finish(struct link *link, struct request *request, CURLcode code)
 {
     const struct link_result result = result_of(request, code);
-    const CURLMcode removed =
-        curl_multi_remove_handle(link->channels[request->class].multi, request->easy);
 
-    RK_ASSERT(removed == CURLM_OK);
+    detach(link, request);
     remove_under_way(link, request);
-    if (result.status != RK_OK) {
-        link->failed_at_ms = rk_monotonic_ms();
+    if (result.http_status != 200) {
+        link_route_recheck(&request->route, link->names);
     }
     rk_buf_done(&request->body);
     link->options.on_result(link->options.context, &result);
-    request->next = link->idle;
-    link->idle = request;
+    push_idle(link, request);
 }
 
 /* Each round takes a message away, and only a transfer under way can have one. */
@@ -525,20 +462,21 @@ static void act(struct channel *channel, curl_socket_t socket, int events)
 static void run_sockets(struct link *link)
 {
     struct epoll_event events[EVENTS_MAX];
-    const int count = epoll_wait(link->epoll_fd, events, EVENTS_MAX, 0);
+    const int count = epoll_wait(link->sockets.epoll_fd, events, EVENTS_MAX, 0);
 
     for (int i = 0; i < count; i++) {
-        struct channel *channel = &link->channels[events[i].data.u64 >> 32];
+        const uint64_t tag = events[i].data.u64 >> 32;
         const curl_socket_t socket = (curl_socket_t)(events[i].data.u64 & UINT32_MAX);
         const uint32_t what = events[i].events;
-        if (watched_at(link, socket)->is_idle) {
-            if (watched_at(link, socket)->is_connection) {
-                link_tls_end_idle(socket);
-            }
-            unwatch(link, socket);
+        if (tag == NAMES_TAG) {
+            link_route_collect(link->names);
+            link->unresolved_at_ms = 0;
             continue;
         }
-        act(channel, socket,
+        if (link_sockets_drop_idle(&link->sockets, socket)) {
+            continue;
+        }
+        act(&link->channels[tag], socket,
             (what & EPOLLIN ? CURL_CSELECT_IN : 0) | (what & EPOLLOUT ? CURL_CSELECT_OUT : 0) |
                 (what & (EPOLLERR | EPOLLHUP) ? CURL_CSELECT_ERR : 0));
     }
@@ -561,7 +499,7 @@ static void run_timer(struct channel *channel)
 
 uint64_t link_deadline_ms(const struct link *link)
 {
-    uint64_t deadline_ms = UINT64_MAX;
+    uint64_t deadline_ms = earlier(link->unresolved_at_ms, link->prefetch_at_ms);
 
     for (int class = 0; class < LINK_CLASSES; class ++) {
         if (link->channels[class].timer_at_ms < deadline_ms) {
@@ -571,8 +509,42 @@ uint64_t link_deadline_ms(const struct link *link)
     return deadline_ms;
 }
 
+/* Oldest first, so that appends leave in order. Requests that callbacks post are not visited. */
+static void run_unresolved(struct link *link)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+    struct request *request = link->under_way;
+
+    link->unresolved_at_ms = UINT64_MAX;
+    while (request != NULL && request->next != NULL) {
+        request = request->next;
+    }
+    for (uint32_t left = link->under_way_count; left > 0 && request != NULL; left--) {
+        struct request *newer = request->previous;
+        if (request->lookup != LINK_LOOKUP_OK && start_or_expire(link, request, now_ms)) {
+            finish(link, request, CURLE_COULDNT_RESOLVE_HOST);
+        }
+        request = newer;
+    }
+}
+
+static void prefetch(struct link *link, uint64_t now_ms)
+{
+    link->prefetch_at_ms = now_ms + PREFETCH_MS;
+    for (uint32_t i = 0; i < NAME_CACHE_NAMES_MAX; i++) {
+        const char *address = link->options.peer_address(link->options.context, i);
+        if (address == NULL) {
+            return;
+        }
+        link_route_prefetch(link->names, address);
+    }
+}
+
 static void run_channels(struct link *link, uint64_t now_ms)
 {
+    if (link->unresolved_at_ms <= now_ms) {
+        run_unresolved(link);
+    }
     for (int class = 0; class < LINK_CLASSES; class ++) {
         struct channel *channel = &link->channels[class];
         if (channel->timer_at_ms <= now_ms) {
@@ -585,6 +557,9 @@ static void run_channels(struct link *link, uint64_t now_ms)
 /* What is left after the last round is due at once, as link_deadline_ms() says. */
 void link_run(struct link *link, uint64_t now_ms)
 {
+    if (link->prefetch_at_ms <= now_ms) {
+        prefetch(link, now_ms);
+    }
     run_sockets(link);
     run_channels(link, now_ms);
     for (int round = 1; round < ROUNDS_MAX && link_deadline_ms(link) <= now_ms; round++) {
@@ -594,7 +569,7 @@ void link_run(struct link *link, uint64_t now_ms)
 
 int link_fd(const struct link *link)
 {
-    return link->epoll_fd;
+    return link->sockets.epoll_fd;
 }
 
 /* ---- Making and freeing ---- */
@@ -650,12 +625,18 @@ struct link *link_new(const struct link_options *options)
 {
     RK_ASSERT(options->on_result != NULL);
     RK_ASSERT(options->requests_max > 0);
-    const CURLcode code = curl_global_init(CURL_GLOBAL_NOTHING);
+    const CURLcode code = curl_global_init(CURL_GLOBAL_DEFAULT);
     RK_ASSERT(code == CURLE_OK);
     struct link *link = rk_heap_zalloc(1, sizeof *link);
     link->options = *options;
-    link->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-    RK_ASSERT(link->epoll_fd >= 0);
+    link_sockets_init(&link->sockets);
+    link->names = name_cache_new(options->resolve != NULL ? options->resolve : resolver_system);
+    RK_ASSERT(link->names != NULL);
+    const int failed =
+        link_sockets_watch(&link->sockets, name_cache_fd(link->names), CURL_POLL_IN, NAMES_TAG);
+    RK_ASSERT(failed == 0);
+    link->unresolved_at_ms = UINT64_MAX;
+    link->prefetch_at_ms = options->peer_address != NULL ? 0 : UINT64_MAX;
     link->headers = make_headers();
     for (int class = 0; class < LINK_CLASSES; class ++) {
         channel_open(link, (enum link_class) class);
@@ -679,7 +660,7 @@ void link_free(struct link *link)
     }
     for (const struct request *request = link->under_way; request != NULL;
          request = request->next) {
-        (void)curl_multi_remove_handle(link->channels[request->class].multi, request->easy);
+        detach(link, request);
     }
     free_all(link->under_way);
     free_all(link->idle);
@@ -687,8 +668,8 @@ void link_free(struct link *link)
         (void)curl_multi_cleanup(link->channels[class].multi);
     }
     curl_slist_free_all(link->headers);
-    rk_heap_free(link->watched);
-    (void)close(link->epoll_fd);
+    name_cache_free(link->names);
+    link_sockets_done(&link->sockets);
     curl_global_cleanup();
     rk_heap_free(link);
 }

@@ -37,12 +37,9 @@ static void follow(struct link_tls *tls, struct tls_state *state, CURL *easy,
 
     tls->generation = credentials->generation;
     tls->is_on = credentials->modes.peer >= RK_PEER_TLS_SEND;
-    tls->connect_to.data = tls->route;
     const bool is_ready = tls->is_on && set_credentials(easy, credentials);
     const bool is_set =
         curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, is_ready ? "https" : "http") == CURLE_OK &&
-        curl_easy_setopt(easy, CURLOPT_CONNECT_TO, tls->is_on ? &tls->connect_to : NULL) ==
-            CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, tls->is_on ? tls->error : NULL) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
                          connect_timeout_ms * (tls->is_on ? CONNECT_ROUND_TRIPS : 1)) == CURLE_OK;
@@ -51,13 +48,12 @@ static void follow(struct link_tls *tls, struct tls_state *state, CURL *easy,
 }
 
 /* The port stays in the URL: libcurl counts a peer's connections by it. */
-static const char *role_url(struct link_tls *tls, const char *url, char ret[URL_SIZE])
+static const char *role_url(const char *url, char ret[URL_SIZE])
 {
     const char *address = url + strlen("http://");
     const size_t size = strcspn(address, "/");
     const char *port = memrchr(address, ':', size);
 
-    (void)snprintf(tls->route, sizeof tls->route, "::%.*s", (int)size, address);
     (void)snprintf(ret, URL_SIZE, "https://" TLS_PEER_ROLE "%s",
                    port != NULL ? port : address + size);
     return ret;
@@ -72,7 +68,7 @@ void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, con
         follow(tls, state, easy, (long)connect_timeout_ms);
     }
     const CURLcode code =
-        curl_easy_setopt(easy, CURLOPT_URL, tls->is_on ? role_url(tls, url, room) : url);
+        curl_easy_setopt(easy, CURLOPT_URL, tls->is_on ? role_url(url, room) : url);
     RK_ASSERT(code == CURLE_OK);
 }
 
@@ -91,12 +87,12 @@ static const char *cause_of(const struct link_tls *tls, CURLcode code)
     return is_of_tls ? tls->error : NULL;
 }
 
-void link_tls_report(const struct link_tls *tls, CURLcode code)
+void link_tls_report(const struct link_tls *tls, const char *address, CURLcode code)
 {
     const char *cause = tls->is_on ? cause_of(tls, code) : NULL;
 
     if (cause != NULL) {
-        tls_report_fault("peer_handshake_failed", tls->route + strlen("::"), cause);
+        tls_report_fault("peer_handshake_failed", address, cause);
     }
 }
 
@@ -115,7 +111,8 @@ void link_tls_end_idle(int socket)
 {
     char bytes[256];
 
-    if (recvfrom(socket, bytes, sizeof bytes, MSG_DONTWAIT, NULL, NULL) > 0) {
+    if (curl_version_info(CURLVERSION_NOW)->version_num < CURL_VERSION_BITS(8, 14, 0) &&
+        recvfrom(socket, bytes, sizeof bytes, MSG_DONTWAIT, NULL, NULL) > 0) {
         (void)shutdown(socket, SHUT_RDWR);
     }
 }

@@ -9,15 +9,12 @@
 #include <curl/curl.h>
 
 #include "base/bytes.h"
-#include "base/limits.h"
 #include "tls/state.h"
 
 /* Zero at first. The handle points into it. */
 struct link_tls {
     uint32_t generation; /* of what the handle has */
     bool is_on;
-    struct curl_slist connect_to;
-    char route[sizeof "::" + RK_ADDRESS_SIZE_MAX];
     char error[CURL_ERROR_SIZE];
 };
 
@@ -26,12 +23,13 @@ void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, con
                   uint32_t connect_timeout_ms);
 
 /* Logs why a request failed, if TLS is why. */
-void link_tls_report(const struct link_tls *tls, CURLcode code);
+void link_tls_report(const struct link_tls *tls, const char *address, CURLcode code);
 /* The peer has answered with TLS_PEER_REFUSED_STATUS and `text`. */
 void link_tls_report_refusal(CURL *easy, struct rk_bytes text);
 
 /* Bytes on an idle connection are the peer's close_notify. libcurl 7.88 takes them for a sign of life, and
- * would lose the next request there; after this it sees the end. */
+ * would lose the next request there; after this it sees the end. Does nothing with libcurl 8.14 or
+ * later, which discards such a connection itself. */
 void link_tls_end_idle(int socket);
 
 #endif

@@ -17,6 +17,7 @@ struct peer_health {
     uint64_t last_success_ms; /* 0: never */
     uint64_t last_failure_ms;
     bool is_reported_down; /* the log has said so; cleared by a success */
+    bool is_lookup_blamed; /* that log line gave the name lookup as the reason */
 };
 
 void peer_health_init(struct peer_health *health);

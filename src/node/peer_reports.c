@@ -12,9 +12,16 @@ enum {
     REASON_SIZE = 160, /* of what a peer says, with its NUL */
 };
 
+static const char lookup_pending[] = "the DNS lookup of its name has not finished";
+static const char lookup_failed[] = "the DNS lookup of its name failed";
+
+/* A peer that is still down once its name has resolved is reported again, with the new reason. */
 static void report_down(struct peer *peer, const char *reason)
 {
-    if (!peer->health.is_reported_down) {
+    const bool is_lookup = reason == lookup_pending || reason == lookup_failed;
+
+    if (!peer->health.is_reported_down || peer->health.is_lookup_blamed != is_lookup) {
+        peer->health.is_lookup_blamed = is_lookup;
         peer->health.is_reported_down = true;
         rk_log(RK_LOG_WARN, "peer", "unreachable", RK_TEXT("peer", peer->name),
                RK_TEXT("address", peer->address), RK_TEXT("reason", reason), RK_END);
@@ -23,6 +30,9 @@ static void report_down(struct peer *peer, const char *reason)
 
 const char *node_peer_failure(const struct link_result *result)
 {
+    if (result->lookup != LINK_LOOKUP_OK) {
+        return result->lookup == LINK_LOOKUP_PENDING ? lookup_pending : lookup_failed;
+    }
     if (result->status == RK_OK) {
         return "what listens there is no peer: is it an address for clients?";
     }

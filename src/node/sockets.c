@@ -10,6 +10,13 @@ enum {
     CONNECTIONS_TURN_MAX = 64,
 };
 
+static const char *peer_address(void *context, uint32_t index)
+{
+    const struct node *node = context;
+
+    return index < node->peers.count ? node->peers.items[index].address : NULL;
+}
+
 void node_sockets_open(struct node *node, uint32_t connections_max)
 {
     const uint32_t connections = connections_max > 0 ? connections_max : PEER_CONNECTIONS_MAX;
@@ -28,6 +35,7 @@ void node_sockets_open(struct node *node, uint32_t connections_max)
     };
     const struct link_options link = {
         .on_result = node_link_result,
+        .peer_address = peer_address,
         .tls = node->context.options->tls,
         .context = node,
         .connect_timeout_ms = node->context.options->election_timeout_ms / 2 > PEER_CONNECT_MS_MIN

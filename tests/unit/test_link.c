@@ -1,181 +1,13 @@
 /* Requests to a peer over real sockets: what comes back, and what is known when nothing does. */
-#include <dlfcn.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "link_server.h"
-#include "network/link.h"
+#include "link_fixture.h"
 #include "support/run.h"
-
-enum {
-    RESULTS_MAX = 512,
-    REQUESTS_MAX = 100,
-    ANSWER_SIZE_MAX = 200 * 1024,
-    TEXT_MAX = 64,
-    PATIENCE_MS = 20000,
-    TIMEOUT_MS = 10000,
-    SHORT_MS = 50,
-};
-
-struct result {
-    struct link_result is;
-    char text[TEXT_MAX]; /* the start of the body */
-};
-
-static struct link_server *server;
-static struct link *link_;
-static struct result results[RESULTS_MAX];
-static uint32_t results_count;
-static uint32_t posts_from_callback;
-
-/* ---- What curl finds in the place of the C library's ---- */
-
-static _Atomic int64_t held_ns; /* CLOCK_MONOTONIC stands there; 0: it goes on */
-
-__attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct timespec *ret)
-{
-    const int64_t now_ns = atomic_load(&held_ns);
-
-    clock = clock == CLOCK_MONOTONIC_RAW ? CLOCK_MONOTONIC : clock; /* libcurl may use either */
-    if (now_ns == 0 || clock != CLOCK_MONOTONIC) {
-        return (int)syscall(SYS_clock_gettime, clock, ret);
-    }
-    *ret = (struct timespec){.tv_sec = now_ns / 1000000000, .tv_nsec = now_ns % 1000000000};
-    return 0;
-}
-
-static void hold_time(void)
-{
-    atomic_store(&held_ns, (int64_t)rk_monotonic_us() * 1000);
-}
-
-static _Atomic(const char *) moving_address;                  /* of the host moving.test */
-static pthread_mutex_t slow_lock = PTHREAD_MUTEX_INITIALIZER; /* slow.test is not found before */
-
-__attribute__((visibility("default"))) int getaddrinfo(const char *name, const char *service,
-                                                       const struct addrinfo *hints,
-                                                       struct addrinfo **ret)
-{
-    int (*found)(const char *, const char *, const struct addrinfo *, struct addrinfo **) = NULL;
-    void *symbol = dlsym(RTLD_NEXT, "getaddrinfo");
-
-    memcpy(&found, &symbol, sizeof(found));
-    if (strcmp(name, "moving.test") == 0) {
-        name = atomic_load(&moving_address);
-    } else if (strcmp(name, "slow.test") == 0) {
-        (void)pthread_mutex_lock(&slow_lock);
-        (void)pthread_mutex_unlock(&slow_lock);
-        return EAI_NONAME;
-    }
-    return found(name, service, hints, ret);
-}
-
-/* ---- Asking ---- */
-
-static void post_text(enum link_class class, const char *path, const char *text, uint64_t cookie)
-{
-    struct rk_buf body;
-
-    rk_buf_init(&body, 1 << 20);
-    rk_buf_append_text(&body, text);
-    ck_assert_int_eq(
-        link_post(link_, class, link_server_address(server), path, &body, TIMEOUT_MS, cookie),
-        RK_OK);
-    ck_assert_uint_eq(body.size, 0);
-    rk_buf_done(&body);
-}
-
-static void on_result(void *context, const struct link_result *result)
-{
-    ck_assert_ptr_eq(context, &results);
-    ck_assert_uint_lt(results_count, RESULTS_MAX);
-    struct result *kept = &results[results_count++];
-    const size_t size = result->body.size < TEXT_MAX - 1 ? result->body.size : TEXT_MAX - 1;
-    kept->is = *result;
-    if (size > 0) {
-        memcpy(kept->text, result->body.data, size);
-    }
-    kept->text[size] = '\0';
-    if (posts_from_callback > 0) {
-        posts_from_callback--;
-        post_text(LINK_BULK, "/echo", "again", result->cookie + 1);
-    }
-}
-
-static void open_with(uint32_t requests_max)
-{
-    const struct link_options options = {.on_result = on_result,
-                                         .context = &results,
-                                         .connect_timeout_ms = TIMEOUT_MS,
-                                         .requests_max = requests_max,
-                                         .answer_size_max = ANSWER_SIZE_MAX};
-
-    link_free(link_);
-    link_ = link_new(&options);
-}
-
-static void open_all(void)
-{
-    server = link_server_start();
-    open_with(REQUESTS_MAX);
-}
-
-static void close_all(void)
-{
-    link_free(link_);
-    link_server_stop(server);
-}
-
-/* What an owner's loop does, once. */
-static void turn(uint64_t until_ms)
-{
-    const uint64_t now = rk_monotonic_ms();
-    uint64_t at = link_deadline_ms(link_);
-    struct pollfd watched = {.fd = link_fd(link_), .events = POLLIN};
-
-    at = at < until_ms ? at : until_ms;
-    (void)poll(&watched, 1, at <= now ? 0 : (int)(at - now));
-    link_run(link_, rk_monotonic_ms());
-}
-
-static void run_until(uint32_t count)
-{
-    const uint64_t until_ms = rk_monotonic_ms() + PATIENCE_MS;
-
-    while (results_count < count && rk_monotonic_ms() < until_ms) {
-        turn(until_ms);
-    }
-    ck_assert_uint_eq(results_count, count);
-}
-
-static const struct result *ask(enum link_class class, const char *path, const char *text)
-{
-    post_text(class, path, text, 1);
-    run_until(results_count + 1);
-    return &results[results_count - 1];
-}
-
-/* Runs the loop until the server has seen so much. */
-static void run_until_server(uint32_t (*counter)(struct link_server *), uint32_t count)
-{
-    const uint64_t until_ms = rk_monotonic_ms() + PATIENCE_MS;
-
-    while (counter(server) < count && rk_monotonic_ms() < until_ms) {
-        turn(rk_monotonic_ms() + 1);
-    }
-    ck_assert_uint_eq(counter(server), count);
-}
 
 START_TEST(a_post_comes_back_with_the_answer)
 {
@@ -308,15 +140,6 @@ static int closed_port(char address[32])
     return fd;
 }
 
-static void post_to(const char *address, uint32_t timeout_ms)
-{
-    struct rk_buf body;
-
-    rk_buf_init(&body, 100);
-    rk_buf_append_text(&body, "x");
-    ck_assert_int_eq(link_post(link_, LINK_BULK, address, "/echo", &body, timeout_ms, 1), RK_OK);
-}
-
 /* The peer cannot have acted on it: also with a handle that has sent something before. */
 START_TEST(a_refused_connection_is_not_found)
 {
@@ -329,68 +152,6 @@ START_TEST(a_refused_connection_is_not_found)
     ck_assert_int_eq(results[1].is.status, RK_NOT_FOUND);
     ck_assert_uint_eq(results[1].is.body.size, 0);
     close_port(fd);
-}
-END_TEST
-
-START_TEST(a_name_that_does_not_resolve_is_not_found)
-{
-    post_to("no.such.host.invalid:8300", TIMEOUT_MS);
-    run_until(1);
-    ck_assert_int_eq(results[0].is.status, RK_NOT_FOUND);
-}
-END_TEST
-
-/* The resolver has descriptors of its own, whose numbers connections get after it. */
-START_TEST(names_are_resolved_and_their_connections_kept)
-{
-    char address[TEXT_MAX];
-
-    (void)snprintf(address, sizeof(address), "localhost%s",
-                   strchr(link_server_address(server), ':'));
-    for (int i = 0; i < 4; i++) {
-        post_to("no.such.host.invalid:8300", TIMEOUT_MS);
-        run_until(2 * (uint32_t)i + 1);
-        ck_assert_int_eq(results[2 * i].is.status, RK_NOT_FOUND);
-        post_to(address, TIMEOUT_MS);
-        run_until(2 * (uint32_t)i + 2);
-        ck_assert_int_eq(results[2 * i + 1].is.status, RK_OK);
-    }
-    ck_assert_uint_eq(link_server_connections(server), 1);
-}
-END_TEST
-
-/* A node that comes back elsewhere: nobody listens where it was, and its name is asked for again. */
-START_TEST(a_name_is_found_at_its_new_address)
-{
-    const uint64_t until_ms = rk_monotonic_ms() + PATIENCE_MS;
-    char address[TEXT_MAX];
-
-    (void)snprintf(address, sizeof(address), "moving.test%s",
-                   strchr(link_server_address(server), ':'));
-    atomic_store(&moving_address, "127.0.0.2");
-    post_to(address, TIMEOUT_MS);
-    run_until(1);
-    ck_assert_int_eq(results[0].is.status, RK_NOT_FOUND);
-
-    atomic_store(&moving_address, "127.0.0.1");
-    while (results[0].is.status != RK_OK && rk_monotonic_ms() < until_ms) {
-        results_count = 0;
-        post_to(address, TIMEOUT_MS);
-        run_until(1);
-    }
-    ck_assert_int_eq(results[0].is.status, RK_OK);
-}
-END_TEST
-
-/* The loop that asks is the node's: all other peers would wait with it. */
-START_TEST(a_resolver_that_hangs_holds_nobody_up)
-{
-    ck_assert_int_eq(pthread_mutex_lock(&slow_lock), 0);
-    post_to("slow.test:8300", SHORT_MS);
-    run_until(1);
-    ck_assert_int_eq(results[0].is.status, RK_NOT_FOUND);
-    ck_assert_int_eq(ask(LINK_BULK, "/echo", "x")->is.status, RK_OK);
-    ck_assert_int_eq(pthread_mutex_unlock(&slow_lock), 0);
 }
 END_TEST
 
@@ -455,7 +216,7 @@ static void let_time_out(void)
     run_until_server(link_server_requests, 1);
     ck_assert_uint_eq(results_count, 0);
     /* Well past the timeout: libcurl rounds its timers up. */
-    atomic_fetch_add(&held_ns, (int64_t)2 * SHORT_MS * 1000000);
+    advance_time(2 * SHORT_MS);
     run_until(1);
     atomic_store(&held_ns, 0);
 }
@@ -645,10 +406,6 @@ END_TEST
 static void add_faults(TCase *tcase)
 {
     tcase_add_test(tcase, a_refused_connection_is_not_found);
-    tcase_add_test(tcase, a_name_that_does_not_resolve_is_not_found);
-    tcase_add_test(tcase, names_are_resolved_and_their_connections_kept);
-    tcase_add_test(tcase, a_name_is_found_at_its_new_address);
-    tcase_add_test(tcase, a_resolver_that_hangs_holds_nobody_up);
     tcase_add_test(tcase, a_kept_connection_that_the_peer_closes_lets_the_loop_rest);
     tcase_add_test(tcase, a_connection_that_does_not_come_about_in_time_is_not_found);
     tcase_add_test(tcase, an_answer_that_does_not_come_is_unknown);

@@ -110,11 +110,27 @@ START_TEST(why_nothing_comes_back_is_told_apart)
 }
 END_TEST
 
+START_TEST(lookup_is_blamed_until_the_name_resolves)
+{
+    struct link_result result = {.status = RK_NOT_FOUND, .lookup = LINK_LOOKUP_PENDING};
+
+    node_peer_report_down(&peer, &result);
+    assert_said("DNS lookup");
+    result.lookup = LINK_LOOKUP_FAILED;
+    node_peer_report_down(&peer, &result);
+    assert_said(NULL);
+    result.lookup = LINK_LOOKUP_OK;
+    node_peer_report_down(&peer, &result);
+    assert_said("nobody listens");
+}
+END_TEST
+
 TEST_SUITE(peer_reports)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, peer_that_goes_and_comes_is_reported_once_each_time);
     tcase_add_test(tcase, each_reason_to_refuse_is_reported_until_it_answers);
     tcase_add_test(tcase, reason_of_any_length_is_cut);
+    tcase_add_test(tcase, lookup_is_blamed_until_the_name_resolves);
     tcase_add_loop_test(tcase, why_nothing_comes_back_is_told_apart, 0, 3);
 }

@@ -5,10 +5,23 @@
  *
  * Thread: the owner's.
  */
-#ifndef RK_CHECKS_RESOLVER_H
-#define RK_CHECKS_RESOLVER_H
+#ifndef RK_BASE_RESOLVER_H
+#define RK_BASE_RESOLVER_H
 
-#include "checks/target.h"
+#include "base/network.h"
+
+/* An address to connect to. */
+struct target_address {
+    uint8_t bytes[RK_IP_SIZE];
+};
+
+enum { TARGET_ADDRESSES_MAX = 8, TARGET_NAME_SIZE = 256 };
+
+/* Those of one name. */
+struct target_addresses {
+    uint32_t count;
+    struct target_address at[TARGET_ADDRESSES_MAX];
+};
 
 struct resolver;
 
@@ -18,6 +31,9 @@ struct resolver_answer {
 };
 
 typedef uint32_t (*resolver_function)(const char *name, struct target_address *ret, uint32_t max);
+
+/* The system's resolver_function. Blocks; stores at most `max` addresses and returns their number. */
+uint32_t resolver_system(const char *name, struct target_address *ret, uint32_t max);
 
 /* NULL: no descriptors are left. */
 struct resolver *resolver_new(resolver_function resolve, uint32_t lookups_max);

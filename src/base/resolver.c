@@ -1,5 +1,6 @@
-#include "checks/resolver.h"
+#include "base/resolver.h"
 
+#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -29,6 +30,27 @@ struct resolver {
     uint32_t threads_count;
     bool is_abandoned;
 };
+
+uint32_t resolver_system(const char *name, struct target_address *ret, uint32_t max)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    uint32_t count = 0;
+
+    if (getaddrinfo(name, NULL, &hints, &found) != 0) {
+        return 0;
+    }
+    for (const struct addrinfo *at = found; at != NULL && count < max; at = at->ai_next) {
+        char text[NI_MAXHOST];
+        if (getnameinfo(at->ai_addr, at->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) ==
+                0 &&
+            rk_ip_parse(text, strcspn(text, "%"), ret[count].bytes)) {
+            count++;
+        }
+    }
+    freeaddrinfo(found);
+    return count;
+}
 
 struct resolver *resolver_new(resolver_function resolve, uint32_t lookups_max)
 {

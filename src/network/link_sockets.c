@@ -1,0 +1,113 @@
+#include "network/link_sockets.h"
+
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/heap.h"
+#include "network/link_tls.h"
+
+enum { WATCHED_STEP = 64 };
+
+/* What the epoll set knows of a descriptor. */
+struct watched {
+    uint32_t events;    /* 0: it is not in the set */
+    bool is_connection; /* else it is internal to libcurl, which closes it itself */
+    bool is_idle;       /* curl does not ask for it: it is kept for another request */
+};
+
+void link_sockets_init(struct link_sockets *sockets)
+{
+    *sockets = (struct link_sockets){.epoll_fd = epoll_create1(EPOLL_CLOEXEC)};
+    RK_ASSERT(sockets->epoll_fd >= 0);
+}
+
+void link_sockets_done(struct link_sockets *sockets)
+{
+    rk_heap_free(sockets->watched);
+    (void)close(sockets->epoll_fd);
+}
+
+static struct watched *watched_at(struct link_sockets *sockets, curl_socket_t socket)
+{
+    const size_t at = (size_t)socket;
+
+    if (at >= sockets->watched_count) {
+        const size_t count = at + WATCHED_STEP;
+        sockets->watched = rk_heap_realloc(sockets->watched, count * sizeof *sockets->watched);
+        memset(sockets->watched + sockets->watched_count, 0,
+               (count - sockets->watched_count) * sizeof *sockets->watched);
+        sockets->watched_count = count;
+    }
+    return &sockets->watched[at];
+}
+
+static void unwatch(struct link_sockets *sockets, curl_socket_t socket)
+{
+    struct watched *watched = watched_at(sockets, socket);
+
+    if (watched->events != 0) {
+        /* A socket that is closed already has left the set by itself. */
+        (void)epoll_ctl(sockets->epoll_fd, EPOLL_CTL_DEL, socket, NULL);
+        watched->events = 0;
+    }
+}
+
+curl_socket_t link_sockets_open(void *context, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    (void)purpose;
+    const int opened = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+
+    if (opened < 0) {
+        return CURL_SOCKET_BAD;
+    }
+    *watched_at(context, opened) = (struct watched){.is_connection = true};
+    return opened;
+}
+
+int link_sockets_close(void *context, curl_socket_t socket)
+{
+    unwatch(context, socket);
+    *watched_at(context, socket) = (struct watched){0};
+    return close(socket);
+}
+
+int link_sockets_watch(struct link_sockets *sockets, curl_socket_t socket, int what, uint32_t tag)
+{
+    struct watched *watched = watched_at(sockets, socket);
+    struct epoll_event event = {
+        .events = (what & CURL_POLL_IN ? (uint32_t)EPOLLIN : 0) |
+                  (what & CURL_POLL_OUT ? (uint32_t)EPOLLOUT : 0),
+        .data.u64 = (uint64_t)tag << 32 | (uint32_t)socket,
+    };
+
+    watched->is_idle = what == CURL_POLL_REMOVE;
+    if (watched->is_idle) {
+        if (!watched->is_connection || watched->events != EPOLLIN) {
+            unwatch(sockets, socket);
+        }
+        return 0;
+    }
+    if (watched->events == event.events) {
+        return 0;
+    }
+    const int operation = watched->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
+    watched->events = event.events;
+    return epoll_ctl(sockets->epoll_fd, operation, socket, &event);
+}
+
+bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
+{
+    const struct watched *watched = watched_at(sockets, socket);
+
+    if (!watched->is_idle) {
+        return false;
+    }
+    if (watched->is_connection) {
+        link_tls_end_idle(socket);
+    }
+    unwatch(sockets, socket);
+    return true;
+}
