@@ -60,8 +60,7 @@ static void failure_advise(struct client_response *response, CURLcode code)
         }
     }
     /* A node that is stopping or full looks the same, so this one may pass. */
-    if (code == CURLE_SSL_CONNECT_ERROR ||
-        strstr(response->error, "SSL connection timeout") != NULL) {
+    if (code == CURLE_SSL_CONNECT_ERROR) {
         response->advice =
             "the TLS handshake did not finish: if the node speaks plain HTTP, use http://";
     }

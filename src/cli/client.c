@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/parse.h"
+#include "cli/lookup.h"
 #include "cli/transfer.h"
 
 enum {
@@ -186,19 +187,21 @@ void client_fetch(const char *const *urls, uint32_t count, uint32_t timeout_ms,
 
     RK_ASSERT(multi != NULL && count <= CLIENT_FETCHES_MAX);
     for (uint32_t i = 0; i < count; i++) {
+        lookup_start(urls[i]);
+    }
+    for (uint32_t i = 0; i < count; i++) {
         results[i] = CURLE_ABORTED_BY_CALLBACK;
         if (urls[i][0] != '\0') {
             const struct client_request request = {
                 .method = "GET", .url = urls[i], .timeout_ms = timeout_ms};
             transfer_begin(&transfers[i], &request, &responses[i]);
-            curl_multi_add_handle(multi, transfers[i].easy);
+            results[i] = transfer_add(&transfers[i], multi, interrupts);
         }
     }
     transfers_run(multi, interrupts);
     transfers_results(multi, transfers, count, results);
     for (uint32_t i = 0; i < count; i++) {
         if (transfers[i].easy != NULL) {
-            curl_multi_remove_handle(multi, transfers[i].easy);
             transfer_end(&transfers[i], results[i]);
         }
     }

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "cli/advice.h"
+#include "cli/lookup.h"
 
 enum {
     CONNECT_MS = 5000,
@@ -74,7 +75,8 @@ static size_t header_take(char *data, size_t size, size_t count, void *context)
     if (header_value(data, header_size, "X-Raftkv-Continue-After:") != NULL) {
         response->has_more = true;
     }
-    if (index != NULL) {
+    /* The line has no NUL, and strtoull() would skip the line break after an empty value. */
+    if (index != NULL && *index >= '0' && *index <= '9') {
         response->index = strtoull(index, NULL, 10);
     }
     omission_take(data, header_size, response);
@@ -155,6 +157,22 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     }
 }
 
+CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
+                      const int interrupts[CLIENT_INTERRUPTS_MAX])
+{
+    struct client_response *response = transfer->response;
+    const CURLcode code =
+        lookup_wait(response->node, interrupts, &transfer->resolve, response->error);
+
+    if (code != CURLE_OK) {
+        return code;
+    }
+    curl_easy_setopt(transfer->easy, CURLOPT_RESOLVE, transfer->resolve);
+    curl_multi_add_handle(multi, transfer->easy);
+    transfer->multi = multi;
+    return CURLE_ABORTED_BY_CALLBACK;
+}
+
 /* Whether the request may be made again although a node may have it. */
 static bool is_repeatable(const struct transfer *transfer)
 {
@@ -213,11 +231,23 @@ static void denial_take(struct transfer *transfer)
     }
 }
 
+static bool has_handshake_timed_out(const struct transfer *transfer, CURLcode code)
+{
+    long connections = 0;
+
+    curl_easy_getinfo(transfer->easy, CURLINFO_NUM_CONNECTS, &connections);
+    return code == CURLE_OPERATION_TIMEDOUT && connections > 0 && transfer->is_unsent &&
+           strcmp(nodes_scheme(transfer->response->node), "https://") == 0;
+}
+
 void transfer_end(struct transfer *transfer, CURLcode code)
 {
     struct client_response *response = transfer->response;
     long status = STATUS_NO_ANSWER;
 
+    if (transfer->multi != NULL) {
+        curl_multi_remove_handle(transfer->multi, transfer->easy);
+    }
     if (code == CURLE_OK || transfer->is_stream) { /* also one that broke off */
         curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     }
@@ -227,12 +257,14 @@ void transfer_end(struct transfer *transfer, CURLcode code)
     } else {
         failure_take(transfer, code);
     }
-    advice_give(response, code, credentials);
+    advice_give(response, has_handshake_timed_out(transfer, code) ? CURLE_SSL_CONNECT_ERROR : code,
+                credentials);
     if (response->is_denied && status == STATUS_NO_ANSWER) {
         denial_take(transfer);
     }
     curl_easy_cleanup(transfer->easy);
     curl_slist_free_all(transfer->headers);
+    curl_slist_free_all(transfer->resolve);
 }
 
 /* Turns the transfers of `multi` until none is under way, or an interrupt can be read; each has its
@@ -304,19 +336,17 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
     return true;
 }
 
-static CURLcode run(struct transfer *transfer)
+static void run(struct transfer *transfer)
 {
-    CURLcode result = CURLE_ABORTED_BY_CALLBACK;
     CURLM *multi = curl_multi_init();
 
     RK_ASSERT(multi != NULL);
-    curl_multi_add_handle(multi, transfer->easy);
+    CURLcode result = transfer_add(transfer, multi, transfer->request->interrupts);
     transfers_run(multi, transfer->request->interrupts);
     transfers_results(multi, transfer, 1, &result);
-    curl_multi_remove_handle(multi, transfer->easy);
+    transfer_end(transfer, result);
     curl_multi_cleanup(multi);
     transfer->is_interrupted = result == CURLE_ABORTED_BY_CALLBACK;
-    return result;
 }
 
 /* What one node may have done is not undone by another that did not take it. */
@@ -391,6 +421,9 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
     uint32_t asked = 0;
     bool is_open = false;
 
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        lookup_start(nodes->urls[i]); /* a failover should not have to wait for it */
+    }
     do {
         client_response_reset(response);
         transfer_begin(&transfer, request, response);
@@ -400,7 +433,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         if (kind->prepare != NULL) {
             kind->prepare(&transfer, kind->context);
         }
-        transfer_end(&transfer, run(&transfer));
+        run(&transfer);
         outcome_take(response, &is_open);
         heard_note(&heard, response);
         asked++;

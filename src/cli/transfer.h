@@ -17,7 +17,9 @@
 
 struct transfer {
     CURL *easy;
+    CURLM *multi; /* NULL until it is added */
     struct curl_slist *headers;
+    struct curl_slist *resolve;
     const struct client_request *request;
     struct client_response *response;
     bool is_write;
@@ -41,9 +43,12 @@ struct transfer_kind {
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
                  struct client_response *response);
 
-/* For several at once: each is begun, all are run, each is ended with its result. */
+/* For several at once: each is begun and added, all are run, each is ended with its result. */
 void transfer_begin(struct transfer *transfer, const struct client_request *request,
                     struct client_response *response);
+/* Adds the transfer once its host is resolved. Returns its result in case transfers_results() has none. */
+CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
+                      const int interrupts[CLIENT_INTERRUPTS_MAX]);
 void transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX]);
 void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t count,
                        CURLcode *results);

@@ -1,0 +1,108 @@
+#include "cli/lookup.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/name_cache.h"
+
+enum { WAIT_MS = 10 * 1000, REFRESH_MS = 500 };
+
+struct endpoint {
+    char host[TARGET_NAME_SIZE];
+    char port[sizeof "65535"];
+};
+
+static struct name_cache *names; /* created on first use and kept until exit */
+
+static bool copy_part(CURLU *url, CURLUPart part, char *ret, size_t size)
+{
+    char *text = NULL;
+    const bool fits = curl_url_get(url, part, &text, CURLU_DEFAULT_PORT) == CURLUE_OK &&
+                      (size_t)snprintf(ret, size, "%s", text) < size;
+
+    curl_free(text);
+    return fits;
+}
+
+static bool is_ascii(const char *text)
+{
+    while (*text > 0 && *text <= '~') {
+        text++;
+    }
+    return *text == '\0';
+}
+
+/* Returns false for what is left to libcurl: addresses, internationalized names and malformed URLs. */
+static bool prepare(const char *url, struct endpoint *ret)
+{
+    CURLU *parsed = curl_url();
+    const bool has_name = curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
+                          copy_part(parsed, CURLUPART_HOST, ret->host, sizeof ret->host) &&
+                          copy_part(parsed, CURLUPART_PORT, ret->port, sizeof ret->port) &&
+                          is_ascii(ret->host) && name_needs_lookup(ret->host);
+
+    curl_url_cleanup(parsed);
+    if (has_name && names == NULL) {
+        names = name_cache_new(resolver_system);
+    }
+    return has_name && names != NULL;
+}
+
+static const struct name_entry *current_entry(const char *host)
+{
+    while (name_cache_collect(names) != NULL) {
+    }
+    return name_cache_get(names, host, REFRESH_MS);
+}
+
+void lookup_start(const char *url)
+{
+    struct endpoint endpoint;
+
+    if (prepare(url, &endpoint)) {
+        (void)current_entry(endpoint.host);
+    }
+}
+
+/* Returns false if it was interrupted. */
+static bool await_result(const int interrupts[CLIENT_INTERRUPTS_MAX], int timeout_ms)
+{
+    struct pollfd watched[1 + CLIENT_INTERRUPTS_MAX] = {
+        {.fd = name_cache_fd(names), .events = POLLIN}};
+    nfds_t count = 1;
+
+    for (int i = 0; i < CLIENT_INTERRUPTS_MAX && interrupts[i] != 0; i++) {
+        watched[count++] = (struct pollfd){.fd = interrupts[i], .events = POLLIN};
+    }
+    return poll(watched, count, timeout_ms) <= 0 || watched[0].revents != 0;
+}
+
+CURLcode lookup_wait(const char *url, const int interrupts[CLIENT_INTERRUPTS_MAX],
+                     struct curl_slist **ret, char error[CURL_ERROR_SIZE])
+{
+    struct endpoint endpoint;
+    char rule[sizeof endpoint + NAME_ADDRESSES_SIZE];
+
+    *ret = NULL;
+    if (!prepare(url, &endpoint)) {
+        return CURLE_OK;
+    }
+    const struct name_entry *entry = current_entry(endpoint.host);
+    while (entry->addresses[0] == '\0') {
+        const uint64_t waited_ms = rk_monotonic_ms() - entry->started_ms;
+        if (entry->has_failed || !entry->is_pending || waited_ms >= WAIT_MS) {
+            (void)snprintf(error, CURL_ERROR_SIZE, "Could not resolve host: %.200s%s",
+                           endpoint.host, waited_ms >= WAIT_MS ? " (the lookup timed out)" : "");
+            return CURLE_COULDNT_RESOLVE_HOST;
+        }
+        if (!await_result(interrupts, (int)(WAIT_MS - waited_ms))) {
+            return CURLE_ABORTED_BY_CALLBACK;
+        }
+        entry = current_entry(endpoint.host);
+    }
+    (void)snprintf(rule, sizeof rule, "%s:%s:%s", endpoint.host, endpoint.port, entry->addresses);
+    *ret = curl_slist_append(NULL, rule);
+    return CURLE_OK;
+}
