@@ -30,7 +30,7 @@ struct http_stub {
 };
 
 /* *port 0: any, which is then there. */
-static int listener_open(uint16_t *port)
+static int socket_bind(uint16_t *port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(*port)};
     socklen_t size = sizeof(address);
@@ -38,18 +38,20 @@ static int listener_open(uint16_t *port)
 
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     ck_assert_int_ge(listener, 0);
+    /* Lets http_stub_start_at() use a port that http_stub_port_unused() has reserved. */
+    ck_assert_int_eq(setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
     ck_assert_int_eq(bind(listener, (const struct sockaddr *)&address, size), 0);
-    ck_assert_int_eq(listen(listener, 16), 0);
     ck_assert_int_eq(getsockname(listener, (struct sockaddr *)&address, &size), 0);
     *port = ntohs(address.sin_port);
     return listener;
 }
 
+/* The socket stays bound without listening, so that no other test is given the port. */
 uint16_t http_stub_port_unused(void)
 {
     uint16_t port = 0;
 
-    close(listener_open(&port));
+    (void)socket_bind(&port);
     return port;
 }
 
@@ -146,7 +148,8 @@ static struct http_stub *stub_start(const struct http_stub *like)
 
     ck_assert_ptr_nonnull(stub);
     *stub = *like;
-    stub->listener = listener_open(&stub->port);
+    stub->listener = socket_bind(&stub->port);
+    ck_assert_int_eq(listen(stub->listener, 16), 0);
     ck_assert_int_eq(sem_init(&stub->serves, 0, 0), 0);
     ck_assert_int_eq(pthread_create(&stub->thread, NULL, serve, stub), 0);
     while (sem_wait(&stub->serves) != 0) {

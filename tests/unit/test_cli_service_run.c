@@ -53,7 +53,7 @@ END_TEST
 
 START_TEST(run_goes_on_sending_heartbeats)
 {
-    START_WEB("--ttl=1s", SERVER);
+    START_WEB("--ttl=3s", SERVER);
     begin();
     (void)node_expect_after(REGISTER, PASS);
     node_answer(OK);

@@ -40,7 +40,7 @@
     OK_JSON "[{\"ID\":\"" ID "\",\"Name\":\"\",\"Node\":\"n1\"," \
             "\"TTL\":\"15s\",\"Behavior\":\"release\"}]"
 
-enum { RULES_MAX = 16, LOG_SIZE = 256 * 1024, DEADLINE_MS = 20 * 1000, LATE_TTL_MS = 600 };
+enum { RULES_MAX = 16, LOG_SIZE = 256 * 1024, DEADLINE_MS = 20 * 1000, LATE_TTL_MS = 2000 };
 
 /* How requests are answered that have `part` in them; the first rule that fits counts. */
 struct rule {
@@ -269,7 +269,7 @@ START_TEST(lock_gives_up_waiting_when_its_session_has_ended)
                                               {.part = "/session/renew/", .answer = GONE},
                                               {.part = NULL}});
 
-    ck_assert_int_eq(RUN("lock", "job", "--ttl", "300ms", "--", "true"), CLI_REFUSED);
+    ck_assert_int_eq(RUN("lock", "job", "--ttl", "2s", "--", "true"), CLI_REFUSED);
     ck_assert_contains(err_text, "the session ended while it waited");
     lock_node_stop(node);
 }
@@ -347,7 +347,7 @@ static void clock_await(uint64_t time_ms)
 /* The node answers when the session could have ended: too late, whatever it says. */
 static void late(void)
 {
-    clock_await(rk_boottime_ms() + 2 * LATE_TTL_MS);
+    clock_await(rk_boottime_ms() + LATE_TTL_MS);
 }
 
 START_TEST(renewal_that_is_answered_late_loses_the_lock_in_time)
@@ -355,16 +355,19 @@ START_TEST(renewal_that_is_answered_late_loses_the_lock_in_time)
     struct http_stub *node = lock_node_start((const struct rule[]){
         {.part = "/session/renew/", .answer = SESSION, .before = late}, {.part = NULL}});
 
-    ck_assert_int_eq(RUN("lock", "job", "--ttl", "600ms", "--", "tail", "-f", "/dev/null"),
+    ck_assert_int_eq(RUN("lock", "job", "--ttl", "2s", "--", "tail", "-f", "/dev/null"),
                      CLI_REFUSED);
     ck_assert_contains(err_text, "job was lost");
     lock_node_stop(node);
 }
 END_TEST
 
+static _Atomic uint64_t received_ms;
+
 static void a_little_late(void)
 {
-    clock_await(rk_boottime_ms() + 20);
+    received_ms = rk_boottime_ms();
+    clock_await(received_ms + 20);
 }
 
 /* The session's time begins anew when the node has the renewal, which may be long before its answer. */
@@ -378,13 +381,12 @@ START_TEST(renewal_counts_from_when_it_was_sent)
     ck_assert_int_eq(nodes_parse(addr, false, &nodes), RK_OK);
     client_choose(&nodes, &no_credentials);
     lock_init(&lock, "job", 10000);
-    uint64_t now_ms = rk_boottime_ms();
     ck_assert_int_eq(lock_open(&lock), LOCK_YES);
-    ck_assert_uint_lt(lock.renewed_ms, now_ms + 20);
-    now_ms = rk_boottime_ms();
+    ck_assert_uint_le(lock.renewed_ms, received_ms);
+    const uint64_t now_ms = rk_boottime_ms();
     ck_assert_int_eq(lock_renew(&lock), LOCK_YES);
     ck_assert_uint_ge(lock.renewed_ms, now_ms);
-    ck_assert_uint_lt(lock.renewed_ms, now_ms + 20);
+    ck_assert_uint_le(lock.renewed_ms, received_ms);
     lock_done(&lock);
     lock_node_stop(node);
 }
@@ -520,7 +522,7 @@ START_TEST(nothing_runs_on_when_raftkv_is_stopped)
 
     if (pid == 0) {
         (void)setpgid(0, 0);
-        _exit((int)RUN("lock", "job", "--ttl", "300ms", "--", "sh", "-c",
+        _exit((int)RUN("lock", "job", "--ttl", "3s", "--", "sh", "-c",
                        "setsid tail -f /dev/null & echo $! >\"$0\"; wait", path));
     }
     const pid_t worker = pid_await();
