@@ -2,6 +2,7 @@
 AM_CPPFLAGS = -I$(top_srcdir)/src -I$(top_builddir) -include config.h
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(SAN_CFLAGS) $(HARDEN_CFLAGS)
 AM_LDFLAGS = $(SAN_CFLAGS) $(HARDEN_LDFLAGS)
+ARFLAGS = cr
 AM_DISTCHECK_CONFIGURE_FLAGS = CC='$(CC)'
 
 noinst_LIBRARIES =

@@ -1,36 +1,45 @@
 #!/bin/sh
-# check.sh -- from a bare Debian 12 to a tested build: installs what is missing, builds in build/,
-# runs the unit tests, the fuzz corpora, the repository's own checks and the integration tests.
-# Ends with "N passed, N failed, N skipped"; run it again as often as you like.
-#
-# CONFIGURE_FLAGS are added for configure; SKIP_INTEGRATION=1 leaves the integration tests out.
+# check.sh -- builds and tests RaftKV, starting from a bare Debian system.
 set -eu
 cd "$(dirname "$0")/.."
 . scripts/lib.sh
+
+usage='usage: scripts/check.sh [--quick]
+
+Installs missing packages, builds in build/, and runs make check and the integration tests.
+The last line of output is "N passed, N failed, N skipped".
+
+  --quick   leave out the integration tests and the slowest tests of make check
+
+CONFIGURE_FLAGS in the environment are passed to configure.
+SKIP_INTEGRATION=1 leaves out only the integration tests.'
+
+case $#:${1:-} in
+0:) target=check ;;
+1:--quick) target=check-quick ;;
+1:-h | 1:--help)
+    echo "$usage"
+    exit 0
+    ;;
+*)
+    printf 'check.sh: invalid arguments: %s\n%s\n' "$*" "$usage" >&2
+    exit 2
+    ;;
+esac
 
 started=$(date +%s)
 scripts/bootstrap.sh
 tree_build
 cd build
-jobs=$(cores)
 
-failed_stage=0
+status=0
 tests_forget .
-say "make check"
-quietly check.log make -s -j"$jobs" -k check || failed_stage=1
-counts=$(tests_count .)
-if [ -z "${SKIP_INTEGRATION:-}" ] && make -n check-integration >/dev/null 2>&1; then
-    tests_forget .
+say "make $target"
+# Many tests wait for timers, so two run on each core.
+quietly check.log make -s -k -j$((2 * $(cores))) $target || status=1
+if [ $target = check ] && [ -z "${SKIP_INTEGRATION:-}" ]; then
     say "make check-integration"
-    quietly integration.log make -s check-integration || failed_stage=1
-    counts="$counts $(tests_count .)"
+    quietly integration.log make -s check-integration || status=1
 fi
 say "$(($(date +%s) - started)) s"
-# shellcheck disable=SC2086 # three numbers each
-set -- $counts 0 0 0
-passed=$(($1 + $4)) failed=$(($2 + $5)) skipped=$(($3 + $6))
-if [ $failed_stage -ne 0 ] && [ $failed -eq 0 ]; then
-    failed=1
-fi
-echo "$passed passed, $failed failed, $skipped skipped"
-[ $failed -eq 0 ]
+tests_count . | counts_report $status

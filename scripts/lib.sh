@@ -10,18 +10,25 @@ die() {
     exit 1
 }
 
-# quietly LOG COMMAND...: what it says goes to LOG, and of that, should it fail, what matters.
+# quietly LOG COMMAND...: writes the output of COMMAND to LOG, and prints the relevant parts if it fails.
 quietly() {
     log=$1
     shift
     if "$@" >"$log" 2>&1; then
         return 0
     fi
-    grep -E '^(FAIL|ERROR)|: error:|: [^ ]+:[FE]:' "$log" || tail -n 30 "$log"
-    # Why a test of make check failed stands in its own log, why one with real nodes did behind bars.
-    sed -n 's/^FAIL: \([^ ]*\)$/\1.log/p' "$log" | xargs -r tail -n 15 2>/dev/null | sed 's/^/  | /'
-    grep -A 3 '^  | FAILED' "$log" || true
-    echo "(all of it: $(pwd)/$log)"
+    echo "failed: $*"
+    # Compiler errors, failed tests, and the logs that test runners quote after a bar.
+    grep -aE '^(FAIL|ERROR|not ok|  \| )|error:|undefined reference' "$log" || true
+    # Each test of make check has its own log.
+    sed -nE 's/^(FAIL|ERROR): ([^ ]*)$/\2.log/p' "$log" | while read -r test_log; do
+        [ -f "$test_log" ] || continue
+        echo "-- $test_log"
+        grep -a -m 3 -A 40 -E '(ERROR|WARNING): [A-Za-z]*Sanitizer|runtime error:' "$test_log" || true
+        tail -n 40 "$test_log"
+    done
+    echo "-- the end of $(realpath "$log")"
+    grep -avE '^(PASS|  \| |  (CC|CCLD|AR) )' "$log" | tail -n 60
     return 1
 }
 
@@ -84,4 +91,21 @@ tests_count() {
 # Forgets what earlier runs left, so that tests_count sees this one.
 tests_forget() {
     find "$1" \( -name '*.trs' -o -name '*.log.tap' \) -exec rm -f {} +
+}
+
+# counts_in [FILE...]: prints "PASSED FAILED SKIPPED" for each summary line.
+counts_in() {
+    sed -n 's/^\([0-9]*\) passed, \([0-9]*\) failed, \([0-9]*\) skipped$/\1 \2 \3/p' "$@"
+}
+
+# counts_report STATUS: adds up the lines "PASSED FAILED SKIPPED" on standard input and prints a summary line.
+# A nonzero STATUS counts as a failure if no test failed, as after a build error. Fails if anything failed.
+counts_report() {
+    awk -v status="$1" '
+        { passed += $1; failed += $2; skipped += $3 }
+        END {
+            if (status != 0 && failed == 0) failed = 1
+            printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+            exit (failed > 0)
+        }'
 }
