@@ -1,5 +1,7 @@
 #include "http/secure.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -174,4 +176,6 @@ void http_secure_uncork(struct http_connection *connection)
     if (gnutls_record_uncork(secure->session.gnutls, 0) < 0) {
         (void)shutdown(connection->watch.socket, SHUT_RDWR);
     }
+    /* The library may leave TCP_CORK set, which delays data by 200 ms. This flushes it; see tcp(7). */
+    (void)setsockopt(connection->watch.socket, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 }

@@ -4,6 +4,7 @@ import os
 import signal
 import ssl
 import subprocess
+import time
 from pathlib import Path
 
 from harness import (FILES, Node, answer, ask, client_hello, connect, context, head_of, is_closed, run, same,
@@ -78,6 +79,18 @@ def all_is_served_beside_half_handshakes():
         node.logs("the handshake did not end in time")
 
 
+def small_responses_do_not_wait_for_the_cork_timer():
+    """The kernel holds back corked data for 200 ms, so one faster response shows that the node flushes."""
+    with Node(client_tls="require", **FILES) as node, connect(node.port, context()) as link:
+        def is_prompt():
+            start = time.monotonic()
+            ask(link, "/healthz")
+            return time.monotonic() - start < 0.15
+
+        is_prompt()  # the acknowledgement of the session tickets could flush the first one
+        wait_for("a response without that delay", is_prompt)
+
+
 def unread_bytes(port):
     lines = subprocess.check_output(["ss", "-Htn", "state", "established", f"sport = :{port}"], text=True)
     return sum(int(line.split()[0]) for line in lines.splitlines())
@@ -149,5 +162,6 @@ def requests_are_limited_by_client():
 
 
 run(request_that_arrives_together_with_a_key_update_is_served,
+    small_responses_do_not_wait_for_the_cork_timer,
     all_is_served_beside_half_handshakes, health_is_answered_past_the_maximum,
     connections_are_limited_by_client, requests_are_limited_by_client)
