@@ -1,25 +1,18 @@
 #include "http/secure.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/heap.h"
-#include "http/answer.h"
 #include "http/server_internal.h"
 #include "tls/first_bytes.h"
 #include "tls/report.h"
 #include "tls/session.h"
 
-enum { CORKED_SIZE_MAX = 4096 };
-
 struct http_secure {
     struct tls_session session; /* first, so that on_established() can cast it */
     struct http_connection *connection;
     bool is_in_handshake;
-    bool is_corked;
 };
 
 static void report(const struct http_connection *connection, const char *cause)
@@ -129,8 +122,6 @@ const char *http_secure_refusal(struct http_connection *connection)
                                                 "use https:// (client-tls = require)";
 }
 
-/* ---- sending ---- */
-
 bool http_secure_send(struct http_connection *connection, struct rk_bytes bytes)
 {
     if (connection->shard->is_tls && connection->secure == NULL) {
@@ -148,34 +139,4 @@ bool http_secure_send(struct http_connection *connection, struct rk_bytes bytes)
         at += (size_t)sent;
     }
     return true;
-}
-
-/* The library considers corked data sent and would not retry it, so the socket must have room. */
-void http_secure_cork(struct http_connection *connection, const struct http_answer *answer)
-{
-    struct pollfd socket = {.fd = connection->watch.socket, .events = POLLOUT};
-
-    if (connection->secure != NULL && answer->body.size > 0 &&
-        answer->head_size + answer->body.size <= CORKED_SIZE_MAX && poll(&socket, 1, 0) == 1 &&
-        socket.revents == POLLOUT) {
-        gnutls_record_cork(connection->secure->session.gnutls);
-        connection->secure->is_corked = true;
-        connection->shard->corked_count++;
-    }
-}
-
-void http_secure_uncork(struct http_connection *connection)
-{
-    struct http_secure *secure = connection->secure;
-
-    if (secure == NULL || !secure->is_corked) {
-        return;
-    }
-    secure->is_corked = false;
-    connection->shard->corked_count--;
-    if (gnutls_record_uncork(secure->session.gnutls, 0) < 0) {
-        (void)shutdown(connection->watch.socket, SHUT_RDWR);
-    }
-    /* The library may leave TCP_CORK set, which delays data by 200 ms. This flushes it; see tcp(7). */
-    (void)setsockopt(connection->watch.socket, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 }

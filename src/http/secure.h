@@ -25,11 +25,6 @@ void http_secure_end(
 /* Why this connection, plain or not, may make no request under the settings in force (static), or NULL. */
 const char *http_secure_refusal(struct http_connection *connection);
 
-/* The library sends head and body as separate TLS records. Corking the session before a small response is
- * queued, and uncorking it when the request is complete, sends one. Neither affects a plain connection. */
-void http_secure_cork(struct http_connection *connection, const struct http_answer *answer);
-void http_secure_uncork(struct http_connection *connection);
-
 /* Sends without the library and without waiting. Returns false if the socket did not take everything, or if a
  * TLS connection has lost its session. */
 bool http_secure_send(struct http_connection *connection, struct rk_bytes bytes);

@@ -90,7 +90,6 @@ bool http_server_send(struct http_exchange *exchange)
         connection->shard->streams_count += answer->is_stream;
         http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_ANSWER, server->now_ms);
         connection->watch.is_bulk = answer->is_bulk;
-        http_secure_cork(connection, answer);
     }
     return MHD_queue_response(connection->mhd, answer->status, answer->mhd) == MHD_YES;
 }
@@ -325,7 +324,6 @@ static void on_completed(void *context, struct MHD_Connection *mhd, void **reque
         http_suspend_orphan(exchange);
         return;
     }
-    http_secure_uncork(connection);
     /* The other errors at this stage are socket errors, after which this write fails as well. */
     if (code == MHD_REQUEST_TERMINATED_WITH_ERROR && exchange->state == EXCHANGE_SENDING &&
         !exchange->is_stream) {

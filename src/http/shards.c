@@ -190,9 +190,6 @@ static bool has_more_to_do(struct http_shard *shard)
     if (MHD_get_timeout(shard->daemon, &wait_ms) != MHD_YES || wait_ms != 0) {
         return false;
     }
-    if (shard->corked_count > 0) {
-        return true;
-    }
     if (shard->handshakes_count > 0) {
         return is_worth_a_run(shard);
     }

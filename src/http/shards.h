@@ -32,7 +32,6 @@ struct http_shard {
     /* Kept by the owner, who hears of them. */
     uint32_t connections_count;
     uint32_t handshakes_count;
-    uint32_t corked_count;  /* TLS responses that are being collected into one record */
     uint32_t held_count;    /* requests that wait without libmicrohttpd knowing it */
     uint32_t busy_count;    /* requests that come in or are being answered */
     uint32_t streams_count; /* of these, answers that are made while they are sent */

@@ -100,7 +100,7 @@ def request_that_arrives_together_with_a_key_update_is_served():
     request = b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"
     output = Path("s_client.out")
     with Node(client_tls="require", **FILES) as node, output.open("wb") as out, subprocess.Popen(
-            ["openssl", "s_client", "-tls1_3", "-connect", f"127.0.0.1:{node.port}"],
+            ["openssl", "s_client", "-tls1_3", "-msg", "-connect", f"127.0.0.1:{node.port}"],
             stdin=subprocess.PIPE, stdout=out, stderr=out, bufsize=0) as client:
         def wait_for_output(text, count):
             wait_for(f"{count} times {text}", lambda: output.read_bytes().count(text) == count)
@@ -118,6 +118,7 @@ def request_that_arrives_together_with_a_key_update_is_served():
             finally:
                 node.process.send_signal(signal.SIGCONT)
             wait_for_output(b"HTTP/1.1 ", count + 1)
+    same(output.read_bytes().count(b"<<< TLS 1.3, Handshake [length 0005], KeyUpdate"), 1)
 
 
 def status_of(node, target):
