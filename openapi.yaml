@@ -50,7 +50,7 @@ info:
     **A request must come in time**: its head within 5 seconds; its body at 1 KiB/s at least once 5 seconds
     are over, and whole within 30 (of a backup each MiB within that). Otherwise it is answered 408, not
     carried out, and the connection is closed. So is one whose head has more than 64 fields or leaves no
-    room for its answer, from some 18 KiB on (30 KiB with libmicrohttpd 1.0, where cookies count twice): 431.
+    room for its answer, from some 18 KiB on (46 KiB with libmicrohttpd 1.0, where cookies count twice): 431.
 
     **A client that closes its side** of the connection behind a request (`nc -N`) is answered, and then the
     connection is closed: a blocking query at once, with what is there; a stream of events ends.

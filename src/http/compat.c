@@ -13,7 +13,7 @@ static const char placeholder_name[] = "Cookie";
 /* Set before main() and constant afterwards. */
 static bool is_legacy;
 static bool unfolds_lines;
-static bool needs_empty_query;
+static bool is_before_1_0_10;
 static __typeof__(MHD_lookup_connection_value_n) *library_lookup;
 
 __attribute__((constructor)) static void detect_library(void)
@@ -23,7 +23,7 @@ __attribute__((constructor)) static void detect_library(void)
     memcpy(&library_lookup, &symbol, sizeof symbol); /* ISO C has no cast for this */
     is_legacy = strverscmp(MHD_get_version(), "1.0.0") < 0;
     unfolds_lines = is_legacy && strverscmp(MHD_get_version(), "0.9.77") >= 0;
-    needs_empty_query = strverscmp(MHD_get_version(), "1.0.10") < 0;
+    is_before_1_0_10 = strverscmp(MHD_get_version(), "1.0.10") < 0;
 }
 
 bool http_compat_is_legacy(void)
@@ -36,7 +36,7 @@ bool http_compat_is_legacy(void)
 struct http_compat_target http_compat_begin_request(struct MHD_Connection *mhd, const char *target)
 {
     const struct http_compat_target position = {target, strlen(target)};
-    char *query = needs_empty_query ? strchr((char *)(uintptr_t)target, '?') : NULL;
+    char *query = is_before_1_0_10 ? strchr((char *)(uintptr_t)target, '?') : NULL;
 
     /* 1.0.1 dereferences a null pointer if a long request has no header fields and its last query
      * parameter has no value; no option or callback prevents that, and 1.0.10 has the fix. 0.9.x closes
@@ -65,7 +65,7 @@ static bool has_ambiguous_fold(const char *value)
 {
     for (const char *at = strchr(value, ' '); at != NULL; at = strchr(at, ' ')) {
         const size_t spaces = strspn(at, " \t");
-        if (at == value || (spaces > 1 && at[spaces + strcspn(at + spaces, " :")] == ':')) {
+        if (at == value || (spaces > 1 && at[spaces + strcspn(at + spaces, ": (\"/=")] == ':')) {
             return true;
         }
         at += spaces;
@@ -122,6 +122,13 @@ bool http_compat_trailers_are_ambiguous(struct MHD_Connection *mhd)
         (void)MHD_get_connection_values_n(mhd, MHD_FOOTER_KIND, layout_add, &layout);
     }
     return layout.has_gap;
+}
+
+/* 1.0.1 takes the LF that ends a chunk extension for the first byte of the chunk. Correctly parsed data is
+ * preceded by a complete line end or by the head, never by a CR. */
+bool http_compat_chunk_is_misread(const char *data)
+{
+    return !is_legacy && is_before_1_0_10 && data[0] == '\n' && data[-1] == '\r';
 }
 
 /* ---- trailing whitespace (RFC 9110 5.5) ---- */

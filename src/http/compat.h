@@ -1,6 +1,6 @@
 /* compat.h -- workarounds for older releases of libmicrohttpd.
  *
- * This is the only module that relies on the library's internals, and it does so only for releases that
+ * This is the only module that touches the library's buffers, and it does so only for releases that
  * are known to need it. All releases share one soname, so the version is checked at run time.
  * ARCHITECTURE.md lists the workarounds. Thread: any.
  */
@@ -18,7 +18,7 @@ struct http_compat_target {
     size_t size;
 };
 
-/* True for 0.9.x, whose parser has no strict mode worth relying on. */
+/* True for 0.9.x, which accepts folded lines and NUL bytes even in strict mode. */
 bool http_compat_is_legacy(void);
 
 /* Stops older releases from parsing the query and cookies. Call it from the URI callback, after copying
@@ -36,5 +36,8 @@ void http_compat_trim(const char *value, size_t size);
 bool http_compat_head_is_ambiguous(struct MHD_Connection *mhd, const char *method,
                                    struct http_compat_target target, const char *version);
 bool http_compat_trailers_are_ambiguous(struct MHD_Connection *mhd);
+
+/* True if this non-empty part of a chunked body is not what the client sent as data. */
+bool http_compat_chunk_is_misread(const char *data);
 
 #endif

@@ -11,11 +11,12 @@
 
 enum {
     /* The library clears the block after each request, so its size costs time as well as memory. 1.0
-     * needs more because it also stores a parsed copy of the cookies. */
+     * needs more because it also stores a parsed copy of the cookies: this is enough for 10 KB in
+     * 180 cookies, the most that browsers keep for a domain. */
     LEGACY_MEMORY_SIZE = 20 * 1024,
-    MEMORY_SIZE = 32 * 1024,
+    MEMORY_SIZE = 48 * 1024,
     /* Allowances for the library's bookkeeping per value, and for the start of the next request. If they
-     * turn out too small, http_send_directly() delivers the response. */
+     * turn out too small, http_send_directly() is the fallback. */
     VALUE_OVERHEAD_SIZE = 64,
     READ_AHEAD_SIZE = 256,
 };
@@ -76,6 +77,10 @@ struct http_verdict http_fields_judge(struct http_exchange *exchange, const char
     RK_ASSERT(info != NULL); /* the head is complete */
     exchange->room = http_fields_memory_size();
     use_room(exchange, info->header_size + READ_AHEAD_SIZE);
+    /* The library documents that it uses half of the block for I/O, which a body can fill. */
+    if (!http_compat_is_legacy() && exchange->room > MEMORY_SIZE / 2) {
+        exchange->room = MEMORY_SIZE / 2;
+    }
     (void)MHD_get_connection_values_n(
         mhd, MHD_HEADER_KIND | MHD_COOKIE_KIND | MHD_GET_ARGUMENT_KIND, collect, &collector);
     const struct http_head head = {

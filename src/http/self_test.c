@@ -84,13 +84,11 @@ static const char *round_trip(struct http_server *server)
     (void)close(ends[0]);
     http_server_abandon(server);
     if (response[0] == '\0') {
-        return "a test request got no response; upgrade RaftKV or install a supported library "
-               "version";
+        return "a test request got no response; installing.md lists the tested versions";
     }
     if (strstr(response, "HTTP/1.1 200 ") != response || strstr(response, "\r\n\r\npong") == NULL ||
         strstr(response, "Connection: close") != NULL) {
-        return "a test request got a wrong response; upgrade RaftKV or install a supported library "
-               "version";
+        return "a test request got a wrong response; installing.md lists the tested versions";
     }
     return NULL;
 }

@@ -186,6 +186,9 @@ static enum MHD_Result on_body_part(struct http_exchange *exchange, const char *
 {
     const struct http_server *server = exchange->connection->server;
 
+    if (exchange->is_chunked && http_compat_chunk_is_misread(data)) {
+        return http_cut_off(exchange, 400, "Bad request: chunk extensions are not supported");
+    }
     exchange->body_received += size;
     if (exchange->body_received > body_size_limit(exchange)) {
         return http_cut_off_size(exchange);

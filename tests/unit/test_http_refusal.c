@@ -312,11 +312,11 @@ START_TEST(absolute_form_is_refused_on_the_peer_side)
 }
 END_TEST
 
-START_TEST(header_of_40_kilobytes_is_refused)
+START_TEST(header_of_50_kilobytes_is_refused)
 {
     open_all();
     raw_text(client, "GET / HTTP/1.1\r\nHost: x\r\nX-Long: ");
-    send_repeated("0123456789", 4096);
+    send_repeated("0123456789", 5120);
     await_text(&fixture, client, "HTTP/1.1 431 ");
     await_closed(&fixture, client);
     ck_assert_uint_eq(fixture.requests_count, 0);
@@ -385,7 +385,7 @@ END_TEST
 START_TEST(executed_request_gets_its_response_despite_pipelined_data)
 {
     fixture.mode = FIXTURE_LONG_HEADER;
-    fixture.options.connections_max = 500; /* each one waits for the rest of its second request */
+    fixture.options.connections_max = 600; /* each one waits for the rest of its second request */
     fixture_open(&fixture);
     for (size_t size = 8 * 1024; size < http_fields_memory_size() - 9 * 1024; size += 64) {
         client = raw_open(&fixture);
@@ -453,6 +453,20 @@ START_TEST(cookies_are_a_field_like_any_other)
     raw_text(client, "\r\n\r\nhi");
     const bool is_rejected = cookies[_i].is_too_many_for_1_0 && !http_compat_is_legacy();
     await_text(&fixture, client, is_rejected ? "HTTP/1.1 431 " : "PUT /a 2 hi");
+}
+END_TEST
+
+START_TEST(as_many_cookies_as_a_browser_keeps_fit_beside_a_large_body)
+{
+    fixture.options.body_size_max = 30000;
+    open_all();
+    raw_text(client, "PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 30000\r\n");
+    send_repeated("X-Browser: a  (http://b)\r\n", 16);
+    raw_text(client, "Cookie: ");
+    send_repeated("name=01234567890123456789012345678901234567890123456789; ", 180);
+    raw_text(client, "\r\n\r\n");
+    send_repeated("v", 30000);
+    await_text(&fixture, client, "PUT /a 30000 v");
 }
 END_TEST
 
@@ -554,13 +568,14 @@ TEST_SUITE(http_refusal)
     tcase_add_loop_test(tcase, target_that_is_no_path_is_refused, 0, COUNT(odd_targets));
     tcase_add_loop_test(tcase, target_with_a_blank_ends_the_connection, 0, COUNT(blank_targets));
     tcase_add_test(tcase, absolute_form_is_refused_on_the_peer_side);
-    tcase_add_test(tcase, header_of_40_kilobytes_is_refused);
+    tcase_add_test(tcase, header_of_50_kilobytes_is_refused);
     tcase_add_loop_test(tcase, no_head_is_so_large_that_what_was_done_is_not_answered, 0,
                         COUNT(memory_eaters));
     tcase_add_test(tcase, executed_request_gets_its_response_despite_pipelined_data);
     tcase_add_test(tcase, long_query_without_header_fields_gets_a_response);
     tcase_add_test(tcase, head_that_leaves_no_room_for_a_long_answer_is_told_so);
     tcase_add_loop_test(tcase, cookies_are_a_field_like_any_other, 0, COUNT(cookies));
+    tcase_add_test(tcase, as_many_cookies_as_a_browser_keeps_fit_beside_a_large_body);
     tcase_add_test(tcase, as_many_fields_as_allowed_are_taken);
     tcase_add_test(tcase, one_field_too_many_is_refused);
     tcase_add_test(tcase, longest_target_is_taken);

@@ -144,7 +144,7 @@ END_TEST
 
 static const char *const chunk_extensions[] = {";x=y", " ;x=y", " \t ; x"};
 
-/* 1.0.1 rejects every chunk extension, and 0.9 one that follows whitespace. */
+/* Extensions are rejected with 1.0.1, and with 0.9 if they follow whitespace. */
 START_TEST(chunk_extension_is_ignored_or_rejected_but_never_data)
 {
     open_all();
@@ -155,6 +155,30 @@ START_TEST(chunk_extension_is_ignored_or_rejected_but_never_data)
     await_closed(&fixture, client);
     ck_assert(raw_has(client, fixture.requests_count == 1 ? "PUT /c 3 abc.\n" : "HTTP/1.1 400 "));
     ck_assert(fixture.requests_count == 1 || _i > 0 || !http_compat_is_legacy());
+}
+END_TEST
+
+/* 1.0.1 would make up for the missing byte with the LF before the data. */
+START_TEST(line_end_of_a_chunk_extension_is_never_data)
+{
+    open_all();
+    raw_text(client, "PUT /c HTTP/1.1\r\nHost: x\r\nConnection: close\r\n"
+                     "Transfer-Encoding: chunked\r\n\r\n4;a=b\r\nabc\r\n0\r\n\r\n");
+    await_text(&fixture, client, http_compat_is_legacy() ? "PUT /c 4 abc\r.\n" : "HTTP/1.1 400 ");
+}
+END_TEST
+
+START_TEST(line_ends_in_chunk_data_are_kept_wherever_a_packet_ends)
+{
+    static const char body[] = "3\r\n\n\r\n\r\n1\r\n\r\r\n1\r\n\n\r\n0\r\n\r\n";
+
+    open_all();
+    raw_text(client, "PUT /c HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+    raw_send(client, body, (size_t)_i);
+    fixture_turn(&fixture);
+    fixture_turn(&fixture);
+    raw_text(client, body + _i);
+    await_text(&fixture, client, "PUT /c 5 \n\r\n\r\n.\n");
 }
 END_TEST
 
@@ -490,6 +514,8 @@ TEST_SUITE(http_server)
     tcase_add_test(tcase, get_with_a_body_is_served_and_the_connection_kept);
     tcase_add_test(tcase, chunked_body_is_put_together);
     tcase_add_loop_test(tcase, chunk_extension_is_ignored_or_rejected_but_never_data, 0, 3);
+    tcase_add_test(tcase, line_end_of_a_chunk_extension_is_never_data);
+    tcase_add_loop_test(tcase, line_ends_in_chunk_data_are_kept_wherever_a_packet_ends, 0, 20);
     tcase_add_test(tcase, expectation_is_met_before_the_body);
     tcase_add_loop_test(tcase, blanks_in_the_framing_of_a_body_are_legal, 0, 2);
     tcase_add_loop_test(tcase, blanks_in_the_framing_are_legal_wherever_a_packet_ends, 0, 2);
