@@ -165,7 +165,11 @@ def the_catalog_and_health_of_the_nodes(c):
 
 @fact
 def acl_is_disabled(c):
-    for call in (lambda: c.acl.list(), lambda: c.acl.info("x"), lambda: c.acl.create("x"), lambda: c.acl.destroy("x")):
+    if hasattr(c.acl, "token"):  # py-consul, which Debian 13 ships, has dropped the legacy ACL API
+        calls = (c.acl.token.list, lambda: c.acl.token.read("x"), c.acl.token.create, lambda: c.acl.token.delete("x"))
+    else:
+        calls = (c.acl.list, lambda: c.acl.info("x"), lambda: c.acl.create("x"), lambda: c.acl.destroy("x"))
+    for call in calls:
         try:
             call()
         except consul.ACLDisabled as error:

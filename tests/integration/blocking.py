@@ -10,13 +10,13 @@ import urllib.error
 import urllib.request
 
 DEADLINE_S = 120  # far below the wait of a read that must be woken
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def ask(method, url, body=None):
     request = urllib.request.Request(url, data=body, method=method)
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(request, timeout=DEADLINE_S) as answer:
+        with OPENER.open(request, timeout=DEADLINE_S) as answer:
             return answer.status, answer.headers, answer.read()
     except urllib.error.HTTPError as error:
         return error.code, error.headers, error.read()

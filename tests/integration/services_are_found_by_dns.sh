@@ -64,12 +64,13 @@ wait_for 10 "both spellings" is_named 2 oRDers.service.consul A $'NOERROR \nA 10
 # The only one with the tag stands behind as many others as a name can have.
 $PYTHON - "$(url 1)" <<'END' || fail "the crowd was not registered"
 import json, sys, urllib.request
+opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 for node in (f"c{n}" for n in range(131)):
     steps = [{"Node": {"Verb": "set", "Node": {"Node": node, "Address": "10.0.2.1"}}}]
     steps += [{"Service": {"Verb": "set", "Node": node, "Service": {"ID": f"i{i}", "Service": "crowd"}}}
               for i in range(63)]
     request = urllib.request.Request(sys.argv[1] + "/v1/txn", json.dumps(steps).encode(), method="PUT")
-    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).read()
+    opener.open(request).read()
 END
 registers last 10.0.2.2 passing crowd
 wait_for 10 "the last of a crowd" is_named 2 v1.crowd.service.consul A $'NOERROR \nA 10.0.2.2'
