@@ -8,10 +8,10 @@
 
 #include "base/assert.h"
 #include "base/busy_poll.h"
+#include "base/cpu_quota.h"
 #include "base/log.h"
 #include "base/thread.h"
 #include "http/loops.h"
-#include "server/cpu_quota.h"
 
 enum {
     OWN_COUNT = 6,        /* log, node, disk, snapshots, checks, and one that looks names up */
@@ -140,7 +140,7 @@ static const char *against_polling(void)
     if (sched_getaffinity(0, sizeof(cores), &cores) == 0 && CPU_COUNT(&cores) == 1) {
         return "one core";
     }
-    return cpu_quota_is_set("/proc/self/cgroup", "/sys/fs/cgroup") ? "a CPU quota" : NULL;
+    return rk_cpu_quota_cores() != RK_CPU_QUOTA_NONE ? "a CPU quota" : NULL;
 }
 
 void threads_allow_polling(const struct options *options)
