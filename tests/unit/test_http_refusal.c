@@ -161,6 +161,7 @@ static const struct {
     BYTES("X-Other: a\r\n Content-Length: 5\r\n"),
     BYTES("X-Other: a\n\tTransfer-Encoding: chunked\n"),
     BYTES("X-Other: a\0Content-Length: 5\r\n"),
+    BYTES("X-Other: a\0Content-Length: 5\r\nX-More: c\r\n"),
     BYTES("X-Other\0: a\r\n"),
     BYTES("X-Other: a\r\n\0Content-Length: 5\r\n"),
 };
@@ -401,6 +402,21 @@ START_TEST(executed_request_gets_its_response_despite_pipelined_data)
 }
 END_TEST
 
+/* Whitespace before a trailer's value takes memory that the library does not report. */
+START_TEST(executed_request_gets_its_response_despite_padded_trailers)
+{
+    fixture.mode = FIXTURE_LONG_HEADER;
+    open_all();
+    raw_text(client,
+             "PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX-Padded:");
+    send_repeated(" ", http_fields_memory_size() - 4096);
+    raw_text(client, "x\r\n\r\n");
+    await_closed(&fixture, client);
+    ck_assert_uint_eq(raw_count(client, "HTTP/1.1 200 "), 1);
+    ck_assert(raw_has(client, "Content-Length: 11\r\n\r\nPUT /a 0 .\n"));
+}
+END_TEST
+
 /* libmicrohttpd 1.0.1 crashes if such a request ends close to the end of its read buffer. */
 START_TEST(long_query_without_header_fields_gets_a_response)
 {
@@ -572,6 +588,7 @@ TEST_SUITE(http_refusal)
     tcase_add_loop_test(tcase, no_head_is_so_large_that_what_was_done_is_not_answered, 0,
                         COUNT(memory_eaters));
     tcase_add_test(tcase, executed_request_gets_its_response_despite_pipelined_data);
+    tcase_add_test(tcase, executed_request_gets_its_response_despite_padded_trailers);
     tcase_add_test(tcase, long_query_without_header_fields_gets_a_response);
     tcase_add_test(tcase, head_that_leaves_no_room_for_a_long_answer_is_told_so);
     tcase_add_loop_test(tcase, cookies_are_a_field_like_any_other, 0, COUNT(cookies));
