@@ -25,6 +25,7 @@ set +e # from here on, what fails says so itself
 export RK_BUILD=$PWD/build
 # shellcheck source-path=SCRIPTDIR source=../tests/integration/lib.sh
 . tests/integration/lib.sh
+TEST_FLAGS=() # show the default timeouts
 data=$PWD/tests/data/keys
 began=$(now_ms)
 
@@ -90,7 +91,7 @@ expect_status 200
 # -- the leader dies --
 
 say "8 clients write through all nodes; kill -9 of the leader, n$first"
-load_start 6 8 written
+writers_start written 8 0
 wait_for 10 "300 acknowledged writes" acknowledged_are written 300
 killed=$(now_ms)
 node_kill "$first"
@@ -107,7 +108,8 @@ node_start "$first"
 restarted=$(now_ms)
 wait_for 10 "n$first ready again" node_is_ready "$first"
 echo "   n$first is back and ready $(since "$restarted") after its restart"
-load_wait written
+writers_advance written 1000
+writers_stop written
 echo "   ${LOAD_COUNT[acknowledged]} writes acknowledged, ${LOAD_COUNT[refused]} refused," \
     "${LOAD_COUNT[unknown]} without a known outcome;"
 echo "   the longest time without an acknowledged write: ${LOAD_COUNT[gap_ms]} ms"
