@@ -3,7 +3,7 @@
 # Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
 #   build     only what the build and scripts/simulate_cluster.sh need
 #   clients   also the third-party programs that make check-clients runs
-#   bench     also etcd, unbound and the load generators
+#   bench     also etcd, unbound, valgrind and the load generators
 #   ci        also the clients, clang and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
@@ -11,7 +11,7 @@ set -eu
 build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
     libcurl4-openssl-dev libgnutls28-dev libjansson-dev zlib1g-dev check curl jq'
 check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-yaml python3-consul
-    python3-dnspython iproute2 e2fsprogs valgrind'
+    python3-dnspython iproute2 e2fsprogs'
 # scripts/check-format needs clang-format 14, which later releases do not have.
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
@@ -19,7 +19,7 @@ fi
 ci='clang libclang-rt-dev git procps xz-utils zsh fish clang-tidy flake8 eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container'
 clients='bind9-dnsutils knot-dnsutils dnsmasq-base haproxy nginx patroni'
-bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk'
+bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The tests with the npm package; from wherever node is from, where it is there.
 command -v npm >/dev/null || clients="$clients nodejs npm"
 
