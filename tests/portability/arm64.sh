@@ -17,7 +17,6 @@ export QEMU_CPU=neoverse-n1
 status=0
 tests_forget .
 # shellcheck disable=SC2016 # make expands it
-quietly check.log make -s -k -j"$(cores)" check LOG_COMPILER=qemu-aarch64 \
-    check_LIBRARIES= check_PROGRAMS='$(unit_programs)' TESTS='$(unit_programs)' || status=1
-tests_count . | awk -v status=$status '{ print $1 " passed, " ($2 ? $2 : status) " failed, " $3 " skipped" }'
-exit $status
+quietly check.log make -s -k -j"$(cores)" check-programs ONLY='$(unit_programs)' LOG_COMPILER=qemu-aarch64 ||
+    status=1
+tests_count . | counts_report $status

@@ -34,7 +34,6 @@ say "libmicrohttpd $(version_of "$library") ($library)"
 
 status=0
 tests_forget .
-quietly http-unit.log "$MAKE" -s check check_LIBRARIES= check_PROGRAMS= TESTS="$unit_programs" || status=1
+quietly http-unit.log "$MAKE" -s check-programs ONLY="$unit_programs" || status=1
 quietly http-integration.log "$MAKE" -s check-integration ONLY="$integration_tests" || status=1
-tests_count . | awk -v status=$status '{ print $1 " passed, " ($2 ? $2 : status) " failed, " $3 " skipped" }'
-exit $status
+tests_count . | counts_report $status
