@@ -1,6 +1,7 @@
 #include "base/name_cache.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -99,9 +100,20 @@ int name_cache_fd(const struct name_cache *cache)
     return resolver_fd(cache->resolver);
 }
 
+static int compare_addresses(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct target_address));
+}
+
+static uint32_t checksum_of(struct target_addresses set)
+{
+    qsort(set.at, set.count, sizeof set.at[0], compare_addresses);
+    return rk_crc32c(0, set.at, set.count * sizeof set.at[0]);
+}
+
 static void store_addresses(struct name_entry *entry, const struct target_addresses *found)
 {
-    uint32_t checksum = 0;
+    const uint32_t checksum = checksum_of(*found);
     size_t size = 0;
 
     for (uint32_t i = 0; i < found->count; i++) {
@@ -110,7 +122,6 @@ static void store_addresses(struct name_entry *entry, const struct target_addres
         size +=
             (size_t)snprintf(entry->addresses + size, sizeof entry->addresses - size,
                              strchr(text, ':') != NULL ? "%s[%s]" : "%s%s", i > 0 ? "," : "", text);
-        checksum += rk_crc32c(0, found->at[i].bytes, RK_IP_SIZE);
     }
     entry->has_changed = entry->has_failed || checksum != entry->checksum;
     entry->checksum = checksum;
