@@ -8,7 +8,8 @@
  * could be cut short unseen, and counts as cut short. No request is ever sent twice.
  *
  * Host names are resolved in the background, and requests use the last known addresses. A request waits
- * only for a name's first lookup, and for no longer than it would wait for a connection.
+ * only for a name's first lookup, and for no longer than it would wait for a connection. Its timeout
+ * starts after that.
  *
  * Event loop: the link has an epoll descriptor of its own. The owner watches link_fd() for
  * reading, calls link_run() when it is readable or when link_deadline_ms() has passed, and gets

@@ -305,17 +305,13 @@ static void take_body(struct rk_buf *body, struct rk_buf *ret)
 /* Hands the request to libcurl if its peer has an address. Otherwise returns whether to give it up. */
 static bool start_or_expire(struct link *link, struct request *request, uint64_t now_ms)
 {
-    const uint64_t posted_ms = request->posted_at_us / 1000;
-    const uint64_t end_ms = posted_ms + request->timeout_ms;
-    const uint64_t due_ms = earlier(end_ms, posted_ms + link->options.connect_timeout_ms);
+    const uint64_t due_ms = request->posted_at_us / 1000 +
+                            earlier(request->timeout_ms, link->options.connect_timeout_ms);
 
-    if (now_ms >= end_ms) {
-        return true;
-    }
     request->lookup =
         link_route_apply(&request->route, link->names, request->easy, !request->tls.is_on);
     if (request->lookup == LINK_LOOKUP_OK) {
-        set_number(request->easy, CURLOPT_TIMEOUT_MS, (long)(end_ms - now_ms));
+        set_number(request->easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
         const CURLMcode code =
             curl_multi_add_handle(link->channels[request->class].multi, request->easy);
         RK_ASSERT(code == CURLM_OK);
@@ -334,7 +330,7 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
 {
     struct rk_buf taken;
 
-    RK_ASSERT(class < LINK_CLASSES && timeout_ms > 0);
+    RK_ASSERT(class < LINK_CLASSES);
     take_body(body, &taken);
     struct request *request = take_idle(link);
     const bool is_url = link_route_set(&request->route, address) && path[0] == '/' &&

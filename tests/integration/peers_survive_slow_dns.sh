@@ -14,7 +14,7 @@ fi
 ZONE=$WORK/zone
 mkdir "$ZONE"
 ip link set lo up
-printf 'nameserver 127.0.0.1\nsearch .\noptions timeout:30 attempts:1\n' >"$WORK/resolv.conf"
+printf 'nameserver 127.0.0.1\nsearch .\noptions timeout:30 attempts:5\n' >"$WORK/resolv.conf"
 echo 'hosts: dns' >"$WORK/nsswitch.conf"
 for file in resolv.conf nsswitch.conf; do
     mount --bind "$WORK/$file" "/etc/$file" || skip "cannot replace /etc/$file"
@@ -53,7 +53,7 @@ for i in 1 2 3 4; do
     node_start "$i"
 done
 for i in 1 2 3; do
-    wait_for 60 "node $i is ready" node_is_ready "$i"
+    wait_for 20 "node $i is ready" node_is_ready "$i"
 done
 grep -q 'event=unreachable.*DNS lookup' "$WORK"/n?.log || fail "no log names the lookup as the cause"
 for i in {1..24}; do
@@ -64,26 +64,26 @@ note "a node joins by snapshot, and the CLI waits for its lookup"
 http POST "$(url 1)/v1/cluster/members" -d '{"name": "n4", "peer_address": "n4.test:8300"}'
 expect_status 200
 [ "$("$RK_BUILD/raftkv" kv get key)" = 24 ] || fail "the CLI did not read the key"
-wait_for 60 "four voters" voters_are 1 4
+wait_for 20 "four voters" voters_are 1 4
 log_comes_to_say 4 'sub=snapshot event=installed'
 
 note "followers resolve each other before they need to"
 for i in 1 2 3; do
-    wait_for 30 "node $i resolves n4" log_says "$i" 'event=resolved host=n4.test'
-    wait_for 30 "node 4 resolves n$i" log_says 4 "event=resolved host=n$i.test"
+    wait_for 20 "node $i resolves n4" log_says "$i" 'event=resolved host=n4.test'
+    wait_for 20 "node 4 resolves n$i" log_says 4 "event=resolved host=n$i.test"
 done
 
 note "a node's name disappears and comes back with another address"
 zone_set delay 0
 node_kill 3
 rm "$ZONE/n3.test"
-wait_for 30 "a warning" grep -q 'event=lookup_failed host=n3.test last_known=127.0.1.3' "$WORK"/n?.log
+wait_for 20 "a warning" grep -q 'event=lookup_failed host=n3.test last_known=127.0.1.3' "$WORK"/n?.log
 node_place 3 127.0.2.3
 node_start 3
 put 1 key moved
-wait_for 30 "the moved node catches up" get_is 3 key moved stale
+wait_for 20 "the moved node catches up" get_is 3 key moved stale
 for i in 1 2 4; do
-    wait_for 30 "node $i learns the address" log_says "$i" 'host=n3.test addresses=127.0.2.3'
+    wait_for 20 "node $i learns the address" log_says "$i" 'host=n3.test addresses=127.0.2.3'
 done
 
 note "the resolver dies: the CLI releases its lock, a new leader is elected, and nodes stop promptly"
@@ -94,6 +94,6 @@ leader_wait
 node_kill "$LEADER"
 follower_find
 put "$FOLLOWER" key outage
-wait_for 30 "a hanging lookup" grep -qs rk-resolve -r --include=comm "/proc/${PID[$LEADER]}/task"
+wait_for 20 "a hanging lookup" grep -qs rk-resolve -r --include=comm "/proc/${PID[$LEADER]}/task"
 node_stop "$LEADER"
 finish

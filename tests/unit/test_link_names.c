@@ -108,9 +108,14 @@ START_TEST(a_lookup_outlasts_the_request_that_started_it)
     ck_assert_int_eq(results[0].is.status, RK_NOT_FOUND);
     ck_assert_int_eq(results[0].is.lookup, LINK_LOOKUP_PENDING);
     hold_time();
-    post_to(server_at("peer.test"), TIMEOUT_MS);
-    advance_time(5000);
+    ck_assert_int_eq(
+        link_post(link_, LINK_BULK, server_at("peer.test"), "/hold", NULL, TIMEOUT_MS, 1), RK_OK);
+    advance_time(TIMEOUT_MS - 1);
     ck_assert_int_eq(pthread_mutex_unlock(&resolver_gate), 0);
+    run_until_server(link_server_requests, 1);
+    advance_time(TIMEOUT_MS / 2); /* the lookup has not used up the peer's time */
+    link_run(link_, rk_monotonic_ms());
+    link_server_release(server);
     run_until(2);
     ck_assert_int_eq(results[1].is.status, RK_OK);
     ck_assert_uint_eq(link_server_requests(server), 1);
