@@ -6,6 +6,7 @@
 # in effect.
 declare tmp source counts
 jobs=$(cores)
+sanitized_jobs=6 # integration tests at a time under a sanitizer
 
 # Unit tests of code that uses threads.
 tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests tests/unit/test_snap_thread)
@@ -30,8 +31,7 @@ asan_omitted_runs=(
     members_are_upgraded_one_by_one members_grow_and_shrink_under_load moved_member_is_found
     newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
-    replica_that_differs_is_repaired quorum_lost_is_recovered
-    command_line_fills_a_terminal command_line_closes_a_cluster
+    quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
 )
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
@@ -131,14 +131,14 @@ stage_clang() {
 stage_asan() {
     asan_build check TESTS= || return 1
     RK_WORLDS=1 make_tests check -j$((2 * jobs)) TESTS="\$(check_PROGRAMS) \$(filter tests/%,\$(dist_check_SCRIPTS))"
-    make_tests check-integration \
+    make_tests check-integration JOBS=$sanitized_jobs \
         ONLY="\$(filter-out ${asan_omitted_runs[*]},\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
 }
 
 stage_tsan() {
     tsan_build || return 1
     make_tests check-programs -j$((2 * jobs)) ONLY="${tsan_units[*]}"
-    make_tests check-integration ONLY="${tsan_runs[*]}"
+    make_tests check-integration JOBS=$sanitized_jobs ONLY="${tsan_runs[*]}"
 }
 
 stage_fuzz() {
