@@ -407,12 +407,14 @@ START_TEST(executed_request_gets_its_response_despite_padded_trailers)
 {
     fixture.mode = FIXTURE_LONG_HEADER;
     open_all();
-    raw_text(client,
-             "PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX-Padded:");
+    raw_text(
+        client,
+        "PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX-A: 1\r\nX-Padded:");
     send_repeated(" ", http_fields_memory_size() - 4096);
     raw_text(client, "x\r\n\r\n");
     await_closed(&fixture, client);
-    ck_assert_uint_eq(raw_count(client, "HTTP/1.1 200 "), 1);
+    ck_assert_msg(raw_count(client, "HTTP/1.1 200 ") == 1, "%u executed: %.200s",
+                  fixture.requests_count, client->in);
     ck_assert(raw_has(client, "Content-Length: 11\r\n\r\nPUT /a 0 .\n"));
 }
 END_TEST
