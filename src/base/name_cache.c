@@ -105,13 +105,23 @@ static int compare_addresses(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct target_address));
 }
 
-static uint32_t checksum_of(struct target_addresses set)
+static uint32_t checksum_of(struct resolver_answer set)
 {
     qsort(set.at, set.count, sizeof set.at[0], compare_addresses);
     return rk_crc32c(0, set.at, set.count * sizeof set.at[0]);
 }
 
-static void store_addresses(struct name_entry *entry, const struct target_addresses *found)
+static bool are_all_link_local(const struct resolver_answer *found)
+{
+    for (uint32_t i = 0; i < found->count; i++) {
+        if (found->at[i].bytes[0] != 0xfe || (found->at[i].bytes[1] & 0xc0) != 0x80) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void store_addresses(struct name_entry *entry, const struct resolver_answer *found)
 {
     const uint32_t checksum = checksum_of(*found);
     size_t size = 0;
@@ -125,6 +135,7 @@ static void store_addresses(struct name_entry *entry, const struct target_addres
     }
     entry->has_changed = entry->has_failed || checksum != entry->checksum;
     entry->checksum = checksum;
+    entry->needs_zone = are_all_link_local(found);
     entry->has_failed = false;
 }
 
@@ -140,8 +151,8 @@ const struct name_entry *name_cache_collect(struct name_cache *cache)
         entry = find(cache, answer.name);
     }
     entry->is_pending = false;
-    if (answer.addresses.count > 0) {
-        store_addresses(entry, &answer.addresses);
+    if (answer.count > 0) {
+        store_addresses(entry, &answer);
     } else {
         entry->has_changed = !entry->has_failed;
         entry->has_failed = true;

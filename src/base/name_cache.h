@@ -12,7 +12,7 @@
 
 enum {
     NAME_CACHE_NAMES_MAX = 128,
-    NAME_ADDRESSES_SIZE = TARGET_ADDRESSES_MAX * (RK_IP_TEXT_SIZE + 2),
+    NAME_ADDRESSES_SIZE = RESOLVER_ADDRESSES_MAX * (RK_IP_TEXT_SIZE + 2),
 };
 
 /* Valid until the next call to the cache. */
@@ -20,6 +20,7 @@ struct name_entry {
     char name[TARGET_NAME_SIZE];
     char addresses[NAME_ADDRESSES_SIZE]; /* "10.0.0.1,[fd00::1]"; empty if never resolved */
     uint32_t checksum;                   /* of the addresses, regardless of their order */
+    bool needs_zone;                     /* all are link-local IPv6, and their zone is not stored */
     bool has_failed;                     /* the last finished lookup */
     bool has_changed;                    /* the last lookup's outcome differs from the one before */
     bool is_pending;                     /* a lookup is in progress */

@@ -31,6 +31,15 @@ struct resolver {
     bool is_abandoned;
 };
 
+struct target_addresses resolver_first_addresses(const struct resolver_answer *answer)
+{
+    struct target_addresses first = {
+        .count = answer->count < TARGET_ADDRESSES_MAX ? answer->count : TARGET_ADDRESSES_MAX};
+
+    memcpy(first.at, answer->at, first.count * sizeof first.at[0]);
+    return first;
+}
+
 uint32_t resolver_system(const char *name, struct target_address *ret, uint32_t max)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
@@ -110,11 +119,11 @@ static struct lookup *first_in(const struct resolver *resolver, enum lookup_stat
 
 static void look_up(struct resolver *resolver, struct lookup *lookup)
 {
-    struct target_addresses *found = &lookup->answer.addresses;
+    struct resolver_answer *found = &lookup->answer;
 
     lookup->state = LOOKUP_RUNNING;
     (void)pthread_mutex_unlock(&resolver->mutex);
-    found->count = resolver->resolve(lookup->answer.name, found->at, TARGET_ADDRESSES_MAX);
+    found->count = resolver->resolve(found->name, found->at, RESOLVER_ADDRESSES_MAX);
     (void)pthread_mutex_lock(&resolver->mutex);
     lookup->state = LOOKUP_ANSWERED;
     (void)eventfd_write(resolver->event, 1);

@@ -15,9 +15,9 @@ struct target_address {
     uint8_t bytes[RK_IP_SIZE];
 };
 
-enum { TARGET_ADDRESSES_MAX = 8, TARGET_NAME_SIZE = 256 };
+enum { RESOLVER_ADDRESSES_MAX = 64, TARGET_ADDRESSES_MAX = 8, TARGET_NAME_SIZE = 256 };
 
-/* Those of one name. */
+/* The first addresses of one name. */
 struct target_addresses {
     uint32_t count;
     struct target_address at[TARGET_ADDRESSES_MAX];
@@ -27,8 +27,11 @@ struct resolver;
 
 struct resolver_answer {
     char name[TARGET_NAME_SIZE];
-    struct target_addresses addresses; /* none: it does not resolve */
+    uint32_t count; /* 0: the name does not resolve */
+    struct target_address at[RESOLVER_ADDRESSES_MAX];
 };
+
+struct target_addresses resolver_first_addresses(const struct resolver_answer *answer);
 
 typedef uint32_t (*resolver_function)(const char *name, struct target_address *ret, uint32_t max);
 

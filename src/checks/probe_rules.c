@@ -72,8 +72,8 @@ void probe_rules_learn(struct probe_rules *rules, const struct resolver_answer *
             continue;
         }
         listener->stale_at_ms = rk_monotonic_ms() + NAMES_KEPT_MS;
-        if (answer->addresses.count > 0) {
-            listener->addresses = answer->addresses;
+        if (answer->count > 0) {
+            listener->addresses = resolver_first_addresses(answer);
         }
     }
 }

@@ -194,7 +194,7 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
         if (strcmp(probe->host, answer->name) != 0) {
             return;
         }
-        probe->addresses = answer->addresses;
+        probe->addresses = resolver_first_addresses(answer);
     }
     if (probe->addresses.count > 0) {
         enter(probe, PROBE_READY);

@@ -7,7 +7,11 @@
 #include "base/clock.h"
 #include "base/name_cache.h"
 
-enum { WAIT_MS = 10 * 1000, REFRESH_MS = 500 };
+enum {
+    FIRST_WAIT_MS = 10 * 1000,
+    REFRESH_WAIT_MS = 100, /* well below the shortest TTL of a lock or a registration */
+    REFRESH_MS = 500,
+};
 
 struct endpoint {
     char host[TARGET_NAME_SIZE];
@@ -50,11 +54,11 @@ static bool prepare(const char *url, struct endpoint *ret)
     return has_name && names != NULL;
 }
 
-static const struct name_entry *current_entry(const char *host)
+static const struct name_entry *current_entry(const char *host, uint32_t age_max_ms)
 {
     while (name_cache_collect(names) != NULL) {
     }
-    return name_cache_get(names, host, REFRESH_MS);
+    return name_cache_get(names, host, age_max_ms);
 }
 
 void lookup_start(const char *url)
@@ -62,8 +66,17 @@ void lookup_start(const char *url)
     struct endpoint endpoint;
 
     if (prepare(url, &endpoint)) {
-        (void)current_entry(endpoint.host);
+        (void)current_entry(endpoint.host, REFRESH_MS);
     }
+}
+
+static int remaining_wait_ms(const struct name_entry *entry)
+{
+    const bool is_first = entry->addresses[0] == '\0' && !entry->has_failed;
+    const uint64_t until_ms = entry->started_ms + (is_first ? FIRST_WAIT_MS : REFRESH_WAIT_MS);
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    return entry->is_pending && now_ms < until_ms ? (int)(until_ms - now_ms) : 0;
 }
 
 /* Returns false if it was interrupted. */
@@ -89,18 +102,20 @@ CURLcode lookup_wait(const char *url, const int interrupts[CLIENT_INTERRUPTS_MAX
     if (!prepare(url, &endpoint)) {
         return CURLE_OK;
     }
-    const struct name_entry *entry = current_entry(endpoint.host);
-    while (entry->addresses[0] == '\0') {
-        const uint64_t waited_ms = rk_monotonic_ms() - entry->started_ms;
-        if (entry->has_failed || !entry->is_pending || waited_ms >= WAIT_MS) {
-            (void)snprintf(error, CURL_ERROR_SIZE, "Could not resolve host: %.200s%s",
-                           endpoint.host, waited_ms >= WAIT_MS ? " (the lookup timed out)" : "");
-            return CURLE_COULDNT_RESOLVE_HOST;
-        }
-        if (!await_result(interrupts, (int)(WAIT_MS - waited_ms))) {
+    const struct name_entry *entry = current_entry(endpoint.host, REFRESH_MS);
+    for (int wait_ms = remaining_wait_ms(entry); wait_ms > 0; wait_ms = remaining_wait_ms(entry)) {
+        if (!await_result(interrupts, wait_ms)) {
             return CURLE_ABORTED_BY_CALLBACK;
         }
-        entry = current_entry(endpoint.host);
+        entry = current_entry(endpoint.host, UINT32_MAX);
+    }
+    if (entry->addresses[0] == '\0') {
+        (void)snprintf(error, CURL_ERROR_SIZE, "Could not resolve host: %.200s%s", endpoint.host,
+                       entry->is_pending && !entry->has_failed ? " (the lookup timed out)" : "");
+        return CURLE_COULDNT_RESOLVE_HOST;
+    }
+    if (entry->needs_zone) { /* CURLOPT_RESOLVE cannot carry one */
+        return CURLE_OK;
     }
     (void)snprintf(rule, sizeof rule, "%s:%s:%s", endpoint.host, endpoint.port, entry->addresses);
     *ret = curl_slist_append(NULL, rule);

@@ -1,7 +1,7 @@
 /* lookup.h -- host name lookups, outside the timeouts of requests.
  *
- * Only the first lookup of a name is waited for. Later requests use the last known addresses while the
- * name is refreshed in the background, so a lock or a registration survives a resolver outage.
+ * A request waits up to 10 s for the first lookup of a name and up to 100 ms for a later one. It then uses
+ * the last known addresses, so a lock or a registration survives a resolver outage.
  *
  * Thread: the main one.
  */
@@ -15,8 +15,8 @@
 /* Starts to resolve the host of `url`, so that several lookups can overlap. */
 void lookup_start(const char *url);
 
-/* Waits until 10 s after the first lookup of the host of `url` began, at most. Stores the value for
- * CURLOPT_RESOLVE, which may be NULL and is the caller's, in *ret.
+/* Resolves the host of `url` and stores the value for CURLOPT_RESOLVE in *ret. The value may be NULL;
+ * the caller frees it.
  * Errors: CURLE_COULDNT_RESOLVE_HOST, explained in `error`; CURLE_ABORTED_BY_CALLBACK (interrupted). */
 CURLcode lookup_wait(const char *url, const int interrupts[CLIENT_INTERRUPTS_MAX],
                      struct curl_slist **ret, char error[CURL_ERROR_SIZE]);

@@ -178,6 +178,8 @@ static void set_up(struct request *request)
     CURL *easy = request->easy;
 
     set_number(easy, CURLOPT_NOSIGNAL, 1);
+    /* For link-local names: do not wait for libcurl's resolver thread when a request times out. */
+    set_number(easy, CURLOPT_QUICK_EXIT, 1);
     set_number(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
     set_number(easy, CURLOPT_FOLLOWLOCATION, 0);
     set_number(easy, CURLOPT_TCP_NODELAY, 1);

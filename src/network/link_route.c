@@ -90,12 +90,12 @@ enum link_lookup link_route_apply(struct link_route *route, struct name_cache *n
                                   bool is_in_url)
 {
     char alias[ALIAS_SIZE];
+    const struct name_entry *entry = route->has_name ? look_up(names, route->host) : NULL;
 
-    if (!route->has_name) {
+    if (entry == NULL || entry->needs_zone) {
         set_rules(route, easy, is_in_url ? NULL : route->address, NULL);
         return LINK_LOOKUP_OK;
     }
-    const struct name_entry *entry = look_up(names, route->host);
     if (entry->addresses[0] == '\0') {
         return entry->is_pending && !entry->has_failed ? LINK_LOOKUP_PENDING : LINK_LOOKUP_FAILED;
     }

@@ -1,7 +1,7 @@
 /* link_route.h -- where a request to a peer connects to.
  *
- * libcurl never looks a peer's name up: it would count the lookup against the request's timeouts, and
- * wait for its resolver thread when they expire. It is given the addresses from a name cache instead.
+ * libcurl counts its own lookups against a request's timeouts, so it is given the addresses from a name
+ * cache. It resolves only link-local names itself, because CURLOPT_RESOLVE cannot carry an IPv6 zone.
  *
  * Thread: the link's.
  */

@@ -40,7 +40,7 @@ _Atomic(const char *) peer_hosts = "\1";
 pthread_mutex_t resolver_gate = PTHREAD_MUTEX_INITIALIZER; /* lookups hang while it is locked */
 atomic_uint lookups_count;
 
-static uint32_t resolve(const char *name, struct target_address *ret, uint32_t max)
+uint32_t mock_resolve(const char *name, struct target_address *ret, uint32_t max)
 {
     const char *hosts = strcmp(name, "peer.test") == 0 ? atomic_load(&peer_hosts) : "";
     uint32_t count = 0;
@@ -48,6 +48,10 @@ static uint32_t resolve(const char *name, struct target_address *ret, uint32_t m
     atomic_fetch_add(&lookups_count, 1);
     (void)pthread_mutex_lock(&resolver_gate);
     (void)pthread_mutex_unlock(&resolver_gate);
+    if (strcmp(name, LINK_LOCAL_HOST) == 0) {
+        ret[0] = (struct target_address){{0xfe, 0x80, [15] = 1}};
+        return 1;
+    }
     for (; hosts[count] != '\0' && count < max; count++) {
         ret[count] = (struct target_address){{[10] = 0xff, 0xff, 127, 0, 0, (uint8_t)hosts[count]}};
     }
@@ -90,7 +94,7 @@ void open_with(uint32_t requests_max)
 {
     const struct link_options options = {.on_result = on_result,
                                          .context = &results,
-                                         .resolve = resolve,
+                                         .resolve = mock_resolve,
                                          .connect_timeout_ms = TIMEOUT_MS,
                                          .requests_max = requests_max,
                                          .answer_size_max = ANSWER_SIZE_MAX};

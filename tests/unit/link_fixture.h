@@ -21,6 +21,9 @@ enum {
     OUTAGE_MS = 600 * 1000,
 };
 
+/* The mock resolver gives this host a link-local address. To libcurl it is 127.0.0.1. */
+#define LINK_LOCAL_HOST "127.1"
+
 struct result {
     struct link_result is;
     char text[TEXT_MAX]; /* the start of the body */
@@ -36,6 +39,7 @@ extern _Atomic(const char *) peer_hosts;
 extern pthread_mutex_t resolver_gate;
 extern atomic_uint lookups_count;
 
+uint32_t mock_resolve(const char *name, struct target_address *ret, uint32_t max);
 void hold_time(void);
 void post_text(enum link_class class, const char *path, const char *text, uint64_t cookie);
 void on_result(void *context, const struct link_result *result);

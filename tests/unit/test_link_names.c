@@ -77,6 +77,13 @@ START_TEST(every_address_of_a_name_is_tried)
 }
 END_TEST
 
+START_TEST(a_link_local_name_is_left_to_libcurl)
+{
+    ck_assert_int_eq(ask_host(LINK_LOCAL_HOST).status, RK_OK);
+    ck_assert_uint_ge(atomic_load(&lookups_count), 1);
+}
+END_TEST
+
 /* A failed request triggers a lookup long before the regular refresh. */
 START_TEST(a_name_is_found_at_its_new_address)
 {
@@ -176,6 +183,7 @@ TEST_SUITE(link_names)
     tcase_add_test(tcase, names_are_resolved_and_their_connections_kept);
     tcase_add_test(tcase, localhost_needs_no_resolver);
     tcase_add_test(tcase, every_address_of_a_name_is_tried);
+    tcase_add_test(tcase, a_link_local_name_is_left_to_libcurl);
     tcase_add_test(tcase, a_name_is_found_at_its_new_address);
     tcase_add_test(tcase, a_connection_to_a_former_address_is_not_reused);
     tcase_add_test(tcase, a_lookup_outlasts_the_request_that_started_it);
