@@ -80,5 +80,11 @@ TEST_SUITE(descriptors)
     tcase_add_loop_test(tcase, shares_fit_into_what_is_allowed, 0, 3);
     tcase_add_test(tcase, whole_limit_gives_all_that_is_configured);
     tcase_add_test(tcase, more_than_configured_is_given_to_nobody);
+}
+
+/* The tag lets a run under qemu-user, which has no seccomp, exclude this suite. */
+TEST_SUITE(descriptors_seccomp)
+{
+    tcase_set_tags(tcase, "seccomp");
     tcase_add_test(tcase, node_starts_where_it_may_not_ask_for_its_limit);
 }

@@ -305,6 +305,12 @@ START_TEST(lines_are_whole_where_writes_do_not_wait)
 }
 END_TEST
 
+/* qemu-user reports a fatal signal on stderr, and would block there. */
+static void stderr_close(void)
+{
+    (void)close(STDERR_FILENO);
+}
+
 /* Nobody reads: the crash happens all the same. */
 START_TEST(failed_assertion_does_not_wait_for_a_reader)
 {
@@ -312,6 +318,7 @@ START_TEST(failed_assertion_does_not_wait_for_a_reader)
     for (unsigned i = 0; i < FLOOD_COUNT; i++) {
         rk_log(RK_LOG_INFO, "s", "flood", RK_U64("i", i), RK_END);
     }
+    rk_assert_set_hook(stderr_close);
     RK_ASSERT(line[0] != '\0');
 }
 END_TEST
