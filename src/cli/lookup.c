@@ -70,10 +70,11 @@ void lookup_start(const char *url)
     }
 }
 
-static int remaining_wait_ms(const struct name_entry *entry)
+static int remaining_wait_ms(const struct name_entry *entry, uint64_t deadline_ms)
 {
     const bool is_first = entry->addresses[0] == '\0' && !entry->has_failed;
-    const uint64_t until_ms = entry->started_ms + (is_first ? FIRST_WAIT_MS : REFRESH_WAIT_MS);
+    const uint64_t limit_ms = entry->started_ms + (is_first ? FIRST_WAIT_MS : REFRESH_WAIT_MS);
+    const uint64_t until_ms = limit_ms < deadline_ms ? limit_ms : deadline_ms;
     const uint64_t now_ms = rk_monotonic_ms();
 
     return entry->is_pending && now_ms < until_ms ? (int)(until_ms - now_ms) : 0;
@@ -92,8 +93,9 @@ static bool await_result(const int interrupts[CLIENT_INTERRUPTS_MAX], int timeou
     return poll(watched, count, timeout_ms) <= 0 || watched[0].revents != 0;
 }
 
-CURLcode lookup_wait(const char *url, const int interrupts[CLIENT_INTERRUPTS_MAX],
-                     struct curl_slist **ret, char error[CURL_ERROR_SIZE])
+CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
+                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct curl_slist **ret,
+                     char error[CURL_ERROR_SIZE])
 {
     struct endpoint endpoint;
     char rule[sizeof endpoint + NAME_ADDRESSES_SIZE];
@@ -103,7 +105,8 @@ CURLcode lookup_wait(const char *url, const int interrupts[CLIENT_INTERRUPTS_MAX
         return CURLE_OK;
     }
     const struct name_entry *entry = current_entry(endpoint.host, REFRESH_MS);
-    for (int wait_ms = remaining_wait_ms(entry); wait_ms > 0; wait_ms = remaining_wait_ms(entry)) {
+    for (int wait_ms = remaining_wait_ms(entry, deadline_ms); wait_ms > 0;
+         wait_ms = remaining_wait_ms(entry, deadline_ms)) {
         if (!await_result(interrupts, wait_ms)) {
             return CURLE_ABORTED_BY_CALLBACK;
         }

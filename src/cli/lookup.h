@@ -1,4 +1,4 @@
-/* lookup.h -- host name lookups, outside the timeouts of requests.
+/* lookup.h -- host name lookups, outside the connect timeout.
  *
  * A request waits up to 10 s for the first lookup of a name and up to 100 ms for a later one. It then uses
  * the last known addresses, so a lock or a registration survives a resolver outage.
@@ -16,9 +16,10 @@
 void lookup_start(const char *url);
 
 /* Resolves the host of `url` and stores the value for CURLOPT_RESOLVE in *ret. The value may be NULL;
- * the caller frees it.
+ * the caller frees it. Does not wait beyond `deadline_ms`, a time of rk_monotonic_ms().
  * Errors: CURLE_COULDNT_RESOLVE_HOST, explained in `error`; CURLE_ABORTED_BY_CALLBACK (interrupted). */
-CURLcode lookup_wait(const char *url, const int interrupts[CLIENT_INTERRUPTS_MAX],
-                     struct curl_slist **ret, char error[CURL_ERROR_SIZE]);
+CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
+                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct curl_slist **ret,
+                     char error[CURL_ERROR_SIZE]);
 
 #endif

@@ -161,11 +161,18 @@ CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
                       const int interrupts[CLIENT_INTERRUPTS_MAX])
 {
     struct client_response *response = transfer->response;
+    const uint32_t timeout_ms = transfer->request->timeout_ms; /* 0: none */
+    const uint64_t deadline_ms = timeout_ms > 0 ? rk_monotonic_ms() + timeout_ms : UINT64_MAX;
     const CURLcode code =
-        lookup_wait(response->node, interrupts, &transfer->resolve, response->error);
+        lookup_wait(response->node, deadline_ms, interrupts, &transfer->resolve, response->error);
 
     if (code != CURLE_OK) {
         return code;
+    }
+    if (timeout_ms > 0) {
+        const uint64_t now_ms = rk_monotonic_ms();
+        curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS,
+                         now_ms < deadline_ms ? (long)(deadline_ms - now_ms) : 1L);
     }
     curl_easy_setopt(transfer->easy, CURLOPT_RESOLVE, transfer->resolve);
     curl_multi_add_handle(multi, transfer->easy);

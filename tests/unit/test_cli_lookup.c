@@ -1,6 +1,7 @@
 /* Name lookups of the command line, with the mock resolver and the clock of the link's tests. */
 #include <string.h>
 
+#include "base/clock.h"
 #include "cli/lookup.h"
 #include "link_fixture.h"
 #include "support/run.h"
@@ -12,13 +13,15 @@ uint32_t __wrap_resolver_system(const char *name, struct target_address *ret, ui
     return mock_resolve(strcmp(name, "peer.local") == 0 ? LINK_LOCAL_HOST : name, ret, max);
 }
 
+static uint64_t deadline_ms = UINT64_MAX;
+
 static void expect(const char *url, CURLcode code, const char *rule)
 {
     static const int no_interrupts[CLIENT_INTERRUPTS_MAX];
     char error[CURL_ERROR_SIZE];
     struct curl_slist *rules = NULL;
 
-    ck_assert_int_eq(lookup_wait(url, no_interrupts, &rules, error), code);
+    ck_assert_int_eq(lookup_wait(url, deadline_ms, no_interrupts, &rules, error), code);
     ck_assert_str_eq(rules != NULL ? rules->data : "", rule);
     curl_slist_free_all(rules);
 }
@@ -61,6 +64,9 @@ START_TEST(waits_for_a_hanging_resolver_are_bounded)
     lookup_start("http://none.test");
     advance_time(100);
     expect("http://peer.test", CURLE_OK, "peer.test:80:127.0.0.1");
+    deadline_ms = rk_monotonic_ms();
+    expect("http://none.test", CURLE_COULDNT_RESOLVE_HOST, "");
+    deadline_ms = UINT64_MAX;
     advance_time(9900);
     expect("http://none.test", CURLE_COULDNT_RESOLVE_HOST, "");
     ck_assert_int_eq(pthread_mutex_unlock(&resolver_gate), 0);
