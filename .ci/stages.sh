@@ -128,9 +128,11 @@ stage_clang() {
 }
 
 # The repository checks do not depend on the build, and one small world runs all the code of the search.
+# Sorting starts the simulators, which take longest, before the unit tests.
 stage_asan() {
     asan_build check TESTS= || return 1
-    RK_WORLDS=1 make_tests check -j$((2 * jobs)) TESTS="\$(check_PROGRAMS) \$(filter tests/%,\$(dist_check_SCRIPTS))"
+    RK_WORLDS=1 make_tests check -j$((2 * jobs)) \
+        TESTS="\$(sort \$(check_PROGRAMS) \$(filter tests/%,\$(dist_check_SCRIPTS)))"
     make_tests check-integration JOBS=$sanitized_jobs \
         ONLY="\$(filter-out ${asan_omitted_runs[*]},\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
 }
