@@ -9,6 +9,7 @@
 static uint32_t refusals_left;
 static unsigned forced_status;
 
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker prescribes the names */
 __typeof__(MHD_queue_response) __real_MHD_queue_response, __wrap_MHD_queue_response;
 
 enum MHD_Result __wrap_MHD_queue_response(struct MHD_Connection *connection, unsigned status,
