@@ -25,25 +25,6 @@ static bool admit(struct http_connection *connection)
     return false;
 }
 
-void http_greeting_begin(struct http_server *server, int socket)
-{
-    struct http_connection *connection = rk_heap_zalloc(1, sizeof *connection);
-
-    connection->server = server;
-    connection->is_greeting = true;
-    connection->socket_id = http_socket_id(socket);
-    http_caller_of(socket, connection->peer);
-    connection->awaits_proxy_header =
-        rk_networks_have(&server->options.trusted_proxies, connection->peer);
-    http_watch_init(&connection->watch, socket);
-    http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
-    http_hangups_add_peeker(&server->hangups, socket, connection);
-    server->counts.connections++;
-    if (!connection->awaits_proxy_header) {
-        (void)admit(connection);
-    }
-}
-
 static void greeting_end(struct http_connection *connection)
 {
     connection->is_greeting = false;
@@ -133,13 +114,16 @@ static void hand_over(struct http_connection *connection, bool is_tls)
     struct http_server *server = connection->server;
     const int socket = connection->watch.socket;
 
+    if (connection->is_greeting) {
+        greeting_end(connection);
+    }
     connection->shard = http_shards_find_room(server->shards, is_tls);
     if (connection->shard == NULL) {
         server->counts.refused++;
-        http_linger_end(connection);
+        (void)close(socket);
+        http_server_end_connection(connection);
         return;
     }
-    greeting_end(connection);
     connection->shard->connections_count++;
     connection->is_starting = true;
     connection->next_starting = server->starting;
@@ -187,5 +171,30 @@ void http_greeting_go_on(struct http_connection *connection)
     } else if (first == TLS_FIRST_RECORD) {
         restart_deadline(connection);
         hand_over(connection, true);
+    }
+}
+
+void http_greeting_begin(struct http_server *server, int socket)
+{
+    struct http_connection *connection = rk_heap_zalloc(1, sizeof *connection);
+
+    connection->server = server;
+    connection->socket_id = http_socket_id(socket);
+    http_caller_of(socket, connection->peer);
+    connection->awaits_proxy_header =
+        rk_networks_have(&server->options.trusted_proxies, connection->peer);
+    http_watch_init(&connection->watch, socket);
+    http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
+    server->counts.connections++;
+    /* On a busy node the request has usually arrived already, and watching the socket can be skipped. */
+    if (!connection->awaits_proxy_header && server->options.quotas == NULL &&
+        tls_first_bytes_peek(socket) == TLS_FIRST_PLAIN) {
+        hand_over(connection, false);
+        return;
+    }
+    connection->is_greeting = true;
+    http_hangups_add_peeker(&server->hangups, socket, connection);
+    if (!connection->awaits_proxy_header) {
+        (void)admit(connection);
     }
 }
