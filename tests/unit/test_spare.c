@@ -96,12 +96,13 @@ START_TEST(process_that_may_not_grow_keeps_its_memory_and_goes_on)
     rk_heap_tune();
     rk_heap_free(rk_heap_alloc(MIB));
     if (mallinfo2().arena > 0) { /* else it is a sanitizer's heap, which needs far more */
+        const uint32_t threads_before = threads_count(); /* qemu-user has one of its own */
         ck_assert_int_eq(setrlimit(RLIMIT_AS, &little), 0);
         spare_give_back(1024 * (uint64_t)MIB);
-        while (threads_count() > 1 && rk_monotonic_ms() < until_ms) {
+        while (threads_count() > threads_before && rk_monotonic_ms() < until_ms) {
             (void)poll(NULL, 0, 1);
         }
-        ck_assert_uint_eq(threads_count(), 1);
+        ck_assert_uint_eq(threads_count(), threads_before);
     }
 }
 END_TEST
