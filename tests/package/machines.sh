@@ -60,7 +60,7 @@ cluster_is_simulated_with_tls() {
 }
 
 http_tests_pass() {
-    inside builder "${APT[@]}" install python3 openssl
+    inside builder "${APT[@]}" install python3 openssl iproute2
     inside --offline builder make -s -C /source/build -j"$(nproc)" check-http
 }
 
