@@ -306,9 +306,9 @@ START_TEST(lines_are_whole_where_writes_do_not_wait)
 END_TEST
 
 /* qemu-user reports a fatal signal on stderr, and would block there. */
-static void stderr_close(void)
+static void stderr_unblock(void)
 {
-    (void)close(STDERR_FILENO);
+    (void)fcntl(STDERR_FILENO, F_SETFL, O_NONBLOCK);
 }
 
 /* Nobody reads: the crash happens all the same. */
@@ -318,7 +318,7 @@ START_TEST(failed_assertion_does_not_wait_for_a_reader)
     for (unsigned i = 0; i < FLOOD_COUNT; i++) {
         rk_log(RK_LOG_INFO, "s", "flood", RK_U64("i", i), RK_END);
     }
-    rk_assert_set_hook(stderr_close);
+    rk_assert_set_hook(stderr_unblock);
     RK_ASSERT(line[0] != '\0');
 }
 END_TEST
