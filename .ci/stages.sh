@@ -9,7 +9,8 @@ jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
 
 # Unit tests of code that uses threads.
-tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests tests/unit/test_snap_thread)
+tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests
+    tests/unit/test_{snap_thread,node_reads,node_heal})
 
 # Integration tests in which all threads of a node interact.
 tsan_runs=(
@@ -18,6 +19,7 @@ tsan_runs=(
     blocking_reads_wake_at_every_node watch_stream_misses_nothing locks_outlive_a_killed_leader
     idle_connections_cost_nobody deposed_leader_under_lease_gives_no_old_value memory_stays_flat
     members_run_checks metrics_follow_the_node tls_comes_without_a_failed_write tokens_guard_a_cluster
+    busy_poll_rests
 )
 
 # Integration tests whose code already runs under AddressSanitizer in another test or in the simulator.
@@ -76,6 +78,7 @@ make_tests() {
     local status=0
     tests_forget .
     quietly "$1.log" make -s -k "$@" || status=1
+    grep '^SKIP' "$1.log"
     tests_count . | counts_report $status | counts_in >>"$counts"
 }
 
@@ -83,7 +86,7 @@ make_tests() {
 make_reporting() {
     local status=0
     quietly "$1.log" make -s "$@" || status=1
-    grep -i '^skip' "$1.log"
+    grep -iE '^skip|[1-9][0-9]* skipped\)' "$1.log"
     counts_in "$1.log" | tail -n 1 | counts_report $status | counts_in >>"$counts"
 }
 

@@ -37,9 +37,11 @@ tests_forget .
 say "make $target"
 # Many tests wait for timers, so two run on each core.
 quietly check.log make -s -k -j$((2 * $(cores))) $target || status=1
+grep '^SKIP' check.log || true
 if [ $target = check ] && [ -z "${SKIP_INTEGRATION:-}" ]; then
     say "make check-integration"
     quietly integration.log make -s check-integration || status=1
+    grep '^SKIP' integration.log || true
 fi
 say "$(($(date +%s) - started)) s"
 tests_count . | counts_report $status

@@ -2,7 +2,7 @@
  *
  * Usage: fuzz_NAME [FILE|DIRECTORY]...   default: $srcdir/tests/fuzz/corpus/NAME
  * Each file is tried as it is, cut short, and with bytes changed by a fixed seed, so that every
- * `make check` (and its sanitizers) sees the same damaged inputs. An empty corpus fails.
+ * `make check` sees the same damaged inputs. An empty corpus fails.
  */
 #include <dirent.h>
 #include <stdio.h>

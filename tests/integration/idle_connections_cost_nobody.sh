@@ -30,7 +30,7 @@ CHILDREN+=("$idle")
 # shellcheck disable=SC2317 # wait_for calls it
 are_open() {
     kill -0 "$idle" 2>/dev/null || fail "idle.py: $(cat "$WORK/idle")"
-    grep -qs open "$WORK/idle"
+    grep -qsx "$count open" "$WORK/idle"
 }
 wait_for 20 "$count connections are open" are_open
 note "$count idle connections: $((($(memory) - memory_before) * 1024 / count)) bytes of memory each"

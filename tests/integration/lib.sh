@@ -521,22 +521,14 @@ log_comes_to_say() {
 
 # -- load --
 
-# kvload_start PREFIX ARGUMENT...: writes in the background, and records each outcome in WORK/PREFIX.acks.
-kvload_start() {
-    "$KVLOAD" write --prefix "$1" --out "$WORK/$1.acks" "${@:2}" >"$WORK/$1.load" 2>&1 {PAUSE_FD}>&- &
+# writers_start PREFIX CLIENTS PAUSE_MS [URLS]: writes in the background until writers_stop, and records each outcome
+# in WORK/PREFIX.acks. Each client pauses after each write.
+writers_start() {
+    "$KVLOAD" write --prefix "$1" --out "$WORK/$1.acks" --nodes "${4:-$(urls)}" --seconds 3600 --clients "$2" \
+        --pause-ms "$3" >"$WORK/$1.load" 2>&1 {PAUSE_FD}>&- &
     LOAD_PID=$!
     CHILDREN+=("$LOAD_PID")
     wait_for 10 "the load's first acknowledgement" grep -qs ' acknowledged$' "$WORK/$1.acks"
-}
-
-# load_start SECONDS CLIENTS PREFIX: writes at full speed for a fixed time; load_wait waits for the end.
-load_start() {
-    kvload_start "$3" --nodes "$(urls)" --seconds "$1" --clients "$2"
-}
-
-# writers_start PREFIX CLIENTS PAUSE_MS [URLS]: writes until writers_stop. Each client pauses after each write.
-writers_start() {
-    kvload_start "$1" --nodes "${4:-$(urls)}" --seconds 3600 --clients "$2" --pause-ms "$3"
 }
 
 # writers_advance PREFIX COUNT: waits until COUNT more writes are acknowledged.

@@ -14,7 +14,7 @@ step() {
     [ $? -eq 0 ] || result=FAIL
     counts=$(grep -xE '[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped' "$log" | tail -n 1)
     echo "$result $1, $((SECONDS - since)) s${counts:+ ($counts)}" | tee -a "$RESULTS"
-    [ $result = ok ] || tail -n 100 "$log" | cut -c 1-300 | sed 's/^/    /'
+    [ $result = ok ] || tail -n 100 "$log" | cut -c 1-300 | sed 's/^/  | /'
 }
 
 # `set -e` does not look at a command behind `!`.
