@@ -483,8 +483,8 @@ void http_server_free(struct http_server *server)
         return;
     }
     RK_ASSERT(server->counts.suspended == 0);
-    http_shards_free(server->shards);
     http_greeting_drop_starting(server);
+    http_shards_free(server->shards);
     http_linger_end_all(server);
     RK_ASSERT(server->counts.connections == 0);
     http_hangups_close(&server->hangups);

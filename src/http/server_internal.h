@@ -73,7 +73,8 @@ void http_greeting_go_on(struct http_connection *connection); /* more has come *
 /* Returns the connection that was added to a daemon with this socket, or NULL. The library may report a
  * connection while it is being added or during its next run. */
 struct http_connection *http_greeting_take_starting(struct http_server *server, int socket);
-/* Frees the connections that the library has closed without reporting them. Call it after a run. */
+/* Frees the connections that the library has not reported; it closes their sockets. Call it after a run, and
+ * before the shards are freed. */
 void http_greeting_drop_starting(struct http_server *server);
 
 /* admission.c */

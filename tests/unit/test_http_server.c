@@ -1,6 +1,8 @@
 /* What an HTTP server serves, how many at a time, and how it ends. Section numbers are those of the
  * parser seam (pitfall F6). */
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "http/compat.h"
 #include "http/shards.h"
@@ -355,6 +357,22 @@ START_TEST(connection_past_the_limit_is_closed)
 }
 END_TEST
 
+/* libmicrohttpd 1.0 reports a new connection only in its next run. */
+START_TEST(freeing_the_server_closes_a_connection_added_since_the_last_run)
+{
+    int ends[2];
+
+    fixture_open(&fixture);
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    ck_assert_int_eq(send(ends[0], "G", 1, 0), 1);
+    ck_assert_int_eq(http_server_add(fixture.server, ends[1]), RK_OK);
+    http_server_free(fixture.server);
+    fixture.server = NULL;
+    ck_assert_int_eq(send(ends[0], "E", 1, MSG_NOSIGNAL), -1);
+    ck_assert_int_eq(close(ends[0]), 0);
+}
+END_TEST
+
 enum { CLIENTS_COUNT = HTTP_SHARD_CONNECTIONS_MAX + 40 };
 
 /* More than libmicrohttpd asks epoll for at a time (128), and more than one daemon holds. */
@@ -530,6 +548,7 @@ TEST_SUITE(http_server)
     tcase_add_test(tcase, stream_is_sent_whole_and_closed_once);
     tcase_add_test(tcase, stream_to_http_1_0_ends_with_the_connection);
     tcase_add_test(tcase, connection_past_the_limit_is_closed);
+    tcase_add_test(tcase, freeing_the_server_closes_a_connection_added_since_the_last_run);
     tcase_add_test(tcase, many_connections_are_all_answered);
     tcase_add_test(tcase, completions_reach_every_daemon);
     tcase_add_test(tcase, draining_answers_a_kept_connection_once_more);
