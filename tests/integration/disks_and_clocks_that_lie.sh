@@ -16,8 +16,8 @@ shim() {
 import struct, sys
 path, seconds = sys.argv[1], [int(float(text) * 1000000) for text in sys.argv[2:]]
 with open(path, "r+b") as file:
-    used = 1 - struct.unpack("<Q", file.read(8))[0]
-    file.seek(8 + used * 40)
+    used = struct.unpack("<Q", file.read(8))[0] + 1
+    file.seek(8 + used % 2 * 40)
     file.write(struct.pack("<5q", seconds[0], seconds[1], 0, 0, seconds[2]))
     file.flush()
     file.seek(0)
@@ -91,9 +91,12 @@ shim "$FOLLOWER" 0 600 0 # a machine that slept: it asks before it disturbs
 put 1 slept 4
 level
 leader_wait
-shim "$LEADER" 0 600 0
+slept=$LEADER
+shim "$slept" 0 600 0
 put 1 leader-slept 5
 level
+shim "$slept" 0 599.5 0 # the shim must stop a monotonic clock instead of setting it back
+wait_for 10 "the node whose clock stood still responds" get_is "$slept" leader-slept 5
 for key in before:1 during:2 wall:3 slept:4 leader-slept:5; do
     expect_get 1 "${key%:*}" "${key#*:}"
 done

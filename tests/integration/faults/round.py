@@ -226,9 +226,9 @@ class Round:
                     happened["snapshots " + what] = (happened.get("snapshots " + what, 0) +
                                                      text.count(b"sub=snapshot event=%s" %
                                                                 what.encode()))
-                for report in REPORTS:
-                    if report in text:
-                        return "%s says: %s" % (place.name, report.decode())
+                for line in text.splitlines():
+                    if any(report in line for report in REPORTS):
+                        return "%s says: %s" % (place.name, line.decode(errors="replace"))
         return None
 
 

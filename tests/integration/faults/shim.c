@@ -14,7 +14,12 @@
 
 #include "shim.h"
 
-enum { MILLION = 1000000, WAIT_STEP_US = 5000, WALL_SECONDS_MIN = 1000000000 };
+enum {
+    MILLION = 1000000,
+    BILLION = 1000000000,
+    WAIT_STEP_US = 5000,
+    WALL_SECONDS_MIN = 1000000000
+};
 
 int fsync(int fd);
 int fdatasync(int fd);
@@ -34,9 +39,17 @@ __attribute__((constructor)) static void shim_open(void)
     control = mapped != MAP_FAILED ? mapped : NULL;
 }
 
+/* Reads again if the runner switched meanwhile, because it may be overwriting the setting just copied. */
 static struct shim_setting setting(void)
 {
-    return control->settings[atomic_load(&control->used) & 1];
+    for (;;) {
+        const uint64_t used = atomic_load(&control->used);
+        const struct shim_setting copy = control->settings[used & 1];
+        atomic_thread_fence(memory_order_acquire);
+        if (atomic_load(&control->used) == used) {
+            return copy;
+        }
+    }
 }
 
 static int64_t true_us(clockid_t clock)
@@ -54,23 +67,37 @@ static int64_t steady_ahead_us(void)
     return now.steady_us + (true_us(CLOCK_MONOTONIC) - now.since_us) * now.rate_ppm / MILLION;
 }
 
+static bool is_monotonic(clockid_t clock)
+{
+    return clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE ||
+           clock == CLOCK_MONOTONIC_RAW || clock == CLOCK_BOOTTIME;
+}
+
 static int64_t ahead_us(clockid_t clock)
 {
     if (control == NULL) {
         return 0;
     }
-    switch (clock) {
-    case CLOCK_REALTIME:
-    case CLOCK_REALTIME_COARSE:
+    if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) {
         return setting().wall_us;
-    case CLOCK_MONOTONIC:
-    case CLOCK_MONOTONIC_COARSE:
-    case CLOCK_MONOTONIC_RAW:
-    case CLOCK_BOOTTIME:
-        return steady_ahead_us();
-    default:
-        return 0; /* CPU time */
     }
+    return is_monotonic(clock) ? steady_ahead_us() : 0; /* CPU time is not changed */
+}
+
+/* The kernel's monotonic clocks never go back, and a node asserts that. The computed time can go back if the
+ * runner is preempted while it lowers the rate, or the node between two readings of the true clock. */
+static void keep_monotonic(clockid_t clock, struct timespec *now)
+{
+    static _Atomic int64_t latest_ns[CLOCK_BOOTTIME + 1];
+    const int64_t now_ns = (int64_t)now->tv_sec * BILLION + now->tv_nsec;
+    int64_t seen_ns = atomic_load(&latest_ns[clock]);
+
+    while (seen_ns < now_ns) {
+        if (atomic_compare_exchange_weak(&latest_ns[clock], &seen_ns, now_ns)) {
+            return;
+        }
+    }
+    *now = (struct timespec){.tv_sec = seen_ns / BILLION, .tv_nsec = seen_ns % BILLION};
 }
 
 static void add_us(struct timespec *time, int64_t us)
@@ -95,6 +122,9 @@ int clock_gettime(clockid_t clock, struct timespec *now)
 
     if (failed == 0) {
         add_us(now, ahead_us(clock));
+        if (is_monotonic(clock)) {
+            keep_monotonic(clock, now);
+        }
     }
     return (int)failed;
 }

@@ -15,7 +15,7 @@ struct shim_setting {
 };
 
 struct shim_control {
-    _Atomic uint64_t used; /* which of the two settings holds: 0 or 1 */
+    _Atomic uint64_t used; /* counts the switches; settings[used & 1] holds */
     struct shim_setting settings[2];
 };
 

@@ -5,6 +5,7 @@ nothing here is seen outside, and all of it goes with the process. The process i
 bridge 10.9.0.254 with a port for each place; place I is a namespace with the address 10.9.0.I,
 where one node can run.
 """
+import ctypes
 import http.client
 import json
 import mmap
@@ -58,29 +59,34 @@ class Shim:
             file.write(bytes(8 + 2 * SETTING.size))
         with open(path, "r+b") as file:
             self.map = mmap.mmap(file.fileno(), 0)
+        self.lock = threading.Lock()  # each fault has its own thread
         self.used = 0
         self.setting = [0, 0, 0, 0, 0]
 
     def _apply(self):
-        self.used ^= 1
-        SETTING.pack_into(self.map, 8 + self.used * SETTING.size, *self.setting)
-        struct.pack_into("<Q", self.map, 0, self.used)
+        self.used += 1
+        SETTING.pack_into(self.map, 8 + self.used % 2 * SETTING.size, *self.setting)
+        # Not pack_into(): it clears the field first, and a node could read the other setting.
+        ctypes.c_uint64.from_buffer(self.map).value = self.used
 
     def steady(self, jump_us, rate_ppm):
         """MONOTONIC and BOOTTIME jump ahead, and from then on gain `rate_ppm`."""
-        wall, steady_us, since_us, rate, sync = self.setting
-        at_us = int(now() * 1000000)
-        gained_us = (at_us - since_us) * rate // 1000000 if rate else 0
-        self.setting = [wall, steady_us + gained_us + jump_us, at_us, rate_ppm, sync]
-        self._apply()
+        with self.lock:
+            wall, steady_us, since_us, rate, sync = self.setting
+            at_us = int(now() * 1000000)
+            gained_us = (at_us - since_us) * rate // 1000000 if rate else 0
+            self.setting = [wall, steady_us + gained_us + jump_us, at_us, rate_ppm, sync]
+            self._apply()
 
     def wall(self, ahead_us):
-        self.setting[0] = ahead_us
-        self._apply()
+        with self.lock:
+            self.setting[0] = ahead_us
+            self._apply()
 
     def sync_wait(self, wait_us):
-        self.setting[4] = wait_us
-        self._apply()
+        with self.lock:
+            self.setting[4] = wait_us
+            self._apply()
 
 
 class Place:
