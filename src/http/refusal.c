@@ -36,7 +36,7 @@ enum MHD_Result http_refuse(struct http_exchange *exchange, uint32_t status, con
     refusal_init(exchange, status, text, &response);
     exchange->connection->is_cut_short = closes;
     exchange->answer = http_answer_new(&response, closes || server->is_draining);
-    return http_server_send(exchange) ? MHD_YES : MHD_NO;
+    return http_server_send(exchange);
 }
 
 struct http_answer *http_refuse_answer(struct http_exchange *exchange, struct http_answer *answer)

@@ -78,7 +78,7 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
                                        : http_answer_new(response, closes));
 }
 
-bool http_server_send(struct http_exchange *exchange)
+enum MHD_Result http_server_send(struct http_exchange *exchange)
 {
     struct http_connection *connection = exchange->connection;
     struct http_server *server = connection->server;
@@ -91,12 +91,7 @@ bool http_server_send(struct http_exchange *exchange)
         http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_ANSWER, server->now_ms);
         connection->watch.is_bulk = answer->is_bulk;
     }
-    return MHD_queue_response(connection->mhd, answer->status, answer->mhd) == MHD_YES;
-}
-
-static enum MHD_Result answer_queue(struct http_exchange *exchange)
-{
-    return http_server_send(exchange) ? MHD_YES : MHD_NO;
+    return MHD_queue_response(connection->mhd, answer->status, answer->mhd);
 }
 
 /* ---- requests ---- */
@@ -233,7 +228,7 @@ static enum MHD_Result on_whole(struct http_exchange *exchange)
         return MHD_YES;
     }
     RK_ASSERT(exchange->state == EXCHANGE_ANSWERED);
-    return answer_queue(exchange);
+    return http_server_send(exchange);
 }
 
 /* ---- what libmicrohttpd calls ---- */
@@ -298,7 +293,7 @@ static enum MHD_Result on_progress(void *context, struct MHD_Connection *mhd, co
         return on_head(exchange, method, version);
     }
     if (exchange->state == EXCHANGE_ANSWERED || exchange->state == EXCHANGE_SENDING) {
-        return answer_queue(exchange);
+        return http_server_send(exchange);
     }
     if (exchange->state == EXCHANGE_CUT_OFF) {
         return MHD_NO;

@@ -31,9 +31,9 @@ struct http_server {
 };
 
 void http_server_run_shards(struct http_server *server); /* and then on_run_end */
-/* Hands an ANSWERED exchange to libmicrohttpd, which may end it at once. Returns false if the library did not
- * accept the response; the next call of the access handler then offers it again. */
-bool http_server_send(struct http_exchange *exchange);
+/* Queues the response of an ANSWERED exchange; libmicrohttpd may end the exchange at once. Only for the access
+ * handler, which returns the result. */
+enum MHD_Result http_server_send(struct http_exchange *exchange);
 void http_server_end_exchange(struct http_exchange *exchange);
 void http_server_end_connection(struct http_connection *connection); /* without an exchange */
 

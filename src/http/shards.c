@@ -197,11 +197,22 @@ static bool has_more_to_do(struct http_shard *shard)
            (shard->busy_count > 0 && shard->is_stirred);
 }
 
+static void daemon_run(struct http_shard *shard)
+{
+    const enum MHD_Result ran = MHD_run(shard->daemon);
+
+    RK_ASSERT(ran == MHD_YES);
+}
+
 static void shard_run(struct http_shard *shard)
 {
     shard->is_stirred = false;
-    const enum MHD_Result ran = MHD_run(shard->daemon);
-    RK_ASSERT(ran == MHD_YES);
+    /* One run queues the responses and the next sends them; they should not wait for another iteration. */
+    if (shard->has_responses_to_queue) {
+        shard->has_responses_to_queue = false;
+        daemon_run(shard);
+    }
+    daemon_run(shard);
     if (has_more_to_do(shard)) {
         http_shard_wake(shard);
     }

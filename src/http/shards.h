@@ -32,10 +32,11 @@ struct http_shard {
     /* Kept by the owner, who hears of them. */
     uint32_t connections_count;
     uint32_t handshakes_count;
-    uint32_t held_count;    /* requests that wait without libmicrohttpd knowing it */
-    uint32_t busy_count;    /* requests that come in or are being answered */
-    uint32_t streams_count; /* of these, answers that are made while they are sent */
-    bool is_stirred;        /* one of them went on since the last run began */
+    uint32_t held_count;         /* requests that wait without libmicrohttpd knowing it */
+    uint32_t busy_count;         /* requests that come in or are being answered */
+    uint32_t streams_count;      /* of these, answers that are made while they are sent */
+    bool is_stirred;             /* one of them went on since the last run began */
+    bool has_responses_to_queue; /* for requests that were held */
 };
 
 struct http_shards_options {
@@ -68,7 +69,7 @@ bool http_shards_hold(const struct http_shards *shards); /* any of them: request
 /* The next http_shards_run() runs all that do. */
 void http_shards_wake_held(struct http_shards *shards);
 
-/* Runs every daemon that has something to do, once. */
+/* Runs every daemon that has something to do. */
 void http_shards_run(struct http_shards *shards);
 
 /* Whether http_shards_run() is wanted again at once. */

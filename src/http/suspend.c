@@ -184,15 +184,16 @@ static void orphan_end(struct http_connection *connection)
     http_server_end_connection(connection);
 }
 
-/* Straight to libmicrohttpd, which sends it in its next run. */
+/* Only the access handler may queue a response for a connection that is not suspended. */
 static void held_answer(struct http_exchange *exchange)
 {
     struct http_connection *connection = exchange->connection;
+    struct http_server *server = connection->server;
 
     hold_end(exchange);
+    http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_NONE, server->now_ms);
+    connection->shard->has_responses_to_queue = true;
     http_shard_wake(connection->shard);
-    /* Queuing outside the access handler saves a run, but it is deprecated and may be refused. */
-    (void)http_server_send(exchange);
 }
 
 static void connection_resume(struct http_connection *connection, enum http_phase phase)
