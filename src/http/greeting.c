@@ -109,6 +109,14 @@ void http_greeting_drop_starting(struct http_server *server)
     }
 }
 
+/* For a connection that neither libmicrohttpd nor the hangup watcher has. */
+static void drop(struct http_connection *connection)
+{
+    connection->server->counts.refused++;
+    (void)close(connection->watch.socket);
+    http_server_end_connection(connection);
+}
+
 static void hand_over(struct http_connection *connection, bool is_tls)
 {
     struct http_server *server = connection->server;
@@ -119,9 +127,7 @@ static void hand_over(struct http_connection *connection, bool is_tls)
     }
     connection->shard = http_shards_find_room(server->shards, is_tls);
     if (connection->shard == NULL) {
-        server->counts.refused++;
-        (void)close(socket);
-        http_server_end_connection(connection);
+        drop(connection);
         return;
     }
     connection->shard->connections_count++;
@@ -192,8 +198,11 @@ void http_greeting_begin(struct http_server *server, int socket)
         hand_over(connection, false);
         return;
     }
+    if (!http_hangups_add_peeker(&server->hangups, socket, connection)) {
+        drop(connection);
+        return;
+    }
     connection->is_greeting = true;
-    http_hangups_add_peeker(&server->hangups, socket, connection);
     if (!connection->awaits_proxy_header) {
         (void)admit(connection);
     }

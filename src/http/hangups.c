@@ -1,5 +1,6 @@
 #include "http/hangups.h"
 
+#include <errno.h>
 #include <stddef.h>
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -22,28 +23,31 @@ void http_hangups_close(struct http_hangups *hangups)
     }
 }
 
-static void add(struct http_hangups *hangups, int socket, uint32_t events, void *tag)
+static bool add(struct http_hangups *hangups, int socket, uint32_t events, void *tag)
 {
     struct epoll_event event = {.events = events, .data = {.ptr = tag}};
 
-    const int failed = epoll_ctl(hangups->epoll, EPOLL_CTL_ADD, socket, &event);
-    RK_ASSERT(failed == 0);
+    if (epoll_ctl(hangups->epoll, EPOLL_CTL_ADD, socket, &event) != 0) {
+        RK_ASSERT(errno == ENOSPC || errno == ENOMEM);
+        return false;
+    }
     hangups->count++;
+    return true;
 }
 
-void http_hangups_add(struct http_hangups *hangups, int socket, void *tag)
+bool http_hangups_add(struct http_hangups *hangups, int socket, void *tag)
 {
-    add(hangups, socket, EPOLLRDHUP | EPOLLONESHOT, tag);
+    return add(hangups, socket, EPOLLRDHUP | EPOLLONESHOT, tag);
 }
 
-void http_hangups_add_reader(struct http_hangups *hangups, int socket, void *tag)
+bool http_hangups_add_reader(struct http_hangups *hangups, int socket, void *tag)
 {
-    add(hangups, socket, EPOLLIN, tag);
+    return add(hangups, socket, EPOLLIN, tag);
 }
 
-void http_hangups_add_peeker(struct http_hangups *hangups, int socket, void *tag)
+bool http_hangups_add_peeker(struct http_hangups *hangups, int socket, void *tag)
 {
-    add(hangups, socket, EPOLLIN | EPOLLET, tag);
+    return add(hangups, socket, EPOLLIN | EPOLLET, tag);
 }
 
 void http_hangups_remove(struct http_hangups *hangups, int socket)

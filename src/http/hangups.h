@@ -7,6 +7,7 @@
 #ifndef RK_HTTP_HANGUPS_H
 #define RK_HTTP_HANGUPS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/status.h"
@@ -20,12 +21,13 @@ struct http_hangups {
 RK_MUST_USE enum rk_status http_hangups_open(struct http_hangups *hangups);
 void http_hangups_close(struct http_hangups *hangups);
 
-/* Looks at `socket` until http_hangups_remove(). It is told once. */
-void http_hangups_add(struct http_hangups *hangups, int socket, void *tag);
+/* Looks at `socket` until http_hangups_remove(). It is told once. Returns false if the kernel is out of
+ * memory or of epoll watches (fs.epoll.max_user_watches). */
+RK_MUST_USE bool http_hangups_add(struct http_hangups *hangups, int socket, void *tag);
 /* The same, told whenever there is something to read, too. */
-void http_hangups_add_reader(struct http_hangups *hangups, int socket, void *tag);
+RK_MUST_USE bool http_hangups_add_reader(struct http_hangups *hangups, int socket, void *tag);
 /* The same, told once of what is new: for bytes that are left unread. */
-void http_hangups_add_peeker(struct http_hangups *hangups, int socket, void *tag);
+RK_MUST_USE bool http_hangups_add_peeker(struct http_hangups *hangups, int socket, void *tag);
 void http_hangups_remove(struct http_hangups *hangups, int socket);
 
 /* Up to `max` tags of sockets that have something to tell; returns how many. */

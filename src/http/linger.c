@@ -53,12 +53,15 @@ bool http_linger_begin(struct http_connection *connection)
     if (kept < 0) {
         return false; /* no descriptors are left */
     }
+    if (!http_hangups_add_reader(&server->hangups, kept, connection)) {
+        (void)close(kept);
+        return false;
+    }
     (void)shutdown(kept, SHUT_WR);
     connection->mhd = NULL;
     connection->watch.socket = kept;
     http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_LINGER, server->now_ms);
     connection->watch.progress = progress;
-    http_hangups_add_reader(&server->hangups, kept, connection);
     return true;
 }
 

@@ -127,8 +127,9 @@ void http_exchange_watch_hangup(struct http_exchange *exchange)
     RK_ASSERT(exchange->state == EXCHANGE_SUSPENDED || exchange->state == EXCHANGE_PAUSED);
     RK_ASSERT(!exchange->is_held && connection->mhd != NULL);
     RK_ASSERT(!connection->is_hangup_watched && connection->server->options.on_hangup != NULL);
-    connection->is_hangup_watched = true;
-    http_hangups_add(&connection->server->hangups, connection->watch.socket, connection);
+    /* If this fails, a client that has gone is noticed when its wait ends. */
+    connection->is_hangup_watched =
+        http_hangups_add(&connection->server->hangups, connection->watch.socket, connection);
 }
 
 static void unwatch_hangup(struct http_connection *connection)
