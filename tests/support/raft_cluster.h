@@ -119,6 +119,7 @@ struct cluster_options {
     uint32_t heartbeat_interval_ms; /* 0: 100 */
     uint32_t append_entries_max;    /* 0: 64 */
     uint32_t inflight_max;          /* 0: 16 */
+    uint32_t append_patience_ms;    /* 0: half the election timeout */
     uint32_t lease_ms;              /* 0: no leases */
     bool no_pre_vote;
     bool no_check_quorum;

@@ -135,6 +135,8 @@ START_TEST(pitfall_109_alone_means_alone_in_both_halves)
     ck_assert(!config_is_alone(&alone, 2));
     ck_assert(!config_is_alone(&growing, 1));
     ck_assert(!config_is_alone(&shrinking, 1));
+    const struct raft_config in_both = config_of(1, 1, 0);
+    ck_assert(config_is_alone(&in_both, 1));
 }
 END_TEST
 

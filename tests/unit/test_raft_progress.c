@@ -141,6 +141,17 @@ START_TEST(even_the_probe_under_way_is_not_refused_below_match)
 }
 END_TEST
 
+/* A large probe is sent in several requests, and later ones can arrive before the first. */
+START_TEST(a_probe_resumes_at_its_earliest_rejected_request)
+{
+    const uint64_t sequence = progress_sent(&progress, 15, 100);
+    progress_refused(&progress, sequence, 11, 10);
+    progress_refused(&progress, sequence, 13, 10);
+    ck_assert(progress_accepted(&progress, sequence, 11, 110));
+    ck_assert_uint_eq(progress.next_index, 12);
+}
+END_TEST
+
 /* Pitfall 41: an append that overtook another is refused; the pipeline starts again behind what is
  * known to match, once. */
 START_TEST(pitfall_41_a_gap_goes_back_to_match_and_no_further)
@@ -297,6 +308,7 @@ TEST_SUITE(raft_progress)
     tcase_add_test(tcase, pitfall_30_a_stale_refusal_never_lowers_next_to_match);
     tcase_add_test(tcase, pitfall_30_a_refusal_of_an_earlier_probe_does_not_answer_the_next);
     tcase_add_test(tcase, even_the_probe_under_way_is_not_refused_below_match);
+    tcase_add_test(tcase, a_probe_resumes_at_its_earliest_rejected_request);
     tcase_add_test(tcase, pitfall_41_a_gap_goes_back_to_match_and_no_further);
     tcase_add_test(tcase, pitfall_40_a_silent_pipeline_is_probed_again);
     tcase_add_test(tcase, an_idle_pipeline_does_not_expire);

@@ -449,6 +449,24 @@ START_TEST(pitfall_40_lost_appends_are_sent_again)
 }
 END_TEST
 
+START_TEST(a_lost_append_is_sent_again_after_the_configured_time)
+{
+    cluster->options.append_patience_ms = 800;
+    puppet_log((const raft_term[]){1}, 1); /* restarts node 1 with that option */
+    puppet_lead();
+    accept(2, 2);
+    ck_assert_int_eq(cluster_propose(cluster, 1, 5), RK_OK);
+    cluster_persist(cluster, 1);
+    clear_flight();
+    const uint64_t lost_ms = cluster->now_ms;
+    while (sent(RAFT_APPEND_REQUEST, 2) == NULL && cluster->now_ms < lost_ms + 2000) {
+        cluster_await_deadline(cluster, 1);
+        confirm(2);
+    }
+    ck_assert_uint_eq(cluster->now_ms - lost_ms, 800);
+}
+END_TEST
+
 START_TEST(a_lost_message_is_sent_again_when_the_peer_answers)
 {
     puppet_lead();
@@ -634,6 +652,7 @@ TEST_SUITE(raft_replication)
     tcase_add_test(tcase, an_answer_makes_room_for_what_waits);
     tcase_add_test(tcase, a_batch_is_one_write_and_one_append_to_each_peer);
     tcase_add_test(tcase, pitfall_40_lost_appends_are_sent_again);
+    tcase_add_test(tcase, a_lost_append_is_sent_again_after_the_configured_time);
     tcase_add_test(tcase, a_lost_message_is_sent_again_when_the_peer_answers);
     tcase_add_test(tcase, heartbeats_are_not_replaced_by_appends);
     tcase_add_test(tcase, pitfall_27_heartbeats_commit_no_more_than_the_peer_acknowledged);
