@@ -8,12 +8,18 @@
 #include "base/assert.h"
 #include "base/heap.h"
 
-enum { EVENTS_PER_RUN_MAX = 64, QUIET_STREAM_RUNS_MAX = 8, KINDS = 2 /* plain and TLS */ };
+enum {
+    EVENTS_PER_RUN_MAX = 64,
+    QUIET_STREAM_RUNS_MAX = 8,
+    WAKES_PER_IDLE_RUN = 6,
+    KINDS = 2, /* plain and TLS */
+};
 
 struct http_shards {
     struct http_shards_options options;
     int epoll; /* over every daemon's own, and wake_fds */
     struct http_shard *awake;
+    uint32_t wakes_count; /* calls of http_shards_wake_held() */
     uint32_t count;
     uint32_t count_max;
     struct http_shard *shards[];
@@ -159,11 +165,16 @@ bool http_shards_hold(const struct http_shards *shards)
     return false;
 }
 
+/* Each run retries every stalled handshake, and GnuTLS derives keys on each retry. A shard without requests
+ * is therefore run less often; arriving bytes still wake it at once. */
 void http_shards_wake_held(struct http_shards *shards)
 {
+    const bool wakes_all = ++shards->wakes_count % WAKES_PER_IDLE_RUN == 0;
+
     for (uint32_t i = 0; i < shards->count; i++) {
-        if (holds(shards->shards[i])) {
-            http_shard_wake(shards->shards[i]);
+        struct http_shard *shard = shards->shards[i];
+        if (holds(shard) && (wakes_all || shard->held_count > 0 || shard->busy_count > 0)) {
+            http_shard_wake(shard);
         }
     }
 }
