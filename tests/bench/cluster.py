@@ -52,10 +52,11 @@ def pause(seconds):
 class Cluster:
     """Nodes n1, n2, ...: those of the start are members, later ones join. `self.leader` is a place."""
 
-    def __init__(self, build, count=3, flags=()):
+    def __init__(self, build, count=3, flags=(), port_offset=0):
         self.build, self.flags = build, list(flags)
+        self.client_port, self.peer_port = CLIENT_PORT + port_offset, PEER_PORT + port_offset
         self.work = tempfile.mkdtemp(prefix="raftkv-bench-")
-        self.initial = ",".join(f"n{i + 1}=127.0.0.1:{PEER_PORT + i}" for i in range(count))
+        self.initial = ",".join(f"n{i + 1}=127.0.0.1:{self.peer_port + i}" for i in range(count))
         self.nodes = []
         for place in range(count):
             self.nodes.append(self.spawn(place, ["--initial-cluster", self.initial]))
@@ -68,18 +69,18 @@ class Cluster:
     def command(self, place, more):
         return ([f"{self.build}/raftkvd", "--node-id", f"n{place + 1}",
                  "--data-dir", f"{self.work}/n{place + 1}",
-                 "--client-listen", f"127.0.0.1:{CLIENT_PORT + place}",
-                 "--peer-listen", f"127.0.0.1:{PEER_PORT + place}", "--log-level", "error"]
+                 "--client-listen", f"127.0.0.1:{self.client_port + place}",
+                 "--peer-listen", f"127.0.0.1:{self.peer_port + place}", "--log-level", "error"]
                 + self.flags + more)
 
     def spawn(self, place, more):
         return subprocess.Popen(self.command(place, more))
 
     def address(self, place):
-        return ("127.0.0.1", CLIENT_PORT + place)
+        return ("127.0.0.1", self.client_port + place)
 
     def url(self, place):
-        return "http://127.0.0.1:%d" % (CLIENT_PORT + place)
+        return "http://127.0.0.1:%d" % (self.client_port + place)
 
     def status(self, place):
         try:

@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""Compares the throughput of two builds, for example a change with the last release.
+
+Each round starts a three-node cluster of each build and drives both leaders with wrk. The two generators
+alternate every 100 ms, so that a slow phase of the machine affects both builds alike. A ratio is the median
+over the rounds.
+"""
+import argparse
+import collections
+import contextlib
+import math
+import re
+import shutil
+import signal
+import statistics
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+from cluster import NODES_MAX, Cluster, ask, pause
+
+SCRIPTS = Path(__file__).parent
+CLIENTS = 64
+SLICE_SECONDS = 0.1
+WARM_UP_SECONDS = 0.4  # covers the TLS handshakes
+Load = collections.namedtuple("Load", "name is_tls script options")
+# Writes come first, because they create the keys that are read.
+LOADS = [
+    Load("put", False, "put.lua", []),
+    Load("get", False, "get.lua", []),
+    Load("get, new connections", False, "get.lua", ["-H", "Connection: close"]),
+    Load("put, TLS", True, "put.lua", []),
+    Load("get, TLS", True, "get.lua", []),
+]
+
+
+class TlsCluster(Cluster):
+    def __init__(self, build: str, certificates: str, port_offset: int) -> None:
+        self.certificates = certificates
+        super().__init__(build, flags=["--client-tls", "accept", "--peer-tls", "require"],
+                         port_offset=port_offset)
+
+    def command(self, place: int, more: list[str]) -> list[str]:
+        name = f"{self.certificates}/n{place + 1}"
+        return super().command(place, more) + ["--tls-ca", f"{self.certificates}/ca.pem",
+                                               "--tls-cert", f"{name}.pem", "--tls-key", f"{name}-key.pem"]
+
+
+def create_certificates(build: str, directory: str) -> None:
+    for words in (["init"], ["cert", *(f"n{i}=127.0.0.1" for i in (1, 2, 3))]):
+        subprocess.run([f"{build}/raftkv", "tls", *words, "--dir", directory],
+                       check=True, capture_output=True)
+
+
+def start_load(cluster: Cluster, load: Load) -> "subprocess.Popen[str]":
+    url = "%s://%s:%d" % ("https" if load.is_tls else "http", *cluster.address(cluster.leader))
+    return subprocess.Popen(["wrk", "-t1", f"-c{CLIENTS}", "-d10m", "-s", str(SCRIPTS / load.script),
+                             *load.options, url], stdout=subprocess.PIPE, text=True)
+
+
+def acknowledged(cluster: Cluster) -> int:
+    metrics = ask("GET", f"{cluster.url(cluster.leader)}/metrics")[1]
+    return sum(map(int, re.findall(rb'requests_total.*"/v1/kv/",code="200"} (\d+)', metrics)))
+
+
+def take_turns(generators: list["subprocess.Popen[str]"], seconds: float) -> list[float]:
+    """Lets one generator run at a time, each for about `seconds` in total. Returns the time of each."""
+    spent = [0.0 for _ in generators]
+    for _ in range(round(seconds / SLICE_SECONDS)):
+        for side, generator in enumerate(generators):
+            began = time.monotonic()
+            generator.send_signal(signal.SIGCONT)
+            pause(SLICE_SECONDS)
+            generator.send_signal(signal.SIGSTOP)
+            spent[side] += time.monotonic() - began
+    return spent
+
+
+def measure(clusters: list[Cluster], load: Load, seconds: int) -> list[float]:
+    """Successful requests per second of each cluster."""
+    with contextlib.ExitStack() as stack:
+        generators = []
+        for cluster in clusters:
+            generators.append(stack.enter_context(start_load(cluster, load)))
+            stack.callback(generators[-1].kill)
+        take_turns(generators, WARM_UP_SECONDS)
+        before = [acknowledged(cluster) for cluster in clusters]
+        spent = take_turns(generators, seconds)
+        counts = [acknowledged(cluster) - first for cluster, first in zip(clusters, before)]
+    if 0 in counts:
+        raise SystemExit(f"{load.name}: no request succeeded")
+    return [count / duration for count, duration in zip(counts, spent)]
+
+
+def run_round(builds: list[str], certificates: str | None, seconds: int) -> dict[str, list[float]]:
+    with contextlib.ExitStack() as stack:
+        clusters = []
+        for side, build in enumerate(builds):
+            offset = side * NODES_MAX // 2
+            clusters.append(TlsCluster(build, certificates, offset) if certificates
+                            else Cluster(build, port_offset=offset))
+            stack.callback(clusters[-1].stop)
+        return {load.name: measure(clusters, load, seconds)
+                for load in LOADS if load.is_tls == bool(certificates)}
+
+
+def median_interval(values: list[float]) -> tuple[float, float]:
+    """A 95 % confidence interval of the median, from order statistics."""
+    ordered = sorted(values)
+    rank = max(0, math.floor(len(ordered) / 2 - 0.98 * math.sqrt(len(ordered)) - 0.5))
+    return ordered[rank], ordered[-1 - rank]
+
+
+def report(ours: dict[str, list[float]], theirs: dict[str, list[float]]) -> None:
+    print("| load | this build /s | baseline /s | ratio | 95 % interval |\n|---|---:|---:|---:|---:|")
+    for name in ours:
+        ratios = [a / b for a, b in zip(ours[name], theirs[name])]
+        low, high = median_interval(ratios)
+        print(f"| {name} | {statistics.median(ours[name]):,.0f} | {statistics.median(theirs[name]):,.0f} "
+              f"| {statistics.median(ratios):.2f} | {low:.2f} to {high:.2f} |")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", help="directory with raftkvd and raftkv")
+    parser.add_argument("baseline", help="directory with the raftkvd to compare with")
+    parser.add_argument("--rounds", type=int, default=11)
+    parser.add_argument("--seconds", type=int, default=3, help="for each build, load and round")
+    parser.add_argument("--only", choices=["plain", "tls"])
+    options = parser.parse_args()
+    builds = [options.build, options.baseline]
+    for build in builds:
+        if not Path(f"{build}/raftkvd").is_file():
+            parser.error(f"no raftkvd in the directory '{build}'")
+    if options.rounds < 6:
+        parser.error("--rounds must be at least 6 for a 95 % interval")
+    if not 1 <= options.seconds <= 60:
+        parser.error("--seconds must be between 1 and 60")
+    if not shutil.which("wrk"):
+        parser.error("wrk is missing: run scripts/bootstrap.sh bench")
+
+    rates: list[dict[str, list[float]]] = [collections.defaultdict(list) for _ in builds]
+    with tempfile.TemporaryDirectory(prefix="raftkv-bench-") as certificates:
+        create_certificates(options.build, certificates)
+        for number in range(options.rounds):
+            order = [number % 2, 1 - number % 2]
+            for is_tls in [options.only == "tls"] if options.only else [False, True]:
+                measured = run_round([builds[side] for side in order], certificates if is_tls else None,
+                                     options.seconds)
+                for name, pair in measured.items():
+                    for side, rate in zip(order, pair):
+                        rates[side][name].append(rate)
+    report(*rates)
+
+
+if __name__ == "__main__":
+    main()
