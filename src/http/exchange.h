@@ -49,6 +49,7 @@ struct http_connection {
     bool is_starting; /* added to a daemon, which has not reported it yet: it has no `mhd` */
     bool is_greeting; /* its first bytes are awaited: it has no `mhd` and no `shard` */
     bool awaits_proxy_header;
+    bool is_blocking; /* waits for a change, whether or not a hangup could be watched */
     bool is_hangup_watched;
     bool is_cut_short; /* answered before its request was read to the end */
 };

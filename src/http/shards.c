@@ -11,8 +11,8 @@
 enum {
     EVENTS_PER_RUN_MAX = 64,
     QUIET_STREAM_RUNS_MAX = 8,
-    WAKES_PER_IDLE_RUN = 6,
-    KINDS = 2, /* plain and TLS */
+    WAKES_PER_IDLE_RUN = 6, /* 120 ms */
+    KINDS = 2,              /* plain and TLS */
 };
 
 struct http_shards {
@@ -181,7 +181,7 @@ void http_shards_wake_held(struct http_shards *shards)
 
 /* A handshake that waits for its client looks like work for ever, and the loop would spin. Under TLS every
  * byte that moves stirs, so a quiet run would be followed by another; only a stream may need a few to make
- * its next piece. The owner wakes those that hold anything every few milliseconds. */
+ * its next piece. http_shards_wake_held() covers the cases that show no sign. */
 static bool is_worth_a_run(struct http_shard *shard)
 {
     const bool is_worth = shard->is_stirred || (shard->streams_count > 0 &&

@@ -66,7 +66,7 @@ RK_MUST_USE enum rk_status http_shard_add(struct http_shard *shard, int socket);
 void http_shard_wake(struct http_shard *shard);
 
 bool http_shards_hold(const struct http_shards *shards); /* any of them: requests, or handshakes */
-/* The next http_shards_run() runs all that do; those without a request only on every few calls. */
+/* Wakes the shards that hold requests or handshakes. One without a request is woken only on every sixth call. */
 void http_shards_wake_held(struct http_shards *shards);
 
 /* Runs every daemon that has something to do. */

@@ -127,6 +127,7 @@ void http_exchange_watch_hangup(struct http_exchange *exchange)
     RK_ASSERT(exchange->state == EXCHANGE_SUSPENDED || exchange->state == EXCHANGE_PAUSED);
     RK_ASSERT(!exchange->is_held && connection->mhd != NULL);
     RK_ASSERT(!connection->is_hangup_watched && connection->server->options.on_hangup != NULL);
+    connection->is_blocking = true;
     /* If this fails, a client that has gone is noticed when its wait ends. */
     connection->is_hangup_watched =
         http_hangups_add(&connection->server->hangups, connection->watch.socket, connection);
@@ -134,6 +135,7 @@ void http_exchange_watch_hangup(struct http_exchange *exchange)
 
 static void unwatch_hangup(struct http_connection *connection)
 {
+    connection->is_blocking = false;
     if (connection->is_hangup_watched) {
         connection->is_hangup_watched = false;
         http_hangups_remove(&connection->server->hangups, connection->watch.socket);
@@ -250,7 +252,7 @@ uint32_t http_suspend_complete_some(struct http_server *server)
            waited_count < COMPLETIONS_BATCH) {
         count = rk_queue_pop(server->completions, batch, COMPLETIONS_BATCH);
         for (uint32_t i = 0; i < count; i++) {
-            waited_count += batch[i].exchange->connection->is_hangup_watched;
+            waited_count += batch[i].exchange->connection->is_blocking;
             complete_one(server, &batch[i]);
         }
         total += count;

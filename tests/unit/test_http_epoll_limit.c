@@ -39,6 +39,7 @@ END_TEST
 START_TEST(rejected_request_is_closed_without_lingering)
 {
     open_all();
+    await_true(&fixture, has_a_connection);
     failures_left = 1;
     send_put_of(1 << 30);
     await_text(&fixture, client, "HTTP/1.1 413 ");
