@@ -134,9 +134,13 @@ static const struct member *self_of(const struct recovering *recovering)
 static enum rk_status check_state(struct recovering *recovering)
 {
     raft_index index = 0;
+    const enum differs differs = differs_read(data_dir_path(recovering->dir, "differs"), &index);
 
-    if (differs_read(data_dir_path(recovering->dir, "differs"), &index) == DIFFERS_NOT) {
+    if (differs == DIFFERS_NOT) {
         return RK_OK;
+    }
+    if (differs == DIFFERS_UNREADABLE) {
+        return complaint_refuse_errno(&recovering->complaint, "cannot read its file \"differs\"");
     }
     return complaint_refuse(
         &recovering->complaint, RK_CONFLICT,

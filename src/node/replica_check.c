@@ -60,7 +60,7 @@ enum differs replica_check_restore(struct node_check *check)
     const enum differs what =
         check->note_path != NULL ? differs_read(check->note_path, &index) : DIFFERS_NOT;
 
-    if (what != DIFFERS_NOT) {
+    if (what == DIFFERS_FOUND || what == DIFFERS_REPAIR) {
         check->differs = index > 0 ? index : 1;
     }
     if (what == DIFFERS_FOUND) {

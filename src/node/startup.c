@@ -1,5 +1,6 @@
 /* startup.c -- what the log says at start: every entry is read and checked once; what the core
  * needs of it is kept, the entries themselves are applied later, when they are known committed. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -486,8 +487,15 @@ enum rk_status node_startup(struct node *node, const struct node_start_options *
     node->context.now_ms = rk_monotonic_ms();
     node->context.incarnation = store->identity.incarnation;
     const enum differs differs = replica_check_restore(&node->check);
-    enum rk_status status =
-        differs == DIFFERS_REPAIR ? begin_anew(node, start, message, message_size) : RK_OK;
+    enum rk_status status = RK_OK;
+    if (differs == DIFFERS_UNREADABLE) {
+        char text[128];
+        (void)snprintf(message, message_size, "cannot read %s: %s", node->check.note_path,
+                       strerror_r(errno, text, sizeof(text)));
+        status = RK_IO;
+    } else if (differs == DIFFERS_REPAIR) {
+        status = begin_anew(node, start, message, message_size);
+    }
     if (status == RK_OK) {
         status = load_snapshot(&restoring, start, message, message_size);
     }

@@ -44,10 +44,15 @@ enum differs differs_read(const char *path, raft_index *ret_index)
     *ret_index = 0;
     const int fd = open_to_read(path);
     if (fd < 0) {
-        return errno == ENOENT ? DIFFERS_NOT : DIFFERS_FOUND;
+        return errno == ENOENT ? DIFFERS_NOT : DIFFERS_UNREADABLE;
     }
     const ssize_t size = read_once(fd, text, sizeof(text) - 1);
+    const int error = errno;
     (void)close(fd);
+    if (size < 0) {
+        errno = error;
+        return DIFFERS_UNREADABLE;
+    }
     if (size > 0 && sscanf(text, "%15s %llu\n%n", word, &index, &end) == 2 && end == size) {
         *ret_index = index;
         return strcmp(word, repair) == 0 ? DIFFERS_REPAIR : DIFFERS_FOUND;

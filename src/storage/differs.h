@@ -2,7 +2,7 @@
  * no restart makes the node forget it.
  *
  * Thread: the node's, or the one that starts it. The file is written whole under another name and
- * renamed; one that cannot be read counts as DIFFERS_FOUND, since somebody had something to say.
+ * renamed; one whose content is invalid counts as DIFFERS_FOUND, since somebody had something to say.
  */
 #ifndef RK_STORAGE_DIFFERS_H
 #define RK_STORAGE_DIFFERS_H
@@ -14,6 +14,7 @@ enum differs {
     DIFFERS_NOT,
     DIFFERS_FOUND,  /* the node neither serves nor votes */
     DIFFERS_REPAIR, /* an operator wants it to begin anew: the next start gives up log and state */
+    DIFFERS_UNREADABLE, /* an I/O error, which is in errno; the file may or may not exist */
 };
 
 /* What the file at `path` says; *ret_index is where the difference was seen, 0: not known. */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/end.h"
@@ -260,6 +261,22 @@ START_TEST(node_that_differs_knows_it_after_a_restart_until_its_state_is_replace
 }
 END_TEST
 
+START_TEST(io_error_at_the_start_is_not_taken_for_divergence)
+{
+    raft_index index = 0;
+    char below_a_file[sizeof note + 8];
+
+    ck_assert_int_eq(mkdir(note, 0700), 0); /* open() succeeds and read() fails */
+    ck_assert_int_eq(replica_check_restore(&check), DIFFERS_UNREADABLE);
+    ck_assert_uint_eq(check.differs, 0);
+    ck_assert_int_eq(rmdir(note), 0);
+
+    ck_assert_int_eq(differs_write(note, DIFFERS_FOUND, INDEX), RK_OK);
+    (void)snprintf(below_a_file, sizeof below_a_file, "%s/x", note); /* open() fails */
+    ck_assert_int_eq(differs_read(below_a_file, &index), DIFFERS_UNREADABLE);
+}
+END_TEST
+
 /* It would come back as if its state were whole. */
 START_TEST(node_that_cannot_note_it_down_ends_as_with_any_broken_disk)
 {
@@ -300,6 +317,7 @@ TEST_SUITE(replica_check)
     tcase_add_exit_test(tcase, repair_begins_when_who_asked_for_it_has_the_answer, ENDED);
     tcase_add_test(tcase, node_says_what_it_had_and_that_it_differs);
     tcase_add_test(tcase, node_that_differs_knows_it_after_a_restart_until_its_state_is_replaced);
+    tcase_add_test(tcase, io_error_at_the_start_is_not_taken_for_divergence);
     tcase_add_exit_test(tcase, node_that_cannot_note_it_down_ends_as_with_any_broken_disk, ENDED);
     tcase_add_exit_test(tcase, memory_that_changed_by_itself_is_filled_by_the_others, ENDED);
     tcase_add_exit_test(tcase, node_alone_reads_its_state_from_its_disk_again, ENDED);
