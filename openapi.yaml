@@ -42,6 +42,10 @@ info:
     `agent/join` and `agent/force-leave` as `GET`, unless get-writes is `refuse`. With `Origin`, `Referer`
     or a `Sec-Fetch-Site` other than `none` that is 403.
 
+    **Browsers**: a `PUT`, `POST` or `DELETE` whose `Sec-Fetch-Site` or `Origin` marks it as cross-origin is
+    403, unless the origin is in allowed-origins. On a loopback listener, so is a browser's write without a
+    token or proxy whose `Host` is a foreign name that is not in allowed-hosts.
+
     **Methods**: `OPTIONS` on any path below answers 200 with `Allow`. Another method, `HEAD`
     included, is 405 `method POST not allowed` with `Allow`. Unknown paths are 404
     `Invalid URL path: not a recognized HTTP API endpoint`, or, when `/v1/` does not occur in

@@ -6,6 +6,7 @@
 #include "api/answer.h"
 #include "api/api_snapshot.h"
 #include "api/api_watch.h"
+#include "api/browser.h"
 #include "api/catalog_list.h"
 #include "api/error.h"
 #include "api/read_options.h"
@@ -175,14 +176,29 @@ static bool is_admitted(struct api_call *call, const struct node_view *node,
     return !route->is_of_acl;
 }
 
+/* Runs after is_admitted(), which has verified the token. Without ACLs a token proves nothing. */
+static bool browser_check(const struct api_call *call, struct http_response *response)
+{
+    if (call->route->method == HTTP_GET) {
+        return true;
+    }
+    const bool is_authenticated = call->access != NULL && call->access->secret != NULL;
+    const char *refusal = browser_write_refusal(call->options, call->request, is_authenticated);
+    if (refusal != NULL) {
+        answer_text(response, 403, refusal);
+    }
+    return refusal == NULL;
+}
+
 static enum api_action route_begin(struct api_call *call, const struct node_view *node,
                                    struct http_response *response)
 {
     const struct api_route *route = call->route;
 
     parameters_take(call);
-    if (!is_admitted(call, node, response) || !token_check(call, response) ||
-        !parameters_are_good(call, response) || !filter_check(call, response)) {
+    if (!is_admitted(call, node, response) || !browser_check(call, response) ||
+        !token_check(call, response) || !parameters_are_good(call, response) ||
+        !filter_check(call, response)) {
         return API_RESPOND;
     }
     if (route->finish_read != NULL) {

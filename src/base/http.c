@@ -31,6 +31,17 @@ const char *http_request_header(const struct http_request *request, const char *
     return NULL;
 }
 
+bool http_request_is_from_browser(const struct http_request *request)
+{
+    for (uint32_t i = 0; i < request->headers_count; i++) {
+        const char *name = request->headers[i].name;
+        if (names_are_equal(name, "origin") || names_are_equal(name, "sec-fetch-site")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void http_response_init(struct http_response *response, size_t body_size_max)
 {
     response->status = 200;

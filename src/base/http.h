@@ -59,6 +59,9 @@ struct http_request {
 
 /* The first header of that name (any case), or NULL. */
 const char *http_request_header(const struct http_request *request, const char *name);
+/* Whether the request has Origin or Sec-Fetch-Site. Browsers send at least one of them with every POST, PUT and
+ * DELETE. */
+bool http_request_is_from_browser(const struct http_request *request);
 
 /* A body that is made while it is sent, for answers too large to hold. */
 struct http_stream {

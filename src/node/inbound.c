@@ -334,6 +334,8 @@ static void dispatch(struct node *node, struct http_exchange *exchange,
 
     if (request->method != HTTP_POST) {
         node_refuse(node, exchange, 405, "only POST is spoken here");
+    } else if (http_request_is_from_browser(request)) {
+        node_refuse(node, exchange, 403, "the peer port does not accept requests from browsers");
     } else if (strcmp(path, "/raft/vote") == 0 || strcmp(path, "/raft/append") == 0 ||
                strcmp(path, "/raft/timeout-now") == 0) {
         take_message(node, exchange, true);

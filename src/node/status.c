@@ -25,6 +25,10 @@ static void take_api_options(const struct options *options, struct api_options *
     memcpy(ret->datacenter, options->datacenter, sizeof(ret->datacenter));
     memcpy(ret->peer_advertise, options->peer_advertise, sizeof(ret->peer_advertise));
     ret->trusted_proxies = options->trusted_proxies;
+    ret->client_listen = options->client_listen;
+    ret->client_advertise = options->client_advertise;
+    ret->allowed_origins = options->allowed_origins;
+    ret->allowed_hosts = options->allowed_hosts;
     ret->refuses_get_writes = options->refuses_get_writes;
     ret->check_by_default = options->check_by_default;
     ret->keeps_script_checks = options->keeps_script_checks;

@@ -9,7 +9,7 @@
 #include "base/typed.h"
 #include "options/table.h"
 
-enum { ROWS_MAX = 64 };
+enum { ROWS_MAX = 128 };
 
 struct reader {
     const char *name; /* of the file, for messages */

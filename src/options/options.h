@@ -29,6 +29,7 @@ enum {
     OPTIONS_NAME_SIZE = RK_NODE_NAME_SIZE_MAX + 1,  /* with its NUL */
     OPTIONS_ADDRESS_SIZE = RK_ADDRESS_SIZE_MAX + 1, /* with its NUL */
     OPTIONS_PATH_SIZE = 4096,                       /* with its NUL */
+    OPTIONS_LIST_SIZE = 2048,                       /* origins or hosts, with the NUL */
     OPTIONS_CLUSTER_MAX = 9,                        /* nodes in initial-cluster */
     OPTIONS_FILE_SIZE_MAX = 1 << 20,                /* a configuration file */
     OPTIONS_LINE_SIZE_MAX = 8192,                   /* of a line, and of a value anywhere */
@@ -55,6 +56,8 @@ struct options {
     bool dns_only_passing;
     char datacenter[OPTIONS_NAME_SIZE];
     struct rk_networks trusted_proxies;
+    char allowed_origins[OPTIONS_LIST_SIZE]; /* lists for rk_list_next() */
+    char allowed_hosts[OPTIONS_LIST_SIZE];
     struct rk_networks check_targets;
     bool check_by_default; /* a TCP check */
     bool keeps_script_checks;

@@ -14,6 +14,8 @@ enum options_kind {
     OPTIONS_ADDRESS,  /* host:port */
     OPTIONS_CLUSTER,  /* name=host:port, comma between */
     OPTIONS_NETWORKS, /* addresses and networks, comma between */
+    OPTIONS_ORIGINS,  /* comma-separated scheme://host[:port] */
+    OPTIONS_HOSTS,    /* comma-separated host names */
     OPTIONS_DURATION, /* whole milliseconds */
     OPTIONS_TIME,     /* the same, shown as seconds or minutes: long spans */
     OPTIONS_COUNT,

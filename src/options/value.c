@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/assert.h"
+#include "base/origin.h"
 #include "base/parse.h"
 #include "base/typed.h"
 
@@ -213,6 +214,29 @@ static enum rk_status set_networks(const struct options_row *row, const char *te
     return RK_OK;
 }
 
+static enum rk_status set_origins_or_hosts(const struct options_row *row, const char *text,
+                                           struct options *options)
+{
+    const size_t size = strlen(text);
+    struct rk_origin origin;
+    struct rk_authority host;
+    struct rk_bytes item;
+
+    for (const char *rest = text; rk_list_next(&rest, &item);) {
+        const bool is_valid = row->kind == OPTIONS_ORIGINS
+                                  ? rk_origin_parse(item, &origin)
+                                  : rk_authority_parse(item, &host) && host.port == 0;
+        if (!is_valid) {
+            return RK_INVALID;
+        }
+    }
+    if (size >= OPTIONS_LIST_SIZE) {
+        return RK_INVALID;
+    }
+    memcpy((char *)options + row->offset, text, size + 1);
+    return RK_OK;
+}
+
 static enum rk_status parse_duration_ms(const char *text, uint64_t *ret)
 {
     enum { NS_PER_MS = 1000000 };
@@ -274,6 +298,8 @@ static enum rk_status number_parse(const struct options_row *row, const char *te
     case OPTIONS_ADDRESS:
     case OPTIONS_CLUSTER:
     case OPTIONS_NETWORKS:
+    case OPTIONS_ORIGINS:
+    case OPTIONS_HOSTS:
         break;
     }
     return rk_parse_u64(text, ret);
@@ -344,6 +370,18 @@ static void say_allowed(const struct options_row *row, const char *text, char *w
                  "not a list of networks; allowed: up to %d such as 10.0.0.1,10.1.0.0/16,fd00::/8",
                  (int)RK_NETWORKS_MAX);
         break;
+    case OPTIONS_ORIGINS:
+        snprintf(why, why_size,
+                 "not a list of origins; allowed: up to %d bytes such as "
+                 "https://a.example,http://b.example:8080",
+                 (int)OPTIONS_LIST_SIZE - 1);
+        break;
+    case OPTIONS_HOSTS:
+        snprintf(why, why_size,
+                 "not a list of host names without ports; allowed: up to %d bytes such as "
+                 "a.example,b.example",
+                 (int)OPTIONS_LIST_SIZE - 1);
+        break;
     case OPTIONS_COUNT:
     case OPTIONS_CLUSTER:
         snprintf(why, why_size, "not a number in range; allowed: %llu to %llu", min, max);
@@ -376,6 +414,8 @@ enum rk_status options_row_set(const struct options_row *row, const char *text,
     }
     if (row->kind == OPTIONS_NETWORKS) {
         status = set_networks(row, value, options);
+    } else if (row->kind == OPTIONS_ORIGINS || row->kind == OPTIONS_HOSTS) {
+        status = set_origins_or_hosts(row, value, options);
     } else if (row->kind == OPTIONS_NAME || row->kind == OPTIONS_PATH ||
                row->kind == OPTIONS_SECRET || row->kind == OPTIONS_ADDRESS) {
         status = set_text(row, value, options);

@@ -46,6 +46,8 @@ export function deadline(ms) {
 export async function request(path, options = {}) {
   const isWrite = options.method !== undefined;
   const headers = new Headers(token.get() ? { 'X-Consul-Token': token.get() } : {});
+  // Identifies the page's own writes where a reverse proxy has replaced the Host header.
+  headers.set('X-Raftkv-Page', '1');
   const signal = options.signal || deadline(TIMEOUT_MS).signal;
   const response = await fetch(`../v1/${path}`, { ...options, headers, signal, cache: 'no-store' }).catch(() => {
     throw new ApiError(0, 'The node does not answer.', isWrite);

@@ -1,0 +1,147 @@
+#include "api/browser.h"
+
+#include <string.h>
+
+#include "api/extra.h"
+#include "base/origin.h"
+
+static struct rk_bytes header_of(const struct http_request *request, const char *name)
+{
+    return extra_bytes(http_request_header(request, name));
+}
+
+static bool is_allowed_origin(const struct api_options *options, const struct http_request *request)
+{
+    const char *list = options->allowed_origins;
+    struct rk_origin origin;
+    struct rk_origin allowed;
+    struct rk_bytes item;
+
+    if (list == NULL || !rk_origin_parse(header_of(request, "Origin"), &origin)) {
+        return false;
+    }
+    while (rk_list_next(&list, &item)) {
+        if (rk_origin_parse(item, &allowed) && rk_origin_equal(&origin, &allowed)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- cross-origin requests --- */
+
+static bool origin_matches(const struct http_request *request, const char *host_header)
+{
+    struct rk_origin origin;
+    struct rk_authority host;
+
+    return rk_origin_parse(header_of(request, "Origin"), &origin) &&
+           rk_authority_parse(header_of(request, host_header), &host) &&
+           rk_host_equal(origin.authority.host, host.host) &&
+           origin.authority.port == (host.port != 0 ? host.port : rk_origin_default_port(&origin));
+}
+
+/* Browsers send Sec-Fetch-Site only over HTTPS and to localhost. Without it, Origin is compared with Host, which
+ * a reverse proxy may have rewritten. The built-in page therefore adds a header. A page of another origin can
+ * add neither that one nor X-Forwarded-Host, because the node never approves a CORS preflight. */
+static bool is_same_origin(const struct http_request *request)
+{
+    const char *site = http_request_header(request, "Sec-Fetch-Site");
+
+    if (site != NULL) {
+        return strcmp(site, "same-origin") == 0 || strcmp(site, "none") == 0;
+    }
+    return origin_matches(request, "Host") || origin_matches(request, "X-Forwarded-Host") ||
+           http_request_header(request, "X-Raftkv-Page") != NULL;
+}
+
+/* --- DNS rebinding --- */
+
+/* Browsers resolve these names themselves (RFC 6761). */
+static bool is_localhost(struct rk_bytes host)
+{
+    const struct rk_bytes suffix = extra_bytes(".localhost");
+
+    if (host.size <= suffix.size) {
+        return rk_host_equal(host, extra_bytes("localhost"));
+    }
+    return rk_host_equal(
+        (struct rk_bytes){.data = host.data + host.size - suffix.size, .size = suffix.size},
+        suffix);
+}
+
+static bool is_loopback(struct rk_bytes host)
+{
+    static const struct rk_networks loopback = {
+        .count = 2,
+        .network = {{.address = {[10] = 0xff, [11] = 0xff, [12] = 127}, .bits = 104},
+                    {.address = {[15] = 1}, .bits = 128}}};
+    uint8_t address[RK_IP_SIZE];
+
+    return is_localhost(host) || (rk_ip_parse((const char *)host.data, host.size, address) &&
+                                  rk_networks_have(&loopback, address));
+}
+
+/* An IP address is never foreign: no DNS record can redirect it to this node. */
+static bool is_own_host(const struct api_options *options, struct rk_bytes host)
+{
+    const char *list = options->allowed_hosts != NULL ? options->allowed_hosts : "";
+    uint8_t address[RK_IP_SIZE];
+    struct rk_authority advertised;
+    struct rk_bytes item;
+
+    while (rk_list_next(&list, &item)) {
+        if (rk_host_equal(item, host)) {
+            return true;
+        }
+    }
+    return is_localhost(host) || rk_ip_parse((const char *)host.data, host.size, address) ||
+           (rk_authority_parse(extra_bytes(options->client_advertise), &advertised) &&
+            rk_host_equal(advertised.host, host));
+}
+
+static bool has_proxy_header(const struct http_request *request)
+{
+    static const char *const names[] = {"Forwarded",         "X-Forwarded-For", "X-Forwarded-Host",
+                                        "X-Forwarded-Proto", "X-Real-IP",       "Via"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (http_request_header(request, names[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A page whose name was rebound to 127.0.0.1 is same-origin for the browser, so it can forge a proxy's headers.
+ * It cannot forge Host, which has the listener's own port when the browser connects directly. */
+static bool has_foreign_host(const struct api_options *options, const struct http_request *request)
+{
+    struct rk_authority listener;
+    struct rk_authority host;
+
+    if (!rk_authority_parse(extra_bytes(options->client_listen), &listener) ||
+        !is_loopback(listener.host)) {
+        return false;
+    }
+    if (!rk_authority_parse(header_of(request, "Host"), &host)) {
+        return true;
+    }
+    const bool is_proxied = has_proxy_header(request) && host.port != listener.port;
+    return !is_proxied && !is_own_host(options, host.host);
+}
+
+const char *browser_write_refusal(const struct api_options *options,
+                                  const struct http_request *request, bool is_authenticated)
+{
+    if (!http_request_is_from_browser(request) || is_allowed_origin(options, request)) {
+        return NULL;
+    }
+    if (!is_same_origin(request)) {
+        return "Cross-origin write rejected: the page's origin is not in allowed-origins";
+    }
+    if (!is_authenticated && has_foreign_host(options, request)) {
+        return "Browser write rejected: the Host is not local and not in allowed-hosts";
+    }
+    return NULL;
+}
