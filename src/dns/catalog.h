@@ -29,7 +29,7 @@ struct dns_node {
 struct dns_catalog {
     void *context;
     const char *datacenter;
-    /* Around a few questions: what is lent between them is of one state. False: it is of no use yet. */
+    /* Around a few questions: what is lent between them is of one state. False: queries get SERVFAIL. */
     bool (*hold)(void *context);
     void (*release)(void *context);
     /* Changes with anything that instances() gives of the service. 0: it has no instance. */

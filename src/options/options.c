@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/cpu_quota.h"
 #include "base/utf8.h"
+#include "options/dns_token.h"
 #include "options/file.h"
 #include "options/load.h"
 #include "options/table.h"
@@ -264,6 +265,10 @@ static enum rk_status relations_check(const struct options_loading *loading)
         return options_loading_refuse(loading, "configuration", "peer-listen", options->peer_listen,
                                       "the same as client-listen; allowed: another address");
     }
+    if (options->dns_token[0] != '\0' && options->dns_token_file[0] != '\0') {
+        return options_loading_refuse(loading, "configuration", "dns-token-file", NULL,
+                                      "dns-token is set too; allowed: one of them");
+    }
     return tls_check(loading);
 }
 
@@ -393,6 +398,10 @@ enum rk_status options_load(int argc, char **argv, struct options *ret, char *me
     if (ret->want_check) {
         status = options_tls_open(ret, message, message_size);
         options_tls_close(ret);
+        if (status == RK_OK) {
+            status = options_dns_token_open(ret, message, message_size);
+            options_dns_token_close(ret);
+        }
     } else if (ret->dev) {
         status = dev_directory_make(&loading);
     }

@@ -57,6 +57,9 @@ void options_say_unknown(const char *what, const char *prefix, const char *text,
 RK_MUST_USE enum rk_status options_row_set(const struct options_row *row, const char *text,
                                            struct options *options, char *why, size_t why_size);
 
+/* Whether the text is valid for OPTIONS_NAME and OPTIONS_SECRET. */
+bool options_is_name(const char *text, size_t size);
+
 /* Takes the blanks around `text` away, the no-break space too. */
 void options_trim(char *text);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/heap.h"
+#include "options/dns_token.h"
 #include "options/load.h"
 #include "tls/state.h"
 
@@ -28,6 +29,9 @@ static bool needs_restart(const struct options *first, const struct options *now
                       : strcmp(first->audit_log, now->audit_log) != 0      ? "audit-log"
                                                                            : NULL;
 
+    if (key == NULL && strcmp(first->dns_token_file, now->dns_token_file) != 0) {
+        key = "the path of dns-token-file";
+    }
     if (key != NULL) {
         (void)snprintf(message, message_size, "%s: changing it needs a restart", key);
     }
@@ -39,6 +43,9 @@ static enum rk_status read_again(const void *context, struct tls_settings *ret, 
 {
     const struct options *first = context;
 
+    if (options_dns_token_reload(first, message, message_size) != RK_OK) {
+        return RK_INVALID;
+    }
     if (first->argv == NULL) {
         settings_of(first, ret);
         return RK_OK;

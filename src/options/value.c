@@ -15,7 +15,7 @@ static bool is_name_byte(char byte)
            (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-';
 }
 
-static bool is_name(const char *text, size_t size)
+bool options_is_name(const char *text, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
         if (!is_name_byte(text[i])) {
@@ -129,7 +129,7 @@ static enum rk_status set_text(const struct options_row *row, const char *text,
 {
     const size_t size = strlen(text);
     const bool is_word = row->kind == OPTIONS_NAME || row->kind == OPTIONS_SECRET;
-    const bool is_valid = is_word                        ? is_name(text, size)
+    const bool is_valid = is_word                        ? options_is_name(text, size)
                           : row->kind == OPTIONS_ADDRESS ? is_address(text)
                                                          : size >= 1 && size < OPTIONS_PATH_SIZE;
 
@@ -151,7 +151,7 @@ static bool peer_parse(const char *text, size_t size, struct options_peer *ret)
     const size_t name_size = (size_t)(equals - text);
     return copy_trimmed(text, name_size, ret->name, sizeof(ret->name)) &&
            copy_trimmed(equals + 1, size - name_size - 1, ret->address, sizeof(ret->address)) &&
-           is_name(ret->name, strlen(ret->name)) && is_address(ret->address);
+           options_is_name(ret->name, strlen(ret->name)) && is_address(ret->address);
 }
 
 static const char *peer_conflict(const struct options_peer *peers, uint32_t count,

@@ -20,6 +20,7 @@
 #include "dns/server.h"
 #include "http/self_test.h"
 #include "node/node.h"
+#include "options/dns_token.h"
 #include "server/burst.h"
 #include "server/checking.h"
 #include "server/descriptors.h"
@@ -396,6 +397,15 @@ static void reload(const struct lifecycle *life)
     RK_MAYBE(status != RK_OK); /* the log has it */
 }
 
+/* Secret managers replace the file without sending a signal. */
+static void poll_dns_token(const struct lifecycle *life)
+{
+    char message[MESSAGE_SIZE];
+    const enum rk_status status = options_dns_token_reload(life->options, message, sizeof(message));
+
+    RK_MAYBE(status != RK_OK); /* it was logged */
+}
+
 static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
 {
     const struct timespec second = {.tv_sec = 1};
@@ -409,6 +419,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
         if (number < 0) {
             tls_report_expiry(tls_modes(life->options->tls), &next_warning_s);
             gateway_audit_tick(life->gateway);
+            poll_dns_token(life);
             give_memory_back(&burst);
             spare_give_back(spare_found(&spare, node_state_bytes(life->node)));
         }
@@ -460,10 +471,14 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
         status = options_tls_open(options, life.message, sizeof(life.message));
     }
     if (status == RK_OK) {
+        status = options_dns_token_open(options, life.message, sizeof(life.message));
+    }
+    if (status == RK_OK) {
         status = start_all(&life);
     }
     if (status != RK_OK) {
         stop_all(&life);
+        options_dns_token_close(options);
         options_tls_close(options);
         (void)snprintf(message, message_size, "%s", life.message);
         return status;
@@ -477,6 +492,7 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
     wait_for_stop(&life, &signals);
     notifier_stopping();
     stop_all(&life);
+    options_dns_token_close(options);
     options_tls_close(options);
     curl_global_cleanup();
     rk_log(RK_LOG_INFO, "node", "stopped", RK_END);

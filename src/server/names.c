@@ -4,16 +4,21 @@
 
 #include "api/access.h"
 #include "api/catalog_checks.h"
+#include "base/clock.h"
 #include "base/heap.h"
+#include "base/log.h"
 #include "base/parse.h"
 #include "dns/spelling.h"
+#include "options/dns_token.h"
 #include "server/gateway.h"
 
 enum {
     /* Some milliseconds, in which nobody else is answered. */
     SCANNED_MAX = 1 << 14, /* nodes that are looked at for an address */
     PRIORITY = 1,
-    WALKED_MAX = 1 << 17, /* instances that are looked at for a name; the result is cached */
+    TOKEN_LOG_INTERVAL_MS = 60000,
+    GENERATION_SHIFT = 48, /* above any log index, multiplied by DNS_SPELLINGS_MAX */
+    WALKED_MAX = 1 << 17,  /* instances that are looked at for a name; the result is cached */
 };
 
 #define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
@@ -27,17 +32,46 @@ struct names {
     struct api_access *access;  /* owned, with its guard: that of dns-token; NULL with acl = off */
     const struct sm_root *root; /* while it is held */
     struct catalog_node found;  /* lent until the next one */
+    const struct options *options;
+    char secret[OPTIONS_NAME_SIZE]; /* of the DNS token; "": anonymous */
+    uint32_t secret_generation;
+    uint64_t next_log_ms;
 };
+
+static void log_invalid_token(struct names *names)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    if (now_ms >= names->next_log_ms) {
+        names->next_log_ms = now_ms + TOKEN_LOG_INTERVAL_MS;
+        rk_log(RK_LOG_ERROR, "dns", "token_invalid",
+               RK_TEXT("meaning",
+                       "the DNS token is unknown, deleted or expired; queries get SERVFAIL"),
+               RK_END);
+    }
+}
+
+/* An invalid token may read nothing, but NXDOMAIN would tell clients that their services are gone. After
+ * SERVFAIL they keep their addresses or try another server. */
+static bool follow_token(struct names *names)
+{
+    options_dns_token_update(names->options, &names->secret_generation, names->secret);
+    names->access->secret = names->secret[0] != '\0' ? names->secret : NULL;
+    access_follow(names->access, names->root);
+    if (names->access->secret != NULL && !names->access->token.exists) {
+        log_invalid_token(names);
+        return false;
+    }
+    return true;
+}
 
 static bool hold(void *context)
 {
     struct names *names = context;
+    const bool has_caught_up = node_has_caught_up(names->node);
 
     names->root = root_acquire(names->board, names->slot);
-    if (names->access != NULL) {
-        access_follow(names->access, names->root);
-    }
-    return node_has_caught_up(names->node);
+    return has_caught_up && (names->access == NULL || follow_token(names));
 }
 
 static void release(void *context)
@@ -125,9 +159,11 @@ static bool service_after(void *context, struct rk_bytes name, struct rk_bytes *
     return registry_service_next(&names->root->registry, name, ret);
 }
 
-/* A spelling that comes or changes has the latest index, and one that goes lowers the count. */
+/* A spelling that comes or changes has the latest index, and one that goes lowers the count. Another
+ * token may see other instances at the same index. */
 static uint64_t service_index(void *context, struct rk_bytes service)
 {
+    const struct names *names = context;
     struct dns_spellings spellings = {.name = service, .after = service_after, .context = context};
     uint64_t latest = 0;
     uint64_t count = 0;
@@ -137,7 +173,8 @@ static uint64_t service_index(void *context, struct rk_bytes service)
         latest = index > latest ? index : latest;
         count += index != 0;
     }
-    return latest * DNS_SPELLINGS_MAX + count;
+    const uint64_t generation = (uint64_t)names->secret_generation << GENERATION_SHIFT;
+    return count == 0 ? 0 : generation + latest * DNS_SPELLINGS_MAX + count;
 }
 
 struct search {
@@ -265,7 +302,6 @@ static struct api_access *access_new(const struct options *options)
     struct api_access *access = rk_heap_zalloc(1, sizeof(*access));
 
     access->guard = gateway_guard_new(options);
-    access->secret = options->dns_token[0] != '\0' ? options->dns_token : NULL;
     return access;
 }
 
@@ -285,6 +321,7 @@ struct names *names_new(const struct options *options, const struct node *node,
                     .node_at = node_at,
                     .next_text = registry_list_next},
         .node = node,
+        .options = options,
         .board = board,
         .slot = slot,
         .access = options->acl ? access_new(options) : NULL,

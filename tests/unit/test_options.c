@@ -683,22 +683,9 @@ static void refusing_tests_add(TCase *tcase)
     tcase_add_test(tcase, dev_with_a_data_directory_is_refused);
 }
 
-START_TEST(allowed_origins_and_hosts_are_validated)
-{
-    ck_assert_int_eq(LOAD_NAMED("--allowed-origins", "https://a.test/, http://[::1]:81"), RK_OK);
-    ck_assert_int_eq(LOAD_NAMED("--allowed-hosts", "a.test,b.test"), RK_OK);
-    ck_assert_str_eq(options.allowed_hosts, "a.test,b.test");
-    ck_assert_refused(LOAD_NAMED("--allowed-origins", "a.test"), "--allowed-origins", "https://");
-    ck_assert_refused(LOAD_NAMED("--allowed-origins", "http://a.test/ui"), "/ui", "origins");
-    ck_assert_refused(LOAD_NAMED("--allowed-hosts", "a.test:80"), "a.test:80", "without ports");
-    ck_assert_refused(LOAD_NAMED("--allowed-hosts", "a.test,*"), "--allowed-hosts", "2047 bytes");
-}
-END_TEST
-
 TEST_SUITE(options)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     accepting_tests_add(tcase);
     refusing_tests_add(tcase);
-    tcase_add_test(tcase, allowed_origins_and_hosts_are_validated);
 }

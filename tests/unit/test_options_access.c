@@ -1,0 +1,75 @@
+/* Settings for access control: allowed-origins, allowed-hosts and dns-token-file. */
+#include <string.h>
+
+#include "options/options.h"
+#include "support/run.h"
+
+enum { ARGUMENT_SIZE = 512 };
+
+static struct options options;
+static char message[OPTIONS_MESSAGE_SIZE];
+
+/* Runs --check-config with two more arguments. */
+static enum rk_status check(const char *first, const char *second)
+{
+    static char words[][ARGUMENT_SIZE] = {"raftkvd", "--check-config", "--node-id=n1", "", ""};
+    char *argv[] = {words[0], words[1], words[2], words[3], words[4], NULL};
+
+    (void)snprintf(words[3], ARGUMENT_SIZE, "%s", first);
+    (void)snprintf(words[4], ARGUMENT_SIZE, "%s", second);
+    return options_load(5, argv, &options, message, sizeof(message));
+}
+
+static void expect_refusal(const char *first, const char *second, const char *text)
+{
+    ck_assert_int_eq(check(first, second), RK_INVALID);
+    ck_assert_msg(strstr(message, text) != NULL, "no %s in: %s", text, message);
+    ck_assert_ptr_null(strstr(message, "s3cret"));
+}
+
+START_TEST(allowed_origins_and_hosts_are_validated)
+{
+    ck_assert_int_eq(check("--allowed-origins", "https://a.test/, http://[::1]:81"), RK_OK);
+    ck_assert_int_eq(check("--allowed-hosts", "a.test,b.test"), RK_OK);
+    ck_assert_str_eq(options.allowed_hosts, "a.test,b.test");
+    expect_refusal("--allowed-origins", "a.test", "not a list of origins");
+    expect_refusal("--allowed-origins", "http://a.test/ui", "not a list of origins");
+    expect_refusal("--allowed-hosts", "a.test:80", "without ports");
+    expect_refusal("--allowed-hosts", "a.test,*", "2047 bytes");
+}
+END_TEST
+
+START_TEST(dns_token_file_must_hold_one_secret)
+{
+    static const char *const contents[] = {"\xef\xbb\xbf s3cret\r\n", "", "\n", "s3cret s3cret\n",
+                                           "s3cret!"};
+    FILE *file = tmpfile();
+    char path[ARGUMENT_SIZE];
+
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_ge(fputs(contents[_i], file), 0);
+    ck_assert_int_eq(fflush(file), 0);
+    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
+    if (_i == 0) {
+        ck_assert_int_eq(check("--dns-token-file", path), RK_OK);
+    } else {
+        expect_refusal("--dns-token-file", path, "dns-token-file: not a secret");
+    }
+    ck_assert_int_eq(fclose(file), 0);
+}
+END_TEST
+
+START_TEST(dns_token_file_must_be_a_file_and_the_only_source)
+{
+    expect_refusal("--dns-token-file", "s3cret", "dns-token-file: No such file");
+    expect_refusal("--dns-token-file", "/dev/null", "dns-token-file: not a regular file");
+    expect_refusal("--dns-token=s3cret", "--dns-token-file=token", "one of them");
+}
+END_TEST
+
+TEST_SUITE(options_access)
+{
+    tcase_add_test(tcase, allowed_origins_and_hosts_are_validated);
+    tcase_add_loop_test(tcase, dns_token_file_must_hold_one_secret, 0, 5);
+    tcase_add_test(tcase, dns_token_file_must_be_a_file_and_the_only_source);
+}
