@@ -327,7 +327,7 @@ paths:
         | `reset` | `Index` | forget what you know: all keys follow, as `put` with the cause `listing` |
         | `listed` | `Index` | these were all |
         | `ahead` | `Index` | your place lies beyond this node's index: nothing comes until that has passed it. A node that lags behind does this for a moment; it stays so if the place is of another cluster |
-        | `end` | `Reason` | the last event: the reader was too slow, the node took over a snapshot, was removed, or stops; come back |
+        | `end` | `Reason` | the last event: the reader was too slow, the token's permissions changed, or the node took over a snapshot, was removed, stops, or (without `stale`) has had no leader for six election timeouts; resume at another node |
 
         Where `Key` or `Prefix` does not name it, `KeyBytes` or `PrefixBytes` does, in base64.
 

@@ -413,10 +413,10 @@ static void heard_tell(const struct heard *heard, const struct transfer *transfe
     }
 }
 
-static bool has_broken_off(const struct transfer *transfer)
+static bool has_stream_ended(const struct transfer *transfer)
 {
     return transfer->is_stream && *transfer->request->url == '/' && transfer->own_fault == NULL &&
-           transfer->response->status == STATUS_OK && transfer->response->error[0] != '\0';
+           transfer->response->status == STATUS_OK;
 }
 
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
@@ -445,7 +445,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         heard_note(&heard, response);
         asked++;
     } while (goes_on(&transfer, asked, until_ms));
-    if (has_broken_off(&transfer)) { /* its node may hang: it is resumed at the next */
+    if (has_stream_ended(&transfer)) { /* its node may hang or lack a leader: resume at the next */
         nodes->current = (nodes->current + 1) % nodes->count;
     }
     heard_tell(&heard, &transfer, asked);

@@ -50,6 +50,7 @@ struct client_wait {
     raft_index after;
     uint64_t until_ms; /* rk_monotonic_ms() */
     bool is_stale;     /* what this node has will do: no leader is asked, none is needed */
+    bool is_confirmed; /* it already had a read index, so it gets no other; it needs a leader */
     const struct api_token *token; /* borrowed; it ends too when these rights change. May be NULL */
 
     /* The node's own. */

@@ -50,7 +50,8 @@ void node_requests_turn(struct node *node, uint64_t now_us)
             node_restore_begin(node, request);
         } else if (request->kind == CLIENT_ADMIN) {
             members_ask(&node->members, request);
-        } else if (request->kind == CLIENT_READ && request->wait.is_stale) {
+        } else if (request->kind == CLIENT_READ &&
+                   (request->wait.is_stale || request->wait.is_confirmed)) {
             waits_add(&node->waits, request);
         } else if (request->kind == CLIENT_READ) {
             reads_ask(&node->reads, request);

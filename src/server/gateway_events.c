@@ -7,6 +7,7 @@
  *
  * A reader of a service has a list of its instances instead of a place; all these lists share one budget. */
 #include "api/api_watch.h"
+#include "api/error.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "server/gateway_internal.h"
@@ -95,7 +96,8 @@ static void yield(struct call *call)
     http_server_complete(call->request.server, call->request.exchange, &call->request);
 }
 
-/* Until the prefix changes, or a sign of life is due. */
+/* Until the prefix changes or a keep-alive is due. Without ?stale the wait also ends, as that of a blocking read
+ * does, when the node has had no leader for too long: the reader would miss changes without knowing it. */
 static void wait_for_more(struct event_stream *events)
 {
     struct call *call = events->call;
@@ -103,8 +105,9 @@ static void wait_for_more(struct event_stream *events)
     struct http_exchange *exchange = request->exchange;
     struct http_server *server = request->server;
 
-    *request = (struct client_request){
-        .kind = CLIENT_READ, .exchange = exchange, .server = server, .wait = {.is_stale = true}};
+    *request = (struct client_request){.kind = CLIENT_READ, .exchange = exchange, .server = server};
+    request->wait.is_stale = call->api.consistency == API_STALE;
+    request->wait.is_confirmed = !request->wait.is_stale;
     request->wait.topic = api_events_topic(call->api.events, &request->wait.after);
     request->wait.token = call->access != NULL ? &call->access->token : NULL;
     request->wait.until_ms = rk_monotonic_ms() + KEEP_ALIVE_MS;
@@ -131,6 +134,8 @@ static void go_on(struct event_stream *events)
         yield(call);
     } else if (call->has_waited && !node_has_caught_up(call->loop->gateway->node)) {
         finish(events, "the node was removed"); /* nothing would come any more (pitfall 86) */
+    } else if (call->request.status != RK_OK) {
+        finish(events, error_read_text(call->request.status));
     } else if (call->has_waited) {
         call->has_waited = false;
         api_events_keep_alive(call->api.events, &events->chunk);

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node without a leader: reads and writes get 500 `No cluster leader` after a moment and never
-# hang, the write says that it was not done, ?stale goes on, /readyz says why, /healthz is well.
+# hang, the write says that it was not done, streams end, ?stale goes on, /readyz says why, /healthz is well.
 ELECTION_MS=600
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -9,6 +9,13 @@ cluster_new 3
 cluster_start
 put 1 kept yes
 wait_for 10 "all nodes at the same index" nodes_are_level
+streams=()
+for path in watch/kept watch-service/web 'watch/kept?stale'; do
+    curl -sN --noproxy '*' "$(url 1)/v1/$path" >"$WORK/stream${#streams[@]}" &
+    CHILDREN+=($!)
+    wait_for 10 "$path has begun" grep -q '^event: ' "$WORK/stream${#streams[@]}"
+    streams+=($!)
+done
 nodes_kill 2 3
 
 # shellcheck disable=SC2317 # wait_for calls it
@@ -37,6 +44,11 @@ http POST "$(url 1)/v1/cluster/members" -d '{"name": 4}'
 expect_status 400
 expect_body '"name" must be'
 expect_get 1 kept yes stale
+for i in 0 1; do
+    wait_for 5 "stream $i ends" grep -q '"Reason":"No cluster leader"' "$WORK/stream$i"
+    wait "${streams[i]}" || fail "stream $i broke off"
+done
+! grep '^event: end' "$WORK/stream2" || fail "the stale stream has ended"
 http GET "$(url 1)/v1/kv/kept?stale"
 [ "$(header X-Consul-KnownLeader)" = false ] || fail "known leader: $HEADERS"
 http GET "$(url 1)/v1/status/leader"

@@ -67,6 +67,24 @@ START_TEST(watch_comes_back_with_the_last_whole_id)
 }
 END_TEST
 
+START_TEST(watch_resumes_at_the_next_node_when_a_stream_ends)
+{
+    static const struct http_stub_answer cut_off[] = {
+        {NULL, STREAM_HEAD EVENTS "event: end\ndata: {\"Reason\":\"No cluster leader\"}\n\n"},
+        {NULL, "HTTP/1.1 400 Bad Request\r\n\r\n"},
+    };
+    struct http_stub *first = http_stub_start_sequence(cut_off, 2);
+    struct http_stub *second = http_stub_start(&then_gone[1], 1);
+
+    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u,127.0.0.1:%u", (unsigned)http_stub_port(first),
+                   (unsigned)http_stub_port(second));
+    (void)RUN("kv", "watch");
+    ck_assert_contains(http_stub_request(second), "Last-Event-ID: 7.1\r\n");
+    http_stub_stop(first);
+    http_stub_stop(second);
+}
+END_TEST
+
 START_TEST(watch_of_nobody_fails_at_once)
 {
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", (unsigned)http_stub_port_unused());
@@ -173,6 +191,7 @@ void watch_tests_add(TCase *tcase)
     tcase_add_test(tcase, watch_prints_a_line_for_each_event);
     tcase_add_test(tcase, watch_as_json_prints_what_the_node_said);
     tcase_add_test(tcase, watch_comes_back_with_the_last_whole_id);
+    tcase_add_test(tcase, watch_resumes_at_the_next_node_when_a_stream_ends);
     tcase_add_test(tcase, watch_of_nobody_fails_at_once);
     tcase_add_test(tcase, watch_asks_for_a_minute_and_no_longer);
     tcase_add_loop_test(tcase, events_are_whole_however_the_bytes_are_cut, 1, 8);
