@@ -62,8 +62,8 @@ struct client_response {
 
 extern const int client_no_interrupts[CLIENT_INTERRUPTS_MAX];
 
-/* Who is asked from now on, and with what; borrowed. */
-void client_choose(struct nodes *chosen, const struct credentials *shown);
+/* Who is asked from now on, and with what; borrowed. The token file is reread for each request. */
+void client_choose(struct nodes *chosen, struct credentials *shown);
 
 void client_response_init(struct client_response *response);
 void client_response_reset(struct client_response *response); /* to what init makes */

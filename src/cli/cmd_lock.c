@@ -109,6 +109,8 @@ static enum lock_answer session_keep(struct lock *lock)
 static int lock_await(struct waiting *waiting)
 {
     struct lock *lock = &waiting->lock;
+    uint64_t denied_since_ms = 0;
+    bool has_waited = false;
 
     for (;;) {
         const enum lock_answer alive = session_keep(lock);
@@ -128,9 +130,15 @@ static int lock_await(struct waiting *waiting)
             fprintf(waiting->cli->err, "raftkv: lock: somebody else holds %s\n", lock->name);
             return CLI_BUSY;
         }
-        if (answer == LOCK_REFUSED || lock->answer.is_denied || is_late) {
+        const bool is_denied = lock->answer.is_denied;
+        const bool is_rotating =
+            is_denied && has_waited &&
+            credentials_may_be_rotating(&waiting->cli->credentials, &denied_since_ms);
+        if (((answer == LOCK_REFUSED || is_denied) && !is_rotating) || is_late) {
             return (int)cli_refused(waiting->cli, "lock", &lock->answer);
         }
+        denied_since_ms = is_denied ? denied_since_ms : 0;
+        has_waited = true;
         turn_await(waiting, lock, answer);
     }
 }

@@ -3,9 +3,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "cli/input.h"
+
+enum { TOKEN_FILE_SIZE_MAX = 4096, ROTATION_MS = 5000 };
 
 struct setting {
     const char *value; /* NULL: none */
@@ -65,10 +69,11 @@ static bool token_read(struct cli *cli, struct setting path)
         fprintf(cli->err, "raftkv: %s: %s\n", path.source, strerror(errno));
         return false;
     }
-    rk_buf_init(&text, 4096);
+    rk_buf_init(&text, TOKEN_FILE_SIZE_MAX);
     const bool is_taken = input_read_text(cli, path.source, path.value, &text) == RK_OK &&
                           token_take(cli, path.source, rk_buf_bytes(&text));
     rk_buf_done(&text);
+    cli->credentials.token_file = strcmp(path.value, "-") != 0 ? path.value : NULL;
     return is_taken;
 }
 
@@ -102,6 +107,40 @@ bool credentials_load(struct cli *cli, const struct args *args, bool want_token)
         return false;
     }
     return !want_token || token_load(cli, args);
+}
+
+bool credentials_reload(struct credentials *credentials)
+{
+    const char *path = credentials->token_file;
+    struct stat status;
+    struct rk_buf text;
+
+    if (path == NULL || stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return false; /* opening a pipe again could block */
+    }
+    rk_buf_init(&text, TOKEN_FILE_SIZE_MAX);
+    const bool is_read = input_try_text(path, &text);
+    const struct rk_bytes token = input_trim(rk_buf_bytes(&text));
+    const bool is_new = is_read && is_token(token) &&
+                        (token.size != strlen(credentials->token) ||
+                         memcmp(token.data, credentials->token, token.size) != 0);
+    if (is_new) {
+        memcpy(credentials->token, token.data, token.size);
+        credentials->token[token.size] = '\0';
+    }
+    rk_buf_done(&text);
+    return is_new;
+}
+
+bool credentials_may_be_rotating(const struct credentials *credentials, uint64_t *denied_since_ms)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    if (*denied_since_ms == 0) {
+        *denied_since_ms = now_ms;
+    }
+    return (credentials->token_file != NULL || credentials_want_tls(credentials)) &&
+           now_ms - *denied_since_ms < ROTATION_MS;
 }
 
 bool credentials_token_names_file(const struct credentials *credentials)

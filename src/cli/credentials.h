@@ -15,6 +15,7 @@ struct credentials {
     const char *ca;                     /* NULL: the system's */
     const char *cert;                   /* NULL: none */
     const char *key;                    /* NULL: it is in `cert` */
+    const char *token_file;             /* NULL: the token is from elsewhere, or there is none */
     char token[CREDENTIALS_TOKEN_SIZE]; /* fit for a header; "": none */
 };
 
@@ -23,6 +24,15 @@ struct cli;
 /* Fills cli->credentials from flags, else from RAFTKV_*; what is empty is not given. False: a file cannot be
  * read, the token is none, or a key has no certificate; cli->err then says so, without the token. */
 bool credentials_load(struct cli *cli, const struct args *args, bool want_token);
+
+/* Rereads the token file, and returns true if it holds a new token. The current token stays in use if the file is
+ * missing or invalid, as it may be while it is replaced, or is not a regular file. */
+bool credentials_reload(struct credentials *credentials);
+
+/* Whether a long-running command should retry after its credentials were rejected. If any come from a file,
+ * it should for a few seconds, because a rotation may revoke the old ones first, or replace the certificate before
+ * its key. *denied_since_ms is the caller's state: set it to 0 at the start and after each accepted request. */
+bool credentials_may_be_rotating(const struct credentials *credentials, uint64_t *denied_since_ms);
 
 /* Whether a file exists whose name is the token. */
 bool credentials_token_names_file(const struct credentials *credentials);

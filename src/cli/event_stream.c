@@ -9,6 +9,7 @@
 
 enum {
     STATUS_OK = 200,
+    STATUS_FORBIDDEN = 403,
     STATUS_BUSY = 429,
     STATUS_FAILED = 500,
     SILENCE_S = 20, /* a node gives a sign of life every 15 s */
@@ -21,8 +22,9 @@ struct watch {
     const struct event_stream *kind;
     bool json;
     struct events events;
-    bool has_begun; /* a node has answered once: from now on it is asked again */
-    bool is_over;   /* what comes cannot be taken */
+    uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
+    bool has_begun;           /* a node has answered once: from now on it is asked again */
+    bool is_over;             /* what comes cannot be taken */
 };
 
 static void print_json(const struct watch *watch, const char *name, struct rk_bytes data)
@@ -84,8 +86,11 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
     return !watch->is_over;
 }
 
-static bool may_come_back(const struct watch *watch, const struct client_response *response)
+static bool may_come_back(struct watch *watch, const struct client_response *response)
 {
+    if (watch->has_begun && response->status == STATUS_FORBIDDEN) {
+        return credentials_may_be_rotating(&watch->cli->credentials, &watch->denied_since_ms);
+    }
     return watch->has_begun &&
            (response->status == 0 || response->status == STATUS_OK ||
             response->status == STATUS_BUSY || response->status == STATUS_FAILED);
@@ -121,6 +126,7 @@ static enum cli_exit watch_run(struct watch *watch, const char *url)
         client_response_init(&response);
         if (follow(watch, url, &response)) {
             until_ms = rk_monotonic_ms() + VAIN_MS;
+            watch->denied_since_ms = 0;
         }
         goes_on =
             watch->is_over || (may_come_back(watch, &response) && rk_monotonic_ms() < until_ms);

@@ -83,6 +83,19 @@ enum rk_status input_read_text(const struct cli *cli, const char *what, const ch
     return RK_OK;
 }
 
+bool input_try_text(const char *path, struct rk_buf *buf)
+{
+    FILE *file = fopen(path, "rbe");
+
+    if (file == NULL) {
+        return false;
+    }
+    const enum rk_status status = read_all(file, buf);
+    (void)fclose(file);
+    text_normalize(buf);
+    return status == RK_OK;
+}
+
 struct rk_bytes input_trim(struct rk_bytes text)
 {
     while (text.size > 0 && text.data[text.size - 1] <= ' ') {

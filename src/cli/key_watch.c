@@ -108,8 +108,7 @@ static bool listing_read(struct key_watch *watch, bool is_blocking)
 static void outage_note(struct key_watch *watch, bool is_read)
 {
     const struct child *child = watch->child;
-    const bool is_news =
-        watch->answer.is_denied ? !watch->is_denied && !watch->ends_at_denial : !watch->is_failing;
+    const bool is_news = watch->answer.is_denied ? !watch->is_denied : !watch->is_failing;
     char what[80];
 
     if (is_read && watch->is_failing) {
@@ -174,6 +173,14 @@ bool key_watch_next(struct key_watch *watch)
     const bool is_read = listing_read(watch, before == 0 && !watch->is_failing);
     const bool is_due =
         is_read && before > 0 && (watch->changes == before || before >= DEBOUNCES_MAX);
+    if (is_read) {
+        watch->denied_since_ms = 0;
+    } else if (watch->ends_at_denial && watch->answer.is_denied &&
+               !credentials_may_be_rotating(&watch->child->cli->credentials,
+                                            &watch->denied_since_ms)) {
+        watch->has_ended = true;
+        return false;
+    }
     outage_note(watch, is_read);
     watch->changes = is_due ? 0 : watch->changes;
     return is_due;

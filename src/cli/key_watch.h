@@ -15,14 +15,16 @@ struct key_watch {
     struct child *child; /* whose interrupts end every wait */
     const char *prefix;
     uint64_t debounce_ms;
-    uint64_t timeout_ms;   /* for the first listing */
-    struct rk_buf listing; /* the last that was read: a JSON array, as the node wrote it */
-    json_t *entries;       /* the same, parsed */
-    uint64_t index;        /* of that listing */
-    uint32_t changes;      /* reads that found a change, since one was reported */
-    bool is_failing;       /* that was said */
-    bool is_denied;        /* what was said was a refusal of token or certificate */
-    bool ends_at_denial;   /* set by a caller that does not try on then, and says so itself */
+    uint64_t timeout_ms;      /* for the first listing */
+    struct rk_buf listing;    /* the last that was read: a JSON array, as the node wrote it */
+    json_t *entries;          /* the same, parsed */
+    uint64_t index;           /* of that listing */
+    uint32_t changes;         /* reads that found a change, since one was reported */
+    uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
+    bool is_failing;          /* that was said */
+    bool is_denied;           /* what was said was a refusal of token or certificate */
+    bool ends_at_denial;      /* set by the caller: rejected credentials end the watch */
+    bool has_ended;           /* they did; the caller reports `answer` */
     struct client_response answer;
 };
 

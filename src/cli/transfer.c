@@ -19,13 +19,14 @@ enum {
     PORT_LOOK_MS = 50,
     STATUS_NO_ANSWER = 0,
     STATUS_OK = 200,
+    STATUS_FORBIDDEN = 403,
     STATUS_FAILED = 500,
 };
 
 static struct nodes *nodes;
-static const struct credentials *credentials;
+static struct credentials *credentials;
 
-void client_choose(struct nodes *chosen, const struct credentials *shown)
+void client_choose(struct nodes *chosen, struct credentials *shown)
 {
     nodes = chosen;
     credentials = shown;
@@ -103,6 +104,7 @@ static void credentials_set(struct transfer *transfer)
 {
     char header[CREDENTIALS_TOKEN_SIZE + 32];
 
+    (void)credentials_reload(credentials);
     if (credentials->token[0] != '\0') {
         (void)snprintf(header, sizeof(header), "X-Consul-Token: %s", credentials->token);
         transfer->headers = curl_slist_append(transfer->headers, header);
@@ -419,6 +421,13 @@ static bool has_stream_ended(const struct transfer *transfer)
            transfer->response->status == STATUS_OK;
 }
 
+/* The token may have been replaced and revoked while the request waited. A 403 means that nothing was done. */
+static bool has_token_rotated(const struct transfer *transfer)
+{
+    return transfer->response->status == STATUS_FORBIDDEN && !transfer->is_read_once &&
+           credentials_reload(credentials);
+}
+
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
                  struct client_response *response)
 {
@@ -427,6 +436,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
     struct transfer transfer;
     uint32_t asked = 0;
     bool is_open = false;
+    bool is_rotated = false;
 
     for (uint32_t i = 0; i < nodes->count; i++) {
         lookup_start(nodes->urls[i]); /* a failover should not have to wait for it */
@@ -443,8 +453,9 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         run(&transfer);
         outcome_take(response, &is_open);
         heard_note(&heard, response);
-        asked++;
-    } while (goes_on(&transfer, asked, until_ms));
+        is_rotated = !is_rotated && has_token_rotated(&transfer);
+        asked += is_rotated ? 0 : 1;
+    } while (is_rotated || goes_on(&transfer, asked, until_ms));
     if (has_stream_ended(&transfer)) { /* its node may hang or lack a leader: resume at the next */
         nodes->current = (nodes->current + 1) % nodes->count;
     }

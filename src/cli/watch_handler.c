@@ -72,7 +72,7 @@ static int changes_follow(struct key_watch *keys)
     while (child->signal == 0 && !child_signal_take(child)) {
         if (key_watch_next(keys)) {
             status_say(child, handler_run(keys));
-        } else if (keys->answer.is_denied) {
+        } else if (keys->has_ended) {
             return (int)cli_refused(child->cli, "kv watch", &keys->answer);
         }
     }

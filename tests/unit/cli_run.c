@@ -9,7 +9,7 @@ enum { ARGUMENTS_MAX = 16 };
 char *out_text;
 char *err_text;
 size_t out_size;
-const struct credentials no_credentials = {.ca = NULL};
+struct credentials no_credentials = {.ca = NULL};
 char addr[ADDR_SIZE];
 
 enum cli_exit run_words(const char *input, const char *const *words)

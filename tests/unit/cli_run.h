@@ -15,7 +15,7 @@ extern char *out_text;
 extern char *err_text;
 extern size_t out_size;
 
-extern const struct credentials no_credentials;
+extern struct credentials no_credentials;
 extern char addr[ADDR_SIZE]; /* what the next run is told as RAFTKV_ADDR */
 
 /* `words` ends with NULL; `input` is standard input. */

@@ -1,6 +1,7 @@
 /* Tokens as raftkv sends them, what it does when they are refused, and raftkv acl. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "backup/backup_file.h"
@@ -59,6 +60,69 @@ START_TEST(watch_with_a_command_ends_with_a_refusal)
     node_serve("GET ", ANSWER("403") "ACL not found");
     ck_assert_int_eq(process_end(), CLI_REFUSED);
     ck_assert_contains(err_text, "unknown, deleted or expired");
+}
+END_TEST
+
+#define TOKEN(secret) "\nX-Consul-Token: " secret "\r\n"
+#define REVOKED       ANSWER("403") "ACL not found"
+
+static char token_path[64];
+
+/* The path leads to the same file in the process that START() forks. */
+static void token_write(const char *text)
+{
+    static int fd;
+
+    if (token_path[0] == '\0') {
+        fd = memfd_create("token", MFD_CLOEXEC);
+        (void)snprintf(token_path, sizeof(token_path), "/proc/self/fd/%d", fd);
+    }
+    ck_assert_int_eq(ftruncate(fd, 0), 0);
+    ck_assert_int_eq(pwrite(fd, text, strlen(text), 0), (ssize_t)strlen(text));
+}
+
+START_TEST(token_file_is_reread_and_an_invalid_one_ignored)
+{
+    token_write("the-first\n");
+    START("kv", "watch", "a", "--token-file", token_path, "--", "true");
+    ck_assert_contains(node_expect("GET "), TOKEN("the-first"));
+    token_write("\xef\xbb\xbfnext\r\n");
+    node_answer(ANSWER("200") "[]");
+    ck_assert_contains(node_expect("GET "), TOKEN("next"));
+    token_write("");
+    node_answer(ANSWER("200") "[]");
+    ck_assert_contains(node_expect("GET "), TOKEN("next"));
+    process_signal(SIGTERM);
+    ck_assert_int_eq(process_end(), 128 + SIGTERM);
+}
+END_TEST
+
+START_TEST(request_is_repeated_when_the_token_was_rotated_meanwhile)
+{
+    token_write("old");
+    START("kv", "put", "a", "b", "--token-file", token_path);
+    (void)node_expect("PUT ");
+    token_write("new");
+    node_answer(REVOKED);
+    ck_assert_contains(node_expect("PUT "), TOKEN("new"));
+    node_answer(OK_TRUE);
+    ck_assert_int_eq(process_end(), CLI_DONE);
+}
+END_TEST
+
+/* With a command (0) and as a stream (1). */
+START_TEST(watch_survives_a_token_that_is_revoked_before_it_is_replaced)
+{
+    token_write("old");
+    START("kv", "watch", "a", "--token-file", token_path, _i == 0 ? "--" : NULL, "true");
+    node_serve("GET ", ANSWER("200") "[]");
+    node_serve("GET ", REVOKED);
+    ck_assert_contains(node_expect("GET "), TOKEN("old"));
+    token_write("new");
+    node_answer(REVOKED);
+    ck_assert_contains(node_expect("GET "), TOKEN("new"));
+    process_signal(SIGTERM);
+    ck_assert_int_eq(process_end(), 128 + SIGTERM);
 }
 END_TEST
 
@@ -208,6 +272,9 @@ void acl_tests_add(TCase *tcase)
     tcase_add_test(tcase, no_error_repeats_the_token);
     tcase_add_test(tcase, waiting_for_a_vote_ends_with_a_refusal);
     tcase_add_test(tcase, watch_with_a_command_ends_with_a_refusal);
+    tcase_add_test(tcase, token_file_is_reread_and_an_invalid_one_ignored);
+    tcase_add_test(tcase, request_is_repeated_when_the_token_was_rotated_meanwhile);
+    tcase_add_loop_test(tcase, watch_survives_a_token_that_is_revoked_before_it_is_replaced, 0, 2);
     tcase_add_test(tcase, secret_is_printed_alone_and_only_when_it_is_made);
     tcase_add_test(tcase, update_keeps_what_no_flag_names);
     tcase_add_test(tcase, rules_are_read_as_editors_save_them);
