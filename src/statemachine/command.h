@@ -51,6 +51,7 @@
     X(SM_COMMAND_CHECK_SET, 26, sm_kind_check_set)                           \
     X(SM_COMMAND_TXN_REGISTRY, 27, sm_kind_txn_registry)                     \
     X(SM_COMMAND_CHECK_REPORT, 28, sm_kind_check_report)                     \
+    X(SM_COMMAND_TTL_CLOCK, 50, sm_kind_ttl_clock)                           \
     X(SM_COMMAND_MAINTENANCE, 29, sm_kind_maintenance)                       \
     X(SM_COMMAND_SESSION_CREATE_TIED, 30, sm_kind_session_create_tied)       \
     X(SM_COMMAND_EVENT_FIRE, 32, sm_kind_event_fire)                         \
@@ -322,6 +323,7 @@ struct sm_command {
         struct registry_registration registration;
         struct sm_command_deregister deregister;
         struct sm_command_check check;
+        uint64_t ttl_clock_ms;
         /* Refused: SM_SERVICE_UNKNOWN, SM_TOO_MANY_SERVICES. */
         struct registry_maintenance maintenance;
         struct rk_bytes reports; /* 1 .. REGISTRY_REPORT_ITEMS_MAX items: registry/report.h */

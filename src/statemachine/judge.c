@@ -171,6 +171,7 @@ bool sm_judge_command(const struct sm_judge *judge, const struct sm_command *com
     case SM_COMMAND_FEATURE_LEVEL:
     case SM_COMMAND_NODE_SET:
     case SM_COMMAND_NODE_CLEAR:
+    case SM_COMMAND_TTL_CLOCK:
     case SM_COMMAND_CHECK_REPORT:
         break;
     }

@@ -363,6 +363,20 @@ START_TEST(rename_is_encoded_as_in_version_1)
 }
 END_TEST
 
+START_TEST(ttl_clock_is_encoded_as_in_version_1)
+{
+    struct sm_command command = {.type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = 258};
+    sm_command_encode(&command, &buf);
+    check_hex("320100000201000000000000");
+    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
+    memset(&command, 0xee, sizeof(command));
+    ck_assert_int_eq(decode(&command), RK_OK);
+    ck_assert_uint_eq(command.ttl_clock_ms, 258);
+    buf.size--;
+    ck_assert_int_eq(decode(&command), RK_CORRUPT);
+}
+END_TEST
+
 START_TEST(feature_level_is_encoded_as_in_version_1)
 {
     struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 258};
@@ -631,6 +645,7 @@ TEST_SUITE(command)
     tcase_add_test(tcase, expire_is_encoded_as_in_version_1);
     tcase_add_test(tcase, session_comes_back_whole);
     tcase_add_test(tcase, rename_is_encoded_as_in_version_1);
+    tcase_add_test(tcase, ttl_clock_is_encoded_as_in_version_1);
     tcase_add_test(tcase, feature_level_is_encoded_as_in_version_1);
     tcase_add_test(tcase, expire_comes_back_whole);
     tcase_add_test(tcase, once_is_encoded_as_in_version_1);
