@@ -68,8 +68,7 @@ static void apply_one(struct node_applier *applier, struct node_context *context
         node_status_changed(node);
     }
     apply_set(applier, context, id, frame->chain);
-    node_entry_applied(node, id, RK_FRAME_HEADER_SIZE + frame->payload.size, applier->began_us,
-                       &result);
+    node_entry_applied(node, frame, applier->began_us, &result);
     sm_result_done(&result);
 }
 

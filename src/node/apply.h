@@ -59,9 +59,8 @@ uint64_t node_applied_chain(const struct node *node);
 raft_index node_published_index(const struct node *node); /* readers see the state up to there */
 void node_reclaim_later(struct node *node);               /* versions that were held may be free */
 
-/* What it asks of the others: this entry, committed by then, is applied. Its frame had `size` bytes; `result`
- * may be taken over. */
-void node_entry_applied(struct node *node, struct raft_entry_id id, uint32_t size,
-                        uint64_t committed_us, struct sm_result *result);
+/* What it asks of the others: this entry, committed by then, is applied. `result` may be taken over. */
+void node_entry_applied(struct node *node, const struct rk_frame *frame, uint64_t committed_us,
+                        struct sm_result *result);
 
 #endif

@@ -11,7 +11,7 @@ void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
     const uint64_t step_ms = passed_ms < STEP_MS_MAX ? passed_ms : STEP_MS_MAX;
 
     clock->real_ms = real_ms;
-    clock->now_ms += step_ms;
+    clock->now_ms += passed_ms < CHECK_CLOCK_STALL_MS ? step_ms : 0;
     clock->of_instances.now_ms += clock->of_instances.is_halted ? 0 : step_ms;
     clock->of_hosts.now_ms += clock->of_hosts.is_halted ? 0 : step_ms;
     if (passed_ms >= CHECK_CLOCK_STALL_MS) {

@@ -14,9 +14,8 @@
 enum {
     CHECK_CLOCK_TICK_MS =
         100, /* it is to be advanced so often; of a longer step, two ticks count */
-    CHECK_CLOCK_STALL_MS =
-        1000,             /* after such a step clients have given up: every TTL begins anew */
-    CHECK_CLOCK_MANY = 3, /* critical ones that halt removals, if they are over a third */
+    CHECK_CLOCK_STALL_MS = 1000, /* after such a step clients have given up, so TTLs are extended */
+    CHECK_CLOCK_MANY = 3,        /* critical ones that halt removals, if they are over a third */
 };
 
 struct removal_clock {
@@ -28,7 +27,7 @@ struct removal_clock {
 struct check_clock {
     uint64_t real_ms; /* rk_monotonic_ms() of the last step */
     uint64_t now_ms;
-    uint64_t resumed_ms; /* no TTL began before */
+    uint64_t resumed_ms; /* the end of the last stall */
     struct removal_clock of_instances;
     struct removal_clock of_hosts;
     raft_index counted_index; /* of the registry, when the critical ones were counted */

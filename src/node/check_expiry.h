@@ -1,8 +1,8 @@
 /* check_expiry.h -- the leader makes checks critical whose TTL is over, and removes instances that have been
  * critical for long.
  *
- * When a check was last heard of is in the leader's memory alone, so a heartbeat costs no entry. A new leader
- * knows none of it and begins all times anew: they may end late, and never early.
+ * The time of a check's last update is in the leader's memory alone, so an update costs no entry. A new leader
+ * restarts each TTL, less the silence that the log proves (check_silence.h): a TTL may end late, but never early.
  *
  * Thread: the node thread.
  */
@@ -10,6 +10,7 @@
 #define RK_NODE_CHECK_EXPIRY_H
 
 #include "node/check_rules.h"
+#include "node/check_silence.h"
 #include "node/context.h"
 #include "node/leader.h"
 #include "registry/changes.h"
@@ -28,6 +29,10 @@ struct check_expiry {
     bool has_more;                 /* the last turn left work */
     struct raft_entry_id proposed; /* its last entry */
     uint64_t gather_until_ms;
+
+    struct check_silence silence;
+    uint64_t term_began_ms;  /* on `clock` */
+    uint64_t clock_entry_ms; /* on `clock`: when the next SM_COMMAND_TTL_CLOCK is due */
 };
 
 void check_expiry_open(struct check_expiry *expiry); /* zeroed */
@@ -42,6 +47,15 @@ bool check_expiry_renew(struct check_expiry *expiry, const struct node_context *
 /* The leader has applied this registration: the times of its checks begin anew, also if nothing changed. */
 void check_expiry_registered(struct check_expiry *expiry, const struct node_context *context,
                              const struct sm *sm, const struct registry_registration *registration);
+
+/* Must be called on every member for every applied entry. `command` is empty unless the entry is a command that
+ * succeeded. */
+void check_expiry_applied(struct check_expiry *expiry, const struct node_context *context,
+                          const struct sm *sm, struct raft_entry_id id, struct rk_bytes command);
+
+/* At the leader: appends to `kept` those of a member's report items that may be proposed (host_liveness.h). */
+void check_expiry_filter(struct check_expiry *expiry, const struct node_context *context,
+                         const struct sm *sm, struct rk_bytes items, struct rk_buf *kept);
 
 /* Proposes what is over, one entry at a time; a node that leads no more forgets its timers. */
 void check_expiry_turn(struct check_expiry *expiry, const struct node_context *context,

@@ -12,6 +12,11 @@ static uint64_t greater(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+static uint64_t lesser(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
 static uint64_t duration_ms(const struct registry_item *check, uint8_t tag)
 {
     return (registry_number(&check->record, tag) + NS_PER_MS - 1) / NS_PER_MS;
@@ -38,6 +43,11 @@ bool check_has_ttl(const struct registry_item *check)
     return registry_number(&check->record, REGISTRY_CHECK_TTL) > 0;
 }
 
+bool check_may_expire(const struct registry_item *check)
+{
+    return check_has_ttl(check) && !has_expired(check);
+}
+
 bool check_needs_timer(const struct registry_item *check)
 {
     return check_has_ttl(check) || is_failing(check);
@@ -45,13 +55,20 @@ bool check_needs_timer(const struct registry_item *check)
 
 /* --- changes --- */
 
+static void restart_ttl(const struct timed_check *check)
+{
+    check->timer->heard_ms = check->clock->now_ms;
+    check->timer->inherited_ms = 0;
+}
+
 static void restart(const struct timed_check *check, bool is_status_new)
 {
     struct check_timer *timer = check->timer;
     const bool is_note_free = is_status_new || has_expired(check->item);
 
     timer->is_reported = false;
-    timer->heard_ms = check->clock->now_ms;
+    timer->is_revived = false;
+    restart_ttl(check);
     timer->note_after_ms = is_note_free ? 0 : check->clock->now_ms + CHECK_NOTE_INTERVAL_MS;
     check_timer_keep_note(timer, NULL);
     if (is_status_new) {
@@ -77,7 +94,7 @@ void check_follow(const struct timed_check *check, raft_term term)
 
 void check_registered(const struct timed_check *check)
 {
-    check->timer->heard_ms = check->clock->now_ms;
+    restart_ttl(check);
     check->timer->critical_since_ms = check_clock_of_removal(check->clock, check->item)->now_ms;
 }
 
@@ -87,9 +104,9 @@ bool check_renew(const struct timed_check *check, const struct sm_command_check 
     struct check_timer *timer = check->timer;
     const bool is_note_new = omap_bytes_compare(heartbeat->output, output_of(check->item)) != 0;
 
-    timer->heard_ms = check->clock->now_ms;
+    restart_ttl(check);
     check_timer_keep_note(timer, is_note_new ? &heartbeat->output : NULL);
-    return timer->is_reported || heartbeat->status != timer->status ||
+    return timer->is_reported || timer->is_awaited || heartbeat->status != timer->status ||
            (is_note_new && check->clock->now_ms >= timer->note_after_ms);
 }
 
@@ -101,13 +118,30 @@ static uint64_t left_ms(uint64_t since_ms, uint64_t lasts_ms, uint64_t now_ms)
     return greater(since_ms + lasts_ms + 1, now_ms) - now_ms;
 }
 
+/* A stall gives clients time to send their update again. All stalls together add at most a third of `lasts_ms`,
+ * so that repeated ones cannot keep a dead instance passing. */
+static uint64_t silence_left_ms(const struct timed_check *check, uint64_t lasts_ms)
+{
+    const struct check_timer *timer = check->timer;
+    const uint64_t since_ms =
+        lesser(greater(timer->heard_ms, check->clock->resumed_ms), timer->heard_ms + lasts_ms / 3);
+
+    return left_ms(since_ms, lasts_ms - lesser(timer->inherited_ms, lasts_ms),
+                   check->clock->now_ms);
+}
+
+bool check_is_heard_within(const struct timed_check *check, uint64_t limit_ms)
+{
+    return silence_left_ms(check, lesser(duration_ms(check->item, REGISTRY_CHECK_TTL), limit_ms)) >
+           0;
+}
+
 uint64_t check_ttl_left_ms(const struct timed_check *check)
 {
-    if (check->timer->is_reported || !check_has_ttl(check->item) || has_expired(check->item)) {
+    if (check->timer->is_reported || !check_may_expire(check->item)) {
         return UINT64_MAX;
     }
-    return left_ms(greater(check->timer->heard_ms, check->clock->resumed_ms),
-                   duration_ms(check->item, REGISTRY_CHECK_TTL), check->clock->now_ms);
+    return silence_left_ms(check, duration_ms(check->item, REGISTRY_CHECK_TTL));
 }
 
 uint64_t check_removal_left_ms(const struct timed_check *check)

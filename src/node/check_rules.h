@@ -21,9 +21,11 @@ struct timed_check {
 };
 
 bool check_has_ttl(const struct registry_item *check);
+bool check_may_expire(const struct registry_item *check); /* it has a TTL and has not expired */
 bool check_needs_timer(const struct registry_item *check);
 
-/* Brings the timer up to date. A TTL begins anew with a change of the check, and with a new term. */
+/* Brings the timer up to date. A TTL restarts with a change of the check, and with a new term; the caller
+ * then sets timer->inherited_ms. */
 void check_follow(const struct timed_check *check, raft_term term);
 
 /* It was registered again, perhaps unchanged: its TTL and the time to its removal begin anew. */
@@ -32,6 +34,8 @@ void check_registered(const struct timed_check *check);
 /* 0: it is over. UINT64_MAX: it will not be, as the check is now. */
 uint64_t check_ttl_left_ms(const struct timed_check *check);
 uint64_t check_removal_left_ms(const struct timed_check *check);
+/* Whether the TTL restarted less than one TTL ago, and less than `limit_ms` ago. */
+bool check_is_heard_within(const struct timed_check *check, uint64_t limit_ms);
 
 /* The TTL begins anew. True: the heartbeat says something that has to go into the log. */
 bool check_renew(const struct timed_check *check, const struct sm_command_check *heartbeat);

@@ -83,10 +83,19 @@ void check_timers_set(struct check_timers *timers, struct check_timer *timer, ui
     deadlines_set(&timers->by_time, &timer->due, due_ms);
 }
 
+void check_timers_set_awaited(struct check_timers *timers, struct check_timer *timer,
+                              bool is_awaited)
+{
+    timers->awaited_count -= timer->is_awaited;
+    timers->awaited_count += is_awaited;
+    timer->is_awaited = is_awaited;
+}
+
 /* Nobody else reads the map, so what it retires is freed at once. */
 void check_timers_remove(struct check_timers *timers, struct check_timer *timer)
 {
     deadlines_cancel(&timers->by_time, &timer->due);
+    check_timers_set_awaited(timers, timer, false);
     (void)omap_delete(&timers->by_key, key_of(timer));
     (void)omap_heap_reclaim(&timers->heap, timers->heap.version, UINT32_MAX);
     rk_heap_free(timer->note);

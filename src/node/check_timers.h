@@ -16,8 +16,11 @@ struct check_timer {
     raft_index modify_index;
     enum registry_status status;
     bool is_reported; /* its expiry or removal is in the log */
+    bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
+    bool is_revived;  /* of a critical serfHealth: a TTL update of its host has arrived */
 
     uint64_t heard_ms;          /* its TTL began */
+    uint64_t inherited_ms;      /* how much of that TTL had passed under earlier leaders */
     uint64_t critical_since_ms; /* on the clock of removals */
     uint64_t note_after_ms;     /* no entry is made for a note alone before */
     uint8_t *note;              /* owned: the last one, if that is not in the log; else NULL */
@@ -32,6 +35,7 @@ struct check_timers {
     struct omap_heap heap;
     struct omap by_key;
     struct deadlines by_time;
+    uint32_t awaited_count;
 };
 
 void check_timers_open(struct check_timers *timers);
@@ -46,6 +50,8 @@ struct check_timer *check_timers_find(const struct check_timers *timers,
 /* The one that is due first; NULL: there is none. */
 struct check_timer *check_timers_first(const struct check_timers *timers);
 void check_timers_set(struct check_timers *timers, struct check_timer *timer, uint64_t due_ms);
+void check_timers_set_awaited(struct check_timers *timers, struct check_timer *timer,
+                              bool is_awaited);
 void check_timers_remove(struct check_timers *timers, struct check_timer *timer);
 
 /* The timer's check, lent from the root. False: it is gone. */

@@ -2,7 +2,8 @@
  *
  * They travel to the leader as writes do. There each waits for a round of leadership that begins after it
  * came, as a read does: whoever leads later begins the TTL anew after that, so a deposed leader acknowledges
- * nothing that its successor would cut short. Only one that changes the check is proposed then.
+ * nothing that its successor would cut short. An update is then proposed only if it changes the check, or is
+ * the check's first in this term (check_silence.h).
  *
  * Thread: the node thread.
  */

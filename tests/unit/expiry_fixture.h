@@ -14,7 +14,8 @@ static struct options options;
 static struct node_context context;
 static struct check_expiry expiry;
 static struct rk_buf entry; /* proposed, and not committed yet */
-static uint32_t entries;
+static uint32_t entries;    /* reports */
+static uint32_t clock_entries;
 static bool is_refusing;
 static bool is_committing;
 
@@ -24,9 +25,40 @@ struct raft_entry_id node_propose_own(struct node *node, const struct sm_command
     if (is_refusing) {
         return (struct raft_entry_id){.index = 0};
     }
-    entries++;
+    *(command->type == SM_COMMAND_TTL_CLOCK ? &clock_entries : &entries) += 1;
     sm_command_encode(command, &entry);
     return (struct raft_entry_id){.term = context.view.hard_state.term, .index = harness.index + 1};
+}
+
+static inline void note_applied(raft_term term, raft_index index, struct rk_bytes command)
+{
+    check_expiry_applied(&expiry, &context, harness.sm,
+                         (struct raft_entry_id){.term = term, .index = index}, command);
+}
+
+/* Reports the entries that the harness has applied, and begins a new term with an empty entry. */
+static inline void catch_up(void)
+{
+    const struct raft_entry_id *applied = &expiry.silence.applied;
+
+    while (applied->index < harness.index) {
+        note_applied(applied->term > 0 ? applied->term : 1, applied->index + 1, bytes_of(""));
+    }
+    if (applied->term != context.view.hard_state.term) {
+        note_applied(context.view.hard_state.term, ++harness.index, bytes_of(""));
+    }
+}
+
+static inline void apply(const struct sm_command *command)
+{
+    struct rk_buf bytes;
+
+    catch_up();
+    (void)sm_do(harness.sm, ++harness.index, command);
+    rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(command, &bytes);
+    note_applied(context.view.hard_state.term, harness.index, rk_buf_bytes(&bytes));
+    rk_buf_done(&bytes);
 }
 
 static inline void commit(void)
@@ -34,13 +66,14 @@ static inline void commit(void)
     struct sm_command command;
 
     quick_assert(sm_command_decode(rk_buf_bytes(&entry), &command) == RK_OK);
-    (void)sm_do(harness.sm, ++harness.index, &command);
+    apply(&command);
     rk_buf_reset(&entry);
 }
 
 static inline void turn(void)
 {
     for (bool is_due = true; is_due;) {
+        catch_up();
         context.last_applied = harness.index;
         check_expiry_turn(&expiry, &context, harness.sm, NULL);
         is_due = check_expiry_deadline_ms(&expiry, &context) <= context.now_ms;
@@ -84,11 +117,12 @@ static inline bool beat(const char *id, enum registry_status status, const char 
             .status = status, .node = bytes_of("h"), .id = bytes_of(id), .output = bytes_of(note)}};
     enum sm_reason reason = SM_DONE;
 
+    catch_up();
     const bool needs_entry =
         check_expiry_renew(&expiry, &context, harness.sm, &command.check, &reason);
     quick_assert(reason == SM_DONE);
     if (needs_entry) {
-        (void)sm_do(harness.sm, ++harness.index, &command);
+        apply(&command);
     }
     return needs_entry;
 }

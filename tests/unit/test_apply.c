@@ -81,14 +81,13 @@ void node_disk_submit(struct node *node, struct disk_job *job)
     asked = job;
 }
 
-void node_entry_applied(struct node *node, struct raft_entry_id id, uint32_t size,
+void node_entry_applied(struct node *node, const struct rk_frame *frame,
                         uint64_t entry_committed_us, struct sm_result *result)
 {
     (void)node;
-    ck_assert_uint_eq(id.index, context.last_applied);
-    ck_assert_uint_eq(id.index, result->index);
-    ck_assert_uint_gt(size, 0);
-    heard = id.index;
+    ck_assert_uint_eq(frame->index, context.last_applied);
+    ck_assert_uint_eq(frame->index, result->index);
+    heard = frame->index;
     committed_us = entry_committed_us;
 }
 

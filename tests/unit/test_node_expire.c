@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/frame.h"
+#include "registry/report.h"
 #include "support/run.h"
 
 enum { TTL_MS = 100 };
@@ -173,6 +174,79 @@ START_TEST(next_slice_waits_only_while_nothing_is_late)
 }
 END_TEST
 
+/* Host "h" with a TTL check, which this leader has not seen expire. */
+static void make_host(void)
+{
+    struct sm_command command = {.type = SM_COMMAND_REGISTER,
+                                 .registration = {.node = REGISTRY_BYTES("h"), .has_node = true}};
+    struct rk_buf record;
+    struct rk_buf checks;
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
+
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    rk_buf_init(&checks, REGISTRY_RECORD_SIZE_MAX);
+    ck_assert(registry_put_number(&writer, REGISTRY_CHECK_TTL, UINT64_C(10000000000)));
+    registry_check_put(&checks, REGISTRY_BYTES("c"), rk_buf_bytes(&record));
+    rk_buf_reset(&record);
+    writer.kind = REGISTRY_NODE;
+    ck_assert(registry_put_text(&writer, REGISTRY_NODE_ADDRESS, REGISTRY_BYTES("10.1.1.7")));
+    ck_assert(registry_put_number(&writer, REGISTRY_NODE_IS_HOST, 1));
+    command.registration.node_record = rk_buf_bytes(&record);
+    command.registration.checks = rk_buf_bytes(&checks);
+    apply(&(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 4});
+    apply(&command);
+    rk_buf_done(&record);
+    rk_buf_done(&checks);
+}
+
+static void critical_put(struct rk_buf *items, struct rk_bytes id)
+{
+    registry_report_put(items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                         .node = REGISTRY_BYTES("h"),
+                                                         .id = id,
+                                                         .status = REGISTRY_CRITICAL});
+}
+
+/* Alone it is acknowledged without an entry; beside another item, that item is proposed. */
+START_TEST(report_against_a_host_with_a_running_ttl_is_not_proposed)
+{
+    const struct proposals *proposals = &fixture.node->writes.proposals;
+    struct http_exchange exchange = {.answers = 0};
+    struct client_request request = {.kind = CLIENT_WRITE, .exchange = &exchange};
+    struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT};
+    struct rk_buf items;
+
+    fixture_lead();
+    make_host();
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    critical_put(&items, REGISTRY_BYTES(REGISTRY_HOST_CHECK));
+    const size_t host_item_size = items.size;
+    if (_i == 1) {
+        critical_put(&items, REGISTRY_BYTES("other"));
+    }
+    command.reports = rk_buf_bytes(&items);
+    rk_buf_init(&request.frame, RK_FRAME_SIZE_MAX);
+    const size_t begin = rk_frame_begin(&request.frame, RAFT_ENTRY_COMMAND);
+    sm_command_encode(&command, &request.frame);
+    rk_frame_end(&request.frame, begin);
+    const struct origin origin = {.type = _i == 0 ? ORIGIN_CLIENT : ORIGIN_NOBODY,
+                                  .client = &request};
+    ck_assert_int_eq(node_propose(fixture.node, &request.frame, origin), RK_OK);
+    completions_flush(&fixture.node->completions);
+
+    ck_assert_int_eq(proposals->count, _i);
+    if (_i == 0) {
+        ck_assert(exchange.answers == 1 && request.status == RK_OK && request.result.accepted);
+    } else {
+        ck_assert_int_eq(sm_command_decode(rk_frame_body(proposals->entries[0].frame), &command),
+                         RK_OK);
+        ck_assert_uint_eq(command.reports.size, items.size - host_item_size);
+        ck_assert_mem_eq(command.reports.data, items.data + host_item_size, command.reports.size);
+    }
+    rk_buf_done(&items);
+}
+END_TEST
+
 TEST_SUITE(node_expire)
 {
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
@@ -181,4 +255,5 @@ TEST_SUITE(node_expire)
     tcase_add_test(tcase, pitfall_123_who_does_not_lead_ends_nothing);
     tcase_add_test(tcase, leader_ends_keys_when_their_time_has_come_and_not_before);
     tcase_add_test(tcase, next_slice_waits_only_while_nothing_is_late);
+    tcase_add_loop_test(tcase, report_against_a_host_with_a_running_ttl_is_not_proposed, 0, 2);
 }

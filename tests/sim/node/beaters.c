@@ -113,8 +113,14 @@ static void change(const struct world *world, struct beater *beater, raft_index 
 static void revive(struct world *world, struct rk_bytes node, raft_index index,
                    enum beater_state from)
 {
-    if (*node.data == 'b' && state_of(&world->beaters[node.data[1] - '0']) == from) {
-        change(world, &world->beaters[node.data[1] - '0'], index, BEATER_PASSING);
+    if (*node.data != 'b') {
+        return;
+    }
+    struct beater *beater = &world->beaters[node.data[1] - '0'];
+    RK_ASSERT(beater->entries_count < BEATER_ENTRIES_MAX);
+    beater->entries[beater->entries_count++] = index;
+    if (state_of(beater) == from) {
+        change(world, beater, index, BEATER_PASSING);
     }
 }
 
@@ -149,6 +155,17 @@ void oracle_beater_committed(struct world *world, raft_index index,
     }
 }
 
+static bool has_entry_in_term_of(const struct beater *beater, raft_index index)
+{
+    uint32_t count = beater->entries_count;
+
+    while (count > 0 && beater->entries[count - 1] > index) {
+        count--;
+    }
+    return count > 0 && sim_world->committed[beater->entries[count - 1]].term ==
+                            sim_world->committed[index].term;
+}
+
 void oracle_beater_answered(struct op *op, const struct http_response *response)
 {
     struct beater *beater = op->beater;
@@ -164,6 +181,11 @@ void oracle_beater_answered(struct op *op, const struct http_response *response)
     if (beater->changes[at].state != BEATER_PASSING || op->witness < op->floor) {
         world_fail("O19",
                    "heartbeat %u is acknowledged at %" PRIu64 ": not passing there, or stale",
+                   op->number, op->witness);
+    }
+    if (!has_entry_in_term_of(beater, op->witness)) {
+        world_fail("O19",
+                   "heartbeat %u is acknowledged at %" PRIu64 " without an entry in that term",
                    op->number, op->witness);
     }
     if (op->since_us > beater->changes[at].asked_us) {

@@ -1,6 +1,7 @@
 /* beaters.h -- instances that keep a TTL check alive with heartbeats, at any node, and now and then fall
  * silent. Oracle O19: none expires, or is removed, within its TTL of a heartbeat that was acknowledged; and
- * each is gone in bounded time after its last one. */
+ * each is gone in bounded time after its last one. A term that acknowledges a heartbeat has an entry for its
+ * check, which later leaders rely on (node/check_silence.h). */
 #ifndef RK_TESTS_SIM_NODE_BEATERS_H
 #define RK_TESTS_SIM_NODE_BEATERS_H
 
@@ -13,6 +14,7 @@ struct world;
 enum {
     BEATERS_MAX = 2, /* with three critical ones nothing would be removed */
     BEATER_CHANGES_MAX = 2048,
+    BEATER_ENTRIES_MAX = 4096,
     BEATER_REAP_MS = 1000,
 };
 
@@ -32,6 +34,8 @@ struct beater {
     bool is_registered; /* as far as it knows */
     uint32_t last;      /* of the changes; the one at 0 is that of the empty log */
     struct beater_change changes[BEATER_CHANGES_MAX];
+    uint32_t entries_count;
+    raft_index entries[BEATER_ENTRIES_MAX]; /* its registrations and logged heartbeats */
 };
 
 void beaters_open(struct world *world);
