@@ -1,0 +1,351 @@
+/* The least privileges of requests: the listed rules suffice, and none of them can be left out or lowered. */
+#include <string.h>
+
+#include "support/run.h"
+#include "unit/secured_api.h"
+
+enum { RULES_MAX = 4 };
+
+#define REGISTER              "PUT agent/service/register?node=host"
+#define CHECK_REGISTER        "PUT agent/check/register?node=host"
+#define READ(resource, name)  resource " `" name "` {policy=read}"
+#define WRITE(resource, name) resource " `" name "` {policy=write}"
+#define KV(verb, key)         "{'KV':{'Verb':'" verb "','Key':'" key "'}}"
+#define NODE_OP(verb)         "[{'Node':{'Verb':'" verb "','Node':{'Node':'host','Address':'10.0.0.1'}}}]"
+#define SERVICE_OP(verb, id) \
+    "[{'Service':{'Verb':'" verb "','Node':'host','Service':{'ID':'" id "','Service':'web'}}}]"
+#define CHECK_OP(verb, id) \
+    "[{'Check':{'Verb':'" verb "','Check':{'Node':'host','CheckID':'" id "','Name':'n'}}}]"
+
+struct request {
+    const char *line; /* a * stands for the ID of the session, a + for that of the query */
+    const char *body;
+    const char *rules[RULES_MAX];
+    const char *shown; /* reads: the part of the response that needs the rules */
+};
+
+static const struct request writes[] = {
+    {"PUT kv/a?ttl=1m", "", {WRITE("key", "a")}, NULL},
+    {"DELETE kv/a", "", {WRITE("key", "a")}, NULL},
+    {"DELETE kv/a?recurse", "", {WRITE("key_prefix", "a")}, NULL},
+    {"PUT kv/a?rename=b", "", {WRITE("key", "a"), WRITE("key", "b")}, NULL},
+    {"PUT kv/a?acquire=*", "", {WRITE("key", "a")}, NULL},
+    {"PUT txn",
+     "[" KV("get", "a") "," KV("set", "b") "]",
+     {READ("key", "a"), WRITE("key", "b")},
+     NULL},
+    {"PUT txn", "[" KV("get-tree", "") "]", {READ("key", "a")}, NULL},
+    {"PUT txn", "[" KV("delete-tree", "a") "]", {WRITE("key_prefix", "a")}, NULL},
+    {"PUT session/create", "{'Node':'host','Checks':[]}", {WRITE("session", "host")}, NULL},
+    {"PUT session/renew/*", "", {WRITE("session", "host")}, NULL},
+    {"PUT session/destroy/*", "", {WRITE("session", "host")}, NULL},
+    {"PUT session/destroy/" ROOT_SECRET, "", {WRITE("session", "any")}, NULL},
+    {"PUT event/fire/deploy", "", {WRITE("event", "deploy")}, NULL},
+    {"PUT coordinate/update",
+     "{'Node':'host','Coord':{'Vec':[0,0,0,0,0,0,0,0]}}",
+     {WRITE("node", "host")},
+     NULL},
+    {"POST query", "{'Name':'New','Service':{'Service':'db'}}", {WRITE("query", "nEW")}, NULL},
+    {"POST query",
+     "{'Name':'t','Template':{'Type':'name_prefix_match'},'Service':{'Service':'db'}}",
+     {WRITE("query_prefix", "t")},
+     NULL},
+    {"PUT query/+",
+     "{'Name':'new','Service':{'Service':'db'}}",
+     {WRITE("query", "new"), WRITE("query", "find")},
+     NULL},
+    {"DELETE query/+", "", {WRITE("query", "find")}, NULL},
+    {"PUT acl/policy", "{'Name':'new'}", {"acl {policy=write}"}, NULL},
+
+    {REGISTER, "{'Name':'web','Check':{'TTL':'1h'}}", {WRITE("service", "web")}, NULL},
+    {REGISTER,
+     "{'Name':'web','ID':'db1'}",
+     {WRITE("service", "web"), WRITE("service", "db")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Checks':[{'CheckID':'up','TTL':'1h'},{'TTL':'1h'}]}",
+     {WRITE("service", "web"), WRITE("service", "db")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'CheckID':'disk','TTL':'1h'}}",
+     {WRITE("service", "web"), WRITE("node", "host")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Connect':{'SidecarService':{}}}",
+     {WRITE("service", "web"), WRITE("service", "web-sidecar-proxy")},
+     NULL},
+    {REGISTER, "{'Name':'web','Check':{'AliasService':'web'}}", {WRITE("service", "web")}, NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'AliasService':'web-sidecar-proxy'},'Connect':{'SidecarService':{}}}",
+     {WRITE("service", "web"), WRITE("service", "web-sidecar-proxy")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'AliasService':'db1'}}",
+     {WRITE("service", "web"), READ("service", "db")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'AliasService':'free'}}",
+     {WRITE("service", "web"), READ("service_prefix", "")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'AliasNode':'o'}}",
+     {WRITE("service", "web"), READ("node", "o")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'AliasNode':'o','AliasService':'web'}}",
+     {WRITE("service", "web"), READ("node", "o"), READ("service_prefix", "")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'CheckID':'_service_maintenance:free','TTL':'1h'}}",
+     {WRITE("service_prefix", "")},
+     NULL},
+    {REGISTER,
+     "{'Name':'web','Check':{'CheckID':'_node_maintenance','TTL':'1h'}}",
+     {WRITE("service", "web"), WRITE("node", "host")},
+     NULL},
+    {CHECK_REGISTER, "{'Name':'c','TTL':'1h'}", {WRITE("node", "host")}, NULL},
+    {CHECK_REGISTER, "{'Name':'c','ServiceID':'db1','TTL':'1h'}", {WRITE("service", "db")}, NULL},
+    {"PUT agent/check/fail/up?node=host", "", {WRITE("service", "db")}, NULL},
+    {"PUT agent/check/fail/disk?node=host", "", {WRITE("node", "host")}, NULL},
+    {"PUT agent/check/deregister/up?node=host", "", {WRITE("service", "db")}, NULL},
+    {"PUT agent/service/deregister/db1?node=host", "", {WRITE("service", "db")}, NULL},
+    {"PUT agent/service/deregister/mesh?node=host",
+     "",
+     {WRITE("service", "mesh"), WRITE("service", "mesh-sidecar-proxy")},
+     NULL},
+    {"PUT agent/service/maintenance/db1?node=host&enable=true", "", {WRITE("service", "db")}, NULL},
+    {"PUT agent/maintenance?node=host&enable=true", "", {WRITE("node", "host")}, NULL},
+    {"PUT catalog/register", "{'Node':'host','Address':'10.0.0.1'}", {WRITE("node", "host")}, NULL},
+    {"PUT catalog/register",
+     "{'Node':'host','Address':'10.0.0.1','Service':{'Service':'web'}}",
+     {WRITE("service", "web")},
+     NULL},
+    {"PUT catalog/register",
+     "{'Node':'host','Address':'10.0.0.2','Service':{'Service':'web'}}",
+     {WRITE("service", "web"), WRITE("node", "host")},
+     NULL},
+    {"PUT catalog/deregister", "{'Node':'host'}", {WRITE("node", "host")}, NULL},
+    {"PUT catalog/deregister", "{'Node':'host','ServiceID':'free'}", {WRITE("node", "host")}, NULL},
+    {"PUT catalog/deregister",
+     "{'Node':'host','ServiceID':'free'}",
+     {WRITE("service", "any")},
+     NULL},
+    {"PUT catalog/deregister",
+     "{'Node':'host','CheckID':'_service_maintenance:db1'}",
+     {WRITE("service", "db")},
+     NULL},
+    {"PUT catalog/deregister",
+     "{'Node':'host','CheckID':'_node_maintenance'}",
+     {WRITE("node", "host")},
+     NULL},
+    {"PUT txn", NODE_OP("get"), {READ("node", "host")}, "10.0.0.1"},
+    {"PUT txn", NODE_OP("set"), {WRITE("node", "host")}, NULL},
+    {"PUT txn", NODE_OP("delete"), {WRITE("node", "host")}, NULL},
+    {"PUT txn", SERVICE_OP("get", "db1"), {READ("node", "host"), READ("service", "db")}, "'db'"},
+    {"PUT txn", SERVICE_OP("cas", "new"), {WRITE("service", "web")}, NULL},
+    {"PUT txn", SERVICE_OP("set", "db1"), {WRITE("service", "web"), WRITE("service", "db")}, NULL},
+    {"PUT txn", SERVICE_OP("delete", "db1"), {WRITE("service", "db")}, NULL},
+    {"PUT txn", CHECK_OP("get", "up"), {READ("node", "host"), READ("service", "db")}, "'up'"},
+    {"PUT txn", CHECK_OP("set", "up"), {WRITE("node", "host"), WRITE("service", "db")}, NULL},
+    {"PUT txn", CHECK_OP("delete", "up"), {WRITE("service", "db")}, NULL},
+};
+
+#define NODE_AND_DB                                 \
+    {                                               \
+        READ("node", "host"), READ("service", "db") \
+    }
+
+static const struct request reads[] = {
+    {"GET kv/a", "", {READ("key", "a")}, "'a'"},
+    {"GET kv/?keys", "", {READ("key", "a")}, "'a'"},
+    {"GET kv/?recurse", "", {READ("key", "a")}, "'a'"},
+    {"GET session/info/*", "", {READ("session", "host")}, "'host'"},
+    {"GET session/list", "", {READ("session", "host")}, "'host'"},
+    {"GET event/list", "", {READ("event", "deploy")}, "'deploy'"},
+    {"GET query", "", {READ("query", "find")}, "'find'"},
+    {"GET query/+", "", {READ("query", "find")}, "'find'"},
+    {"GET query/find/explain", "", {READ("query", "find")}, "'Service':'db'"},
+    {"GET query/find/execute", "", NODE_AND_DB, "'db1'"},
+    {"GET coordinate/nodes", "", {READ("node", "host")}, "'host'"},
+    {"GET coordinate/node/host", "", {READ("node", "host")}, "'host'"},
+    {"GET agent/members", "", {READ("node", "node1")}, "'node1'"},
+    {"GET agent/self", "", {READ("agent", "node1")}, "'dc1'"},
+    {"GET agent/services?node=host", "", {READ("service", "db")}, "'db1'"},
+    {"GET agent/service/db1?node=host", "", {READ("service", "db")}, "'db'"},
+    {"GET agent/checks?node=host", "", {READ("service", "db")}, "'up'"},
+    {"GET agent/checks?node=host", "", {READ("node", "host")}, "'disk'"},
+    {"GET agent/health/service/id/db1?node=host", "", {READ("service", "db")}, "'up'"},
+    {"GET agent/health/service/name/db?node=host", "", {READ("service", "db")}, "'up'"},
+    {"GET agent/health/service/name/db?node=host", "", NODE_AND_DB, "'disk'"},
+    {"GET catalog/nodes", "", {READ("node", "host")}, "'host'"},
+    {"GET catalog/services", "", {READ("service", "db")}, "'db'"},
+    {"GET catalog/service/db", "", NODE_AND_DB, "'db1'"},
+    {"GET catalog/node/host", "", NODE_AND_DB, "'db1'"},
+    {"GET catalog/node/host", "", {READ("node", "host")}, "10.0.0.1"},
+    {"GET health/service/db", "", NODE_AND_DB, "'db1'"},
+    {"GET health/checks/db", "", NODE_AND_DB, "'up'"},
+    {"GET health/state/any", "", NODE_AND_DB, "'up'"},
+    {"GET health/node/host", "", {READ("node", "host")}, "'disk'"},
+};
+
+static struct uuid session;
+static struct uuid query;
+
+static void setup(void)
+{
+    secured_open();
+    secured_do("PUT kv/a", "1");
+    secured_do("PUT catalog/register", "{'Node':'host','Address':'10.0.0.1'}");
+    secured_do("PUT catalog/register", "{'Node':'o','Address':'10.0.0.3'}");
+    secured_do(REGISTER,
+               "{'Name':'db','ID':'db1','Check':{'CheckID':'up','TTL':'1h','Status':'passing'}}");
+    secured_do(REGISTER, "{'Name':'mesh','Connect':{'SidecarService':{}}}");
+    secured_do(CHECK_REGISTER, "{'Name':'disk','TTL':'1h','Status':'passing'}");
+    secured_do("PUT coordinate/update", "{'Node':'host','Coord':{'Vec':[0,0,0,0,0,0,0,0]}}");
+    secured_do("PUT event/fire/deploy", "");
+    secured_do("PUT session/create", "{'Node':'host','Checks':[],'TTL':'1h'}");
+    session = secured_uuid("ID");
+    secured_do("POST query", "{'Name':'find','Service':{'Service':'db'}}");
+    query = secured_uuid("ID");
+}
+
+static uint32_t send_with(const struct request *request, const char *rules)
+{
+    const struct uuid secret = secured_token(rules);
+    const int size = (int)strcspn(request->line, "*+");
+    const char *id = request->line[size] == '*' ? session.text : query.text;
+
+    return secured_send(secret.text,
+                        request->line[size] == '\0' ? request->line
+                                                    : formatted("%.*s%s", size, request->line, id),
+                        request->body);
+}
+
+/* In the rule at position `lowered`, write becomes read; a read rule is left out. */
+static const char *rules_of(const struct request *request, int lowered)
+{
+    const char *all = "";
+
+    for (int i = 0; i < RULES_MAX && request->rules[i] != NULL; i++) {
+        const char *rule = request->rules[i];
+        const int size = (int)strcspn(rule, "{");
+        const bool is_write = strstr(rule, "=write") != NULL;
+        const char *level = is_write && i != lowered ? "write" : "read";
+        if (i != lowered || is_write) {
+            all =
+                formatted(size == 4 ? "%s %.*s= %s" : "%s %.*s{policy=%s}", all, size, rule, level);
+        }
+    }
+    return all;
+}
+
+static void expect_success(const struct request *request)
+{
+    ck_assert_msg(send_with(request, rules_of(request, -1)) == 200 &&
+                      (request->shown == NULL || secured_body_has(request->shown)),
+                  "%s: %u %s", request->line, secured.status, secured.body);
+}
+
+START_TEST(write_needs_each_of_its_rules)
+{
+    const struct request *request = &writes[_i];
+
+    for (int i = 0; i < RULES_MAX && request->rules[i] != NULL; i++) {
+        ck_assert_msg(send_with(request, rules_of(request, i)) == 403 && secured.frame.size == 0,
+                      "%s without rule %d: %u %s", request->line, i, secured.status, secured.body);
+        ck_assert(secured_body_has("lacks permission"));
+    }
+    expect_success(request);
+}
+END_TEST
+
+START_TEST(read_needs_each_of_its_rules)
+{
+    for (size_t row = 0; row < sizeof(reads) / sizeof(reads[0]); row++) {
+        const struct request *request = &reads[row];
+        for (int i = 0; i < RULES_MAX && request->rules[i] != NULL; i++) {
+            const uint32_t status = send_with(request, rules_of(request, i));
+            ck_assert_msg(status == 403 || !secured_body_has(request->shown),
+                          "%s without rule %d: %s", request->line, i, secured.body);
+        }
+        expect_success(request);
+    }
+}
+END_TEST
+
+/* A rule for the name itself does not cover the names below it. */
+START_TEST(recursive_write_needs_a_prefix_rule)
+{
+    const struct uuid secret = secured_token(WRITE("key", "a") WRITE("query", "t"));
+
+    secured_expect(secret.text, "DELETE kv/a?recurse", "", 403, "key:write");
+    secured_expect(secret.text, "PUT txn", "[" KV("delete-tree", "a") "]", 403, "key:write");
+    secured_expect(
+        secret.text, "POST query",
+        "{'Name':'t','Template':{'Type':'name_prefix_match'},'Service':{'Service':'db'}}", 403,
+        "query:write");
+}
+END_TEST
+
+START_TEST(denied_node_cannot_be_created_by_registering_a_service)
+{
+    const struct uuid secret =
+        secured_token(WRITE("service", "web") "node new {policy=deny} node host {policy=deny}");
+
+    secured_expect(secret.text, "PUT agent/service/register?node=new", "{'Name':'web'}", 403,
+                   "node");
+    secured_expect(secret.text, "PUT agent/service/register?node=other", "{'Name':'web'}", 200, "");
+    secured_expect(secret.text, REGISTER, "{'Name':'web'}", 200, "");
+}
+END_TEST
+
+START_TEST(refusal_names_a_service_only_to_its_readers)
+{
+    secured_expect(secured_token(READ("service", "db")).text, "PUT agent/check/fail/up?node=host",
+                   "", 403, " on 'db'");
+    secured_expect(secured_token("").text, "PUT agent/check/fail/up?node=host", "", 403,
+                   " on 'up'");
+    secured_expect(secured_token("").text, formatted("PUT session/renew/%s", session.text), "", 403,
+                   formatted(" on '%s'", session.text));
+}
+END_TEST
+
+START_TEST(filtered_tree_is_marked_and_keeps_the_readable_keys)
+{
+    static const char *const requests[][2] = {
+        {"GET kv/?recurse", ""},
+        {"PUT txn", "[" KV("get-tree", "") "]"},
+        {"PUT txn", "[" KV("get-tree", "") "," KV("delete", "z") "]"},
+    };
+    const struct uuid secret = secured_token(READ("key", "b") READ("key", "d") WRITE("key", "z"));
+
+    for (char key = 'b'; key <= 'e'; key++) {
+        secured_do(formatted("PUT kv/%c", key), "");
+    }
+    secured_expect(secret.text, requests[_i][0], requests[_i][1], 200, "'b'");
+    ck_assert(secured.is_filtered && secured_body_has("'d'"));
+    ck_assert(!secured_body_has("'a'") && !secured_body_has("'c'") && !secured_body_has("'e'"));
+    secured_expect(ROOT_SECRET, requests[_i][0], requests[_i][1], 200, "'e'");
+    ck_assert(!secured.is_filtered);
+}
+END_TEST
+
+START_TEST(failed_transaction_keeps_its_errors)
+{
+    secured_expect(secured_token(WRITE("key", "z")).text, "PUT txn",
+                   "[" KV("delete", "z") "," KV("get", "z") "]", 409, "'OpIndex':1");
+}
+END_TEST
+
+TEST_SUITE(secured_rights)
+{
+    tcase_add_checked_fixture(tcase, setup, secured_close);
+    tcase_add_loop_test(tcase, write_needs_each_of_its_rules, 0,
+                        sizeof(writes) / sizeof(writes[0]));
+    tcase_add_test(tcase, read_needs_each_of_its_rules);
+    tcase_add_test(tcase, recursive_write_needs_a_prefix_rule);
+    tcase_add_test(tcase, denied_node_cannot_be_created_by_registering_a_service);
+    tcase_add_test(tcase, refusal_names_a_service_only_to_its_readers);
+    tcase_add_loop_test(tcase, filtered_tree_is_marked_and_keeps_the_readable_keys, 0, 3);
+    tcase_add_test(tcase, failed_transaction_keeps_its_errors);
+}
