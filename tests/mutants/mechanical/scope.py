@@ -1,0 +1,62 @@
+"""The code that is mutated, and the tests that are run against it."""
+from dataclasses import dataclass
+from pathlib import Path
+
+from operators import Mutant, mutants_of
+
+WHOLE_FILE = ""
+AUTHORIZATION = r"access|ACL_|acl_|rights|is_guarded|judge"
+TTL = r"(?<![a-z])ttl|TTL|deadline|renew|expir"
+
+
+@dataclass(frozen=True)
+class Area:
+    name: str
+    sources: dict[str, str]  # from globs below src/ to the pattern that selects statements and functions
+    scripts: str  # globs below tests/ of the tests with real nodes
+
+
+# A file belongs to the first glob that matches it.
+AREAS = [
+    Area("acl", {"acl/*.c": WHOLE_FILE}, "acl/routes_by_tokens.sh integration/tokens_*.sh"),
+    Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/services_are_found_by_dns.sh"),
+    Area("tls", {"tls/*.c": WHOLE_FILE}, "integration/tls_*.sh"),
+    Area("ttl", {
+        "statemachine/*_ttl*.c statemachine/sm_deadline.c statemachine/command_expire.c": WHOLE_FILE,
+        "node/check_*.c": WHOLE_FILE,
+        "node/expire.c node/host_liveness.c node/renewals.c": WHOLE_FILE,
+        "statemachine/command_put.c statemachine/command_rename.c statemachine/command_check.c": TTL,
+        "statemachine/kv.c statemachine/session.c statemachine/sm_session.c statemachine/sm_lock.c": TTL,
+        "statemachine/txn_check.c": TTL,
+    }, "integration/keys_end_by_themselves.sh integration/heartbeats_*.sh"),
+    Area("authorization", {
+        "api/access*.c api/acl_*.c api/api_acl*.c server/gateway_acl.c": WHOLE_FILE,
+        "statemachine/judge*.c statemachine/command_acl.c statemachine/command_guarded.c": WHOLE_FILE,
+        "api/*.c statemachine/*.c": AUTHORIZATION,
+    }, "acl/routes_by_tokens.sh integration/tokens_*.sh"),
+]
+
+# Globs of the unit test programs in tests/unit.
+UNIT_PROGRAMS = ("acl*_tests api_tests dns_tests node_tests secured_tests "
+                 "server_tests statemachine_tests tls_tests whole_node_tests "
+                 "test_check_* test_dns_* test_expire test_renewals test_gateway*")
+# The programs that the scripts run. Only the first is mutated.
+SCRIPT_PROGRAMS = ["raftkvd", "raftkv", "tests/acl/list_routes", "tests/integration/kvload"]
+
+
+def expand(directory: Path, globs: str) -> list[Path]:
+    return [path for glob in globs.split() for path in sorted(directory.glob(glob))]
+
+
+def population(root: Path) -> dict[Mutant, Area]:
+    """Returns all mutants of the source tree at `root`, in a reproducible order."""
+    mutants: dict[Mutant, Area] = {}
+    seen: set[Path] = set()
+    for area in AREAS:
+        for globs, pattern in area.sources.items():
+            for path in expand(root / "src", globs):
+                if path not in seen:
+                    seen.add(path)
+                    file = str(path.relative_to(root))
+                    mutants.update(dict.fromkeys(mutants_of(file, path.read_text(), pattern), area))
+    return mutants
