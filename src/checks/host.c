@@ -4,7 +4,7 @@
 #include "base/parse.h"
 #include "registry/check.h"
 
-#define PORT_TEXT ": last answer on port "
+#define PORT_TEXT REGISTRY_HOST_PORT_TEXT
 
 enum {
     OUTPUT_SIZE = 80,

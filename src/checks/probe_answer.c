@@ -6,6 +6,7 @@
 #include "base/parse.h"
 #include "base/utf8.h"
 #include "checks/probe_grpc.h"
+#include "registry/check.h"
 
 /* More than is kept: a server that is hung up on in the middle of an ordinary page logs an error. */
 enum { RECEIVED_SIZE_MAX = 256 * 1024 };
@@ -90,7 +91,7 @@ void probe_output_append(struct rk_buf *output, const char *text)
 static enum registry_status http_judge(const struct probe_answer *answer, struct rk_buf *output)
 {
     probe_output_append(output, answer->status_text);
-    probe_output_append(output, " Output: ");
+    probe_output_append(output, REGISTRY_RESPONSE_TEXT);
     append_bytes(output, (struct rk_bytes){answer->body, answer->body_size});
     if (answer->status / 100 == 2) {
         return REGISTRY_PASSING;

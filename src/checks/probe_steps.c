@@ -6,6 +6,7 @@
 #include "base/parse.h"
 #include "checks/connector.h"
 #include "checks/probe_internal.h"
+#include "registry/check.h"
 
 static void transfer_drop(struct probe *probe)
 {
@@ -199,7 +200,7 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
     if (probe->addresses.count > 0) {
         enter(probe, PROBE_READY);
     } else {
-        end(probe, PROBE_NOT_TRIED, "cannot resolve ");
+        end(probe, PROBE_NOT_TRIED, REGISTRY_UNRESOLVED_TEXT);
         probe_output_append(&probe->output, probe->host);
     }
 }
@@ -256,12 +257,12 @@ void probe_transferred(struct probe *probe, CURLcode code)
 void probe_overdue(struct probe *probe)
 {
     if (probe->phase == PROBE_RESOLVING) {
-        end(probe, PROBE_NOT_TRIED, "timeout: cannot resolve ");
+        end(probe, PROBE_NOT_TRIED, "timeout: " REGISTRY_UNRESOLVED_TEXT);
         probe_output_append(&probe->output, probe->addresses.count == 0
                                                 ? probe->host
                                                 : "the name of a member that uses this port");
     } else if (!connector_is_connected(probe->transfer->socket)) {
-        (void)address_failed(probe, PROBE_SILENT, "timeout: the connection was not accepted");
+        (void)address_failed(probe, PROBE_SILENT, REGISTRY_NOT_ACCEPTED_TEXT);
     } else if (probe->due_ms < probe->deadline_ms) {
         due_set(probe, probe->deadline_ms);
     } else if (is_decided(probe)) {

@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 
-enum { STEP_MS_MAX = 2 * CHECK_CLOCK_TICK_MS };
+enum { STEP_MS_MAX = 2 * CHECK_CLOCK_TICK_MS, SURVEY_SLICE = 1024 };
 
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
 {
@@ -19,9 +19,15 @@ void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
     }
 }
 
-static void halt_by(struct removal_clock *clock, const char *of, struct registry_tally tally)
+static bool is_many(struct registry_tally tally)
 {
-    const bool is_halted = tally.critical >= CHECK_CLOCK_MANY && tally.critical * 3 > tally.checked;
+    return tally.critical >= CHECK_CLOCK_MANY && tally.critical * 3 > tally.checked;
+}
+
+static void halt_by(struct removal_clock *clock, const char *of, struct registry_tally tally,
+                    bool is_network_cleared)
+{
+    const bool is_halted = is_many(tally) && !is_network_cleared;
 
     if (is_halted != clock->is_halted) {
         rk_log(is_halted ? RK_LOG_WARN : RK_LOG_INFO, "registry",
@@ -35,11 +41,28 @@ void check_clock_count(struct check_clock *clock, const struct registry_root *ro
 {
     const raft_index index = omap_total(root->rows).index_max;
 
-    if (index != clock->counted_index) {
-        clock->counted_index = index;
-        halt_by(&clock->of_instances, "instances", registry_tally(root, REGISTRY_SERVICE));
-        halt_by(&clock->of_hosts, "hosts", registry_tally(root, REGISTRY_NODE));
+    if ((index == clock->counted_index && !clock->is_surveying) ||
+        clock->now_ms < clock->survey_due_ms) {
+        return;
     }
+    const struct registry_tally instances = registry_tally(root, REGISTRY_SERVICE);
+    const struct registry_tally hosts = registry_tally(root, REGISTRY_NODE);
+    if (!clock->is_surveying) {
+        clock->counted_index = index;
+        clock->survey = (struct outage_survey){.tally = {.checked = 0}};
+    }
+    if (is_many(instances) || is_many(hosts)) {
+        clock->survey_due_ms = clock->now_ms + CHECK_CLOCK_TICK_MS;
+        clock->is_surveying = !outage_survey_continue(&clock->survey, root, SURVEY_SLICE);
+        if (!clock->is_surveying) {
+            clock->is_network_cleared = !is_many(clock->survey.tally);
+        }
+    } else {
+        clock->is_surveying = false;
+        clock->is_network_cleared = false;
+    }
+    halt_by(&clock->of_instances, "instances", instances, clock->is_network_cleared);
+    halt_by(&clock->of_hosts, "hosts", hosts, clock->is_network_cleared);
 }
 
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,

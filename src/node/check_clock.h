@@ -1,7 +1,7 @@
 /* check_clock.h -- the time that counts against checks. It never runs ahead of real time.
  *
  * While a leader stands still it hears no heartbeat, so that time does not count. And while much of the fleet
- * is critical it is more likely that the network is cut than that all have died: the time towards their
+ * is silent it is more likely that the network is cut than that all have died: the time towards their
  * removal does not count then.
  *
  * Thread: the node thread.
@@ -9,7 +9,7 @@
 #ifndef RK_NODE_CHECK_CLOCK_H
 #define RK_NODE_CHECK_CLOCK_H
 
-#include "registry/check.h"
+#include "registry/outage.h"
 
 enum {
     CHECK_CLOCK_TICK_MS =
@@ -30,11 +30,16 @@ struct check_clock {
     uint64_t resumed_ms; /* the end of the last stall */
     struct removal_clock of_instances;
     struct removal_clock of_hosts;
-    raft_index counted_index; /* of the registry, when the critical ones were counted */
+    raft_index counted_index; /* of the registry, when the last survey began */
+    struct outage_survey survey;
+    bool is_surveying;
+    uint64_t survey_due_ms;  /* of its next slice */
+    bool is_network_cleared; /* the last survey found no evidence of a network fault */
 };
 
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms);
-/* Halts removals, or lets them go on, by how many are critical; the log says so. */
+/* Halts removals while many instances or hosts are critical, unless a survey (registry/outage.h) finds that few of
+ * them are silent. Logs each change. Call it at least once per tick. */
 void check_clock_count(struct check_clock *clock, const struct registry_root *root);
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,
                                                    const struct registry_item *check);

@@ -3,7 +3,7 @@
 
 #include "registry/report.h"
 
-#define EXPIRED "TTL expired"
+#define EXPIRED REGISTRY_TTL_EXPIRED_TEXT
 
 enum { NS_PER_MS = 1000000, HALTED_LOOK_MS = 10 * 1000 };
 

@@ -12,6 +12,13 @@
 #define REGISTRY_NODE_MAINTENANCE    "_node_maintenance"
 #define REGISTRY_SERVICE_MAINTENANCE "_service_maintenance"
 
+/* Parts of outputs from which outage.h tells why a check fails. */
+#define REGISTRY_TTL_EXPIRED_TEXT  "TTL expired"
+#define REGISTRY_NOT_ACCEPTED_TEXT "timeout: the connection was not accepted"
+#define REGISTRY_UNRESOLVED_TEXT   "cannot resolve "
+#define REGISTRY_RESPONSE_TEXT     " Output: "
+#define REGISTRY_HOST_PORT_TEXT    ": last answer on port "
+
 /* Of a string literal. */
 #define REGISTRY_BYTES(text) \
     ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})

@@ -1,0 +1,171 @@
+/* outage.c -- see outage.h. */
+#include "registry/outage.h"
+
+#include <string.h>
+
+enum health {
+    HEALTH_UNKNOWN, /* it has no check, and neither has its host */
+    HEALTH_PASSING,
+    HEALTH_RESPONDING, /* critical, but its machine can be reached */
+    HEALTH_SILENT,
+};
+
+struct verdict {
+    enum health health;
+    raft_index silent_index; /* at which it fell silent */
+};
+
+static bool output_has(const struct registry_item *check, const char *text)
+{
+    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
+
+    return output.size > 0 && memmem(output.data, output.size, text, strlen(text)) != NULL;
+}
+
+/* The output is the only record of why a probe failed. An HTTP response may quote any of these texts. */
+static bool probe_was_silent(const struct registry_item *check)
+{
+    static const char *const texts[] = {
+        REGISTRY_NOT_ACCEPTED_TEXT, REGISTRY_UNRESOLVED_TEXT, "no route to host",
+        "network is unreachable",   "connection timed out",   "host is down",
+    };
+    bool has_text = false;
+
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        has_text = has_text || output_has(check, texts[i]);
+    }
+    return has_text && !output_has(check, REGISTRY_RESPONSE_TEXT);
+}
+
+static struct verdict host_verdict(const struct registry_root *root, struct rk_bytes node)
+{
+    struct registry_item check;
+
+    if (!registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), &check) ||
+        !registry_check_is_of_host(&check)) {
+        return (struct verdict){.health = HEALTH_UNKNOWN};
+    }
+    if (registry_check_status(&check) == REGISTRY_CRITICAL) {
+        return (struct verdict){.health = HEALTH_SILENT, .silent_index = check.modify_index};
+    }
+    /* A host that has never answered passes too. */
+    return (struct verdict){.health = output_has(&check, REGISTRY_HOST_PORT_TEXT) ? HEALTH_PASSING
+                                                                                  : HEALTH_UNKNOWN};
+}
+
+static struct verdict check_verdict(const struct registry_item *check, struct verdict host)
+{
+    if (registry_check_status(check) != REGISTRY_CRITICAL) {
+        return (struct verdict){.health = HEALTH_PASSING};
+    }
+    const bool is_silent =
+        registry_check_connects(&check->record)
+            ? probe_was_silent(check)
+            : output_has(check, REGISTRY_TTL_EXPIRED_TEXT) && host.health != HEALTH_PASSING;
+    return (struct verdict){.health = is_silent ? HEALTH_SILENT : HEALTH_RESPONDING,
+                            .silent_index = check->modify_index};
+}
+
+/* The worst of its checks and its host. */
+static struct verdict instance_verdict(const struct registry_root *root,
+                                       const struct registry_item *instance)
+{
+    const struct verdict host = host_verdict(root, instance->node);
+    struct verdict worst = host;
+    struct registry_walk walk;
+    struct registry_item check;
+
+    registry_walk_checks(&walk, root, instance->node, instance->id);
+    while (registry_walk_next(&walk, &check)) {
+        const struct verdict verdict = check_verdict(&check, host);
+        if (registry_check_is_vital(&check) && verdict.health > worst.health) {
+            worst = verdict;
+        }
+    }
+    return worst;
+}
+
+/* --- the survey --- */
+
+static struct rk_bytes name_bytes(const struct outage_name *name)
+{
+    return (struct rk_bytes){.data = name->bytes, .size = name->size};
+}
+
+static void name_set(struct outage_name *name, struct rk_bytes bytes)
+{
+    rk_bytes_copy(name->bytes, bytes);
+    name->size = bytes.size;
+}
+
+static void instance_count(struct outage_service *service, const struct registry_item *instance,
+                           struct verdict verdict)
+{
+    const bool is_silent = verdict.health == HEALTH_SILENT;
+
+    if (service->is_second_pass) {
+        service->recent_count += is_silent && verdict.silent_index >= service->newest_silent;
+        service->replacements_count +=
+            verdict.health == HEALTH_PASSING && instance->create_index > service->newest_silent;
+        return;
+    }
+    service->tally.checked += verdict.health != HEALTH_UNKNOWN;
+    service->tally.critical += is_silent;
+    if (is_silent && instance->create_index > service->newest_silent) {
+        service->newest_silent = instance->create_index;
+    }
+}
+
+/* Returns false at the end of the pass. */
+static bool service_step(struct outage_survey *survey, const struct registry_root *root)
+{
+    struct outage_service *service = &survey->service;
+    struct registry_walk walk;
+    struct registry_item instance;
+
+    registry_walk_service(&walk, root, name_bytes(&survey->name));
+    registry_walk_service_seek(&walk, name_bytes(&service->node), name_bytes(&service->id));
+    if (!registry_walk_next(&walk, &instance)) {
+        return false;
+    }
+    instance_count(service, &instance, instance_verdict(root, &instance));
+    name_set(&service->node, instance.node);
+    name_set(&service->id, instance.id);
+    return true;
+}
+
+/* Returns false after the last service. */
+static bool pass_end(struct outage_survey *survey, const struct registry_root *root)
+{
+    struct outage_service *service = &survey->service;
+    struct rk_bytes next;
+
+    if (!service->is_second_pass && service->tally.critical > 0) {
+        service->is_second_pass = true;
+        service->node.size = 0;
+        service->id.size = 0;
+        return true;
+    }
+    if (service->replacements_count == 0 ||
+        2 * service->replacements_count < service->recent_count) {
+        survey->tally.checked += service->tally.checked;
+        survey->tally.critical += service->tally.critical;
+    }
+    *service = (struct outage_service){.is_second_pass = false};
+    if (!registry_service_next(root, name_bytes(&survey->name), &next)) {
+        return false;
+    }
+    name_set(&survey->name, next);
+    return true;
+}
+
+bool outage_survey_continue(struct outage_survey *survey, const struct registry_root *root,
+                            uint32_t max)
+{
+    for (uint32_t i = 0; i < max; i++) {
+        if ((survey->name.size == 0 || !service_step(survey, root)) && !pass_end(survey, root)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,48 @@
+/* outage.h -- a survey of the registry for evidence of a network fault.
+ *
+ * An instance is silent if it fails without any response from its machine: a probe got no answer, or its TTL
+ * expired on a host that is not known to be reachable, or its host is critical. A refused connection, an error
+ * response and a failure that a client reported all show that the network works.
+ *
+ * A service whose silent instances have been replaced is left out of the survey: those were stopped by a
+ * deployment. Replacements are passing instances that registered after every silent one. There must be at least
+ * half as many as there are instances that fell silent since the newest silent one registered.
+ *
+ * The survey depends on replicated state alone, so a new leader reaches the same result. It can be continued at a
+ * later root.
+ *
+ * Thread: the owner's, on a root that it holds.
+ */
+#ifndef RK_REGISTRY_OUTAGE_H
+#define RK_REGISTRY_OUTAGE_H
+
+#include "registry/check.h"
+
+struct outage_name {
+    uint32_t size;
+    uint8_t bytes[REGISTRY_NAME_SIZE_MAX];
+};
+
+struct outage_service {
+    bool is_second_pass;
+    struct outage_name node; /* of the last instance visited in this pass */
+    struct outage_name id;
+    struct registry_tally tally;
+    raft_index newest_silent; /* the highest create index among the silent instances */
+    uint64_t recent_count;    /* those that fell silent after that index */
+    uint64_t replacements_count;
+};
+
+/* Zeroed: at the beginning. */
+struct outage_survey {
+    /* `checked`: instances whose health is known; `critical`: the silent ones among them. */
+    struct registry_tally tally;
+    struct outage_name name; /* of the service in progress */
+    struct outage_service service;
+};
+
+/* Visits at most `max` instances. Returns true when the survey is complete. */
+bool outage_survey_continue(struct outage_survey *survey, const struct registry_root *root,
+                            uint32_t max);
+
+#endif
