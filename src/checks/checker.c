@@ -12,7 +12,11 @@
 #include "base/thread.h"
 #include "checks/census.h"
 
-enum { REFRESH_MS = 100 };
+enum {
+    REFRESH_MS = 100,
+    /* A confirmer that has died is replaced after health-timeout. Its successor gets this much more time. */
+    CONFIRM_MARGIN_MS = 10000,
+};
 enum outcome { OUTCOME_NONE, OUTCOME_COMMITTED, OUTCOME_FAILED };
 
 struct checker {
@@ -124,6 +128,7 @@ static enum rk_status parts_open(struct checker *checker, const struct checker_o
     const struct runner_options runner = {
         .member = options->member,
         .probes_max = options->probes_max,
+        .confirm_wait_ms = (uint64_t)options->health_timeout_ms + CONFIRM_MARGIN_MS,
         .seed = rk_random_u64(),
         .context = checker,
         .probe = probe,

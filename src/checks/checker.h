@@ -22,8 +22,9 @@ struct checker_port {
 };
 
 struct checker_options {
-    const char *member;       /* borrowed */
-    uint32_t probes_max;      /* at least RUNNER_PROBES_MIN */
+    const char *member;  /* borrowed */
+    uint32_t probes_max; /* at least RUNNER_PROBES_MIN */
+    uint32_t health_timeout_ms;
     struct rk_meters *meters; /* borrowed: gets the figures of checks and probes */
     struct checker_port port;
 };

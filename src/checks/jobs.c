@@ -2,7 +2,6 @@
 #include "checks/jobs.h"
 
 #include "base/heap.h"
-#include "checks/roster.h"
 
 _Static_assert(offsetof(struct job, due) == 0, "a deadline's address is its job's");
 
@@ -78,6 +77,16 @@ struct job *jobs_find(const struct jobs *jobs, struct rk_bytes node, struct rk_b
     return job;
 }
 
+struct job *jobs_find_hash(const struct jobs *jobs, uint64_t hash)
+{
+    struct job *job = jobs->buckets[hash % JOBS_BUCKETS];
+
+    while (job != NULL && job->hash != hash) {
+        job = job->next_in_bucket;
+    }
+    return job;
+}
+
 void jobs_add(struct jobs *jobs, struct job *job)
 {
     struct job **bucket = &jobs->buckets[job->hash % JOBS_BUCKETS];
@@ -115,7 +124,6 @@ void jobs_wait(struct jobs *jobs, struct job *job, uint64_t until_ms)
     }
     rk_buf_done(&job->output);
     rk_buf_init(&job->output, REGISTRY_TEXT_SIZE_MAX);
-    job->purpose = JOB_RUN;
     deadlines_set(&jobs->waiting, &job->due, until_ms);
 }
 

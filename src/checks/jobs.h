@@ -8,6 +8,7 @@
 
 #include <sys/queue.h>
 
+#include "checks/roster.h"
 #include "checks/rules.h"
 #include "node/deadlines.h"
 
@@ -16,8 +17,8 @@ enum { JOBS_BUCKETS = 1 << 14 };
 /* By how long its last probe took. */
 enum job_lane { JOB_PROMPT, JOB_UNTRIED, JOB_SLOW, JOB_LANES_COUNT };
 
-/* What its next probe is for; the last two: sight.h. */
-enum job_purpose { JOB_RUN, JOB_WITNESS, JOB_CONFIRM };
+/* What it has to report: a status with its output, or that it could not connect (confirm.h). */
+enum job_news { JOB_NEWS_STATUS, JOB_NEWS_DOUBT };
 
 struct job {
     struct deadline due;
@@ -27,6 +28,7 @@ struct job {
     struct rk_bytes node;
     struct rk_bytes id;
     uint64_t hash; /* roster_check_hash() */
+    enum roster_duty duty;
 
     /* Of its row. */
     enum check_kind kind;
@@ -36,7 +38,6 @@ struct job {
 
     /* Of its runs. */
     enum job_lane lane;
-    enum job_purpose purpose;
     uint64_t started_ms;
     raft_index modify_index; /* of the row at that time */
     bool is_hurried; /* the row has changed since: the next run does not wait for the interval */
@@ -47,9 +48,16 @@ struct job {
     /* Of what it has found. */
     enum registry_status status;
     struct rk_buf output; /* until it is reported */
-    bool was_silent;
+    enum job_news news;
     bool is_output_only;
     uint64_t output_due_ms; /* before, a change of the output alone is not reported */
+
+    /* See confirm.h. */
+    bool
+        is_unreached; /* the last probes could not connect, and there were enough of them to count */
+    bool is_confirming; /* the next result is the first since the owner's doubt */
+    uint64_t unreached_since_ms;
+    raft_index confirmed_index; /* of the owner's doubt that this member last acted on */
 
     uint8_t names[];
 };
@@ -73,7 +81,8 @@ void job_list_done(struct job_list *list);
 void jobs_done(struct jobs *jobs);
 
 struct job *jobs_find(const struct jobs *jobs, struct rk_bytes node,
-                      struct rk_bytes id); /* or NULL */
+                      struct rk_bytes id);                          /* or NULL */
+struct job *jobs_find_hash(const struct jobs *jobs, uint64_t hash); /* or NULL */
 void jobs_add(struct jobs *jobs, struct job *job);
 /* Takes it out of the table, if it is there; one that waits is freed. */
 void jobs_remove(struct jobs *jobs, struct job *job);

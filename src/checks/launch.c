@@ -11,6 +11,7 @@ enum {
     DUE_TURN_MAX = 128,
     STARTS_TURN_MAX = 16,
     SLOW_MS = 500,
+    IDLE_LOOK_MS = 60000, /* an idle job only looks whether its check still exists */
     NS_PER_MS = 1000000,
 };
 
@@ -36,7 +37,7 @@ static uint64_t timeout_ms(const struct job *job, const struct registry_item *ch
 {
     const uint64_t own_ms = check_timeout_ms(check);
 
-    return job->purpose != JOB_RUN && own_ms > SIGHT_TIMEOUT_MS ? SIGHT_TIMEOUT_MS : own_ms;
+    return job->is_confirming && own_ms > CONFIRM_TIMEOUT_MS ? CONFIRM_TIMEOUT_MS : own_ms;
 }
 
 static bool probe_start(struct runner *runner, struct job *job, const struct registry_item *check,
@@ -63,8 +64,8 @@ static bool host_probe_start(struct runner *runner, struct job *job,
 {
     struct rk_buf target;
 
-    job->host_port = host_next_port(&runner->root->registry, check,
-                                    job->purpose == JOB_RUN ? job->host_misses : 0);
+    job->host_port =
+        host_next_port(&runner->root->registry, check, job->is_confirming ? 0 : job->host_misses);
     rk_buf_init(&target, REGISTRY_TEXT_SIZE_MAX);
     host_target_write(check, job->host_port, &target);
     const bool is_started =
@@ -76,15 +77,13 @@ static bool host_probe_start(struct runner *runner, struct job *job,
 /* False: there is nothing to run, and the job has left the table. */
 static bool run_begin(struct runner *runner, struct job *job, struct registry_item *ret)
 {
-    if ((!job->is_listed && job->purpose != JOB_WITNESS) || !share_row(runner, job, ret)) {
+    if (!job->is_listed || !share_row(runner, job, ret)) {
         jobs_remove(&runner->jobs, job);
         return false;
     }
-    if (job->purpose != JOB_CONFIRM) {
-        job->started_ms = runner->now_ms;
-        job->modify_index = ret->modify_index;
-        job->is_hurried = false;
-    }
+    job->started_ms = runner->now_ms;
+    job->modify_index = ret->modify_index;
+    job->is_hurried = false;
     return true;
 }
 
@@ -105,10 +104,8 @@ static void start(struct runner *runner, struct job *job)
     if (try_start(runner, job)) {
         job_list_push(&runner->launch.running, job);
         runner->launch.running_counts[job->lane]++;
-    } else if (job->purpose == JOB_RUN) {
-        runner_retry(runner, job);
     } else {
-        sight_probed(runner, job, SIGHT_UNKNOWN);
+        runner_retry(runner, job);
     }
 }
 
@@ -146,24 +143,18 @@ static struct job *next_take(struct runner *runner)
     return next == NULL ? NULL : job_list_pop(&runner->launch.queued[next->lane]);
 }
 
-void launch_first(struct runner *runner, struct job *job, enum job_purpose purpose)
-{
-    job->purpose = purpose;
-    job->lane = JOB_PROMPT;
-    job->due.at_ms = 0;
-    TAILQ_INSERT_HEAD(&runner->launch.queued[JOB_PROMPT], job, link);
-}
-
 static void due_take(struct runner *runner, struct job *job)
 {
     struct registry_item check;
 
-    if (job->kind != CHECK_ALIAS) {
+    if (job->kind != CHECK_ALIAS && !confirm_is_idle(runner, job)) {
         job_list_push(&runner->launch.queued[job->lane], job);
-    } else if (run_begin(runner, job, &check)) {
+    } else if (!run_begin(runner, job, &check)) {
+        job_free(job);
+    } else if (job->kind == CHECK_ALIAS) {
         results_take(runner, job, &check, alias_judge(runner->root, &check, &job->output), false);
     } else {
-        job_free(job);
+        jobs_wait(&runner->jobs, job, runner->now_ms + IDLE_LOOK_MS);
     }
 }
 

@@ -7,29 +7,27 @@ enum {
     GATHER_MS = 20, /* between two batches, unless the first was full */
     BACKOFF_MS = 250,
     OUTPUT_EVERY_MS = 5 * 60 * 1000,
+    JOB_ITEMS_MAX = 2, /* a doubt and a status */
+    JOBS_BATCH_MAX =
+        REGISTRY_REPORT_ITEMS_MAX - 16, /* items; the rest is kept for confirm_scan() */
 };
 
-void reports_add(struct runner *runner, struct job *job)
+void reports_add(struct runner *runner, struct job *job, enum job_news news)
 {
+    job->news = news;
     job_list_push(&runner->reports.queued, job);
 }
 
-static bool is_doubt_news(const struct runner *runner)
+static bool may_report(const struct runner *runner, const struct job *job)
 {
-    return runner->sight.doubts != registry_member_doubts(&runner->root->registry, runner->member);
+    return job->is_listed && job->started_ms >= runner->steady_since_ms &&
+           job->duty == roster_duty(&runner->share.roster, job->hash) &&
+           !confirm_is_idle(runner, job);
 }
 
-static void doubt_put(const struct runner *runner, struct rk_buf *items)
-{
-    const struct registry_report report = {
-        .verb = runner->sight.doubts ? REGISTRY_REPORT_DOUBT : REGISTRY_REPORT_TRUST,
-        .node = runner->member,
-    };
-
-    registry_report_put(items, &report);
-}
-
-static void job_put(struct runner *runner, struct job *job, struct rk_buf *items)
+/* Returns the number of items appended. An owner that connects again withdraws its doubt in the same entry as its
+ * result, so that the confirmer cannot overwrite that result. */
+static uint32_t job_put(struct runner *runner, struct job *job, struct rk_buf *items)
 {
     const struct registry_report report = {
         .verb = REGISTRY_REPORT_STATUS,
@@ -40,61 +38,71 @@ static void job_put(struct runner *runner, struct job *job, struct rk_buf *items
         .output = rk_buf_bytes(&job->output),
     };
 
-    if (job->is_listed && job->started_ms >= runner->steady_since_ms &&
-        roster_duty(&runner->share.roster, job->hash) == ROSTER_REPORTS) {
-        registry_report_put(items, &report);
-        job_list_push(&runner->reports.sent, job);
-    } else {
+    if (!may_report(runner, job)) {
         runner_retry(runner, job);
+        return 0;
     }
+    uint32_t count = confirm_put(runner, job, items);
+    if (job->news == JOB_NEWS_STATUS) {
+        registry_report_put(items, &report);
+        count++;
+    } else if (count == 0) {
+        runner_retry(runner, job);
+        return 0;
+    }
+    job_list_push(&runner->reports.sent, job);
+    return count;
 }
 
-/* One item is kept for the doubt. */
 static void batch_fill(struct runner *runner, struct rk_buf *items)
 {
     struct reports *reports = &runner->reports;
+    uint32_t count = 0;
 
-    if (is_doubt_news(runner)) {
-        doubt_put(runner, items);
+    for (uint32_t i = 0; i < JOBS_BATCH_MAX && count + JOB_ITEMS_MAX <= JOBS_BATCH_MAX &&
+                         !TAILQ_EMPTY(&reports->queued);
+         i++) {
+        count += job_put(runner, job_list_pop(&reports->queued), items);
     }
-    for (uint32_t i = 1; i < REGISTRY_REPORT_ITEMS_MAX && !TAILQ_EMPTY(&reports->queued); i++) {
-        job_put(runner, job_list_pop(&reports->queued), items);
-    }
-    reports->due_ms = runner->now_ms + (TAILQ_EMPTY(&reports->queued) ? GATHER_MS : 0);
+    confirm_scan(runner, items, REGISTRY_REPORT_ITEMS_MAX - count);
 }
 
 static void batch_send(struct runner *runner)
 {
+    struct reports *reports = &runner->reports;
     struct rk_buf items;
 
     rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
     batch_fill(runner, &items);
-    runner->reports.is_under_way = items.size > 0;
-    if (items.size > 0 &&
-        runner->options.report(runner->options.context, rk_buf_bytes(&items)) != RK_OK) {
-        runner_reported(runner, false);
+    if (items.size > 0) {
+        reports->is_under_way = true;
+        reports->due_ms = runner->now_ms + (TAILQ_EMPTY(&reports->queued) ? GATHER_MS : 0);
+        if (runner->options.report(runner->options.context, rk_buf_bytes(&items)) != RK_OK) {
+            runner_reported(runner, false);
+        }
     }
     rk_buf_done(&items);
 }
 
-static bool wants_to_send(const struct runner *runner)
-{
-    return !runner->reports.is_under_way &&
-           (!TAILQ_EMPTY(&runner->reports.queued) || is_doubt_news(runner));
-}
-
 void reports_turn(struct runner *runner)
 {
-    if (runner->now_ms >= runner->reports.due_ms && wants_to_send(runner)) {
+    const struct reports *reports = &runner->reports;
+
+    if (!reports->is_under_way && runner->now_ms >= reports->due_ms) {
         batch_send(runner);
     }
-    if (wants_to_send(runner)) {
-        runner_wake_by(runner, runner->reports.due_ms);
+    if (!reports->is_under_way &&
+        (!TAILQ_EMPTY(&reports->queued) || runner->now_ms < reports->due_ms)) {
+        runner_wake_by(runner, reports->due_ms);
     }
 }
 
 static void job_committed(struct runner *runner, struct job *job)
 {
+    if (job->news == JOB_NEWS_DOUBT) {
+        confirm_await(runner, job);
+        return;
+    }
     if (job->is_output_only) {
         job->output_due_ms = runner->now_ms + OUTPUT_EVERY_MS;
     }

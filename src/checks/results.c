@@ -15,67 +15,94 @@ static bool is_news(const struct runner *runner, const struct job *job,
             (!job->is_output_only || runner->now_ms >= job->output_due_ms));
 }
 
+static void reach_set(const struct runner *runner, struct job *job, bool is_unreached)
+{
+    if (is_unreached && !job->is_unreached) {
+        job->unreached_since_ms = runner->now_ms;
+    }
+    job->is_unreached = is_unreached;
+}
+
 void results_take(struct runner *runner, struct job *job, const struct registry_item *check,
                   enum registry_status status, bool is_unreached)
 {
+    if (job->is_confirming) { /* the owner has counted the earlier failures */
+        job->streak = (struct check_streak){.failures = check_failures_needed(check) - 1};
+        job->is_confirming = false;
+    }
     const bool counts = check_streak_add(&job->streak, check, &status);
 
+    reach_set(runner, job, is_unreached && (counts || job->is_unreached));
     job->status = counts ? status : registry_check_status(check);
     const bool is_change = job->status != registry_check_status(check);
     /* A host's output names the port that its silence is judged by, so it cannot wait. */
     job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST;
-    if (!counts || !is_news(runner, job, check) ||
-        roster_duty(&runner->share.roster, job->hash) != ROSTER_REPORTS) {
-        runner_rest(runner, job);
-    } else if (is_change && is_unreached) {
-        sight_hold(runner, job);
+    if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
+        confirm_request(runner, job);
+    } else if (counts && is_news(runner, job, check)) {
+        reports_add(runner, job, JOB_NEWS_STATUS);
     } else {
-        reports_add(runner, job);
+        runner_rest(runner, job);
     }
 }
 
 /* A refusal may come from a firewall in front of this member, and a name may fail at its resolver alone. */
-static enum sight_reach reach_of(const struct job *job, enum probe_connection connection)
+static bool is_unreached(enum probe_connection connection)
 {
-    if (connection == PROBE_FORBIDDEN || connection == PROBE_NO_SOCKET) {
-        return SIGHT_UNKNOWN;
+    return connection != PROBE_ANSWERED && connection != PROBE_FORBIDDEN;
+}
+
+/* The silence of a host that has never answered changes no status, but the confirmer may get an answer. */
+static void unknown_host_take(struct runner *runner, struct job *job,
+                              const struct registry_item *check)
+{
+    job->is_confirming = false;
+    reach_set(runner, job, job->host_misses >= check_failures_needed(check));
+    if (job->duty == ROSTER_OWNS && job->is_unreached && runner->share.roster.count > 1) {
+        confirm_request(runner, job);
+    } else {
+        runner_rest(runner, job);
     }
-    return connection == PROBE_ANSWERED || (connection == PROBE_REFUSED && job->kind == CHECK_HOST)
-               ? SIGHT_REACHED
-               : SIGHT_UNREACHED;
 }
 
 static void host_take(struct runner *runner, struct job *job, const struct registry_item *check,
-                      bool is_alive)
+                      enum probe_connection connection)
 {
+    const bool is_alive = connection == PROBE_ANSWERED || connection == PROBE_REFUSED;
     const uint16_t port =
         is_alive ? job->host_port : host_known_port(&runner->root->registry, check);
 
     job->host_misses = is_alive ? 0 : job->host_misses + 1;
-    if (is_alive || (job->was_silent && port != 0)) {
+    if (!is_alive && connection != PROBE_SILENT) {
+        runner_rest(runner, job);
+    } else if (port == 0) {
+        unknown_host_take(runner, job, check);
+    } else {
         host_output_write(is_alive, port, &job->output);
         results_take(runner, job, check, is_alive ? REGISTRY_PASSING : REGISTRY_CRITICAL,
                      !is_alive);
-    } else {
-        runner_rest(runner, job);
     }
 }
 
 static void run_take(struct runner *runner, struct job *job, const struct probe_result *result)
 {
-    const enum sight_reach reach = reach_of(job, result->connection);
     struct registry_item check;
 
-    job->was_silent = result->connection == PROBE_SILENT;
     /* A probe that spans a pause or a partition of this member may have failed by that. */
     if (job->started_ms < runner->steady_since_ms || !share_row(runner, job, &check) ||
-        check.modify_index != job->modify_index) {
+        check.modify_index != job->modify_index || confirm_is_idle(runner, job)) {
         runner_retry(runner, job);
     } else if (job->kind == CHECK_HOST) {
-        host_take(runner, job, &check, reach == SIGHT_REACHED);
+        host_take(runner, job, &check, result->connection);
+    } else if (job->is_confirming && result->connection == PROBE_ANSWERED &&
+               result->status == REGISTRY_CRITICAL) {
+        /* The target may only have needed more than the shortened timeout. */
+        job->is_confirming = false;
+        job->streak = (struct check_streak){.failures = 0};
+        jobs_wait(&runner->jobs, job, runner->now_ms);
     } else {
         rk_buf_append(&job->output, result->output.data, result->output.size);
-        results_take(runner, job, &check, result->status, reach == SIGHT_UNREACHED);
+        results_take(runner, job, &check, result->status, is_unreached(result->connection));
     }
 }
 
@@ -93,9 +120,7 @@ void runner_probed(struct runner *runner, void *cookie, const struct probe_resul
     struct job *job = cookie;
 
     launch_ended(runner, job);
-    if (job->purpose != JOB_RUN) {
-        sight_probed(runner, job, reach_of(job, result->connection));
-    } else if (result->connection == PROBE_NO_SOCKET) {
+    if (result->connection == PROBE_NO_SOCKET) {
         log_shortage(runner);
         runner_retry(runner, job);
     } else {

@@ -24,13 +24,11 @@ uint64_t roster_check_hash(struct rk_bytes node, struct rk_bytes id)
     return roster_hash(roster_hash(0, node), id);
 }
 
-static void member_add(struct roster *roster, uint64_t hash, bool doubts)
+/* A member of an older release doubts all its checks at once, and then expects the others to report them. */
+static bool has_withdrawn(const struct sm_root *root, struct rk_bytes member, struct rk_bytes self)
 {
-    roster->members[roster->count] = (struct roster_member){.hash = hash, .doubts = doubts};
-    roster->count++;
-    roster->doubters_count += doubts;
-    roster->has_self = roster->has_self || hash == roster->self;
-    roster->digest = mix(roster->digest + hash + doubts);
+    return omap_bytes_compare(member, self) != 0 &&
+           registry_doubt_index(&root->registry, member) != 0;
 }
 
 void roster_read(struct roster *roster, const struct sm_root *root, struct rk_bytes self)
@@ -39,29 +37,50 @@ void roster_read(struct roster *roster, const struct sm_root *root, struct rk_by
 
     *roster = (struct roster){.self = roster_hash(0, self)};
     while (roster->count < RAFT_MEMBERS_MAX && sm_node_next(root, node.name, &node)) {
-        if (node.status == SM_CHECK_PASSING) {
-            member_add(roster, roster_hash(0, node.name),
-                       registry_member_doubts(&root->registry, node.name));
+        if (node.status == SM_CHECK_PASSING && !has_withdrawn(root, node.name, self)) {
+            const uint64_t member = roster_hash(0, node.name);
+            roster->members[roster->count++] = member;
+            roster->digest = mix(roster->digest + member);
         }
     }
 }
 
-enum roster_duty roster_duty(const struct roster *roster, uint64_t check)
+bool roster_has(const struct roster *roster, uint64_t member)
 {
-    const uint64_t own_score = mix(roster->self ^ check);
-    enum roster_duty duty = ROSTER_NONE;
-    bool is_first = roster->has_self;
-
     for (uint32_t i = 0; i < roster->count; i++) {
-        const struct roster_member *member = &roster->members[i];
-        if (member->hash == roster->self) {
-            duty = member->doubts ? ROSTER_RUNS : ROSTER_REPORTS;
-        } else if (mix(member->hash ^ check) > own_score) {
-            if (!member->doubts) {
-                return ROSTER_NONE;
-            }
-            is_first = false;
+        if (roster->members[i] == member) {
+            return true;
         }
     }
-    return is_first && roster->doubters_count == roster->count ? ROSTER_REPORTS : duty;
+    return false;
+}
+
+static bool precedes(uint64_t member, uint64_t other, uint64_t check)
+{
+    return other == 0 || mix(member ^ check) > mix(other ^ check);
+}
+
+struct roster_pair roster_pair(const struct roster *roster, uint64_t check)
+{
+    struct roster_pair pair = {.owner = 0, .confirmer = 0};
+
+    for (uint32_t i = 0; i < roster->count; i++) {
+        const uint64_t member = roster->members[i];
+        if (precedes(member, pair.owner, check)) {
+            pair = (struct roster_pair){.owner = member, .confirmer = pair.owner};
+        } else if (precedes(member, pair.confirmer, check)) {
+            pair.confirmer = member;
+        }
+    }
+    return pair;
+}
+
+enum roster_duty roster_duty(const struct roster *roster, uint64_t check)
+{
+    const struct roster_pair pair = roster_pair(roster, check);
+
+    if (pair.owner == roster->self) {
+        return ROSTER_OWNS;
+    }
+    return pair.confirmer == roster->self ? ROSTER_CONFIRMS : ROSTER_NONE;
 }

@@ -1,8 +1,8 @@
 /* roster.h -- which member runs which check.
  *
  * Rendezvous hashing gives each check an order of the members that live, so a member that goes moves only its
- * own share. The first in that order that does not doubt its sight (sight.h) reports the check; those before it
- * run it too. If all doubt, all run it and the first reports.
+ * own share. The first member in that order owns the check, and the second confirms that its target is
+ * unreachable (confirm.h).
  *
  * Members of different releases must agree on the order: the hashes may never change.
  * Thread: any; no state.
@@ -15,20 +15,23 @@
 struct roster {
     uint64_t self;   /* hash of this member's name */
     uint64_t digest; /* of all below: equal digests, equal duties */
-    bool has_self;
     uint32_t count;
-    uint32_t doubters_count;
-    struct roster_member {
-        uint64_t hash;
-        bool doubts;
-    } members[RAFT_MEMBERS_MAX];
+    uint64_t members[RAFT_MEMBERS_MAX]; /* hashes of their names */
 };
 
-enum roster_duty { ROSTER_NONE, ROSTER_RUNS, ROSTER_REPORTS };
+/* Hashes of members' names; 0: there is no such member. */
+struct roster_pair {
+    uint64_t owner;
+    uint64_t confirmer;
+};
+
+enum roster_duty { ROSTER_NONE, ROSTER_CONFIRMS, ROSTER_OWNS };
 
 /* Those whose serfHealth passes in the replicated table of nodes. */
 void roster_read(struct roster *roster, const struct sm_root *root, struct rk_bytes self);
-/* This member's, for the check with this roster_check_hash(). */
+bool roster_has(const struct roster *roster, uint64_t member);
+/* `check` is a roster_check_hash(). The duty is this member's. */
+struct roster_pair roster_pair(const struct roster *roster, uint64_t check);
 enum roster_duty roster_duty(const struct roster *roster, uint64_t check);
 
 uint64_t roster_check_hash(struct rk_bytes node, struct rk_bytes id);

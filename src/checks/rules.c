@@ -79,15 +79,29 @@ bool check_is_new(const struct registry_item *check)
     return check->modify_index == check->create_index || !has(check, REGISTRY_CHECK_OUTPUT);
 }
 
+static uint64_t failures_before_critical(const struct registry_item *check)
+{
+    return check_kind_of(check) == CHECK_HOST
+               ? HOST_SILENCES
+               : registry_number(&check->record, REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL);
+}
+
+uint64_t check_failures_needed(const struct registry_item *check)
+{
+    const uint64_t warning =
+        registry_number(&check->record, REGISTRY_CHECK_FAILURES_BEFORE_WARNING);
+    const uint64_t critical = failures_before_critical(check);
+    const uint64_t needed = warning > 0 && warning < critical ? warning : critical;
+
+    return needed > 0 ? needed : 1;
+}
+
 static bool failures_judge(uint64_t failures, const struct registry_item *check,
                            enum registry_status *status)
 {
     const uint64_t warning =
         registry_number(&check->record, REGISTRY_CHECK_FAILURES_BEFORE_WARNING);
-    const uint64_t critical =
-        check_kind_of(check) == CHECK_HOST
-            ? HOST_SILENCES
-            : registry_number(&check->record, REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL);
+    const uint64_t critical = failures_before_critical(check);
 
     /* A new owner counts from 0, and its first failures must not lift a critical check to a warning. */
     if (failures >= critical || registry_check_status(check) == REGISTRY_CRITICAL) {

@@ -30,6 +30,9 @@ uint64_t check_definition_hash(const struct registry_item *check);
 /* No member's result is in its row. */
 bool check_is_new(const struct registry_item *check);
 
+/* The number of failures in a row that first changes the status of a passing check. */
+uint64_t check_failures_needed(const struct registry_item *check);
+
 /* Counts the result *status, and makes it the status that the check shall have. False: too few in a row, and
  * the check stays as it is. */
 bool check_streak_add(struct check_streak *streak, const struct registry_item *check,

@@ -14,8 +14,6 @@ static void each_list(struct runner *runner, void (*visit)(struct job_list *list
         visit(&runner->launch.queued[lane]);
     }
     visit(&runner->launch.running);
-    visit(&runner->sight.held);
-    visit(&runner->sight.in_round);
     visit(&runner->reports.queued);
     visit(&runner->reports.sent);
 }
@@ -64,8 +62,7 @@ void runner_turn_begin(struct runner *runner, const struct sm_root *root, bool i
 
 uint64_t runner_turn_end(struct runner *runner)
 {
-    if (runner->is_ready && runner->share.roster.has_self) {
-        sight_turn(runner);
+    if (runner->is_ready && roster_has(&runner->share.roster, runner->share.roster.self)) {
         launch_turn(runner);
         reports_turn(runner);
         runner_wake_by(runner, jobs_due_ms(&runner->jobs));

@@ -18,8 +18,9 @@ enum {
 
 /* Neither function calls the runner; what they are given is lent for the call. */
 struct runner_options {
-    const char *member;  /* this one's name; borrowed */
-    uint32_t probes_max; /* under way at once; at least RUNNER_PROBES_MIN */
+    const char *member;       /* this one's name; borrowed */
+    uint32_t probes_max;      /* under way at once; at least RUNNER_PROBES_MIN */
+    uint64_t confirm_wait_ms; /* see confirm.h */
     uint64_t seed;
     void *context;
     /* After RK_OK, one runner_probed() follows. */

@@ -1,7 +1,7 @@
 /* runner_internal.h -- what the parts of the runner share. A job goes round:
  *
  *   share.c makes it -> it waits (jobs.h) -> launch.c starts its probe -> results.c judges the result
- *   -> sight.c holds a failure to connect back -> reports.c replicates a change -> it waits
+ *   -> confirm.c turns a failure to connect into a doubt -> reports.c replicates a change -> it waits
  *
  * A function that is given a job in no list takes it over. Thread: the runner's, within a turn.
  */
@@ -9,14 +9,15 @@
 #define RK_CHECKS_RUNNER_INTERNAL_H
 
 #include "base/prng.h"
+#include "checks/confirm.h"
 #include "checks/jobs.h"
 #include "checks/roster.h"
 #include "checks/runner.h"
-#include "checks/sight.h"
 #include "registry/changes.h"
 
 struct share {
     struct roster roster;
+    uint64_t roster_since_ms;
     struct registry_changes changes;
     raft_index last_applied; /* at the last turn */
 };
@@ -48,7 +49,7 @@ struct runner {
 
     struct share share;
     struct launch launch;
-    struct sight sight;
+    struct confirm_scan scan;
     struct reports reports;
     struct jobs jobs;
 };
@@ -67,8 +68,6 @@ bool share_row(const struct runner *runner, const struct job *job, struct regist
 
 /* launch.c */
 void launch_turn(struct runner *runner);
-/* Before all that is queued. */
-void launch_first(struct runner *runner, struct job *job, enum job_purpose purpose);
 /* Its probe has ended: the job is in no list. */
 void launch_ended(struct runner *runner, struct job *job);
 
@@ -76,8 +75,8 @@ void launch_ended(struct runner *runner, struct job *job);
 void results_take(struct runner *runner, struct job *job, const struct registry_item *check,
                   enum registry_status status, bool is_unreached);
 
-/* reports.c: job->status and job->output are to be replicated. */
-void reports_add(struct runner *runner, struct job *job);
+/* reports.c: the job's news are to be replicated. */
+void reports_add(struct runner *runner, struct job *job, enum job_news news);
 void reports_turn(struct runner *runner);
 
 #endif

@@ -1,4 +1,4 @@
-/* share.c -- a job for each check that this member runs. Only rows that changed are looked at, and all of them
+/* share.c -- a job for each check that this member owns or confirms. Only rows that changed are looked at, and all of them
  * when the roster changes; a check that was removed is noticed when its job is due. */
 #include "base/log.h"
 #include "checks/runner_internal.h"
@@ -36,19 +36,32 @@ static uint64_t soon_ms(struct runner *runner)
     return runner->now_ms + rk_prng_below(&runner->prng, FIRST_RUN_MS);
 }
 
+/* An alias connects nowhere, so it needs no confirmer. */
+static enum roster_duty duty_of(const struct runner *runner, const struct registry_item *check)
+{
+    const enum roster_duty duty =
+        roster_duty(&runner->share.roster, roster_check_hash(check->node, check->id));
+
+    return duty == ROSTER_CONFIRMS && check_kind_of(check) == CHECK_ALIAS ? ROSTER_NONE : duty;
+}
+
 static bool is_current(const struct runner *runner, const struct job *job,
                        const struct registry_item *check)
 {
     return job->definition == check_definition_hash(check) &&
-           roster_duty(&runner->share.roster, job->hash) != ROSTER_NONE;
+           job->duty == roster_duty(&runner->share.roster, job->hash);
+}
+
+static bool is_reporter(const struct runner *runner, const struct job *job)
+{
+    return (job->duty == ROSTER_OWNS && !job->is_unreached) || confirm_is_decisive(runner, job);
 }
 
 static void job_update(struct runner *runner, struct job *job, const struct registry_item *check)
 {
     const enum registry_status status = registry_check_status(check);
 
-    if (status != job->replicated &&
-        roster_duty(&runner->share.roster, job->hash) == ROSTER_REPORTS) {
+    if (status != job->replicated && is_reporter(runner, job)) {
         log_status(job, status);
     }
     job->replicated = status;
@@ -68,9 +81,10 @@ static void row_take(struct runner *runner, const struct registry_item *check)
     if (job != NULL) {
         jobs_remove(&runner->jobs, job);
     }
-    if (roster_duty(&runner->share.roster, roster_check_hash(check->node, check->id)) !=
-        ROSTER_NONE) {
+    const enum roster_duty duty = duty_of(runner, check);
+    if (duty != ROSTER_NONE) {
         job = job_new(check);
+        job->duty = duty;
         jobs_add(&runner->jobs, job);
         jobs_wait(&runner->jobs, job, soon_ms(runner));
     }
@@ -91,6 +105,7 @@ static void roster_refresh(struct runner *runner)
     roster_read(&share->roster, runner->root, runner->member);
     if (share->roster.digest != digest || may_be_restored(runner)) {
         share->changes = (struct registry_changes){0};
+        share->roster_since_ms = runner->now_ms;
     }
     share->last_applied = runner->root->last_applied;
 }

@@ -5,7 +5,7 @@
  *   i SERVICE          its last change     s SERVICE 0 NODE 0 INSTANCE    value: its tags
  *   n NODE             a node              j KIND NODE 0 INSTANCE       flags: how many vital checks
  *   s NODE 0 INSTANCE  an instance         f KIND NODE 0 INSTANCE       flags: how many of them are critical
- *   d MEMBER           it doubts its sight e TIME ROW                   maintenance that ends then
+ *   d NAME             a doubt             e TIME ROW                   maintenance that ends then
  *   m SERVICE          its maintenance: a check of all its instances
  *   t c|i|n|s          the last time that one of these went
  *

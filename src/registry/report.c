@@ -47,20 +47,45 @@ bool registry_report_next(struct rk_bytes *items, struct registry_report *ret)
     return true;
 }
 
-/* --- members that doubt --- */
+/* --- doubts --- */
 
-static struct rk_bytes doubt_key(struct registry_key *key, struct rk_bytes member)
+static struct rk_bytes doubt_key(struct registry_key *key, struct rk_bytes name)
 {
     registry_key_begin(key, REGISTRY_ROW_DOUBT);
-    registry_key_add(key, member);
+    registry_key_add(key, name);
     return registry_key_bytes(key);
 }
 
-bool registry_member_doubts(const struct registry_root *root, struct rk_bytes member)
+raft_index registry_doubt_index(const struct registry_root *root, struct rk_bytes name)
 {
     struct registry_key key;
+    struct omap_entry row = {.modify_index = 0};
+    const struct omap_item *item =
+        registry_name_is_legal(name) ? omap_find(root->rows, doubt_key(&key, name)) : NULL;
 
-    return registry_name_is_legal(member) && omap_find(root->rows, doubt_key(&key, member)) != NULL;
+    if (item != NULL) {
+        omap_item_read(item, &row);
+    }
+    return row.modify_index;
+}
+
+raft_index registry_doubt_next(const struct registry_root *root, struct rk_bytes after,
+                               struct rk_bytes *ret_name)
+{
+    struct registry_key key;
+    struct omap_entry row;
+    const struct omap_cut cut = {.key = doubt_key(&key, after), .side = OMAP_AFTER};
+    const struct omap_item *item = omap_first_after(root->rows, cut).item;
+
+    if (item == NULL) {
+        return 0;
+    }
+    omap_item_read(item, &row);
+    if (*row.key.data != REGISTRY_ROW_DOUBT) {
+        return 0;
+    }
+    *ret_name = (struct rk_bytes){.data = row.key.data + 1, .size = row.key.size - 1};
+    return row.modify_index;
 }
 
 static void doubt_apply(struct registry *registry, raft_index index,

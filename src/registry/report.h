@@ -22,8 +22,8 @@ enum registry_verb {
     REGISTRY_REPORT_STATUS = 1, /* the check has `status` and `output` */
     REGISTRY_REPORT_REAP =
         2, /* its instance is removed; of a host's check, the instances without any */
-    REGISTRY_REPORT_DOUBT = 3, /* the member `node` doubts that it can reach what it checks */
-    REGISTRY_REPORT_TRUST = 4, /* it does no longer */
+    REGISTRY_REPORT_DOUBT = 3, /* records the doubt named `node`: checks/confirm.h */
+    REGISTRY_REPORT_TRUST = 4, /* withdraws it */
     REGISTRY_REPORT_OVER =
         5, /* this maintenance has lasted its time; without `id` that of the service `node` */
 };
@@ -45,7 +45,10 @@ bool registry_report_next(struct rk_bytes *items, struct registry_report *ret);
 void registry_report_apply(struct registry *registry, raft_index index,
                            const struct registry_report *report);
 
-/* Whether the member's last word was REGISTRY_REPORT_DOUBT. */
-bool registry_member_doubts(const struct registry_root *root, struct rk_bytes member);
+/* Returns the index at which the doubt was last recorded, or 0 if it does not exist. */
+raft_index registry_doubt_index(const struct registry_root *root, struct rk_bytes name);
+/* The same for the first doubt whose name sorts after `after`, which may be empty. *ret_name is borrowed. */
+raft_index registry_doubt_next(const struct registry_root *root, struct rk_bytes after,
+                               struct rk_bytes *ret_name);
 
 #endif

@@ -133,6 +133,7 @@ enum rk_status checking_start(const struct checking_options *with, struct checki
     const struct checker_options options = {
         .member = with->options->node_id,
         .probes_max = with->probes_max,
+        .health_timeout_ms = with->options->health_timeout_ms,
         .meters = node_meters(with->node),
         .port = {.context = checking,
                  .hold = hold,

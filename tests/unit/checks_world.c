@@ -35,6 +35,9 @@ static struct probe_result result_of(const struct world_target *target,
         return (struct probe_result){REGISTRY_CRITICAL, connection,
                                      REGISTRY_BYTES("no connection")};
     }
+    if (target->delay_ms > target->timeout_ms) {
+        return (struct probe_result){REGISTRY_CRITICAL, connection, REGISTRY_BYTES("timeout")};
+    }
     return (struct probe_result){
         target->status != 0 ? target->status : REGISTRY_PASSING, connection,
         registration_text(target->output != NULL ? target->output : "answer")};
@@ -45,12 +48,13 @@ static enum rk_status probe(void *context, const struct probe_request *request)
     struct world_member *member = context;
     struct world_target *target = target_note(request);
     const enum probe_connection connection = member->is_cut_off ? PROBE_SILENT : target->connection;
+    const bool times_out = connection == PROBE_SILENT || target->delay_ms > target->timeout_ms;
 
     quick_assert(member->probes_count < PROBES_MAX);
     target->runners |= 1U << (member - world.members);
     member->probes[member->probes_count++] = (struct world_probe){
         .cookie = request->cookie,
-        .ends_ms = world.now_ms + (connection == PROBE_SILENT ? target->timeout_ms : STEP_MS),
+        .ends_ms = world.now_ms + (times_out ? target->timeout_ms : target->delay_ms + STEP_MS),
         .result = result_of(target, connection),
     };
     return RK_OK;
@@ -74,7 +78,6 @@ static void commit(struct rk_bytes items)
     for (uint32_t count = 0; items.size > 0; count++) {
         quick_assert(count < REGISTRY_REPORT_ITEMS_MAX && registry_report_next(&items, &item));
         world.criticals += item.status == REGISTRY_CRITICAL;
-        world.doubts += item.verb == REGISTRY_REPORT_DOUBT;
         registry_report_apply(&world.registry, world.index, &item);
     }
 }
@@ -158,6 +161,7 @@ void member_restart(uint32_t number)
     struct world_member *member = &world.members[number];
     const struct runner_options options = {.member = member->name,
                                            .probes_max = PROBES_MAX,
+                                           .confirm_wait_ms = CONFIRM_WAIT_MS,
                                            .seed = number,
                                            .context = member,
                                            .probe = probe,

@@ -14,7 +14,8 @@ enum {
     PROBES_MAX = 64,
     SECOND = 1000,
     MINUTE = 60 * SECOND,
-    HOUR = 60 * MINUTE
+    HOUR = 60 * MINUTE,
+    CONFIRM_WAIT_MS = 25 * SECOND,
 };
 
 /* Zeroed: it answers, and passes. */
@@ -22,6 +23,7 @@ struct world_target {
     enum probe_connection connection;
     enum registry_status status;
     const char *output;
+    uint64_t delay_ms; /* between accepting a connection and answering */
     uint32_t runs;
     uint32_t runners;   /* a bit for each member that has probed it */
     uint64_t probed_ms; /* of the last probe, as the following */
@@ -58,7 +60,6 @@ extern struct world {
     bool loses_reports;
     uint32_t entries;   /* reports that were committed */
     uint32_t criticals; /* their items that said so */
-    uint32_t doubts;    /* the same */
     uint32_t members_count;
     struct world_member members[MEMBERS_MAX];
     struct world_target targets[TARGETS_MAX];
@@ -87,7 +88,9 @@ void world_run_probes(uint32_t number, uint32_t count);
 
 void member_set_alive(uint32_t number, bool is_alive);
 void member_restart(uint32_t number);
-bool member_doubts(uint32_t number);
+/* Records the doubt about all its checks that a member of an older release would. */
+void member_doubt_all(uint32_t number);
+uint32_t doubts_count(void);
 
 /* `check` NULL: the instance alone. */
 void world_register(uint32_t number, const struct world_check *check);

@@ -21,11 +21,24 @@ void member_set_alive(uint32_t number, bool is_alive)
     rk_buf_done(&value);
 }
 
-bool member_doubts(uint32_t number)
+void member_doubt_all(uint32_t number)
+{
+    const struct registry_report doubt = {.verb = REGISTRY_REPORT_DOUBT,
+                                          .node = registration_text(world.members[number].name)};
+
+    registry_report_apply(&world.registry, ++world.index, &doubt);
+}
+
+uint32_t doubts_count(void)
 {
     const struct registry_root root = registry_view(&world.registry);
+    struct rk_bytes name = {.data = NULL, .size = 0};
+    uint32_t count = 0;
 
-    return registry_member_doubts(&root, registration_text(world.members[number].name));
+    while (registry_doubt_next(&root, name, &name) != 0) {
+        count++;
+    }
+    return count;
 }
 
 /* --- registrations --- */
