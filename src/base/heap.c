@@ -31,13 +31,21 @@ static size_t at_least_one(size_t size)
     return size == 0 ? 1 : size;
 }
 
+_Noreturn void rk_heap_exhausted(const char *detail)
+{
+    char text[128];
+
+    (void)snprintf(text, sizeof(text), "out of memory: %s", detail);
+    rk_log_last_words(text);
+    abort();
+}
+
 static void *checked(void *memory, size_t size)
 {
     if (memory == NULL) {
         char text[64];
-        (void)snprintf(text, sizeof(text), "out of memory: %zu bytes were wanted", size);
-        rk_log_last_words(text);
-        abort();
+        (void)snprintf(text, sizeof(text), "%zu bytes were wanted", size);
+        rk_heap_exhausted(text);
     }
     return memory;
 }

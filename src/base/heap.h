@@ -25,4 +25,8 @@ void *rk_heap_realloc(void *memory, size_t size) __attribute__((returns_nonnull)
 char *rk_heap_text(const char *text) __attribute__((malloc, returns_nonnull)); /* a copy */
 void rk_heap_free(void *memory);                                               /* NULL is allowed */
 
+/* Ends the process as a failed allocation does. For libraries and system calls that report a lack
+ * of memory, which must not be mistaken for a failure of the disk. */
+_Noreturn void rk_heap_exhausted(const char *detail);
+
 #endif

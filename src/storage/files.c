@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/heap.h"
+
 enum { PATH_SIZE_MAX = 4096, REASON_SIZE = 256 };
 
 enum rk_status complaint_refuse(const struct complaint *complaint, enum rk_status status,
@@ -32,6 +34,9 @@ enum rk_status complaint_refuse_errno(const struct complaint *complaint, const c
 
 enum rk_status files_status(int error)
 {
+    if (error == ENOMEM) {
+        rk_heap_exhausted("a file operation failed with ENOMEM");
+    }
     return error == ENOSPC || error == EDQUOT ? RK_FULL : RK_IO;
 }
 

@@ -26,7 +26,7 @@ complaint_refuse(const struct complaint *complaint, enum rk_status status, const
 RK_MUST_USE enum rk_status complaint_refuse_errno(const struct complaint *complaint,
                                                   const char *doing);
 
-/* RK_FULL for a full disk or quota, else RK_IO. */
+/* RK_FULL for a full disk or quota, else RK_IO. Ends the process for ENOMEM (base/heap.h). */
 enum rk_status files_status(int error);
 
 /* Copies a file, or as much of it as there is now. Errors: RK_IO, RK_FULL; errno says which. */

@@ -27,12 +27,16 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/heap.h"
 #include "storage/log_vfs.h"
 
 enum { APPLICATION_ID = 0x524b4c47, FORMAT_VERSION = 2, PATH_SIZE_MAX = 4096 };
 
 enum rk_status log_db_status(int code)
 {
+    if ((code & 0xff) == SQLITE_NOMEM || code == SQLITE_IOERR_NOMEM) {
+        rk_heap_exhausted("an allocation failed in SQLite");
+    }
     switch (code & 0xff) {
     case SQLITE_OK:
     case SQLITE_DONE:
@@ -185,10 +189,7 @@ enum rk_status log_db_connect(const struct complaint *complaint, const char *pat
         path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE,
         log_vfs_name());
 
-    if (db == NULL) {
-        return complaint_refuse(complaint, RK_IO, "out of memory");
-    }
-    if (code != SQLITE_OK) {
+    if (code != SQLITE_OK) { /* without a handle, SQLite reports SQLITE_NOMEM */
         const enum rk_status status = log_db_refuse(complaint, db, "cannot open");
         const int close_code = sqlite3_close(db);
         RK_ASSERT(close_code == SQLITE_OK);

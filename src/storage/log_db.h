@@ -14,7 +14,8 @@
 
 enum { LOG_DB_PAGE_SIZE = 4096, LOG_DB_BASE_SIZE = 3 * 17 };
 
-/* RK_OK for OK, ROW and DONE, RK_FULL, RK_CORRUPT (also: not a database), else RK_IO. */
+/* RK_OK for OK, ROW and DONE, RK_FULL, RK_CORRUPT (also: not a database), else RK_IO.
+ * Ends the process if SQLite ran out of memory (base/heap.h). */
 enum rk_status log_db_status(int code);
 
 /* Says "path: doing: SQLite's message"; returns the status of the last error on `db`. */

@@ -1,6 +1,7 @@
 /* What only the store on disk has: it opens again, and its WAL is kept at its size. The common
  * contract is in test_log_store.c. */
 #include <fcntl.h>
+#include <signal.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
@@ -204,6 +205,15 @@ START_TEST(batch_of_writes_is_one_write_and_one_sync)
 }
 END_TEST
 
+/* RK_IO would end the node with the exit status and the log line of a failed disk. */
+START_TEST(lack_of_memory_is_not_a_storage_error)
+{
+    must_open();
+    (void)sqlite3_hard_heap_limit64(1);
+    (void)vote(5, 3);
+}
+END_TEST
+
 TEST_SUITE(log_store_sqlite)
 {
     tcase_add_checked_fixture(tcase, store_begin, store_end);
@@ -219,6 +229,7 @@ TEST_SUITE(log_store_sqlite)
     tcase_add_test(tcase, missing_database_beside_its_wal_is_corrupt);
     tcase_add_test(tcase, directory_that_is_not_there_is_an_error);
     tcase_add_test(tcase, version_is_a_version);
+    tcase_add_test_raise_signal(tcase, lack_of_memory_is_not_a_storage_error, SIGABRT);
     tcase_add_test(tcase, maintain_keeps_the_wal_at_its_size);
     tcase_add_test(tcase, maintain_cuts_a_wal_that_a_burst_left_large);
     tcase_add_test(tcase, batch_of_writes_is_one_write_and_one_sync);
