@@ -3083,7 +3083,7 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Node"
-              example: {"node": "node1", "id": 5274108137266081, "cluster_id": "00112233445566778899aabbccddeeff", "datacenter": "dc1", "version": "0.1.0", "role": "follower", "term": 3, "tls": {"client": "off", "peer": "off", "client_certs": "off", "expires": ""}, "acl": {"enabled": true, "default_policy": "deny"}, "leader": "node2", "leader_id": 812236071938574, "leader_peer_address": "127.0.0.2:8300", "leader_contact_age_ms": 12, "commit_index": 41, "last_applied": 41, "last_index": 43, "durable_index": 43, "ready": true, "not_ready_reason": "", "alive": true, "not_alive_reason": "", "disk_nearly_full": false, "differs_at": 0, "feature_level": 1, "feature_level_max": 2}
+              example: {"node": "node1", "id": 5274108137266081, "cluster_id": "00112233445566778899aabbccddeeff", "datacenter": "dc1", "version": "0.1.0", "role": "follower", "term": 3, "tls": {"client": "off", "peer": "off", "client_certs": "off", "expires": ""}, "acl": {"enabled": true, "default_policy": "deny"}, "leader": "node2", "leader_id": 812236071938574, "leader_peer_address": "127.0.0.2:8300", "leader_contact_age_ms": 12, "commit_index": 41, "last_applied": 41, "last_index": 43, "durable_index": 43, "ready": true, "not_ready_reason": "", "alive": true, "not_alive_reason": "", "disk_nearly_full": false, "state_size": 4096, "max_state_size": 335544320, "max_state_size_member": "node3", "differs_at": 0, "feature_level": 1, "feature_level_max": 2}
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "500":
@@ -5072,6 +5072,9 @@ components:
             full:
               summary: not-done
               value: the disk is nearly full
+            quota:
+              summary: not-done
+              value: "the state has reached max-state-size (320.0 MiB): delete data, or raise the limit on every voter"
             locks:
               summary: not-done
               value: the session holds too many keys
@@ -5352,7 +5355,7 @@ components:
         type: string
     Node:
       type: object
-      required: [node, id, cluster_id, datacenter, version, role, term, tls, acl, leader, leader_id, leader_peer_address, leader_contact_age_ms, commit_index, last_applied, last_index, durable_index, ready, not_ready_reason, alive, not_alive_reason, disk_nearly_full, differs_at, feature_level, feature_level_max]
+      required: [node, id, cluster_id, datacenter, version, role, term, tls, acl, leader, leader_id, leader_peer_address, leader_contact_age_ms, commit_index, last_applied, last_index, durable_index, ready, not_ready_reason, alive, not_alive_reason, disk_nearly_full, state_size, max_state_size, max_state_size_member, differs_at, feature_level, feature_level_max]
       properties:
         node:
           type: string
@@ -5406,6 +5409,15 @@ components:
           $ref: "#/components/schemas/Unsigned"
         disk_nearly_full:
           type: boolean
+        state_size:
+          type: integer
+          description: Bytes of the state, as max-state-size counts them.
+        max_state_size:
+          type: integer
+          description: The smallest max-state-size of all voters. From this size on, writes that add data are refused.
+        max_state_size_member:
+          type: string
+          description: The voter that has this limit. Empty while the node is not a member.
         tls:
           type: object
           description: The settings in force.

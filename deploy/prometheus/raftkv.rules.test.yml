@@ -84,6 +84,24 @@ tests:
               runbook: docs/operating.md#a-full-disk
       - {eval_time: 60m, alertname: RaftKVDiskNearlyFull}
 
+  - name: RaftKVStateFull
+    interval: 1m
+    input_series:
+      - series: raftkv_state_quota_used_bytes{job="raftkv",instance="a"}
+        values: 999x9 1000x19 999x30
+      - series: raftkv_state_quota_bytes{job="raftkv",instance="a"}
+        values: 1000x60
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftKVStateFull}
+      - eval_time: 29m
+        alertname: RaftKVStateFull
+        exp_alerts:
+          - exp_labels: {job: raftkv, instance: a, severity: critical}
+            exp_annotations:
+              summary: The state of a has reached max-state-size
+              runbook: docs/operating.md#a-full-state
+      - {eval_time: 60m, alertname: RaftKVStateFull}
+
   - name: RaftKVStateDiffers
     interval: 1m
     input_series:
@@ -254,6 +272,24 @@ tests:
               summary: The disk of a will be full within four hours
               runbook: docs/operating.md#a-full-disk
       - {eval_time: 60m, alertname: RaftKVDiskFillingUp}
+
+  - name: RaftKVStateNearLimit
+    interval: 1m
+    input_series:
+      - series: raftkv_state_quota_used_bytes{job="raftkv",instance="a"}
+        values: 799x9 800x19 799x30
+      - series: raftkv_state_quota_bytes{job="raftkv",instance="a"}
+        values: 1000x60
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftKVStateNearLimit}
+      - eval_time: 29m
+        alertname: RaftKVStateNearLimit
+        exp_alerts:
+          - exp_labels: {job: raftkv, instance: a, severity: warning}
+            exp_annotations:
+              summary: The state of a is above 80 % of max-state-size
+              runbook: docs/operating.md#a-full-state
+      - {eval_time: 60m, alertname: RaftKVStateNearLimit}
 
   - name: RaftKVSlowDisk
     interval: 1m

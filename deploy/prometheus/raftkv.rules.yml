@@ -41,6 +41,13 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full"
           runbook: docs/operating.md#a-full-disk
 
+      - alert: RaftKVStateFull
+        expr: raftkv_state_quota_used_bytes >= raftkv_state_quota_bytes
+        labels: {severity: critical}
+        annotations:
+          summary: "The state of {{ $labels.instance }} has reached max-state-size"
+          runbook: docs/operating.md#a-full-state
+
       - alert: RaftKVStateDiffers
         expr: raftkv_state_differs == 1
         labels: {severity: critical}
@@ -114,6 +121,14 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within four hours"
           runbook: docs/operating.md#a-full-disk
+
+      - alert: RaftKVStateNearLimit
+        expr: raftkv_state_quota_used_bytes / raftkv_state_quota_bytes >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The state of {{ $labels.instance }} is above 80 % of max-state-size"
+          runbook: docs/operating.md#a-full-state
 
       - alert: RaftKVSlowDisk
         expr: |

@@ -352,11 +352,12 @@ static bool token_fault(const struct sm_result *result, struct http_response *re
 
 enum { WRITE_TEXT_SIZE = 256 };
 
-/* A member that is behind is named by the leader, in the result. */
+/* The leader puts the details in the result: the member that is too old, or the limit. */
 static const char *write_text(enum rk_status status, const struct sm_result *result,
                               char text[WRITE_TEXT_SIZE])
 {
-    if (status != RK_BEHIND || result->body.size == 0 || result->body.size >= WRITE_TEXT_SIZE) {
+    if ((status != RK_BEHIND && status != RK_QUOTA) || result->body.size == 0 ||
+        result->body.size >= WRITE_TEXT_SIZE) {
         return error_write_text(status);
     }
     rk_bytes_copy(text, rk_buf_bytes(&result->body));

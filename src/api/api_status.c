@@ -70,6 +70,9 @@ static void condition_render(struct rk_json *json, const struct node_view *node)
     rk_json_member_bool(json, "alive", node->is_alive);
     rk_json_member_text(json, "not_alive_reason", node->not_alive_reason);
     rk_json_member_bool(json, "disk_nearly_full", node->is_disk_nearly_full);
+    rk_json_member_u64(json, "state_size", node->state_size);
+    rk_json_member_u64(json, "max_state_size", node->state_limit);
+    rk_json_member_text(json, "max_state_size_member", node->state_limit_member);
     rk_json_member_u64(json, "differs_at", node->differs);
     rk_json_member_u64(json, "feature_level", node->feature_level);
     rk_json_member_u64(json, "feature_level_max", node->feature_level_max);

@@ -40,6 +40,7 @@ const char *error_outcome(enum rk_status status)
     case RK_NOT_LEADER:
     case RK_NO_LEADER:
     case RK_FULL:
+    case RK_QUOTA:
     case RK_BEHIND:
     case RK_RESTORING:
     case RK_DIFFERS:

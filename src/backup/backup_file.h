@@ -78,6 +78,7 @@ struct backup_summary {
     uint64_t unpacked_size;
     uint64_t file_digest;
     uint64_t state_digest;
+    uint64_t state_size; /* after a restore, as max-state-size counts it */
     uint64_t keys_count;
     uint64_t sessions_count;
     uint64_t locks_count;

@@ -101,6 +101,7 @@ static void sum_up(const struct backup_reader *reader, const struct sm_image_sum
     ret->unpacked_size = ref.size;
     ret->file_digest = ref.digest;
     ret->state_digest = image->digest;
+    ret->state_size = image->size;
     ret->keys_count = image->counts[SM_IMAGE_KV];
     ret->sessions_count = image->counts[SM_IMAGE_SESSIONS];
     ret->locks_count = image->counts[SM_IMAGE_LOCKS];

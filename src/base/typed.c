@@ -174,6 +174,19 @@ enum rk_status rk_typed_size(const char *text, uint64_t *ret_bytes)
     return RK_OK;
 }
 
+const char *rk_size_text(uint64_t bytes, char ret[RK_SIZE_TEXT_SIZE])
+{
+    static const char prefixes[] = "KMGT";
+    double size = (double)bytes / 1024;
+    size_t prefix = 0;
+
+    for (; size >= 1024 && prefixes[prefix + 1] != '\0'; prefix++) {
+        size /= 1024;
+    }
+    (void)snprintf(ret, RK_SIZE_TEXT_SIZE, "%.1f %ciB", size, prefixes[prefix]);
+    return ret;
+}
+
 bool rk_typed_lacks_unit(const char *text)
 {
     const char *at = skip_blanks(text);

@@ -24,6 +24,10 @@ RK_MUST_USE enum rk_status rk_typed_duration(const char *text, int64_t *ret_ns);
  * Errors: RK_INVALID, RK_TOO_LARGE; *ret_bytes is then untouched. */
 RK_MUST_USE enum rk_status rk_typed_size(const char *text, uint64_t *ret_bytes);
 
+/* Formats a size for people, as in "1.5 MiB", and returns `ret`. */
+enum { RK_SIZE_TEXT_SIZE = 32 };
+const char *rk_size_text(uint64_t bytes, char ret[RK_SIZE_TEXT_SIZE]);
+
 /* A number and nothing else, where a duration needs its unit: 0 does not. */
 bool rk_typed_lacks_unit(const char *text);
 

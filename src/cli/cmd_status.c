@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/json_write.h"
+#include "base/typed.h"
 #include "cli/exposure.h"
 #include "cli/output.h"
 #include "cli/screen.h"
@@ -47,6 +48,34 @@ static void table_render(struct rk_buf *buf, const struct survey *survey)
         cell[7] = is_known ? row->membership : row->why;
     }
     output_table(buf, cells, survey->rows_count + 1, COLUMNS);
+}
+
+/* The leader enforces the quota, so its figures are preferred. */
+static void quota_render(struct rk_buf *buf, const struct survey *survey, uint32_t columns)
+{
+    const struct survey_row *shown = NULL;
+    char sizes[2][RK_SIZE_TEXT_SIZE];
+    char line[320];
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        if (row->why[0] == '\0' && row->max_state_size > 0 &&
+            (shown == NULL || strcmp(row->role, "leader") == 0)) {
+            shown = row;
+        }
+    }
+    if (shown == NULL) {
+        return;
+    }
+    const char *member = shown->max_state_size_member;
+    (void)snprintf(
+        line, sizeof(line), "state: %s of %s (%llu%%), the max-state-size of %s%s",
+        rk_size_text(shown->state_size, sizes[0]), rk_size_text(shown->max_state_size, sizes[1]),
+        (unsigned long long)(shown->state_size * 100 / shown->max_state_size),
+        member[0] != '\0' ? member : shown->name,
+        shown->state_size >= shown->max_state_size ? "; writes that add data are refused" : "");
+    rk_buf_append_byte(buf, '\n');
+    output_append_wrapped(buf, line, "", columns);
 }
 
 /* A table of its own, and none where no node has a certificate. */
@@ -102,6 +131,10 @@ static void row_render(struct rk_json *json, const struct survey_row *row)
         rk_json_member_u64(json, "commit_index", row->commit_index);
         rk_json_member_u64(json, "last_applied", row->applied_index);
         rk_json_member_u64(json, "lag", row->lag);
+        if (row->max_state_size > 0) {
+            rk_json_member_u64(json, "state_size", row->state_size);
+            rk_json_member_u64(json, "max_state_size", row->max_state_size);
+        }
         tls_render(json, &row->tls);
     } else {
         rk_json_member_text(json, "error", row->why);
@@ -182,6 +215,7 @@ static void render(const void *context, uint32_t columns, struct rk_buf *text)
     }
     table_render(text, &status->survey);
     tls_table_render(text, &status->survey);
+    quota_render(text, &status->survey, columns);
 }
 
 static void refresh(void *context, const int interrupts[CLIENT_INTERRUPTS_MAX])

@@ -90,6 +90,9 @@ static void condition_judge(const struct subject *subject)
     if (row->is_disk_nearly_full) {
         blame(subject, OVERVIEW_BAD, "disk full", "has a disk that is nearly full", "");
     }
+    if (row->max_state_size > 0 && row->state_size >= row->max_state_size) {
+        blame(subject, OVERVIEW_BAD, "state full", "has reached max-state-size", "");
+    }
     if (row->not_ready[0] != '\0') {
         blame(subject, OVERVIEW_BAD, "not ready", "is not ready: ", row->not_ready);
     }

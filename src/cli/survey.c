@@ -72,6 +72,10 @@ static void facts_take(struct survey_row *row, const json_t *status)
     reply_take_text(status, "not_ready_reason", row->not_ready, sizeof(row->not_ready));
     reply_take_text(status, "not_alive_reason", row->not_alive, sizeof(row->not_alive));
     row->is_disk_nearly_full = json_is_true(json_object_get(status, "disk_nearly_full"));
+    row->state_size = reply_take_number(status, "state_size");
+    row->max_state_size = reply_take_number(status, "max_state_size");
+    reply_take_text(status, "max_state_size_member", row->max_state_size_member,
+                    sizeof(row->max_state_size_member));
     row->acl = acl_of(json_object_get(status, "acl"));
     tls_take(&row->tls, json_object_get(status, "tls"));
 }

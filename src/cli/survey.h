@@ -44,6 +44,9 @@ struct survey_row {
     char not_ready[256]; /* why; "": it is */
     char not_alive[256];
     bool is_disk_nearly_full;
+    uint64_t state_size;
+    uint64_t max_state_size; /* 0: the node does not report one */
+    char max_state_size_member[RK_NODE_NAME_SIZE_MAX + 1];
     enum survey_acl acl;
     struct survey_tls tls;
 };

@@ -37,6 +37,11 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_DISK_NEARLY_FULL] = {GAUGE("raftkv_disk_nearly_full", WHOLE,
                                        "1 if this node would refuse writes for lack of space.")},
     [METRIC_STATE_BYTES] = {GAUGE("raftkv_state_bytes", WHOLE, "Memory that the state takes.")},
+    [METRIC_STATE_QUOTA_USED_BYTES] = {GAUGE(
+        "raftkv_state_quota_used_bytes", WHOLE,
+        "The size of the state, as max-state-size counts it.")},
+    [METRIC_STATE_QUOTA_BYTES] = {GAUGE("raftkv_state_quota_bytes", WHOLE,
+                                        "The smallest max-state-size of all voters.")},
     [METRIC_STATE_DIFFERS] = {GAUGE(
         "raftkv_state_differs", WHOLE,
         "1 if this node's state was found to differ from the others'.")},

@@ -28,6 +28,13 @@ struct wire_check {
     bool is_repair;     /* question: an operator wants the receiver to begin anew */
 };
 
+/* The max-state-size of a member. A heartbeat carries the smallest of all voters, and its response
+ * carries the sender's own. */
+struct wire_quota {
+    uint64_t limit; /* bytes; 0: not reported */
+    raft_node_id member;
+};
+
 /* On every request and answer. A cluster id of zeros: the sender is of no cluster yet. */
 struct wire_envelope {
     uint64_t cluster_high;
@@ -39,6 +46,7 @@ struct wire_envelope {
     uint32_t election_timeout_ms; /* of the sender: a setting of the cluster */
     uint32_t feature_level;       /* that the sender reads; 0: it does not say, and is of 0.1 */
     struct wire_check check;      /* of heartbeats and their answers alone */
+    struct wire_quota quota;      /* the same */
 };
 
 /* An append's `previous` carries its chain (design: one record format). */

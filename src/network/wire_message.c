@@ -93,6 +93,14 @@ static void put_check(struct rk_json *json, const struct wire_check *check, bool
     }
 }
 
+static void put_quota(struct rk_json *json, const struct wire_quota *quota)
+{
+    if (quota->limit > 0) {
+        wire_put_number(json, "quota", quota->limit);
+        wire_put_number(json, "quota_member", quota->member);
+    }
+}
+
 static void put_heartbeat_request(struct rk_json *json,
                                   const struct raft_heartbeat_request *heartbeat)
 {
@@ -113,7 +121,7 @@ static void put_heartbeat_response(struct rk_json *json,
 }
 
 static void put_body(struct rk_json *json, const struct raft_message *message,
-                     const struct wire_append_extra *extra, const struct wire_check *check)
+                     const struct wire_append_extra *extra, const struct wire_envelope *envelope)
 {
     switch (message->type) {
     case RAFT_VOTE_REQUEST:
@@ -131,11 +139,13 @@ static void put_body(struct rk_json *json, const struct raft_message *message,
         break;
     case RAFT_HEARTBEAT_REQUEST:
         put_heartbeat_request(json, &message->heartbeat_request);
-        put_check(json, check, false);
+        put_check(json, &envelope->check, false);
+        put_quota(json, &envelope->quota);
         break;
     case RAFT_HEARTBEAT_RESPONSE:
         put_heartbeat_response(json, &message->heartbeat_response);
-        put_check(json, check, true);
+        put_check(json, &envelope->check, true);
+        put_quota(json, &envelope->quota);
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:
@@ -161,7 +171,7 @@ void wire_encode_message(const struct wire_envelope *envelope, const struct raft
     wire_line_begin(&json, buf, kinds[message->type].name);
     wire_put_envelope(&json, &addressed);
     wire_put_number(&json, "term", message->term);
-    put_body(&json, message, extra, &envelope->check);
+    put_body(&json, message, extra, envelope);
     wire_line_end(&json);
     rk_buf_append(buf, frames.data, frames.size);
 }
@@ -279,6 +289,12 @@ static void get_check(struct wire_line *line, struct wire_check *check, bool is_
     check->is_repair = WIRE_OPTIONAL(line, "repair", 1) == 1;
 }
 
+static void get_quota(struct wire_line *line, struct wire_quota *quota)
+{
+    quota->limit = WIRE_OPTIONAL(line, "quota", WIRE_NUMBER_MAX);
+    quota->member = WIRE_OPTIONAL(line, "quota_member", WIRE_NUMBER_MAX);
+}
+
 static void get_body(struct wire_line *line, struct wire_message *ret)
 {
     switch (ret->message.type) {
@@ -297,10 +313,12 @@ static void get_body(struct wire_line *line, struct wire_message *ret)
     case RAFT_HEARTBEAT_REQUEST:
         get_heartbeat_request(line, &ret->message);
         get_check(line, &ret->envelope.check, false);
+        get_quota(line, &ret->envelope.quota);
         break;
     case RAFT_HEARTBEAT_RESPONSE:
         get_heartbeat_response(line, &ret->message);
         get_check(line, &ret->envelope.check, true);
+        get_quota(line, &ret->envelope.quota);
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:

@@ -40,7 +40,7 @@ struct client_admin {
 /* CLIENT_RESTORE: a backup, and what became of it. */
 struct client_restore {
     struct spool *spool; /* the node takes it over, and leaves NULL */
-    const char *why;     /* static text: what is wrong with it; NULL: see the status */
+    char why[160];       /* what is wrong with it; empty: see the status */
     raft_index index;    /* of the restore */
 };
 

@@ -36,8 +36,11 @@ struct node_context {
     struct raft_view view;  /* the core's, after its latest step */
     uint64_t core_since_ms; /* when the core was made */
     raft_index last_applied;
-    uint64_t led_since_ms; /* this node leads */
-    bool is_handing_over;  /* it stops, and gives its leadership away */
+    uint64_t state_size;             /* as max-state-size counts it */
+    uint64_t state_limit;            /* the smallest max-state-size of all voters; 0: none */
+    raft_node_id state_limit_member; /* the voter that has this limit */
+    uint64_t led_since_ms;           /* this node leads */
+    bool is_handing_over;            /* it stops, and gives its leadership away */
 };
 
 static inline uint64_t sooner_ms(uint64_t a, uint64_t b)

@@ -9,6 +9,7 @@
 #include "node/inbound.h"
 #include "node/levels.h"
 #include "node/propose.h"
+#include "node/quota.h"
 #include "statemachine/command.h"
 
 struct forward_in {
@@ -85,6 +86,10 @@ static void refuse(struct forward_in *forward, uint32_t item, enum rk_status sta
     sm_result_init(&why);
     if (status == RK_BEHIND) {
         rk_buf_append_text(&why.body, node_feature_reason(forward->node));
+    } else if (status == RK_QUOTA) {
+        /* Older members reject a response with an unknown status, but relay the text of this one. */
+        status = RK_BEHIND;
+        rk_buf_append_text(&why.body, node_quota_reason(forward->node));
     }
     forwarded_done(forward, item, status, &why);
     sm_result_done(&why);

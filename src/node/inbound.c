@@ -90,6 +90,8 @@ void node_answer(struct node *node, const struct raft_message *message)
     if (message->type == RAFT_HEARTBEAT_RESPONSE) {
         replica_check_answer(&node->check, node->core.decoded->envelope.check.index,
                              &envelope.check);
+        envelope.quota = (struct wire_quota){.limit = node->context.options->max_state_size,
+                                             .member = node->context.id};
     }
     rk_buf_init(&body, 4096);
     wire_encode_message(&envelope, message, NULL, (struct rk_bytes){0}, &body);
@@ -204,6 +206,7 @@ static void step_received(struct node *node, struct http_exchange *exchange)
         node_lag_heard(node, message->append_request.leader_commit);
     }
     if (message->type == RAFT_HEARTBEAT_REQUEST) {
+        node_quota_learn(node, &node->core.decoded->envelope.quota);
         replica_check_question(&node->check, &node->context, &node->core.decoded->envelope, node);
     }
     if (message->type ==

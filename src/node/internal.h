@@ -42,6 +42,7 @@
 #include "node/peer_reports.h"
 #include "node/peers.h"
 #include "node/propose.h"
+#include "node/quota.h"
 #include "node/reads.h"
 #include "node/renewals.h"
 #include "node/replica_check.h"
@@ -111,6 +112,7 @@ struct node {
     uint32_t disk_jobs; /* submitted and not come back */
     struct node_members members;
     struct node_space space;
+    struct node_quota quota;
 
     /* peers */
     struct node_sockets sockets;

@@ -74,6 +74,8 @@ static void send_heartbeat(struct node *node, struct peer *peer, const struct ra
     }
     struct wire_envelope envelope = node_envelope(node, peer->id);
     replica_check_ask(&node->check, peer, &envelope.check);
+    envelope.quota = (struct wire_quota){.limit = node->context.state_limit,
+                                         .member = node->context.state_limit_member};
     if (heartbeats_begin(&peer->heartbeats, message) &&
         post_control(node, peer, &envelope, message) != RK_OK) {
         heartbeats_ended(&peer->heartbeats);
@@ -174,6 +176,7 @@ static bool step_answer(struct node *node, const struct link_result *result,
     node_note_heard(node, &decoded->envelope);
     if (decoded->message.type == RAFT_HEARTBEAT_RESPONSE) {
         replica_check_heard(peer, &decoded->envelope.check, node);
+        peer->max_state_size = decoded->envelope.quota.limit;
     }
     standby_heard(&peer->standby, &decoded->message);
     standby_choose(&node->peers, &node->context);

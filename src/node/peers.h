@@ -30,6 +30,7 @@ struct peer {
     uint32_t refusals_reported; /* a bit for each reason that the log has since it last answered */
     bool is_foreign;            /* in this round of asking it said that it is of another cluster */
     uint32_t feature_level;     /* that it reads, as it last said; 0: not heard yet */
+    uint64_t max_state_size;    /* as it or a leader reported; 0: unknown */
     struct check_mark check;    /* what it last said */
     raft_index differs;         /* where it says that its state differs; 0: it does not */
     raft_index found_to_differ; /* where this leader found so, and it has not heard yet */

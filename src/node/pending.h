@@ -25,6 +25,7 @@ struct origin {
     struct forward_in *forward;    /* ORIGIN_FORWARD: item `item` of a forwarded batch */
     uint32_t item;
     uint64_t proposed_us; /* rk_monotonic_us(); 0: not yet */
+    uint64_t growth;      /* the bytes that it adds to the state (quota.h) */
 };
 
 struct pending_item {

@@ -71,6 +71,7 @@ void proposals_applied(struct proposals *proposals, const struct node_context *c
     const struct origin origin = first->origin;
     const bool is_own = first->id.term == id.term;
     pending_drop_first(&proposals->pending);
+    proposals->growth -= origin.growth;
     measure_committed(context, &origin, committed_us);
     origin_done(origin, is_own ? RK_OK : RK_UNKNOWN, result, node);
 }
@@ -83,6 +84,7 @@ void proposals_fail(struct proposals *proposals, struct node *node)
          item = pending_first(&proposals->pending)) {
         const struct origin origin = item->origin;
         pending_drop_first(&proposals->pending);
+        proposals->growth -= origin.growth;
         origin_done(origin, RK_UNKNOWN, NULL, node);
     }
 }
@@ -96,6 +98,7 @@ void proposals_truncate(struct proposals *proposals, raft_index truncate_from, s
          item = pending_last(&proposals->pending)) {
         const struct origin origin = item->origin;
         pending_drop_last(&proposals->pending);
+        proposals->growth -= origin.growth;
         origin_done(origin, RK_UNKNOWN, NULL, node);
     }
 }
@@ -136,6 +139,7 @@ static void return_batch(struct proposals *proposals, struct node *node)
     node_retry_later(node);
     for (uint32_t i = 0; i < proposals->count; i++) {
         const struct origin origin = proposals->origins[i];
+        proposals->growth -= origin.growth;
         if (origin.type == ORIGIN_CLIENT) {
             return_write(origin.client, proposals->blocks[i], node);
         } else {
@@ -208,6 +212,7 @@ enum rk_status proposals_add(struct proposals *proposals, const struct node_cont
     };
     proposals->blocks[proposals->count] = block_take(frame);
     proposals->origins[proposals->count] = origin;
+    proposals->growth += origin.growth;
     proposals->count++;
     return RK_OK;
 }

@@ -21,6 +21,7 @@ struct proposals {
     struct raft_config configs[1]; /* of a configuration entry: it travels alone */
     uint32_t count;
     struct pending pending; /* with the core, and not applied yet */
+    uint64_t growth;        /* the sum over the batch and all that is pending */
     uint64_t expire_ms; /* those left from a lost leadership are given up; UINT64_MAX: none is */
 };
 

@@ -66,6 +66,11 @@ enum rk_status node_propose(struct node *node, struct rk_buf *frame, struct orig
         complete_without_entry(node, frame, origin);
         return RK_OK;
     }
+    const enum rk_status status =
+        node_quota_admit(node, rk_frame_body(rk_buf_bytes(frame)), &origin.growth);
+    if (status != RK_OK) {
+        return status;
+    }
     return proposals_add(&node->writes.proposals, &node->context, frame, origin, node);
 }
 

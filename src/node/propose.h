@@ -16,7 +16,7 @@ struct node;
  * restore_gate_admit(). */
 RK_MUST_USE enum rk_status node_admit(struct node *node, struct rk_bytes command);
 
-/* See proposals.h, renewals.h and leader.h. Errors: as there, and RK_RESTORING for a configuration. */
+/* See proposals.h, renewals.h, quota.h and leader.h. Errors: as there, and RK_RESTORING for a configuration. */
 RK_MUST_USE enum rk_status node_propose(struct node *node, struct rk_buf *frame,
                                         struct origin origin);
 RK_MUST_USE enum rk_status node_propose_membership(struct node *node,

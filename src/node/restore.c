@@ -69,7 +69,14 @@ void node_restore_begin(struct node *node, struct client_request *request)
 
 void node_restore_checked(struct node *node, const struct snap_job *job)
 {
-    restore_drive_checked(&node->restore.drive, job->status, &node->prng, node);
+    struct restore_source *source = job->restore;
+    enum rk_status status = job->status;
+
+    if (status == RK_OK) {
+        source->why = node_quota_restore_refusal(node, source->summary.state_size);
+        status = source->why != NULL ? RK_TOO_LARGE : RK_OK;
+    }
+    restore_drive_checked(&node->restore.drive, status, &node->prng, node);
 }
 
 void node_restore_read(struct node *node, const struct snap_job *job)

@@ -1,6 +1,8 @@
 /* restore_drive.c -- see restore_drive.h. */
 #include "node/restore_drive.h"
 
+#include <stdio.h>
+
 #include "base/assert.h"
 #include "base/log.h"
 
@@ -11,8 +13,9 @@ static void finish(struct restore_drive *drive, enum rk_status status, struct no
     if (status != RK_OK) {
         rk_log(RK_LOG_WARN, "restore", "failed", RK_TEXT("why", rk_status_text(status)), RK_END);
     }
-    if (drive->source != NULL) {
-        request->restore->why = drive->source->why;
+    if (drive->source != NULL && drive->source->why != NULL) {
+        (void)snprintf(request->restore->why, sizeof(request->restore->why), "%s",
+                       drive->source->why);
     }
     request->restore->index = drive->end_index;
     restore_source_free(drive->source);

@@ -137,6 +137,17 @@ static void copy_leader(const struct node_context *context, struct node_view *vi
     }
 }
 
+static void copy_quota(const struct node_context *context, struct node_view *view)
+{
+    const struct member *member =
+        membership_by_id(&context->membership, context->state_limit_member);
+
+    view->state_limit = context->state_limit;
+    if (member != NULL) {
+        memcpy(view->state_limit_member, member->name, sizeof(view->state_limit_member));
+    }
+}
+
 static void say_reason(const struct shown *shown, struct node_view *view)
 {
     const struct node_context *context = shown->context;
@@ -179,6 +190,7 @@ static void copy_view(const struct shown *shown, struct node_view *view)
         cluster_id_format(context->membership.cluster, view->cluster_id);
     }
     copy_leader(context, view);
+    copy_quota(context, view);
     say_reason(shown, view);
     /* For now only whether an own-term entry is committed; the rest needs the reader's clock. */
     view->is_ready = context->view.role != RAFT_LEADER || context->view.is_term_committed;
@@ -199,6 +211,7 @@ static void store_numbers(struct node_numbers *numbers, const struct node_contex
     atomic_store(&numbers->leader_contact_ms, context->view.leader_contact_ms);
     atomic_store(&numbers->turned_at_ms, context->now_ms);
     atomic_store(&numbers->state_bytes, sm_memory(sm));
+    atomic_store(&numbers->state_size, context->state_size);
 }
 
 static void count_leader(struct node_status *status, const struct raft_view *view)

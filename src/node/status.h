@@ -24,6 +24,7 @@ struct node_numbers {
     _Atomic uint64_t leader_contact_ms; /* UINT64_MAX: this node leads; 0: never */
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t state_bytes;
+    _Atomic uint64_t state_size;
     _Atomic uint64_t behind_since_ms; /* lag.c; UINT64_MAX: it is not */
     _Atomic bool is_listed;           /* the catalog has had this node, or will not have it */
     _Atomic bool has_caught_up;       /* since the start */

@@ -114,6 +114,7 @@ void node_turn(struct node *node)
         warn_of_open_door(node);
     }
     node_space_turn(node);
+    node_quota_turn(node);
     node_status_turn(node);
     completions_flush(&node->completions);
     node_sockets_run(node);

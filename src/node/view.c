@@ -30,6 +30,7 @@ static void copy_numbers(const struct node_status *status, struct node_view *vie
     view->last_applied = atomic_load(&status->numbers.last_applied);
     view->last_index = atomic_load(&status->numbers.last_index);
     view->durable_index = atomic_load(&status->numbers.durable_index);
+    view->state_size = atomic_load(&status->numbers.state_size);
     view->leader_contact_age_ms = leads(view) ? 0 : contact_age_ms(status, now_ms);
 }
 

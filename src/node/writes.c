@@ -4,6 +4,7 @@
 #include "node/forwarded.h"
 #include "node/levels.h"
 #include "node/propose.h"
+#include "node/quota.h"
 #include "node/requests.h"
 
 void writes_open(struct node_writes *writes, const struct tail *tail, struct node_peers *peers)
@@ -56,6 +57,9 @@ static void propose(struct node_writes *writes, struct client_request *request, 
         node_retry_later(node);
     } else if (status == RK_BEHIND) {
         node_refuse_behind(node, request);
+    } else if (status == RK_QUOTA) {
+        rk_buf_append_text(&request->result.body, node_quota_reason(node));
+        node_complete(node, request, status);
     } else if (status != RK_OK) {
         node_complete(node, request, status);
     }

@@ -9,11 +9,12 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/cpu_quota.h"
+#include "base/cgroup.h"
 #include "base/utf8.h"
 #include "options/dns_token.h"
 #include "options/file.h"
 #include "options/load.h"
+#include "options/memory.h"
 #include "options/table.h"
 
 enum { SHOWN_SIZE_MAX = 120, HTTP_THREADS_MAX = 64, SILENCE_MS_MAX = 30 * 1000 };
@@ -205,6 +206,10 @@ static enum rk_status derive(const struct options_loading *loading)
     if (options->http_threads == 0) {
         const uint32_t cores = cores_usable();
         options->http_threads = cores > 1 ? cores - 1 : 1; /* one is for the node and the disk */
+    }
+    if (options->max_state_size == 0) {
+        options->max_state_size =
+            options_state_size_for(options_memory_usable(options->http_threads));
     }
     return RK_OK;
 }

@@ -73,6 +73,7 @@ struct options {
     uint32_t max_value_size;
     uint32_t max_request_size;
     uint32_t max_restore_size; /* bytes of a backup, unpacked */
+    uint64_t max_state_size;   /* this member's; the smallest of all voters is in force */
     uint32_t max_connections;
     uint32_t max_connections_per_client; /* 0: no limit */
     uint32_t max_requests_per_client;    /* a second; 0: no limit */

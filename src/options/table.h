@@ -31,9 +31,9 @@ struct options_row {
     const char *value;   /* the default as text; "" when options_load() derives it */
     const char *derived; /* what it derives, for people; NULL: value is the default */
     uint64_t min;        /* of numbers: milliseconds, bytes, per cent, or a plain count */
-    uint64_t max;
-    const char *words; /* of choices: "a|b|c" */
-    uint32_t offset;   /* in struct options */
+    uint64_t max;        /* above UINT32_MAX, the field has 64 bits */
+    const char *words;   /* of choices: "a|b|c" */
+    uint32_t offset;     /* in struct options */
     const char *help;
 };
 

@@ -319,6 +319,8 @@ static enum rk_status set_number(const struct options_row *row, const char *text
     if (row->kind == OPTIONS_SWITCH) {
         const bool is_on = value != 0;
         memcpy((char *)options + row->offset, &is_on, sizeof(is_on));
+    } else if (row->max > UINT32_MAX) {
+        memcpy((char *)options + row->offset, &value, sizeof(value));
     } else {
         const uint32_t narrow = (uint32_t)value;
         memcpy((char *)options + row->offset, &narrow, sizeof(narrow));

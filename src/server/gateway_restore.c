@@ -103,7 +103,8 @@ void gateway_restore_answer(struct call *call, struct http_response *response)
 {
     const struct client_restore *restore = call->request.restore;
 
-    api_finish_restore(&call->api, call->request.status, restore->why, restore->index, response);
+    api_finish_restore(&call->api, call->request.status,
+                       restore->why[0] != '\0' ? restore->why : NULL, restore->index, response);
 }
 
 void gateway_restore_free(struct call *call)

@@ -31,6 +31,8 @@ static void read_health(const struct node_view *view, uint64_t *values)
     values[METRIC_READY] = view->is_ready;
     values[METRIC_ALIVE] = view->is_alive;
     values[METRIC_DISK_NEARLY_FULL] = view->is_disk_nearly_full;
+    values[METRIC_STATE_QUOTA_USED_BYTES] = view->state_size;
+    values[METRIC_STATE_QUOTA_BYTES] = view->state_limit > 0 ? view->state_limit : METRIC_ABSENT;
     values[METRIC_STATE_DIFFERS] = view->differs != 0;
     values[METRIC_FEATURE_LEVEL] = view->feature_level;
     values[METRIC_CERTIFICATE_EXPIRY_S] =

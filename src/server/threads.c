@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "base/busy_poll.h"
-#include "base/cpu_quota.h"
+#include "base/cgroup.h"
 #include "base/log.h"
 #include "base/thread.h"
 #include "http/loops.h"

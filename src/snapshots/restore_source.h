@@ -18,7 +18,7 @@ struct restore_source {
     struct spool *spool;
     uint64_t unpacked_max;
     struct backup_summary summary; /* once it is checked */
-    const char *why;               /* static text: what is wrong with it; NULL: nothing was found */
+    const char *why;               /* borrowed: what is wrong with it; NULL: nothing was found */
     struct backup_reader *reader;
 };
 

@@ -96,6 +96,7 @@ struct sm_image_summary {
     raft_index last_applied;
     uint64_t time_ms;
     uint64_t digest;                              /* of the state */
+    uint64_t size;                                /* of the state after a restore (size.h) */
     uint64_t counts[SM_IMAGE_TABLE_TYPE_MAX + 1]; /* entries, by type */
     uint64_t services_count;                      /* instances that are registered */
 };

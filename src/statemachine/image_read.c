@@ -4,6 +4,7 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "statemachine/image_tables.h"
+#include "statemachine/size.h"
 
 _Static_assert(SM_IMAGE_ENTRY_SIZE_MAX ==
                    IMAGE_ENTRY_FIXED_SIZE + RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX,
@@ -130,6 +131,7 @@ static void count(struct sm_image_reader *checker, uint8_t type, const struct om
     struct omap_total *total = &checker->totals[type];
 
     total->count++;
+    total->size += omap_size_of(entry->key.size, entry->value.size);
     checker->services_count +=
         type == SM_IMAGE_REGISTRY && *entry->key.data == REGISTRY_ROW_SERVICE;
     total->digest += omap_entry_hash(entry);
@@ -282,6 +284,7 @@ enum rk_status sm_image_check(const struct sm_image_reader *checker, struct sm_i
     *ret = (struct sm_image_summary){.last_applied = checker->last_applied,
                                      .time_ms = root.time_ms,
                                      .digest = checker->digest,
+                                     .size = sm_size_of_image(checker->totals),
                                      .services_count = checker->services_count};
     for (uint32_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
         ret->counts[type] = checker->totals[type].count;

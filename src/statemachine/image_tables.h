@@ -1,5 +1,5 @@
-/* image_tables.h -- which tables an image has, and what stands in each; only for image*.c. Byte layout:
- * head of image.c.
+/* image_tables.h -- which tables an image has, and what stands in each; for image*.c and size.c. Byte
+ * layout: head of image.c.
  */
 #ifndef RK_STATEMACHINE_IMAGE_TABLES_H
 #define RK_STATEMACHINE_IMAGE_TABLES_H

@@ -90,8 +90,7 @@ static void path_sum(struct omap_path *path)
 
 static void path_add(struct omap_path *path, const struct omap_item *item)
 {
-    const struct omap_total one = {
-        .count = 1, .index_max = item->modify_index, .digest = item->digest};
+    const struct omap_total one = omap_item_total(item);
     for (uint32_t i = 0; i + 1 < path->depth; i++) {
         omap_total_add(&omap_branch(path->steps[i].node)->totals[path->steps[i].slot], &one);
     }
@@ -106,6 +105,7 @@ static void path_subtract(struct omap_path *path, const struct omap_item *item)
         struct omap_total *total = &parent->totals[path->steps[i - 1].slot];
         total->count--;
         total->digest -= item->digest;
+        total->size -= omap_size_of(item->key_size, item->value_size);
         if (total->index_max == item->modify_index) {
             struct omap_total anew;
             omap_node_sum(path->steps[i].node, &anew);

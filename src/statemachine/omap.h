@@ -39,11 +39,21 @@ struct omap_entry {
     uint64_t lock_index;
 };
 
+/* The average memory of an item beyond its key and value: its header, its share of the tree, and
+ * the allocator's overhead. */
+enum { OMAP_ITEM_OVERHEAD = 80 };
+
+static inline uint64_t omap_size_of(uint32_t key_size, uint32_t value_size)
+{
+    return (uint64_t)OMAP_ITEM_OVERHEAD + key_size + value_size;
+}
+
 /* Of all items below a place. All zero: none. */
 struct omap_total {
     uint64_t count;
     uint64_t index_max; /* greatest modify_index */
     uint64_t digest;    /* sum of the items' hashes modulo 2^64: no matter in which shape */
+    uint64_t size;      /* sum of omap_size_of() */
 };
 
 /* A subtree that is being freed, item by item. */

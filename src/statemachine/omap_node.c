@@ -93,6 +93,7 @@ void omap_total_add(struct omap_total *total, const struct omap_total *more)
 {
     total->count += more->count;
     total->digest += more->digest;
+    total->size += more->size;
     if (more->index_max > total->index_max) {
         total->index_max = more->index_max;
     }
@@ -105,9 +106,7 @@ void omap_node_sum(const struct omap_node *node, struct omap_total *ret)
         if (node->level > 0) {
             omap_total_add(&total, &omap_branch_read(node)->totals[slot]);
         } else {
-            const struct omap_item *item = node->keys[slot];
-            const struct omap_total one = {
-                .count = 1, .index_max = item->modify_index, .digest = item->digest};
+            const struct omap_total one = omap_item_total(node->keys[slot]);
             omap_total_add(&total, &one);
         }
     }

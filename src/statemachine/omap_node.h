@@ -68,6 +68,14 @@ void omap_item_free(struct omap_heap *heap, struct omap_item *item); /* at once 
 struct rk_bytes omap_item_key(const struct omap_item *item);
 bool omap_cut_is_above(struct omap_cut cut, const struct omap_item *item);
 
+static inline struct omap_total omap_item_total(const struct omap_item *item)
+{
+    return (struct omap_total){.count = 1,
+                               .index_max = item->modify_index,
+                               .digest = item->digest,
+                               .size = omap_size_of(item->key_size, item->value_size)};
+}
+
 /* Nodes. */
 struct omap_node *omap_node_new(struct omap_heap *heap, uint32_t level);
 void omap_node_free(struct omap_heap *heap, struct omap_node *node); /* it alone, at once */

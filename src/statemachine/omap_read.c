@@ -34,9 +34,7 @@ static void sum_slots(struct omap_total *total, const struct omap_node *node, ui
         if (node->level > 0) {
             omap_total_add(total, &omap_branch_read(node)->totals[slot]);
         } else {
-            const struct omap_item *item = node->keys[slot];
-            const struct omap_total one = {
-                .count = 1, .index_max = item->modify_index, .digest = item->digest};
+            const struct omap_total one = omap_item_total(node->keys[slot]);
             omap_total_add(total, &one);
         }
     }

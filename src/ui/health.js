@@ -61,6 +61,8 @@ export function nodeProblems(node) {
     ...problem(!node.alive, 'bad', `${node.node} is stalled: ${node.not_alive_reason}`),
     ...problem(!node.ready, 'bad', `${node.node} is not ready: ${node.not_ready_reason}`),
     ...problem(node.disk_nearly_full, 'bad', `The disk of ${node.node} is nearly full.`),
+    ...problem(node.max_state_size > 0 && node.state_size >= node.max_state_size, 'bad',
+      `The state of ${node.node} has reached max-state-size.`),
   ];
 }
 

@@ -48,6 +48,9 @@ START_TEST(status_node_is_this_nodes_view)
     node->last_index = 43;
     node->durable_index = 42;
     node->is_disk_nearly_full = true;
+    node->state_size = 5;
+    node->state_limit = 6;
+    memcpy(node->state_limit_member, "node2", sizeof("node2"));
     expect("GET", "/v1/status/node", "", 200,
            "{\"node\":\"node1\",\"id\":7,\"cluster_id\":\"00112233445566778899aabbccddeeff\","
            "\"datacenter\":\"dc1\",\"version\":\"" PACKAGE_VERSION "\",\"role\":\"leader\","
@@ -57,7 +60,8 @@ START_TEST(status_node_is_this_nodes_view)
            "\"leader_peer_address\":\"127.0.0.1:8300\",\"leader_contact_age_ms\":0,"
            "\"commit_index\":41,\"last_applied\":40,\"last_index\":43,\"durable_index\":42,"
            "\"ready\":true,\"not_ready_reason\":\"\",\"alive\":true,\"not_alive_reason\":\"\","
-           "\"disk_nearly_full\":true,\"differs_at\":0,\"feature_level\":0,"
+           "\"disk_nearly_full\":true,\"state_size\":5,\"max_state_size\":6,"
+           "\"max_state_size_member\":\"node2\",\"differs_at\":0,\"feature_level\":0,"
            "\"feature_level_max\":0}");
 }
 END_TEST

@@ -10,6 +10,7 @@
 #include "node/inbound.h"
 #include "node/levels.h"
 #include "node/propose.h"
+#include "node/quota.h"
 #include "support/run.h"
 
 enum { SELF = 1, FOLLOWER = 2, TERM = 7, TIMEOUT_MS = 400, PUT_SIZE = 10 };
@@ -56,6 +57,12 @@ const char *node_envelope_refusal(struct node *node, const struct wire_envelope 
     (void)node;
     (void)envelope;
     return refusal;
+}
+
+const char *node_quota_reason(struct node *node)
+{
+    (void)node;
+    return "the state is full";
 }
 
 const char *node_feature_reason(const struct node *node)

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/cpu_quota.h"
+#include "base/cgroup.h"
 #include "options/options.h"
 #include "options/table.h"
 #include "support/run.h"

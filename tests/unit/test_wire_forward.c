@@ -156,7 +156,7 @@ START_TEST(statuses_keep_their_numbers)
         [RK_FULL] = "\"status\":10,",      [RK_IO] = "\"status\":11,",
         [RK_CORRUPT] = "\"status\":12,",   [RK_BEHIND] = "\"status\":13,",
         [RK_RESTORING] = "\"status\":14,", [RK_DIFFERS] = "\"status\":15,",
-        [RK_LAGGING] = "\"status\":16,",
+        [RK_LAGGING] = "\"status\":16,",   [RK_QUOTA] = "\"status\":17,",
     };
     const struct wire_read_index question = {.envelope = plain_envelope,
                                              .status = (enum rk_status)_i};
@@ -197,7 +197,7 @@ static const struct refusal answer_refusals[] = {
 static const struct refusal read_index_refusals[] = {
     {"{\"type\":\"identity\"," HEAD ",\"term\":1,\"status\":0,\"read_index\":1}\n",
      "a message of another type is expected here"},
-    {"{\"type\":\"read_index\"," HEAD ",\"term\":1,\"status\":17,\"read_index\":1}\n",
+    {"{\"type\":\"read_index\"," HEAD ",\"term\":1,\"status\":99,\"read_index\":1}\n",
      "unknown status"},
     {"{\"type\":\"read_index\"," HEAD ",\"term\":1,\"status\":0,\"read_index\":1}\nx",
      "bytes after the end of the message"},

@@ -7,6 +7,7 @@
 #include "node/forwarded.h"
 #include "node/levels.h"
 #include "node/propose.h"
+#include "node/quota.h"
 #include "node/requests.h"
 #include "support/run.h"
 
@@ -117,6 +118,12 @@ enum rk_status node_progress(const struct node *node, raft_node_id id, struct ra
     (void)id;
     (void)ret;
     return RK_NOT_FOUND;
+}
+
+const char *node_quota_reason(struct node *node)
+{
+    (void)node;
+    return "the state is full";
 }
 
 const char *node_feature_reason(const struct node *node)

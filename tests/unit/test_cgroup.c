@@ -1,5 +1,5 @@
 /* Quotas of control groups, in a tree of the test's own. */
-#include "base/cpu_quota.h"
+#include "base/cgroup.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -85,7 +85,31 @@ START_TEST(groups_of_other_controllers_are_ignored)
 }
 END_TEST
 
-TEST_SUITE(cpu_quota)
+static uint64_t memory_with(const char *path, const char *text)
+{
+    (void)cores_with(path, text);
+    return rk_cgroup_memory_read("groups", ".");
+}
+
+START_TEST(smallest_memory_limit_along_the_path_counts)
+{
+    ck_assert_uint_eq(memory_with("groups", "0::/a/b\n"), UINT64_MAX);
+    ck_assert_uint_eq(memory_with("a/b/memory.max", "max\n"), UINT64_MAX);
+    ck_assert_uint_eq(memory_with("a/memory.max", "8589934592\n"), UINT64_C(8) << 30);
+    ck_assert_uint_eq(memory_with("a/b/memory.high", "4096\n"), 4096);
+}
+END_TEST
+
+START_TEST(memory_limit_of_version_1_is_read)
+{
+    ck_assert_int_eq(mkdir("memory", 0700), 0);
+    ck_assert_uint_eq(memory_with("groups", "3:cpu:/\n"), UINT64_MAX);
+    ck_assert_uint_eq(memory_with("memory/memory.limit_in_bytes", "8192\n"), UINT64_MAX);
+    ck_assert_uint_eq(memory_with("groups", "3:cpu:/\n4:memory:/docker/1f\n"), 8192);
+}
+END_TEST
+
+TEST_SUITE(cgroup)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, what_cannot_be_read_sets_none);
@@ -93,4 +117,6 @@ TEST_SUITE(cpu_quota)
     tcase_add_test(tcase, container_sees_its_quota_at_the_root);
     tcase_add_test(tcase, version_1_is_read_too);
     tcase_add_test(tcase, groups_of_other_controllers_are_ignored);
+    tcase_add_test(tcase, smallest_memory_limit_along_the_path_counts);
+    tcase_add_test(tcase, memory_limit_of_version_1_is_read);
 }

@@ -1,0 +1,273 @@
+#include "statemachine/size.h"
+
+#include "base/assert.h"
+#include "statemachine/command.h"
+#include "statemachine/image_tables.h"
+
+enum {
+    /* Every table but that of the keys has indexes, of about its own size. */
+    INDEXED = 2,
+    /* A release also sets the value. A short one, such as a holder's name, must not block it. */
+    RELEASE_VALUE_SIZE = 1024,
+    /* The fingerprint and the result that are kept with an idempotency key. */
+    ONCE_RECORD_SIZE = 64,
+};
+
+/* -- the state -- */
+
+static uint64_t table_weight(uint8_t type)
+{
+    switch (type) {
+    case SM_IMAGE_KV:
+        return 1;
+    case SM_IMAGE_LOCKS:
+    case SM_IMAGE_DELAYS:
+    case SM_IMAGE_SESSIONS:
+    case SM_IMAGE_TOKENS:
+    case SM_IMAGE_TTLS:
+    case SM_IMAGE_REGISTRY:
+        return INDEXED;
+    default:
+        return 0;
+    }
+}
+
+static uint64_t excess(uint64_t size, uint64_t allowed)
+{
+    return size > allowed ? size - allowed : 0;
+}
+
+uint64_t sm_size(const struct sm_root *root)
+{
+    uint64_t size =
+        excess(omap_total(root->tombstones).size + omap_total(root->tombstones_old).size,
+               SM_SIZE_FREE_TOMBSTONES);
+
+    for (uint32_t i = 0; i < IMAGE_TABLES_COUNT; i++) {
+        const struct sm_image_table *table = &sm_image_tables[i];
+        const uint64_t weight = table_weight(table->type);
+        if (weight > 0) {
+            size += weight * omap_total(sm_image_table_root(table, root)).size;
+        }
+    }
+    return size;
+}
+
+uint64_t sm_size_of_image(const struct omap_total *totals)
+{
+    uint64_t size = 0;
+
+    for (uint8_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
+        size += table_weight(type) * totals[type].size;
+    }
+    return size;
+}
+
+/* -- rows -- */
+
+/* Returns 0 if there is no such row. */
+static uint64_t row_size(const struct omap_node *table, struct rk_bytes key)
+{
+    const struct omap_item *item = omap_find(table, key);
+    struct omap_entry entry;
+
+    if (item == NULL) {
+        return 0;
+    }
+    omap_item_read(item, &entry);
+    return omap_size_of(key.size, entry.value.size);
+}
+
+static uint64_t row_growth(const struct omap_node *table, struct rk_bytes key, uint32_t value_size)
+{
+    return excess(omap_size_of(key.size, value_size), row_size(table, key));
+}
+
+/* -- keys -- */
+
+static uint64_t put_growth(const struct sm_root *root, const struct sm_command_put *put)
+{
+    return row_growth(root->kv, put->key, put->value.size) +
+           (put->ttl_ms > 0 ? INDEXED * row_growth(root->ttls, put->key, 0) : 0);
+}
+
+static uint64_t op_growth(const struct sm_root *root, const struct sm_kv_op *op)
+{
+    if (op->verb == SM_KV_SET || op->verb == SM_KV_CAS ||
+        (op->verb == SM_KV_UNLOCK && op->value.size > RELEASE_VALUE_SIZE)) {
+        return row_growth(root->kv, op->key, op->value.size);
+    }
+    if (op->verb == SM_KV_LOCK) {
+        return row_growth(root->kv, op->key, op->value.size) +
+               INDEXED * row_growth(root->locks, op->key, sizeof(op->session));
+    }
+    if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
+        return INDEXED * row_growth(root->registry.rows, op->key, op->value.size);
+    }
+    return 0;
+}
+
+static uint64_t read_size(const struct sm_root *root, const struct sm_kv_op *op)
+{
+    if (op->verb == SM_KV_GET_TREE) {
+        return omap_prefix_total(root->kv, op->key).size;
+    }
+    if (op->verb == SM_REGISTRY_GET) {
+        return row_size(root->registry.rows, op->key);
+    }
+    return op->verb == SM_KV_GET || op->verb == SM_KV_GET_OR_EMPTY ? row_size(root->kv, op->key)
+                                                                   : 0;
+}
+
+static uint64_t txn_sum(const struct sm_root *root, const struct sm_command_txn *txn,
+                        uint64_t (*measure)(const struct sm_root *, const struct sm_kv_op *))
+{
+    struct rk_bytes rest = txn->ops;
+    struct sm_kv_op op;
+    uint64_t sum = 0;
+
+    while (sm_kv_op_next(&rest, &op)) {
+        sum += measure(root, &op);
+    }
+    return sum;
+}
+
+/* -- registrations -- */
+
+static uint64_t item_growth(const struct sm_root *root, enum registry_kind kind,
+                            struct rk_bytes node, struct rk_bytes id, struct rk_bytes record)
+{
+    struct registry_key key;
+
+    registry_key_of(&key, kind, node, id);
+    return INDEXED * row_growth(root->registry.rows, registry_key_bytes(&key), record.size);
+}
+
+static uint64_t instance_growth(const struct sm_root *root, struct rk_bytes node,
+                                struct rk_bytes id, struct rk_bytes record, struct rk_bytes checks)
+{
+    uint64_t growth = id.size > 0 ? item_growth(root, REGISTRY_SERVICE, node, id, record) : 0;
+
+    while (registry_check_next(&checks, &id, &record)) {
+        growth += item_growth(root, REGISTRY_CHECK, node, id, record);
+    }
+    return growth;
+}
+
+/* A registration that leaves its node as it is, or only moves a host, is not charged for the node. */
+static uint64_t registration_growth(const struct sm_root *root,
+                                    const struct registry_registration *it)
+{
+    const struct rk_bytes none = {.data = NULL, .size = 0};
+    const bool defines_node = registry_defines_node(&root->registry, it);
+
+    return item_growth(root, REGISTRY_NODE, it->node, none, defines_node ? it->node_record : none) +
+           instance_growth(root, it->node, it->service_id, it->service_record, it->checks) +
+           instance_growth(root, it->node, it->sidecar.id, it->sidecar.record, it->sidecar.checks);
+}
+
+/* -- commands -- */
+
+static void decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    const enum rk_status status = sm_command_decode(bytes, ret);
+
+    RK_ASSERT(status == RK_OK);
+}
+
+static uint64_t command_growth(const struct sm_root *root, const struct sm_command *command,
+                               uint32_t encoded_size)
+{
+    const uint64_t new_row = INDEXED * omap_size_of(0, encoded_size);
+
+    switch (command->type) {
+    case SM_COMMAND_KV_PUT:
+    case SM_COMMAND_KV_PUT_TTL:
+        return put_growth(root, &command->put);
+    case SM_COMMAND_KV_OP:
+        return op_growth(root, &command->op);
+    case SM_COMMAND_TXN:
+    case SM_COMMAND_TXN_REGISTRY:
+        return txn_sum(root, &command->txn, op_growth);
+    case SM_COMMAND_REGISTER:
+        return registration_growth(root, &command->registration);
+    case SM_COMMAND_MAINTENANCE:
+        return command->maintenance.record.size > 0 ? new_row : 0;
+    /* A rename counts, or a put of the old name behind it would pass as an overwrite. */
+    case SM_COMMAND_KV_RENAME:
+    case SM_COMMAND_SESSION_CREATE:
+    case SM_COMMAND_SESSION_CREATE_TIED:
+    case SM_COMMAND_EVENT_FIRE:
+    case SM_COMMAND_COORDINATE_SET:
+    case SM_COMMAND_QUERY_CREATE:
+    case SM_COMMAND_QUERY_UPDATE:
+        return new_row;
+    /* These are never refused. There is no default, so that a new command must be classified. */
+    case SM_COMMAND_KV_DELETE:
+    case SM_COMMAND_KV_DELETE_PREFIX:
+    case SM_COMMAND_SESSION_DESTROY:
+    case SM_COMMAND_SESSION_RENEW:
+    case SM_COMMAND_DEREGISTER:
+    case SM_COMMAND_CHECK_SET:
+    case SM_COMMAND_CHECK_REPORT:
+    case SM_COMMAND_TTL_CLOCK:
+    case SM_COMMAND_QUERY_DELETE:
+    case SM_COMMAND_ACL_BOOTSTRAP:
+    case SM_COMMAND_ACL_SET:
+    case SM_COMMAND_ACL_DELETE:
+    case SM_COMMAND_EXPIRE:
+    case SM_COMMAND_EXPIRE_KEYS:
+    case SM_COMMAND_FEATURE_LEVEL:
+    case SM_COMMAND_NODE_SET:
+    case SM_COMMAND_NODE_CLEAR:
+    /* A backup is measured as a whole before its restore begins. */
+    case SM_COMMAND_RESTORE_BEGIN:
+    case SM_COMMAND_RESTORE_BEGIN_REGISTRY:
+    case SM_COMMAND_RESTORE_RECORD:
+    case SM_COMMAND_RESTORE_END:
+    /* The caller has unwrapped these. */
+    case SM_COMMAND_ONCE:
+    case SM_COMMAND_GUARDED:
+        break;
+    }
+    return 0;
+}
+
+/* The retry of a write that was done must get its recorded result, not a refusal. */
+static bool is_retry(const struct sm_root *root, const struct sm_command_once *once)
+{
+    const struct omap_item *item = omap_find(root->tokens, once->token);
+    struct omap_entry kept = {.flags = 0};
+
+    if (item != NULL) {
+        omap_item_read(item, &kept);
+    }
+    return kept.flags > root->time_ms;
+}
+
+/* The record alone refuses no write: clients send idempotency keys with deletions too. */
+static uint64_t once_growth(const struct sm_root *root, const struct sm_command_once *once)
+{
+    struct sm_command inner;
+
+    if (is_retry(root, once)) {
+        return 0;
+    }
+    decode(once->command, &inner);
+    uint64_t growth = command_growth(root, &inner, once->command.size);
+    if (inner.type == SM_COMMAND_TXN || inner.type == SM_COMMAND_TXN_REGISTRY) {
+        const uint64_t read = txn_sum(root, &inner.txn, read_size);
+        growth += INDEXED * (read < SM_ONCE_BODY_SIZE_MAX ? read : SM_ONCE_BODY_SIZE_MAX);
+    }
+    return growth > 0 ? growth + INDEXED * omap_size_of(once->token.size, ONCE_RECORD_SIZE) : 0;
+}
+
+uint64_t sm_size_growth(const struct sm_root *root, struct rk_bytes command)
+{
+    const struct rk_bytes unguarded = sm_command_unguarded(command);
+    struct sm_command decoded;
+
+    decode(unguarded, &decoded);
+    return decoded.type == SM_COMMAND_ONCE ? once_growth(root, &decoded.once)
+                                           : command_growth(root, &decoded, unguarded.size);
+}
