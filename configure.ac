@@ -27,8 +27,8 @@ PKG_CHECK_MODULES([MHD], [libmicrohttpd >= 0.9.71])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
 PKG_CHECK_MODULES([GNUTLS], [gnutls >= 3.7])
 dnl src/tls is in the archive that every program links.
-CPPFLAGS="$CPPFLAGS $GNUTLS_CFLAGS"
-LIBS="$LIBS $GNUTLS_LIBS"
+CPPFLAGS="$CPPFLAGS $GNUTLS_CFLAGS $CURL_CFLAGS"
+LIBS="$LIBS $GNUTLS_LIBS $CURL_LIBS"
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 PKG_CHECK_MODULES([ZLIB], [zlib >= 1.2.11])
 PTHREAD_LIBS=-lpthread

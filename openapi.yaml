@@ -5434,7 +5434,7 @@ components:
               description: As client-certs.
             expires:
               type: string
-              description: When the node's certificate does (RFC 3339); empty without TLS.
+              description: The earliest expiry in the node's certificate chains, CA included (RFC 3339); empty without TLS.
         acl:
           type: object
           required: [enabled, default_policy]

@@ -165,7 +165,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: The certificate of a has less than a day left
+              summary: The certificate chain of a has less than a day left
               runbook: docs/operating.md#a-certificate-that-expires
       - {eval_time: 60m, alertname: RaftKVCertificateExpiring}
 
@@ -409,6 +409,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: The certificate of a has less than 14 days left
+              summary: The certificate chain of a has less than 14 days left
               runbook: docs/operating.md#a-certificate-that-expires
       - {eval_time: 60m, alertname: RaftKVCertificateNeedsRenewal}

@@ -70,7 +70,7 @@ groups:
         expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} has less than a day left"
+          summary: "The certificate chain of {{ $labels.instance }} has less than a day left"
           runbook: docs/operating.md#a-certificate-that-expires
 
       - alert: RaftKVRestarted
@@ -189,5 +189,5 @@ groups:
         expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} has less than 14 days left"
+          summary: "The certificate chain of {{ $labels.instance }} has less than 14 days left"
           runbook: docs/operating.md#a-certificate-that-expires

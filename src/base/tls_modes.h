@@ -12,7 +12,9 @@ struct rk_tls_modes {
     enum rk_client_tls client;
     enum rk_client_certs client_certs;
     enum rk_peer_tls peer;
-    int64_t expires_s; /* the node's certificate, since 1970; 0: none is in use */
+    int64_t
+        expires_s; /* the earliest of the certificates in use and their CAs, since 1970; 0: none */
+    const char *expiring; /* static: the setting whose file holds that certificate */
 };
 
 static inline const char *rk_client_tls_name(enum rk_client_tls mode)

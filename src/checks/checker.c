@@ -124,7 +124,7 @@ static void *run(void *context)
 static enum rk_status parts_open(struct checker *checker, const struct checker_options *options)
 {
     const struct prober_options prober = {
-        .probes_max = options->probes_max, .done = probed, .context = checker};
+        .probes_max = options->probes_max, .done = probed, .context = checker, .tls = options->tls};
     const struct runner_options runner = {
         .member = options->member,
         .probes_max = options->probes_max,

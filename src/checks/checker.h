@@ -26,6 +26,7 @@ struct checker_options {
     uint32_t probes_max; /* at least RUNNER_PROBES_MIN */
     uint32_t health_timeout_ms;
     struct rk_meters *meters; /* borrowed: gets the figures of checks and probes */
+    struct tls_state *tls;    /* as that of prober_options */
     struct checker_port port;
 };
 

@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "checks/target.h"
 #include "registry/record.h"
+#include "tls/state.h"
 
 enum { PROBE_TIMEOUT_DEFAULT_MS = 10000, PROBE_OWN_PORTS_MAX = 64 };
 
@@ -38,7 +39,8 @@ struct prober_options {
     /* NULL: the system's. Fills in at most `max` addresses and returns how many. Runs on other threads,
      * may block, and may outlast the prober. */
     uint32_t (*resolve)(const char *name, struct target_address *ret, uint32_t max);
-    const char *ca_file; /* whom TLS trusts; NULL: whom the system does. Must outlive the prober. */
+    struct tls_state
+        *tls; /* borrowed: CAs and client certificate; NULL: the system's CAs, and none */
 };
 
 struct probe_own_port {

@@ -139,8 +139,7 @@ static void transfer_start(struct probe *probe, const struct target_address *add
 
     enter(probe, PROBE_TRANSFERRING);
     due_set(probe, now_ms + left_ms / (probe->addresses.count - probe->tried_count));
-    probe->transfer =
-        probe_transfer_new(&probe->plan, address, probe->prober->options.ca_file, probe);
+    probe->transfer = probe_transfer_new(&probe->plan, address, probe->prober->options.tls, probe);
     if (probe->transfer->refusal != CURLE_OK) {
         end(probe, PROBE_NOT_TRIED, curl_easy_strerror(probe->transfer->refusal));
         return;

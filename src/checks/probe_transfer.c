@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "checks/connector.h"
+#include "tls/credentials.h"
 
 enum { CA_KEPT_S = 3600, NEVER_MS = 24 * 3600 * 1000 };
 
@@ -52,16 +53,33 @@ static void set_route(struct probe_transfer *transfer)
     SET(transfer, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 }
 
-/* Reading the CA bundle takes tens of milliseconds. The multi handle keeps it, but only for transfers that
- * have no CA directory besides. */
-static void set_tls(struct probe_transfer *transfer, const struct probe_plan *plan,
-                    const char *ca_file)
+/* Reading the system's CAs takes tens of milliseconds. The multi handle keeps them, but only for transfers
+ * that have no CA directory besides. */
+static void set_trust(struct probe_transfer *transfer, const struct probe_plan *plan)
 {
+    const struct tls_credentials *credentials = transfer->credentials;
+
+    if (plan->verifies && credentials != NULL && credentials->check_ca.pem.size > 0) {
+        note(transfer, tls_client_trust(transfer->easy, &credentials->check_ca));
+        return;
+    }
     (void)curl_easy_setopt(transfer->easy, CURLOPT_CAPATH, NULL);
     (void)curl_easy_setopt(transfer->easy, CURLOPT_CA_CACHE_TIMEOUT, (long)CA_KEPT_S);
-    if (ca_file != NULL || !plan->verifies) {
-        SET(transfer, CURLOPT_CAINFO, plan->verifies ? ca_file : NULL);
+    if (!plan->verifies) {
+        SET(transfer, CURLOPT_CAINFO, NULL);
     }
+}
+
+static void set_tls(struct probe_transfer *transfer, const struct probe_plan *plan,
+                    struct tls_state *tls)
+{
+    transfer->credentials = tls != NULL ? tls_hold(tls) : NULL;
+    set_trust(transfer, plan);
+    if (transfer->credentials != NULL && transfer->credentials->check.cert.size > 0) {
+        note(transfer, tls_client_identify(transfer->easy, &transfer->credentials->check));
+    }
+    /* A resumed session would skip the certificates, which a reload may have replaced. */
+    SET(transfer, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     SET(transfer, CURLOPT_SSL_VERIFYPEER, plan->verifies ? 1L : 0L);
     SET(transfer, CURLOPT_SSL_VERIFYHOST, plan->verifies ? 2L : 0L);
     SET(transfer, CURLOPT_SSL_ENABLE_ALPN, plan->kind == PROBE_KIND_TCP ? 0L : 1L);
@@ -120,8 +138,8 @@ static void set_answer(struct probe_transfer *transfer)
 }
 
 struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
-                                          const struct target_address *address, const char *ca_file,
-                                          void *owner)
+                                          const struct target_address *address,
+                                          struct tls_state *tls, void *owner)
 {
     struct probe_transfer *transfer = rk_heap_alloc(sizeof *transfer);
 
@@ -135,7 +153,7 @@ struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
     set_request(transfer, plan);
     set_answer(transfer);
     if (plan->url.is_tls) {
-        set_tls(transfer, plan, ca_file);
+        set_tls(transfer, plan, tls);
     }
     return transfer;
 }
@@ -143,6 +161,7 @@ struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
 void probe_transfer_free(struct probe_transfer *transfer)
 {
     curl_easy_cleanup(transfer->easy);
+    tls_credentials_drop(transfer->credentials);
     curl_url_cleanup(transfer->url);
     curl_slist_free_all(transfer->route);
     rk_heap_free(transfer);

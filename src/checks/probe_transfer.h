@@ -13,6 +13,7 @@ struct probe_transfer {
     CURL *easy;
     CURLU *url;
     struct curl_slist *route;
+    struct tls_credentials *credentials; /* held, because the handle reads their CA file; or NULL */
     struct target_address address;
     uint16_t port;
     int socket;       /* libcurl's; -1: none was opened */
@@ -24,8 +25,8 @@ struct probe_transfer {
 
 /* `plan` is borrowed; `owner` becomes the handle's CURLINFO_PRIVATE. */
 struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
-                                          const struct target_address *address, const char *ca_file,
-                                          void *owner);
+                                          const struct target_address *address,
+                                          struct tls_state *tls, void *owner);
 void probe_transfer_free(struct probe_transfer *transfer); /* it is in no multi handle */
 
 /* Of one that has ended with `code`. Texts are lent until it is freed. */

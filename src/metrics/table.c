@@ -73,8 +73,9 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
         "Connections and requests refused before routing: malformed, or over a limit.")},
     [METRIC_TIMED_OUT] = {COUNTER("raftkv_http_timeouts_total", WHOLE,
                                   "Connections closed as slow or idle.")},
-    [METRIC_CERTIFICATE_EXPIRY_S] = {GAUGE("raftkv_tls_certificate_expiry_timestamp_seconds", WHOLE,
-                                           "When the certificate in use expires, in Unix time.")},
+    [METRIC_CERTIFICATE_EXPIRY_S] = {GAUGE(
+        "raftkv_tls_certificate_expiry_timestamp_seconds", WHOLE,
+        "Earliest expiry of the certificates in use and their CAs, in Unix time.")},
     [METRIC_LOG_WARNINGS] = {COUNTER("raftkv_log_lines_total", WHOLE, "Lines logged."),
                              .label = {"level", "warn"}},
     [METRIC_LOG_ERRORS] = {.label = {"level", "error"}},

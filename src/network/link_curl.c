@@ -224,6 +224,7 @@ static struct request *request_new(struct link *link)
 static void request_free(struct request *request)
 {
     curl_easy_cleanup(request->easy);
+    link_tls_done(&request->tls);
     link_route_done(&request->route);
     rk_buf_done(&request->body);
     rk_buf_done(&request->answer);
@@ -443,7 +444,13 @@ static void deliver(struct link *link, struct channel *channel)
         RK_ASSERT(message->msg == CURLMSG_DONE);
         const CURLcode found = curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
         RK_ASSERT(found == CURLE_OK && request != NULL);
-        finish(link, request, code);
+        if (link_tls_widen_trust(&request->tls, request->easy, code)) {
+            detach(link, request);
+            const CURLMcode added = curl_multi_add_handle(channel->multi, request->easy);
+            RK_ASSERT(added == CURLM_OK);
+        } else {
+            finish(link, request, code);
+        }
     }
 }
 

@@ -10,21 +10,18 @@
 
 enum { URL_SIZE = 1024, CONNECT_ROUND_TRIPS = 3 };
 
-static CURLcode set_blob(CURL *easy, CURLoption option, gnutls_datum_t text)
+static bool set_trust(struct link_tls *tls, CURL *easy)
 {
-    struct curl_blob blob = {.data = text.data, .len = text.size, .flags = CURL_BLOB_COPY};
+    const struct tls_credentials *credentials = tls->credentials;
 
-    return curl_easy_setopt(easy, option, &blob);
+    tls->has_all_cas = credentials->needs_all_cas;
+    return tls_client_trust(easy, tls->has_all_cas ? &credentials->ca : &credentials->own_ca) ==
+           CURLE_OK;
 }
 
-/* Without the two NULLs the system's CAs would count as well. */
-static bool set_credentials(CURL *easy, const struct tls_credentials *credentials)
+static bool set_credentials(struct link_tls *tls, CURL *easy)
 {
-    return set_blob(easy, CURLOPT_SSLCERT_BLOB, credentials->cert) == CURLE_OK &&
-           set_blob(easy, CURLOPT_SSLKEY_BLOB, credentials->key) == CURLE_OK &&
-           set_blob(easy, CURLOPT_CAINFO_BLOB, credentials->ca) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_CAINFO, NULL) == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK &&
+    return tls_client_identify(easy, &tls->credentials->peer) == CURLE_OK && set_trust(tls, easy) &&
            curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L) == CURLE_OK;
 }
@@ -35,16 +32,22 @@ static void follow(struct link_tls *tls, struct tls_state *state, CURL *easy,
 {
     struct tls_credentials *credentials = tls_hold(state);
 
+    link_tls_done(tls);
+    tls->credentials = credentials;
     tls->generation = credentials->generation;
     tls->is_on = credentials->modes.peer >= RK_PEER_TLS_SEND;
-    const bool is_ready = tls->is_on && set_credentials(easy, credentials);
+    const bool is_ready = tls->is_on && set_credentials(tls, easy);
     const bool is_set =
         curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, is_ready ? "https" : "http") == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, tls->is_on ? tls->error : NULL) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
                          connect_timeout_ms * (tls->is_on ? CONNECT_ROUND_TRIPS : 1)) == CURLE_OK;
     RK_ASSERT(is_set);
-    tls_credentials_drop(credentials);
+}
+
+void link_tls_done(struct link_tls *tls)
+{
+    tls_credentials_drop(tls->credentials);
 }
 
 /* The port stays in the URL: libcurl counts a peer's connections by it. */
@@ -64,7 +67,8 @@ void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, con
 {
     char room[URL_SIZE];
 
-    if (tls->generation != tls_generation(state)) {
+    if (tls->generation != tls_generation(state) ||
+        (tls->is_on && tls->has_all_cas != tls->credentials->needs_all_cas)) {
         follow(tls, state, easy, (long)connect_timeout_ms);
     }
     const CURLcode code =
@@ -72,11 +76,17 @@ void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, con
     RK_ASSERT(code == CURLE_OK);
 }
 
+bool link_tls_widen_trust(struct link_tls *tls, CURL *easy, CURLcode code)
+{
+    if (code != CURLE_PEER_FAILED_VERIFICATION || !tls->is_on || tls->has_all_cas) {
+        return false;
+    }
+    tls->credentials->needs_all_cas = true;
+    return set_trust(tls, easy);
+}
+
 static const char *cause_of(const struct link_tls *tls, CURLcode code)
 {
-    if (code == CURLE_UNSUPPORTED_PROTOCOL) {
-        return "this libcurl takes no certificates from memory: use one built with OpenSSL";
-    }
     if (strstr(tls->error, "wrong version number") != NULL) {
         return "it answers in plain HTTP: its peer-tls is off";
     }

@@ -1,7 +1,7 @@
 /* link_tls.h -- mutual TLS on one easy handle of the link. Thread: the link's.
  *
  * The URL names the role and the connection goes to the peer's address, so that libcurl checks the role as
- * it would a host name. It reuses a connection only under the same certificate and CAs.
+ * it would a host name. It does not reuse a connection that was opened before a reload.
  */
 #ifndef RK_NETWORK_LINK_TLS_H
 #define RK_NETWORK_LINK_TLS_H
@@ -13,14 +13,22 @@
 
 /* Zero at first. The handle points into it. */
 struct link_tls {
-    uint32_t generation; /* of what the handle has */
+    struct tls_credentials *credentials; /* held, because the handle reads their CA file */
+    uint32_t generation;                 /* of those */
     bool is_on;
+    bool has_all_cas; /* false: only own_ca of the credentials */
     char error[CURL_ERROR_SIZE];
 };
 
 /* Before each request: gives the handle what is in force, and `url`, which is "http://HOST:PORT/PATH". */
 void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, const char *url,
                   uint32_t connect_timeout_ms);
+
+void link_tls_done(struct link_tls *tls); /* after the handle's last transfer */
+
+/* After a request has ended with `code`. True: nothing was sent because the peer's CA was not among those that
+ * the handle had. It now has all, and the request is to be started again. */
+bool link_tls_widen_trust(struct link_tls *tls, CURL *easy, CURLcode code);
 
 /* Logs why a request failed, if TLS is why. */
 void link_tls_report(const struct link_tls *tls, const char *address, CURLcode code);

@@ -217,8 +217,10 @@ static enum rk_status derive(const struct options_loading *loading)
 static enum rk_status tls_check(const struct options_loading *loading)
 {
     const struct options *options = loading->options;
-    const bool is_on =
-        options->client_tls != RK_CLIENT_TLS_OFF || options->peer_tls != RK_PEER_TLS_OFF;
+    const bool has_client_cert = options->client_tls_cert[0] != '\0';
+    const bool has_check_cert = options->check_tls_cert[0] != '\0';
+    const bool needs_cert = (options->client_tls != RK_CLIENT_TLS_OFF && !has_client_cert) ||
+                            options->peer_tls != RK_PEER_TLS_OFF;
     const bool verifies =
         options->client_certs != RK_CLIENT_CERTS_OFF || options->peer_tls != RK_PEER_TLS_OFF;
     const struct {
@@ -226,9 +228,15 @@ static enum rk_status tls_check(const struct options_loading *loading)
         const char *key;
         const char *why;
     } rules[] = {
-        {is_on && options->tls_cert[0] == '\0', "tls-cert",
+        {has_client_cert != (options->client_tls_key[0] != '\0'),
+         has_client_cert ? "client-tls-key" : "client-tls-cert",
+         "not set; client-tls-cert and client-tls-key need each other"},
+        {has_check_cert != (options->check_tls_key[0] != '\0'),
+         has_check_cert ? "check-tls-key" : "check-tls-cert",
+         "not set; check-tls-cert and check-tls-key need each other"},
+        {needs_cert && options->tls_cert[0] == '\0', "tls-cert",
          "not set; client-tls and peer-tls need it"},
-        {is_on && options->tls_key[0] == '\0', "tls-key",
+        {needs_cert && options->tls_key[0] == '\0', "tls-key",
          "not set; client-tls and peer-tls need it"},
         {verifies && options->tls_ca[0] == '\0', "tls-ca",
          "not set; peer-tls and client-certs need it"},

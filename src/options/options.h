@@ -80,6 +80,11 @@ struct options {
     char tls_cert[OPTIONS_PATH_SIZE];    /* these three are set where the modes need them */
     char tls_key[OPTIONS_PATH_SIZE];
     char tls_ca[OPTIONS_PATH_SIZE];
+    char client_tls_cert[OPTIONS_PATH_SIZE];
+    char client_tls_key[OPTIONS_PATH_SIZE];
+    char check_tls_ca[OPTIONS_PATH_SIZE];
+    char check_tls_cert[OPTIONS_PATH_SIZE];
+    char check_tls_key[OPTIONS_PATH_SIZE];
     enum rk_client_tls client_tls; /* the modes at the start: a reload may change those in force */
     enum rk_client_certs client_certs;
     enum rk_peer_tls peer_tls;

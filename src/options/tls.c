@@ -1,5 +1,6 @@
 /* tls.c -- the settings of TLS, which are the ones that a reload reads again. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/heap.h"
@@ -11,12 +12,20 @@ _Static_assert((int)TLS_PATH_SIZE == (int)OPTIONS_PATH_SIZE, "paths are copied w
 
 static void settings_of(const struct options *options, struct tls_settings *ret)
 {
+    const char *system_ca = getenv("SSL_CERT_FILE");
+
     ret->modes = (struct rk_tls_modes){.client = options->client_tls,
                                        .client_certs = options->client_certs,
                                        .peer = options->peer_tls};
     memcpy(ret->cert, options->tls_cert, sizeof ret->cert);
     memcpy(ret->key, options->tls_key, sizeof ret->key);
     memcpy(ret->ca, options->tls_ca, sizeof ret->ca);
+    memcpy(ret->client_cert, options->client_tls_cert, sizeof ret->client_cert);
+    memcpy(ret->client_key, options->client_tls_key, sizeof ret->client_key);
+    memcpy(ret->check_cert, options->check_tls_cert, sizeof ret->check_cert);
+    memcpy(ret->check_key, options->check_tls_key, sizeof ret->check_key);
+    memcpy(ret->check_ca, options->check_tls_ca, sizeof ret->check_ca);
+    (void)snprintf(ret->system_ca, sizeof ret->system_ca, "%s", system_ca != NULL ? system_ca : "");
 }
 
 /* Nothing else is taken either: the same edit may lower TLS because it counts on tokens. */

@@ -135,6 +135,7 @@ enum rk_status checking_start(const struct checking_options *with, struct checki
         .probes_max = with->probes_max,
         .health_timeout_ms = with->options->health_timeout_ms,
         .meters = node_meters(with->node),
+        .tls = with->options->tls,
         .port = {.context = checking,
                  .hold = hold,
                  .release = release,

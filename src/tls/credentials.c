@@ -1,66 +1,72 @@
 #include "tls/credentials.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
-#include "tls/pem.h"
+#include "base/log.h"
+#include "tls/expiry.h"
 #include "tls/report.h"
+#include "tls/trial.h"
 #include "tls/verify.h"
 
-enum { FILE_SIZE_MAX = 1 << 20, CAUSE_SIZE = 160 };
+enum { SMALL_BUNDLE_CAS_MAX = 8 };
 
 /* Forward secrecy and AEAD only. */
 static const char priorities[] =
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-RSA:-DHE-RSA:-GROUP-DH-ALL:-MAC-ALL:+AEAD";
 
-/* The steps below return the cause of their failure, or NULL. */
-struct loading {
-    struct tls_credentials *credentials;
-    struct tls_chain chain;
-    char cause[CAUSE_SIZE];
+/* A file, and the setting that names it in messages. */
+struct source {
+    const char *setting;
+    const char *path;
 };
 
-static const char *read_open_file(int file, gnutls_datum_t *ret)
-{
-    struct stat status;
+/* A certificate and its key while they are loaded. */
+struct pair {
+    struct source cert;
+    struct source key;
+    bool is_for_server;
+    struct tls_identity *pem;
+    gnutls_certificate_credentials_t x509; /* receives both */
+    struct tls_certs chain;                /* empty: the pair is not in use */
+};
 
-    if (fstat(file, &status) != 0 || !S_ISREG(status.st_mode) || status.st_size > FILE_SIZE_MAX) {
-        return "not a regular file of at most 1 MiB";
+struct loading {
+    const struct tls_settings *settings;
+    struct tls_credentials *credentials;
+    struct pair peer;
+    struct pair client_port;
+    struct pair check;
+    struct tls_certs cas;
+    char cause[TLS_TRIAL_CAUSE_SIZE];
+    char *message;
+    size_t message_size;
+};
+
+/* The steps below return the cause of their failure, or NULL. This turns it into the caller's message. */
+static bool passes(const struct loading *loading, struct source source, const char *cause)
+{
+    if (cause != NULL) {
+        (void)snprintf(loading->message, loading->message_size, "%s = %.512s: %s", source.setting,
+                       source.path, cause);
     }
-    ret->size = (unsigned)status.st_size;
-    ret->data = rk_heap_zalloc(1, (size_t)ret->size + 1);
-    return read(file, ret->data, ret->size) == status.st_size ? NULL : "could not be read whole";
+    return cause == NULL;
 }
 
-static const char *read_file(const char *path, gnutls_datum_t *ret)
-{
-    const int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+/* ---- Certificates and keys ---- */
 
-    if (file < 0) {
-        return strerror(errno);
-    }
-    const char *cause = read_open_file(file, ret);
-    (void)close(file);
-    return cause;
-}
-
-static const char *check_dates(struct loading *loading)
+static const char *check_dates(struct loading *loading, gnutls_x509_crt_t cert)
 {
     const int64_t now_s = (int64_t)(rk_wall_ms() / 1000);
-    const int64_t from_s = gnutls_x509_crt_get_activation_time(loading->chain.certs[0]);
-    const int64_t until_s = gnutls_x509_crt_get_expiration_time(loading->chain.certs[0]);
+    const int64_t from_s = gnutls_x509_crt_get_activation_time(cert);
+    const int64_t until_s = gnutls_x509_crt_get_expiration_time(cert);
     char bound[TLS_TIME_SIZE];
     char now[TLS_TIME_SIZE];
 
-    loading->credentials->modes.expires_s = until_s;
     if (now_s >= from_s && now_s <= until_s) {
         return NULL;
     }
@@ -72,132 +78,313 @@ static const char *check_dates(struct loading *loading)
     return loading->cause;
 }
 
-static const char *take_cert(struct loading *loading)
+static const char *check_purpose(const struct pair *pair)
 {
-    unsigned count = TLS_CHAIN_MAX;
+    gnutls_x509_crt_t cert = pair->chain.at[0];
 
-    if (gnutls_x509_crt_list_import(loading->chain.certs, &count, &loading->credentials->cert,
-                                    GNUTLS_X509_FMT_PEM,
-                                    GNUTLS_X509_CRT_LIST_IMPORT_FAIL_IF_EXCEED) <= 0) {
+    if (pair->is_for_server) {
+        return gnutls_x509_crt_check_key_purpose(cert, GNUTLS_KP_TLS_WWW_SERVER, 0)
+                   ? NULL
+                   : "the certificate is not for a server: it lacks serverAuth";
+    }
+    /* Whoever registers a check chooses the request that is sent with this certificate. */
+    if (tls_has_role(cert)) {
+        return "health checks must not present a member's certificate: it has the "
+               "role " TLS_PEER_ROLE;
+    }
+    return gnutls_x509_crt_check_key_purpose(cert, GNUTLS_KP_TLS_WWW_CLIENT, 0)
+               ? NULL
+               : "the certificate is not for a client: it lacks clientAuth";
+}
+
+static const char *load_cert(struct loading *loading, struct pair *pair)
+{
+    const char *cause = tls_pem_read_file(pair->cert.path, &pair->pem->cert);
+
+    if (cause != NULL) {
+        return cause;
+    }
+    if (!tls_pem_parse_certs(&pair->pem->cert, &pair->chain) || pair->chain.count > TLS_CHAIN_MAX) {
         return "not a PEM certificate, or a chain of more than 8";
     }
-    loading->chain.count = count;
-    if (!gnutls_x509_crt_check_key_purpose(loading->chain.certs[0], GNUTLS_KP_TLS_WWW_SERVER, 0)) {
-        return "the certificate is not for a server: it lacks serverAuth";
-    }
-    return tls_pem_write_certs(loading->chain.certs, count, &loading->credentials->cert)
-               ? check_dates(loading)
-               : "not a PEM certificate";
+    cause = check_purpose(pair);
+    return cause != NULL ? cause : check_dates(loading, pair->chain.at[0]);
 }
 
-static const char *take_key(struct loading *loading)
+static const char *load_key(struct loading *loading, const struct pair *pair)
 {
-    struct tls_credentials *credentials = loading->credentials;
-    gnutls_x509_privkey_t key = NULL;
-    int error = gnutls_x509_privkey_init(&key);
+    static const char malformed[] = "not a PEM private key without a passphrase";
+    const char *cause = tls_pem_read_file(pair->key.path, &pair->pem->key);
+    gnutls_x509_privkey_t key = cause == NULL ? tls_pem_parse_key(&pair->pem->key) : NULL;
 
-    RK_ASSERT(error == 0);
-    error = gnutls_x509_privkey_import2(key, &credentials->key, GNUTLS_X509_FMT_PEM, NULL,
-                                        GNUTLS_PKCS_PLAIN);
-    if (error == 0) {
-        error = gnutls_certificate_set_x509_key(credentials->x509, loading->chain.certs,
-                                                (int)loading->chain.count, key);
+    if (key == NULL) {
+        return cause != NULL ? cause : malformed;
     }
-    const bool is_good = error >= 0 && tls_pem_write_key(key, &credentials->key);
+    const int error =
+        gnutls_certificate_set_x509_key(pair->x509, pair->chain.at, (int)pair->chain.count, key);
     gnutls_x509_privkey_deinit(key);
     if (error == GNUTLS_E_CERTIFICATE_KEY_MISMATCH) {
-        return "the key does not match the certificate in tls-cert";
+        (void)snprintf(loading->cause, sizeof loading->cause,
+                       "the key does not match the certificate in %s", pair->cert.setting);
+        return loading->cause;
     }
-    return is_good ? NULL : "not a PEM private key without a passphrase";
+    return error < 0 ? malformed : NULL;
 }
 
-static const char *take_ca(struct loading *loading)
+static bool load_pair(struct loading *loading, struct pair *pair)
 {
-    struct tls_credentials *credentials = loading->credentials;
-    gnutls_x509_crt_t *certs = NULL;
-    unsigned count = 0;
-    bool has_issuer = false;
+    return passes(loading, pair->cert, load_cert(loading, pair)) &&
+           passes(loading, pair->key, load_key(loading, pair));
+}
 
-    if (gnutls_x509_crt_list_import2(&certs, &count, &credentials->ca, GNUTLS_X509_FMT_PEM, 0) <
-        0) {
-        return "not a list of PEM certificates";
+/* ---- CAs ---- */
+
+static const char *read_cas(const char *path, struct tls_bundle *bundle, struct tls_certs *ret)
+{
+    const char *cause = tls_pem_read_file(path, &bundle->pem);
+
+    if (cause == NULL && !tls_pem_parse_certs(&bundle->pem, ret)) {
+        cause = "not a list of PEM certificates";
     }
-    const bool is_taken = tls_pem_write_certs(certs, count, &credentials->ca) &&
-                          gnutls_certificate_set_x509_trust_mem(credentials->x509, &credentials->ca,
-                                                                GNUTLS_X509_FMT_PEM) > 0;
-    for (unsigned i = 0; i < count; i++) {
-        has_issuer = has_issuer || gnutls_x509_crt_get_ca_status(certs[i], NULL) > 0 ||
-                     gnutls_x509_crt_check_issuer(certs[i], certs[i]);
-        gnutls_x509_crt_deinit(certs[i]);
+    if (cause != NULL) {
+        tls_pem_free(&bundle->pem);
     }
-    gnutls_free(certs);
-    return is_taken && has_issuer ? NULL : "none of these certificates is a CA's";
+    return cause;
+}
+
+static const char *load_ca(struct loading *loading)
+{
+    const struct tls_certs *cas = &loading->cas;
+    const char *cause = read_cas(loading->settings->ca, &loading->credentials->ca, &loading->cas);
+
+    for (unsigned i = 0; cause == NULL && i < cas->count; i++) {
+        if (gnutls_x509_crt_get_ca_status(cas->at[i], NULL) > 0 ||
+            gnutls_x509_crt_check_issuer(cas->at[i], cas->at[i])) {
+            return NULL;
+        }
+    }
+    return cause != NULL ? cause : "none of these certificates is a CA's";
+}
+
+static void select_own_cas(const struct loading *loading)
+{
+    const struct tls_certs *chain = &loading->peer.chain;
+    struct tls_bundle *own = &loading->credentials->own_ca;
+
+    for (unsigned i = 0; i < loading->cas.count; i++) {
+        for (unsigned link = 0; link < chain->count; link++) {
+            if (gnutls_x509_crt_check_issuer(chain->at[link], loading->cas.at[i])) {
+                (void)tls_pem_append_cert(&own->pem, loading->cas.at[i]);
+                break;
+            }
+        }
+    }
+    if (own->pem.size > 0) {
+        tls_bundle_publish(own);
+    }
+}
+
+/* The trust list takes the parsed certificates over. */
+static void trust_cas(struct loading *loading)
+{
+    gnutls_x509_trust_list_t list = NULL;
+    const bool is_added = gnutls_x509_trust_list_init(&list, 0) == 0 &&
+                          gnutls_x509_trust_list_add_cas(list, loading->cas.at, loading->cas.count,
+                                                         GNUTLS_TL_USE_IN_TLS) >= 0;
+
+    RK_ASSERT(is_added);
+    loading->cas.count = 0;
+    gnutls_certificate_set_trust_list(loading->credentials->x509, list, 0);
+}
+
+static const char *load_check_ca(struct loading *loading, const char *path)
+{
+    struct tls_certs cas = {.at = NULL};
+    const char *cause = read_cas(path, &loading->credentials->check_ca, &cas);
+
+    tls_certs_done(&cas);
+    if (cause == NULL) {
+        tls_bundle_publish(&loading->credentials->check_ca);
+    }
+    return cause;
+}
+
+/* The variable may be meant for other programs, so a bad value does not stop the node. */
+static bool load_check_trust(struct loading *loading)
+{
+    const struct tls_settings *settings = loading->settings;
+
+    if (settings->check_ca[0] != '\0') {
+        return passes(loading, (struct source){"check-tls-ca", settings->check_ca},
+                      load_check_ca(loading, settings->check_ca));
+    }
+    const char *cause =
+        settings->system_ca[0] != '\0' ? load_check_ca(loading, settings->system_ca) : NULL;
+    if (cause != NULL) {
+        rk_log(RK_LOG_WARN, "tls", "ssl_cert_file_ignored", RK_TEXT("path", settings->system_ca),
+               RK_TEXT("cause", cause), RK_TEXT("meaning", "health checks trust the system's CAs"),
+               RK_END);
+    }
+    return true;
+}
+
+/* ---- The whole set ---- */
+
+static bool load_files(struct loading *loading)
+{
+    const struct tls_settings *settings = loading->settings;
+    const bool has_peers = settings->modes.peer != RK_PEER_TLS_OFF;
+    const bool has_clients = settings->modes.client != RK_CLIENT_TLS_OFF;
+
+    if ((has_peers && !load_pair(loading, &loading->peer)) ||
+        (has_clients && !load_pair(loading, &loading->client_port)) ||
+        (settings->check_cert[0] != '\0' && !load_pair(loading, &loading->check)) ||
+        !load_check_trust(loading)) {
+        return false;
+    }
+    if (has_peers || settings->modes.client_certs != RK_CLIENT_CERTS_OFF) {
+        return passes(loading, (struct source){"tls-ca", settings->ca}, load_ca(loading));
+    }
+    if (settings->ca[0] != '\0' && (has_clients || settings->check_cert[0] != '\0')) {
+        (void)load_ca(loading); /* only for its expiry, so it need not exist */
+    }
+    return true;
+}
+
+static void expire_by(struct rk_tls_modes *modes, int64_t until_s, const char *setting)
+{
+    if (until_s != INT64_MAX && (modes->expires_s == 0 || until_s < modes->expires_s)) {
+        modes->expires_s = until_s;
+        modes->expiring = setting;
+    }
+}
+
+static void find_expiry(const struct loading *loading)
+{
+    const struct pair *pairs[] = {&loading->peer, &loading->client_port, &loading->check};
+    struct rk_tls_modes *modes = &loading->credentials->modes;
+
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        /* The CA goes first: on the same date, a new certificate alone would not help. */
+        expire_by(modes, tls_expiry_of_issuers(&pairs[i]->chain, &loading->cas), "tls-ca");
+        expire_by(modes, tls_expiry_earliest(&pairs[i]->chain), pairs[i]->cert.setting);
+    }
 }
 
 /* What the other nodes would say, found before this one is cut off from them. */
-static const char *check_as_peer(struct loading *loading)
+static const char *check_as_peer(const struct loading *loading)
 {
-    return tls_verify(loading->credentials, &loading->chain, TLS_PEER_PORT).cause;
+    struct tls_chain borrowed = {.count = loading->peer.chain.count};
+
+    for (unsigned i = 0; i < borrowed.count; i++) {
+        borrowed.certs[i] = loading->peer.chain.at[i];
+    }
+    return tls_verify(loading->credentials, &borrowed, TLS_PEER_PORT).cause;
 }
 
-static bool take_files(struct loading *loading, const struct tls_settings *settings, char *message,
-                       size_t message_size)
+static bool prove(struct loading *loading, const struct pair *pair, const struct tls_bundle *ca)
 {
-    struct tls_credentials *into = loading->credentials;
-    const bool has_peers = settings->modes.peer != RK_PEER_TLS_OFF;
-    const bool is_on = has_peers || settings->modes.client != RK_CLIENT_TLS_OFF;
-    const bool verifies = has_peers || settings->modes.client_certs != RK_CLIENT_CERTS_OFF;
-    const struct {
-        bool is_needed;
-        const char *setting;
-        const char *path;
-        gnutls_datum_t *text; /* NULL: it has been read */
-        const char *(*take)(struct loading *loading);
-    } steps[] = {
-        {is_on, "tls-cert", settings->cert, &into->cert, take_cert},
-        {is_on, "tls-key", settings->key, &into->key, take_key},
-        {verifies, "tls-ca", settings->ca, &into->ca, take_ca},
-        {has_peers, "tls-cert", settings->cert, NULL, check_as_peer},
-    };
+    const struct tls_trial trial = {.server = pair->x509,
+                                    .priorities = loading->credentials->priorities,
+                                    .client = pair != &loading->client_port ? pair->pem : NULL,
+                                    .ca = ca};
 
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0] && steps[i].is_needed; i++) {
-        const char *cause = steps[i].text != NULL ? read_file(steps[i].path, steps[i].text) : NULL;
-        cause = cause != NULL ? cause : steps[i].take(loading);
-        if (cause != NULL) {
-            (void)snprintf(message, message_size, "%s = %.512s: %s", steps[i].setting,
-                           steps[i].path, cause);
+    return pair->chain.count == 0 ||
+           passes(loading, pair->cert, tls_trial_run(&trial, loading->cause));
+}
+
+static bool load(struct loading *loading)
+{
+    struct tls_credentials *credentials = loading->credentials;
+
+    if (!load_files(loading)) {
+        return false;
+    }
+    find_expiry(loading);
+    if (loading->cas.count > SMALL_BUNDLE_CAS_MAX) {
+        select_own_cas(loading);
+    }
+    credentials->needs_all_cas = credentials->own_ca.pem.size == 0;
+    if (loading->cas.count > 0) {
+        trust_cas(loading);
+    }
+    if (loading->peer.chain.count > 0) {
+        if (!passes(loading, loading->peer.cert, check_as_peer(loading))) {
             return false;
         }
+        tls_bundle_publish(&credentials->ca);
     }
-    return true;
+    return prove(loading, &loading->peer,
+                 credentials->needs_all_cas ? &credentials->ca : &credentials->own_ca) &&
+           prove(loading, &loading->client_port, NULL) && prove(loading, &loading->check, NULL);
+}
+
+static gnutls_certificate_credentials_t x509_new(void)
+{
+    gnutls_certificate_credentials_t x509 = NULL;
+    const int error = gnutls_certificate_allocate_credentials(&x509);
+
+    RK_ASSERT(error == 0);
+    return x509;
 }
 
 static struct tls_credentials *credentials_new(struct rk_tls_modes modes)
 {
     struct tls_credentials *credentials = rk_heap_zalloc(1, sizeof *credentials);
-    const bool is_made = gnutls_certificate_allocate_credentials(&credentials->x509) == 0 &&
-                         gnutls_priority_init(&credentials->priorities, priorities, NULL) == 0 &&
+    const bool is_made = gnutls_priority_init(&credentials->priorities, priorities, NULL) == 0 &&
                          gnutls_session_ticket_key_generate(&credentials->ticket_key) == 0;
 
     RK_ASSERT(is_made);
     credentials->holders = 1;
     credentials->modes = modes;
     credentials->modes.expires_s = 0;
+    credentials->x509 = x509_new();
+    credentials->peer_x509 = x509_new();
     return credentials;
+}
+
+static void identity_done(struct tls_identity *identity)
+{
+    tls_pem_free(&identity->cert);
+    tls_pem_free(&identity->key);
 }
 
 struct tls_credentials *tls_credentials_load(const struct tls_settings *settings, char *message,
                                              size_t message_size)
 {
-    struct loading loading = {.credentials = credentials_new(settings->modes)};
-    const bool is_good = take_files(&loading, settings, message, message_size);
+    struct tls_credentials *credentials = credentials_new(settings->modes);
+    struct tls_identity client_port = {.cert.data = NULL};
+    const struct source cert = {"tls-cert", settings->cert};
+    const struct source key = {"tls-key", settings->key};
+    struct loading loading = {
+        .settings = settings,
+        .credentials = credentials,
+        .peer = {cert, key, true, &credentials->peer, credentials->peer_x509, {NULL, 0}},
+        .client_port = {cert, key, true, &client_port, credentials->x509, {NULL, 0}},
+        .check = {.cert = {"check-tls-cert", settings->check_cert},
+                  .key = {"check-tls-key", settings->check_key},
+                  .pem = &credentials->check,
+                  .x509 = x509_new()},
+        .message_size = message_size,
+    };
 
-    tls_chain_done(&loading.chain);
+    loading.message = message;
+    if (settings->client_cert[0] != '\0') {
+        loading.client_port.cert = (struct source){"client-tls-cert", settings->client_cert};
+        loading.client_port.key = (struct source){"client-tls-key", settings->client_key};
+    }
+    const bool is_good = load(&loading);
+    tls_certs_done(&loading.peer.chain);
+    tls_certs_done(&loading.client_port.chain);
+    tls_certs_done(&loading.check.chain);
+    tls_certs_done(&loading.cas);
+    gnutls_certificate_free_credentials(loading.check.x509);
+    identity_done(&client_port);
     if (!is_good) {
-        tls_credentials_drop(loading.credentials);
+        tls_credentials_drop(credentials);
         return NULL;
     }
-    return loading.credentials;
+    return credentials;
 }
 
 void tls_credentials_drop(struct tls_credentials *credentials)
@@ -206,14 +393,14 @@ void tls_credentials_drop(struct tls_credentials *credentials)
         return;
     }
     gnutls_certificate_free_credentials(credentials->x509);
+    gnutls_certificate_free_credentials(credentials->peer_x509);
     gnutls_priority_deinit(credentials->priorities);
     gnutls_memset(credentials->ticket_key.data, 0, credentials->ticket_key.size);
     gnutls_free(credentials->ticket_key.data);
-    if (credentials->key.data != NULL) {
-        gnutls_memset(credentials->key.data, 0, credentials->key.size);
-    }
-    rk_heap_free(credentials->key.data);
-    rk_heap_free(credentials->cert.data);
-    rk_heap_free(credentials->ca.data);
+    identity_done(&credentials->peer);
+    identity_done(&credentials->check);
+    tls_bundle_done(&credentials->ca);
+    tls_bundle_done(&credentials->own_ca);
+    tls_bundle_done(&credentials->check_ca);
     rk_heap_free(credentials);
 }

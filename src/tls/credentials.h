@@ -1,29 +1,36 @@
-/* credentials.h -- certificate, key and CAs as they were read at one moment, with the modes of that moment.
+/* credentials.h -- certificates, keys and CAs as they were read at one moment, with the modes of that moment.
  *
- * Counted, because a connection keeps what its handshake began with. Thread: any; once in force they do
- * not change.
+ * Counted, because a connection keeps what its handshake began with. Thread: any; once in force only their
+ * atomic fields change.
  */
 #ifndef RK_TLS_CREDENTIALS_H
 #define RK_TLS_CREDENTIALS_H
 
-#include <gnutls/gnutls.h>
-
+#include "tls/client.h"
 #include "tls/state.h"
 
 struct tls_credentials {
     _Atomic uint32_t holders;
     uint32_t generation;
     struct rk_tls_modes modes;
-    gnutls_datum_t cert; /* PEM; empty where the modes do not need it */
-    gnutls_datum_t key;
-    gnutls_datum_t ca;
-    gnutls_certificate_credentials_t x509;
+    /* For outgoing connections; empty where the settings do not need them. */
+    struct tls_identity peer;
+    struct tls_bundle ca;
+    /* Of a large `ca`, only the issuers of this node's chain; otherwise empty. libcurl needs 30 ms to parse 150
+     * CAs, on the Raft thread, so it gets the others only once a peer turns out to need them. */
+    struct tls_bundle own_ca;
+    _Atomic bool needs_all_cas;
+    struct tls_identity check;
+    struct tls_bundle check_ca; /* empty: the system's */
+    /* For incoming connections. Only `x509` holds the CAs, so that peers are not sent all their names. */
+    gnutls_certificate_credentials_t x509; /* with the certificate of the client port */
+    gnutls_certificate_credentials_t peer_x509;
     gnutls_priority_t priorities;
     gnutls_datum_t ticket_key; /* their own, so that no session of an older trust is resumed */
 };
 
 /* With one holder. NULL: a file is missing or malformed, the key is another certificate's, the certificate
- * is not valid now, or peers would refuse it; `message` says which. */
+ * is not valid now, peers would refuse it, or a handshake with it fails; `message` says which. */
 struct tls_credentials *tls_credentials_load(const struct tls_settings *settings, char *message,
                                              size_t message_size);
 void tls_credentials_drop(struct tls_credentials *credentials); /* NULL is allowed */

@@ -52,7 +52,9 @@ void tls_report_expiry(struct rk_tls_modes modes, int64_t *next_s)
     rk_log(is_over ? RK_LOG_ERROR : RK_LOG_WARN, "tls",
            is_over ? "certificate_expired" : "certificate_expires_soon",
            RK_TEXT("expires", tls_time_text(modes.expires_s, expires)),
-           RK_TEXT("meaning", "from then on new connections fail: replace tls-cert and reload"),
+           RK_TEXT("setting", modes.expiring),
+           RK_TEXT("meaning", "from then on new connections fail: renew the certificate in the "
+                              "file of this setting and reload"),
            RK_END);
 }
 

@@ -12,7 +12,7 @@ const char *tls_time_text(int64_t time_s, char ret[TLS_TIME_SIZE]);
 
 void tls_report_modes(const char *event, struct rk_tls_modes modes);
 
-/* Warns once an hour in the last two weeks of the certificate, and after them. *next_s is the caller's
+/* Warns once an hour in the last two weeks before modes.expires_s, and after them. *next_s is the caller's
  * memory, 0 at first. */
 void tls_report_expiry(struct rk_tls_modes modes, int64_t *next_s);
 

@@ -102,7 +102,8 @@ static void set_credentials(const struct tls_session *session)
     const struct tls_credentials *credentials = session->credentials;
     const bool is_peer = session->port == TLS_PEER_PORT;
     const bool is_set =
-        gnutls_credentials_set(session->gnutls, GNUTLS_CRD_CERTIFICATE, credentials->x509) == 0 &&
+        gnutls_credentials_set(session->gnutls, GNUTLS_CRD_CERTIFICATE,
+                               is_peer ? credentials->peer_x509 : credentials->x509) == 0 &&
         gnutls_priority_set(session->gnutls, credentials->priorities) == 0 &&
         (is_peer ||
          gnutls_session_ticket_enable_server(session->gnutls, &credentials->ticket_key) == 0);

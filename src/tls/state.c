@@ -88,9 +88,9 @@ static struct tls_credentials *load_next(struct tls_state *state, char *message,
     return tls_credentials_load(&settings, message, message_size);
 }
 
-static bool is_off(struct rk_tls_modes modes)
+static bool is_unused(const struct tls_credentials *credentials)
 {
-    return modes.client == RK_CLIENT_TLS_OFF && modes.peer == RK_PEER_TLS_OFF;
+    return credentials->modes.expires_s == 0 && credentials->check_ca.pem.size == 0;
 }
 
 enum rk_status tls_reload(struct tls_state *state, char *message, size_t message_size)
@@ -98,7 +98,7 @@ enum rk_status tls_reload(struct tls_state *state, char *message, size_t message
     (void)pthread_mutex_lock(&state->reloading);
     struct tls_credentials *next = load_next(state, message, message_size);
     if (next != NULL) {
-        const bool stays_off = is_off(tls_modes(state)) && is_off(next->modes);
+        const bool stays_off = is_unused(state->current) && is_unused(next);
         put_in_force(state, next);
         if (stays_off) {
             rk_log(RK_LOG_INFO, "node", "reload_has_nothing_to_change", RK_END);

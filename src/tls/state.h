@@ -19,10 +19,16 @@ enum { TLS_PEER_REFUSED_STATUS = 426 }; /* of HTTP, at the peer port: nothing wa
 enum tls_port { TLS_CLIENT_PORT, TLS_PEER_PORT };
 
 struct tls_settings {
-    struct rk_tls_modes modes; /* expires_s is not read */
+    struct rk_tls_modes modes; /* the expiry is not read */
     char cert[TLS_PATH_SIZE];  /* paths; read only where the modes need them */
     char key[TLS_PATH_SIZE];
     char ca[TLS_PATH_SIZE];
+    char client_cert[TLS_PATH_SIZE]; /* of the client port; empty: `cert` and `key` */
+    char client_key[TLS_PATH_SIZE];
+    char check_cert[TLS_PATH_SIZE]; /* of health checks; empty: they present none */
+    char check_key[TLS_PATH_SIZE];
+    char check_ca[TLS_PATH_SIZE];  /* empty: `system_ca` */
+    char system_ca[TLS_PATH_SIZE]; /* SSL_CERT_FILE; empty or unusable: libcurl's default */
 };
 
 /* Reads the settings anew. Errors: RK_INVALID; `message` says why. */

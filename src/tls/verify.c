@@ -40,7 +40,7 @@ void tls_chain_done(struct tls_chain *chain)
 }
 
 /* Neither a wildcard nor the common name gives it: who signs those does not mean to make a member. */
-static bool has_role(gnutls_x509_crt_t cert)
+bool tls_has_role(gnutls_x509_crt_t cert)
 {
     int type = 0;
 
@@ -54,6 +54,31 @@ static bool has_role(gnutls_x509_crt_t cert)
         }
     }
     return false;
+}
+
+/* Names alone do not decide: a CA's successor often has the same name and another key. */
+static bool is_signed_by(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
+{
+    unsigned status = 0;
+
+    return gnutls_x509_crt_check_issuer(cert, issuer) &&
+           gnutls_x509_crt_verify(cert, &issuer, 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, &status) ==
+               0 &&
+           (status & (GNUTLS_CERT_SIGNATURE_FAILURE | GNUTLS_CERT_SIGNER_NOT_FOUND)) == 0;
+}
+
+gnutls_x509_crt_t tls_find_issuer(gnutls_x509_crt_t cert, const struct tls_certs *cas)
+{
+    gnutls_x509_crt_t found = NULL;
+
+    for (unsigned i = 0; i < cas->count; i++) {
+        if (is_signed_by(cert, cas->at[i]) &&
+            (found == NULL || gnutls_x509_crt_get_expiration_time(cas->at[i]) >
+                                  gnutls_x509_crt_get_expiration_time(found))) {
+            found = cas->at[i];
+        }
+    }
+    return found;
 }
 
 static unsigned status_for(const struct tls_credentials *credentials, struct tls_chain *chain,
@@ -77,7 +102,7 @@ struct tls_verdict tls_verify(const struct tls_credentials *credentials, struct 
     unsigned status = status_for(credentials, chain, GNUTLS_KP_TLS_WWW_CLIENT);
 
     if (status == 0 && port == TLS_PEER_PORT) {
-        if (!has_role(chain->certs[0])) {
+        if (!tls_has_role(chain->certs[0])) {
             return no_role;
         }
         if (!gnutls_x509_crt_check_key_purpose(chain->certs[0], GNUTLS_KP_TLS_WWW_SERVER, 0)) {

@@ -2,9 +2,8 @@
 #ifndef RK_TLS_VERIFY_H
 #define RK_TLS_VERIFY_H
 
-#include <gnutls/x509.h>
-
 #include "tls/credentials.h"
+#include "tls/pem.h"
 
 enum { TLS_CHAIN_MAX = 8 };
 
@@ -13,6 +12,12 @@ struct tls_chain {
     unsigned count;
 };
 void tls_chain_done(struct tls_chain *chain);
+
+/* Whether the certificate is a member's: it has TLS_PEER_ROLE among its DNS names. */
+bool tls_has_role(gnutls_x509_crt_t cert);
+
+/* The certificate in `cas` that signed `cert`; of several, the one that expires last. NULL: none. */
+gnutls_x509_crt_t tls_find_issuer(gnutls_x509_crt_t cert, const struct tls_certs *cas);
 
 struct tls_verdict {
     const char *cause; /* static; NULL: let in */

@@ -124,10 +124,17 @@ static void on_done(void *context, void *cookie, const struct probe_result *resu
     rk_bytes_copy(outcome->output, result->output);
 }
 
+static struct tls_state *tls;
+
 static void open_trusting(const char *ca_file)
 {
+    struct tls_settings settings = {.cert = ""};
+    char message[256];
+
+    (void)snprintf(settings.check_ca, sizeof settings.check_ca, "%s", ca_file);
+    ck_assert_int_eq(tls_state_new(&settings, NULL, NULL, &tls, message, sizeof message), RK_OK);
     const struct prober_options options = {
-        .probes_max = FIXTURE_PROBES_MAX, .done = on_done, .resolve = resolve, .ca_file = ca_file};
+        .probes_max = FIXTURE_PROBES_MAX, .done = on_done, .resolve = resolve, .tls = tls};
 
     (void)pthread_mutex_lock(&hang);
     ck_assert_int_eq(prober_new(&options, &prober), RK_OK);
@@ -140,12 +147,13 @@ void fixture_open(void)
 
 void fixture_open_with_system_trust(void)
 {
-    open_trusting(NULL);
+    open_trusting("");
 }
 
 void fixture_close(void)
 {
     prober_free(prober);
+    tls_state_free(tls);
     (void)pthread_mutex_unlock(&hang);
 }
 
