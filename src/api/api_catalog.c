@@ -5,6 +5,7 @@
 #include "api/answer.h"
 #include "api/catalog_list.h"
 #include "api/filter_shapes.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "registry/tags.h"
@@ -140,6 +141,7 @@ static void catalog_services_finish(struct api_call *call, const struct sm_root 
 
     rk_json_object_begin(&list->list.json);
     catalog_list_finish(list, call, node, sm_catalog_index(root), response, ret_streams);
+    readable_header_listing(call, ACL_SERVICE, response);
 }
 
 /* -- the instances of a service -- */
@@ -271,6 +273,7 @@ static void catalog_node_finish(struct api_call *call, const struct sm_root *roo
                                 bool *ret_streams)
 {
     node_finish(call, root, node, response, true, ret_streams);
+    readable_header_node(call, response);
 }
 
 static void catalog_node_services_finish(struct api_call *call, const struct sm_root *root,

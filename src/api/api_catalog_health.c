@@ -5,6 +5,7 @@
 #include "api/catalog_checks.h"
 #include "api/catalog_list.h"
 #include "api/filter_shapes.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 
@@ -80,6 +81,7 @@ static void health_service_finish(struct api_call *call, const struct sm_root *r
                                   bool *ret_streams)
 {
     service_finish(call, root, node, response, ret_streams, instances_step);
+    readable_header_service(call, response);
 }
 
 static void health_checks_finish(struct api_call *call, const struct sm_root *root,
@@ -181,6 +183,7 @@ static void health_state_finish(struct api_call *call, const struct sm_root *roo
     const struct rk_bytes all = {.data = NULL, .size = 0};
     struct catalog_list *list = catalog_list_new(call, root, response, checks_step);
 
+    readable_header_listing(call, ACL_NODE, response);
     list->status = status_of(request_key(call));
     registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, all);
     rk_json_array_begin(&list->list.json);

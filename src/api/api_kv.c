@@ -5,6 +5,7 @@
 #include "api/answer.h"
 #include "api/propose.h"
 #include "api/read_options.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/reserve.h"
 #include "api/router.h"
@@ -296,6 +297,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
         if (!kv_list_finish(call, root, response, ret_streams)) {
             response->status = 404;
         }
+        readable_header_listing(call, ACL_KEY, response);
     } else {
         index = entry_finish(call, root, response);
     }

@@ -3,6 +3,7 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/api_session.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
@@ -86,6 +87,7 @@ static void session_info_finish(struct api_call *call, const struct sm_root *roo
         session_render(&json, &session);
     }
     rk_json_array_end(&json);
+    readable_header_listing(call, ACL_SESSION, response);
     answer_read_headers(response, node, sm_session_index(root));
 }
 
@@ -184,6 +186,7 @@ static void session_list_finish(struct api_call *call, const struct sm_root *roo
 
     list->root = *root;
     list_finish(call, list, response, ret_streams);
+    readable_header_listing(call, ACL_SESSION, response);
     answer_read_headers(response, node, sm_session_index(root));
 }
 

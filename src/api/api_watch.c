@@ -6,6 +6,7 @@
 #include "api/answer.h"
 #include "api/api_kv.h"
 #include "api/filter_shapes.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/service_watch.h"
@@ -124,6 +125,7 @@ static void watch_finish(struct api_call *call, const struct sm_root *root,
 {
     (void)ret_streams;
     stream_begin(call, node, sm_kv_index_of_prefix(root, request_key(call)), response);
+    readable_header_listing(call, ACL_KEY, response);
 }
 
 static void watch_service_finish(struct api_call *call, const struct sm_root *root,
@@ -134,6 +136,7 @@ static void watch_service_finish(struct api_call *call, const struct sm_root *ro
 
     (void)ret_streams;
     stream_begin(call, node, sm_service_index(root, request_key(call), &is_absent), response);
+    readable_header_service(call, response);
     call->events->service = service_watch_new(call, call->events->place);
 }
 

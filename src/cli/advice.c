@@ -94,18 +94,25 @@ static const char *forbidden_advice(const struct client_response *response,
         return "the token is unknown, deleted or expired: --token, --token-file, RAFTKV_TOKEN and "
                "RAFTKV_TOKEN_FILE take a SecretID, not an AccessorID";
     }
-    if (!says(response, "lacks permission")) {
-        return NULL;
-    }
-    return credentials->token[0] != '\0'
-               ? "use another token, or grant that in one of its policies; `raftkv acl token read` "
-                 "names them"
-               : "no token was sent: give one with --token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
+    return NULL;
+}
+
+void advice_missing_right(struct client_response *response, const struct credentials *credentials)
+{
+    response->is_denied = true;
+    response->lacks_right = true;
+    response->advice =
+        credentials->token[0] != '\0'
+            ? "use another token, or grant that in one of its policies; `raftkv acl token read` "
+              "names them"
+            : "no token was sent: give one with --token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
 }
 
 static void refusal_advise(struct client_response *response, const struct credentials *credentials)
 {
-    if (response->status == STATUS_FORBIDDEN) {
+    if (response->status == STATUS_FORBIDDEN && says(response, "lacks permission")) {
+        advice_missing_right(response, credentials);
+    } else if (response->status == STATUS_FORBIDDEN) {
         response->advice = forbidden_advice(response, credentials);
     } else if (response->status == STATUS_UNAUTHORIZED && says(response, "ACL support disabled")) {
         response->advice = "tokens are off: start every node with acl = on";

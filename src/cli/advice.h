@@ -12,4 +12,7 @@
 void advice_give(struct client_response *response, CURLcode code,
                  const struct credentials *credentials);
 
+/* Marks `response` as denied for a missing permission, and gives the advice for that. */
+void advice_missing_right(struct client_response *response, const struct credentials *credentials);
+
 #endif

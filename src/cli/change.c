@@ -1,6 +1,7 @@
 #include "cli/change.h"
 
 #include "cli/output.h"
+#include "cli/readable.h"
 
 enum { STATUS_OK = 200 };
 
@@ -33,7 +34,8 @@ enum cli_exit change_ask(const struct cli *cli, const struct change *change,
                                                .body = change->body,
                                                .timeout_ms = change->timeout_ms};
         client_call(&request, response);
-        if (response->status != STATUS_OK) {
+        if (!readable_require(cli, change->member != NULL ? change->member : "", response) ||
+            response->status != STATUS_OK) {
             result = cli_refused(cli, change->what, response);
         }
     }

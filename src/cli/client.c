@@ -149,6 +149,23 @@ static size_t stream_take(char *data, size_t size, size_t count, void *context)
     return size * count;
 }
 
+static size_t stream_header_take(char *data, size_t size, size_t count, void *context)
+{
+    const struct streaming *streaming = context;
+    const struct client_stream *stream = streaming->stream;
+    struct transfer *transfer = streaming->transfer;
+    const bool is_last = size * count > 0 && (*data == '\r' || *data == '\n');
+    long status = 0;
+
+    curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
+    if (is_last && status == STATUS_OK && stream->on_head != NULL &&
+        !stream->on_head(stream->context, transfer->response)) {
+        transfer->own_fault = "the body was not read";
+        return 0;
+    }
+    return transfer_header_take(data, size, count, transfer->response);
+}
+
 static void stream_prepare(struct transfer *transfer, void *context)
 {
     struct streaming *streaming = context;
@@ -163,6 +180,8 @@ static void stream_prepare(struct transfer *transfer, void *context)
     }
     curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_TIME, (long)stream->silence_s);
+    curl_easy_setopt(transfer->easy, CURLOPT_HEADERFUNCTION, stream_header_take);
+    curl_easy_setopt(transfer->easy, CURLOPT_HEADERDATA, streaming);
     curl_easy_setopt(transfer->easy, CURLOPT_WRITEFUNCTION, stream_take);
     curl_easy_setopt(transfer->easy, CURLOPT_WRITEDATA, streaming);
 }

@@ -47,6 +47,18 @@ struct client_request {
     int interrupts[CLIENT_INTERRUPTS_MAX];
 };
 
+/* X-Raftkv-Readable: how much of what was requested the token's rules cover. */
+struct client_readable {
+    enum client_extent {
+        CLIENT_READS_UNKNOWN, /* ACLs are off, the node is older, or the response is no listing */
+        CLIENT_READS_ALL,
+        CLIENT_READS_SOME,
+        CLIENT_READS_NONE,
+    } extent;
+    char resource[16]; /* of SOME and NONE: on which read permission is missing */
+    char rules[24];    /* of SOME: a digest of the token's rules */
+};
+
 struct client_response {
     uint32_t status; /* of HTTP; 0: no answer came, see error */
     struct rk_buf body;
@@ -58,6 +70,8 @@ struct client_response {
     const char *advice;   /* static: cause and remedy of a failure; NULL: none */
     const char *omission; /* static: why a listing may lack entries; NULL: it has all */
     bool is_denied;       /* for a certificate or a token: asking again will not help */
+    bool lacks_right;     /* is_denied, although the token is valid */
+    struct client_readable readable;
 };
 
 extern const int client_no_interrupts[CLIENT_INTERRUPTS_MAX];
@@ -95,6 +109,8 @@ struct client_stream {
     const char *url;
     const char *last_event_id; /* "": none */
     uint32_t silence_s;        /* so long without a byte is the end of it */
+    /* The headers of a 200 have arrived; false: its body is not wanted. May be NULL. */
+    bool (*on_head)(void *context, const struct client_response *response);
     /* What has come of the body of a 200; false: enough of it. */
     bool (*on_bytes)(void *context, struct rk_bytes bytes);
     void *context;

@@ -10,6 +10,7 @@
 #include "cli/input.h"
 #include "cli/kv_request.h"
 #include "cli/output.h"
+#include "cli/readable.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
 
@@ -214,6 +215,7 @@ enum cli_exit cmd_kv_list(struct cli *cli, const struct args *args)
     kv_url_flag(&url, "keys");
     kv_url_flags(&url, args);
     if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
+        (void)readable_require(cli, kv_operand(args, 0), &response);
         result = list_answer(cli, args, &response);
     }
     if (result == CLI_DONE) {

@@ -9,6 +9,7 @@
 #include "cli/kv_file.h"
 #include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/readable.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, SILENCE_S = 30 };
 
@@ -115,7 +116,7 @@ static enum cli_exit export_end(const struct exporting *exporting,
     return CLI_DONE;
 }
 
-static enum cli_exit export_run(const struct cli *cli, const char *url)
+static enum cli_exit export_run(const struct cli *cli, const char *prefix, const char *url)
 {
     struct exporting exporting = {.cli = cli};
     struct client_response response;
@@ -135,6 +136,7 @@ static enum cli_exit export_run(const struct cli *cli, const char *url)
     }
     client_stream(&stream, &response);
     progress_end(&exporting.progress);
+    (void)readable_require(cli, prefix, &response);
     const enum cli_exit result = export_end(&exporting, &response);
     client_response_done(&response);
     kv_split_done(&exporting.split);
@@ -143,19 +145,20 @@ static enum cli_exit export_run(const struct cli *cli, const char *url)
 
 enum cli_exit cmd_kv_export(struct cli *cli, const struct args *args)
 {
+    const char *prefix = args->words_count > 2 ? args->words[2] : "";
     struct rk_buf url;
     enum cli_exit result = CLI_USAGE;
 
     rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
     rk_buf_append_text(&url, "/v1/kv/");
-    client_append_key(&url, args->words_count > 2 ? args->words[2] : "");
+    client_append_key(&url, prefix);
     rk_buf_append_text(&url, "?recurse");
     rk_buf_append_text(&url, (args->given & ARGS_STALE) != 0        ? "&stale"
                              : (args->given & ARGS_CONSISTENT) != 0 ? "&consistent"
                                                                     : "");
     rk_buf_append_byte(&url, '\0');
     if (rk_buf_status(&url) == RK_OK) {
-        result = export_run(cli, (const char *)url.data);
+        result = export_run(cli, prefix, (const char *)url.data);
     } else {
         fputs("raftkv: the prefix is too long\n", cli->err);
     }

@@ -6,6 +6,7 @@
 #include "cli/kv_file.h"
 #include "cli/kv_request.h"
 #include "cli/output.h"
+#include "cli/readable.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
 
@@ -96,6 +97,7 @@ enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
         kv_url_flag(&url, "raw");
     }
     if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
+        (void)readable_require(cli, kv_operand(args, 0), &response);
         result = get_answer(cli, args, &response);
     }
     if (result == CLI_DONE && (args->given & ARGS_RECURSE) != 0) {

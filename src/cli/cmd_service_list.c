@@ -198,6 +198,7 @@ enum cli_exit cmd_service_watch(struct cli *cli, const struct args *args)
                                         .operand = "name",
                                         .path = "/v1/watch-service/",
                                         .query = query_make(cli, args, &query),
+                                        .is_of_service = true,
                                         .cells_append = event_cells_append};
     const enum cli_exit result =
         stream.query != NULL ? event_stream_print(cli, args, &stream) : CLI_USAGE;

@@ -36,10 +36,12 @@ static void overview_take(struct top *top, const struct survey *survey, const in
     json_t *read[] = {reply_parse(&responses[0]), reply_parse(&responses[1]),
                       reply_parse(&responses[2])};
     if (client_rest(interrupts, 0)) {
+        const char *omission = responses[2].readable.extent == CLIENT_READS_NONE
+                                   ? "the token lacks permission 'node:read'"
+                                   : responses[2].omission;
         top->before = top->survey;
         top->survey = *survey;
-        overview_judge(survey,
-                       &(struct overview_answers){read[0], read[1], read[2], responses[2].omission},
+        overview_judge(survey, &(struct overview_answers){read[0], read[1], read[2], omission},
                        (uint64_t)time(NULL), &top->overview);
     }
     for (uint32_t i = 0; i < COUNT; i++) {

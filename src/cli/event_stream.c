@@ -6,6 +6,7 @@
 #include "cli/entry.h"
 #include "cli/events.h"
 #include "cli/output.h"
+#include "cli/stream_rights.h"
 
 enum {
     STATUS_OK = 200,
@@ -14,13 +15,18 @@ enum {
     STATUS_FAILED = 500,
     SILENCE_S = 20, /* a node gives a sign of life every 15 s */
     PAUSE_MS = 250,
-    VAIN_MS = 60 * 1000, /* so long without any answer ends it */
+    DENIED_PAUSE_MS = 1000, /* until somebody corrects a policy */
+    VAIN_MS = 60 * 1000,    /* so long without any answer ends it */
 };
 
 struct watch {
     const struct cli *cli;
     const struct event_stream *kind;
+    const char *name; /* the prefix or service */
     bool json;
+    struct stream_rights rights;
+    bool has_other_rights; /* the last response was not read for that reason */
+    bool lacks_right;      /* that was reported */
     struct events events;
     uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
     bool has_begun;           /* a node has answered once: from now on it is asked again */
@@ -69,8 +75,41 @@ static void on_event(void *context, const char *name, struct rk_bytes data)
     } else {
         print_line(watch, name, object);
     }
+    stream_rights_record(&watch->rights, name, object);
     json_decref(object);
     fflush(watch->cli->out);
+}
+
+static bool on_head(void *context, const struct client_response *response)
+{
+    struct watch *watch = context;
+
+    watch->has_other_rights = !stream_rights_accept(&watch->rights, &response->readable);
+    if (watch->lacks_right && !watch->has_other_rights) {
+        fprintf(watch->cli->err, "raftkv: %s: permission is restored, resuming\n",
+                watch->kind->what);
+        watch->lacks_right = false;
+    }
+    return !watch->has_other_rights;
+}
+
+/* After a response that on_head() did not accept. */
+static void rights_check(struct watch *watch, struct client_response *response)
+{
+    const struct client_readable now = response->readable;
+    char what[80];
+
+    if (stream_rights_verify(&watch->rights, watch->cli, watch->name, response)) {
+        fprintf(watch->cli->err,
+                "raftkv: %s: the token's rules have changed, and grant '%s:read' only in part\n",
+                watch->kind->what, now.resource);
+        client_response_reset(response);
+    } else if (response->lacks_right && watch->has_begun && !watch->lacks_right) {
+        (void)snprintf(what, sizeof(what), "%s: paused until permission is restored",
+                       watch->kind->what);
+        (void)cli_refused(watch->cli, what, response);
+        watch->lacks_right = true;
+    }
 }
 
 static bool on_bytes(void *context, struct rk_bytes bytes)
@@ -89,7 +128,8 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
 static bool may_come_back(struct watch *watch, const struct client_response *response)
 {
     if (watch->has_begun && response->status == STATUS_FORBIDDEN) {
-        return credentials_may_be_rotating(&watch->cli->credentials, &watch->denied_since_ms);
+        return response->lacks_right ||
+               credentials_may_be_rotating(&watch->cli->credentials, &watch->denied_since_ms);
     }
     return watch->has_begun &&
            (response->status == 0 || response->status == STATUS_OK ||
@@ -103,12 +143,18 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
         .url = url,
         .last_event_id = watch->events.last_id,
         .silence_s = SILENCE_S,
+        .on_head = on_head,
         .on_bytes = on_bytes,
         .context = watch,
     };
 
     events_restart(&watch->events);
+    watch->has_other_rights = false;
     client_stream(&stream, response);
+    if (watch->has_other_rights) {
+        rights_check(watch, response);
+        return true;
+    }
     if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->is_over) {
         fprintf(watch->cli->err, "raftkv: %s: %s fell silent or went away, trying on\n",
                 watch->kind->what, response->node);
@@ -134,7 +180,9 @@ static enum cli_exit watch_run(struct watch *watch, const char *url)
             (void)cli_refused(watch->cli, watch->kind->what, &response);
         }
         client_response_done(&response);
-        client_pause(goes_on && !watch->is_over ? PAUSE_MS : 0);
+        if (goes_on && !watch->is_over) {
+            client_pause(watch->lacks_right ? DENIED_PAUSE_MS : PAUSE_MS);
+        }
     }
     /* That the output failed is said of all commands alike. */
     return ferror(watch->cli->out) != 0 ? CLI_DONE : CLI_REFUSED;
@@ -143,12 +191,16 @@ static enum cli_exit watch_run(struct watch *watch, const char *url)
 enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
                                  const struct event_stream *kind)
 {
-    struct watch watch = {.cli = cli, .kind = kind, .json = args->json};
+    struct watch watch = {.cli = cli,
+                          .kind = kind,
+                          .name = args->words_count > 2 ? args->words[2] : "",
+                          .json = args->json,
+                          .rights = {.is_of_service = kind->is_of_service}};
     struct rk_buf url;
 
     rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
     rk_buf_append_text(&url, kind->path);
-    client_append_key(&url, args->words_count > 2 ? args->words[2] : "");
+    client_append_key(&url, watch.name);
     rk_buf_append_text(&url, kind->query);
     rk_buf_append_byte(&url, '\0');
     if (rk_buf_status(&url) != RK_OK) {
@@ -161,6 +213,7 @@ enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
     watch.events.context = &watch;
     const enum cli_exit result = watch_run(&watch, (const char *)url.data);
     events_done(&watch.events);
+    stream_rights_done(&watch.rights);
     rk_buf_done(&url);
     return result;
 }

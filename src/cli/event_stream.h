@@ -14,6 +14,7 @@ struct event_stream {
     const char *operand; /* what its third word is, for messages */
     const char *path;    /* in front of that word */
     const char *query;   /* behind it, escaped already */
+    bool is_of_service;  /* else of keys */
     /* Appends what the data of an event says, with a tab before each cell. */
     void (*cells_append)(struct rk_buf *line, const json_t *data);
 };

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/parse.h"
 #include "cli/kv_request.h"
+#include "cli/readable.h"
 
 enum {
     DEBOUNCE_DEFAULT_MS = 500,
@@ -63,22 +64,84 @@ static void ask(struct key_watch *watch, bool is_blocking)
     rk_buf_done(&url);
 }
 
-/* False: it is no listing. Numbers as reals: flags may be past what an integer of jansson's holds. */
-static bool listing_replace(struct key_watch *watch, struct rk_bytes text)
+/* The keys of `entries`, as the names of an object. */
+static json_t *names_of(const json_t *entries)
+{
+    json_t *names = json_object();
+    struct rk_buf name;
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        readable_name_take(&name, json_array_get(entries, i), "Key");
+        (void)json_object_set_new(names, (const char *)name.data, json_true());
+        rk_buf_done(&name);
+    }
+    return names;
+}
+
+/* Whether a key that the new listing lacks could be hidden. Without the header a node is of an older version. */
+static bool may_hide_more(const struct key_watch *watch)
+{
+    const struct client_readable *now = &watch->answer.readable;
+
+    if (now->extent == CLIENT_READS_UNKNOWN) {
+        return watch->answer.omission != NULL;
+    }
+    return now->extent == CLIENT_READS_SOME && strcmp(now->rules, watch->readable.rules) != 0;
+}
+
+/* Requests each key that `entries` no longer has. False: one is hidden, exists again, or could not be requested;
+ * watch->answer is then the response for that key. */
+static bool missing_are_deleted(struct key_watch *watch, const json_t *entries)
+{
+    json_t *before = names_of(watch->entries);
+    json_t *now = names_of(entries);
+    struct client_response probe;
+    bool are_deleted = true;
+
+    client_response_init(&probe);
+    for (void *at = json_object_iter(before); at != NULL && are_deleted;
+         at = json_object_iter_next(before, at)) {
+        const char *name = json_object_iter_key(at);
+        are_deleted =
+            json_object_get(now, name) != NULL ||
+            (readable_probe(watch->child->cli, false, name, watch->child->interrupts, &probe) &&
+             probe.status == STATUS_NOT_FOUND);
+    }
+    if (!are_deleted) {
+        struct rk_buf body = watch->answer.body; /* it has the listing's size limit */
+        rk_buf_reset(&body);
+        rk_buf_append(&body, probe.body.data, probe.status == STATUS_OK ? 0 : probe.body.size);
+        watch->answer = probe;
+        watch->answer.body = body;
+    }
+    client_response_done(&probe);
+    json_decref(before);
+    json_decref(now);
+    return are_deleted;
+}
+
+enum update { UPDATE_TAKEN, UPDATE_OUTDATED, UPDATE_FAILED };
+
+/* Numbers as reals: flags may be past what an integer of jansson's holds. */
+static enum update listing_replace(struct key_watch *watch, struct rk_bytes text)
 {
     json_t *entries = json_loadb((const char *)text.data, text.size,
                                  JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 
     if (!json_is_array(entries)) {
         json_decref(entries);
-        return false;
+        return UPDATE_FAILED;
+    }
+    if (may_hide_more(watch) && !missing_are_deleted(watch, entries)) {
+        json_decref(entries);
+        return watch->answer.status == STATUS_OK ? UPDATE_OUTDATED : UPDATE_FAILED;
     }
     json_decref(watch->entries);
     watch->entries = entries;
     rk_buf_reset(&watch->listing);
     rk_buf_append(&watch->listing, text.data, text.size);
     watch->changes++;
-    return true;
+    return UPDATE_TAKEN;
 }
 
 /* A 404 without an index is a proxy's, and does not say that the keys are gone. */
@@ -93,15 +156,19 @@ static struct rk_bytes listing_of(const struct client_response *answer)
 static bool listing_read(struct key_watch *watch, bool is_blocking)
 {
     ask(watch, is_blocking);
+    if (!readable_require(watch->child->cli, watch->prefix, &watch->answer)) {
+        return false;
+    }
     const struct rk_bytes text = listing_of(&watch->answer);
     const bool is_same = text.size > 0 && text.size == watch->listing.size &&
                          memcmp(text.data, watch->listing.data, text.size) == 0;
+    const enum update update = is_same ? UPDATE_TAKEN : listing_replace(watch, text);
 
-    if (!is_same && !listing_replace(watch, text)) {
-        return false;
+    if (update == UPDATE_TAKEN) {
+        watch->index = watch->answer.index;
+        watch->readable = watch->answer.readable;
     }
-    watch->index = watch->answer.index;
-    return true;
+    return update != UPDATE_FAILED;
 }
 
 /* An outage is said when it begins and when it is over. A request that was interrupted is none. */
@@ -175,7 +242,7 @@ bool key_watch_next(struct key_watch *watch)
         is_read && before > 0 && (watch->changes == before || before >= DEBOUNCES_MAX);
     if (is_read) {
         watch->denied_since_ms = 0;
-    } else if (watch->ends_at_denial && watch->answer.is_denied &&
+    } else if (watch->ends_at_denial && watch->answer.is_denied && !watch->answer.lacks_right &&
                !credentials_may_be_rotating(&watch->child->cli->credentials,
                                             &watch->denied_since_ms)) {
         watch->has_ended = true;

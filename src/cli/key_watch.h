@@ -1,6 +1,7 @@
 /* key_watch.h -- the keys below a prefix, kept current by blocking reads, for a command that depends on them.
  *
- * Each listing is one state of the store, so a command never sees half a transaction.
+ * Each listing is one state of the store, so a command never sees half a transaction. A listing that lacks a key
+ * because the token may no longer read it counts as an outage, and the last listing stays.
  *
  * Thread: the main one. Memory: key_watch_done() frees.
  */
@@ -15,16 +16,17 @@ struct key_watch {
     struct child *child; /* whose interrupts end every wait */
     const char *prefix;
     uint64_t debounce_ms;
-    uint64_t timeout_ms;      /* for the first listing */
-    struct rk_buf listing;    /* the last that was read: a JSON array, as the node wrote it */
-    json_t *entries;          /* the same, parsed */
-    uint64_t index;           /* of that listing */
-    uint32_t changes;         /* reads that found a change, since one was reported */
-    uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
-    bool is_failing;          /* that was said */
-    bool is_denied;           /* what was said was a refusal of token or certificate */
-    bool ends_at_denial;      /* set by the caller: rejected credentials end the watch */
-    bool has_ended;           /* they did; the caller reports `answer` */
+    uint64_t timeout_ms;   /* for the first listing */
+    struct rk_buf listing; /* the last that was read: a JSON array, as the node wrote it */
+    json_t *entries;       /* the same, parsed */
+    uint64_t index;        /* of that listing */
+    struct client_readable readable; /* likewise */
+    uint32_t changes;                /* reads that found a change, since one was reported */
+    uint64_t denied_since_ms;        /* see credentials_may_be_rotating() */
+    bool is_failing;                 /* that was said */
+    bool is_denied;                  /* what was said was a refusal of token or certificate */
+    bool ends_at_denial;             /* set by the caller: rejected credentials end the watch */
+    bool has_ended;                  /* they did; the caller reports `answer` */
     struct client_response answer;
 };
 

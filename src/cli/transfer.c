@@ -62,7 +62,27 @@ static void omission_take(const char *data, size_t size, struct client_response 
     }
 }
 
-static size_t header_take(char *data, size_t size, size_t count, void *context)
+static void readable_take(const char *data, size_t size, struct client_readable *readable)
+{
+    static const char *const extents[] = {
+        [CLIENT_READS_ALL] = "all", [CLIENT_READS_SOME] = "some", [CLIENT_READS_NONE] = "none"};
+    char line[128];
+    char extent[8];
+
+    (void)snprintf(line, sizeof(line), "%.*s", (int)size, data);
+    const char *value = header_value(line, strlen(line), "X-Raftkv-Readable:");
+    if (value == NULL || sscanf(value, "%7s %15[a-z] %23[0-9a-f]", extent, readable->resource,
+                                readable->rules) < 1) {
+        return;
+    }
+    for (uint32_t i = CLIENT_READS_ALL; i <= CLIENT_READS_NONE; i++) {
+        if (strcmp(extent, extents[i]) == 0) {
+            readable->extent = (enum client_extent)i;
+        }
+    }
+}
+
+size_t transfer_header_take(char *data, size_t size, size_t count, void *context)
 {
     struct client_response *response = context;
     const size_t header_size = size * count;
@@ -81,6 +101,7 @@ static size_t header_take(char *data, size_t size, size_t count, void *context)
         response->index = strtoull(index, NULL, 10);
     }
     omission_take(data, header_size, response);
+    readable_take(data, header_size, &response->readable);
     return header_size;
 }
 
@@ -147,7 +168,7 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, response->error);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_body_take);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response->body);
-    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, header_take);
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, transfer_header_take);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, response);
     if (transfer->is_write) {
         curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);

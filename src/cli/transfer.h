@@ -54,6 +54,8 @@ void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t 
                        CURLcode *results);
 void transfer_end(struct transfer *transfer, CURLcode code);
 
+/* A callback of libcurl: parses one header line into the client_response `context`. */
+size_t transfer_header_take(char *data, size_t size, size_t count, void *context);
 /* A callback of libcurl: appends what has come to the buffer `context`. */
 size_t transfer_body_take(char *data, size_t size, size_t count, void *context);
 

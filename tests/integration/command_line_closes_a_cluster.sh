@@ -70,8 +70,8 @@ must acl token create --policy app --expires-in 1h >app.token
 must kv put app/a b --token-file app.token
 must kv put other b
 says 0 'may not read is left out' kv export --token-file app.token
-says 0 'no token was sent' kv export --token=
-says 0 'no token was sent' env app --once --token= -- true
+says 1 'no token was sent' kv export --token=
+says 1 'no token was sent' env app --once --token= -- true
 says 1 'key:write.*use another token' kv put a b --token-file app.token
 { must acl policy read app && echo 'session_prefix "" { policy = "write" }'; } | must acl policy update app -
 says 0 'app.*the shop' acl policy list

@@ -1,0 +1,85 @@
+#include "api/readable.h"
+
+#include "api/request.h"
+#include "base/assert.h"
+#include "base/le.h"
+
+static const char header[] = "X-Raftkv-Readable";
+static const struct rk_bytes every_name = {.data = NULL, .size = 0};
+
+/* Of the policies and not of the token: callers with the same policies share responses. */
+static uint64_t rules_digest(const struct api_access *access)
+{
+    const struct acl_rights *rights = &access->token.rights;
+    uint64_t sum = rights->allows_by_default;
+    uint8_t digest[ACL_DIGEST_SIZE];
+
+    for (uint32_t i = 0; i < rights->count; i++) {
+        access->guard->sha256(rights->rules[i], digest);
+        sum += rk_le_u64(digest);
+    }
+    return sum;
+}
+
+static void restriction_add(const struct api_access *access, enum acl_resource resource,
+                            bool allows_some, struct http_response *response)
+{
+    struct rk_buf value;
+
+    rk_buf_init(&value, 64);
+    rk_buf_append_text(&value, allows_some ? "some " : "none ");
+    rk_buf_append_text(&value, acl_resource_text(resource));
+    if (allows_some) {
+        rk_buf_append_byte(&value, ' ');
+        rk_buf_append_hex64(&value, rules_digest(access));
+    }
+    rk_buf_append_byte(&value, '\0');
+    RK_ASSERT(rk_buf_status(&value) == RK_OK);
+    http_response_header(response, header, (const char *)value.data);
+    rk_buf_done(&value);
+}
+
+void readable_header_listing(const struct api_call *call, enum acl_resource resource,
+                             struct http_response *response)
+{
+    if (call->access == NULL) {
+        return;
+    }
+    const struct acl_rights *rights = &call->access->token.rights;
+    const struct rk_bytes prefix = resource == ACL_KEY ? request_key(call) : every_name;
+
+    if (acl_allows_all(rights, resource, prefix, ACL_READ)) {
+        http_response_header_static(response, header, "all");
+    } else {
+        restriction_add(call->access, resource, acl_allows_some(rights, resource, prefix, ACL_READ),
+                        response);
+    }
+}
+
+/* False: the response needs no other value of the header. */
+static bool name_is_readable(const struct api_call *call, enum acl_resource resource,
+                             struct http_response *response)
+{
+    if (call->access == NULL) {
+        return false;
+    }
+    if (!acl_allows(&call->access->token.rights, resource, request_key(call), ACL_READ)) {
+        restriction_add(call->access, resource, false, response);
+        return false;
+    }
+    return true;
+}
+
+void readable_header_service(const struct api_call *call, struct http_response *response)
+{
+    if (name_is_readable(call, ACL_SERVICE, response)) {
+        readable_header_listing(call, ACL_NODE, response);
+    }
+}
+
+void readable_header_node(const struct api_call *call, struct http_response *response)
+{
+    if (name_is_readable(call, ACL_NODE, response)) {
+        http_response_header_static(response, header, "all");
+    }
+}
