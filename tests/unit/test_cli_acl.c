@@ -126,6 +126,22 @@ START_TEST(watch_survives_a_token_that_is_revoked_before_it_is_replaced)
 }
 END_TEST
 
+START_TEST(waiting_lock_survives_a_token_that_is_revoked_before_it_is_replaced)
+{
+    token_write("old");
+    START("lock", "a", "--ttl=1h", "--token-file", token_path, "--", "true");
+    node_serve("PUT /v1/session/create ", ANSWER("200") "{\"ID\":\"s\"}");
+    node_serve("GET ", ANSWER("429"));
+    node_serve("GET ", REVOKED);
+    ck_assert_contains(node_expect("GET "), TOKEN("old"));
+    token_write("new");
+    node_answer(REVOKED);
+    ck_assert_contains(node_expect("GET "), TOKEN("new"));
+    process_signal(SIGKILL);
+    ck_assert_int_eq(process_end(), 128 + SIGKILL);
+}
+END_TEST
+
 START_TEST(secret_is_printed_alone_and_only_when_it_is_made)
 {
     struct http_stub *node =
@@ -275,6 +291,7 @@ void acl_tests_add(TCase *tcase)
     tcase_add_test(tcase, token_file_is_reread_and_an_invalid_one_ignored);
     tcase_add_test(tcase, request_is_repeated_when_the_token_was_rotated_meanwhile);
     tcase_add_loop_test(tcase, watch_survives_a_token_that_is_revoked_before_it_is_replaced, 0, 2);
+    tcase_add_test(tcase, waiting_lock_survives_a_token_that_is_revoked_before_it_is_replaced);
     tcase_add_test(tcase, secret_is_printed_alone_and_only_when_it_is_made);
     tcase_add_test(tcase, update_keeps_what_no_flag_names);
     tcase_add_test(tcase, rules_are_read_as_editors_save_them);
