@@ -196,6 +196,34 @@ void access_conclude(const struct api_access *access, struct http_response *resp
     }
 }
 
+/* The events so far were filtered by the old permissions, so new permissions need a new stream. */
+const char *access_stream_refusal(struct api_call *call, const struct sm_root *root,
+                                  const struct node_view *node)
+{
+    const uint64_t version = call->access->token.rights.version;
+
+    if (!access_renew(call, root, node)) {
+        return ACL_NOT_FOUND;
+    }
+    if (access_is_out_of_date(call->access, node)) {
+        return "no leader has confirmed the token for 30 s";
+    }
+    return version == call->access->token.rights.version ? NULL
+                                                         : "the token's permissions have changed";
+}
+
+uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
+{
+    if (access == NULL || access->token.rights.expires_ms == 0) {
+        return limit_ms;
+    }
+    const uint64_t expires_ms = access->token.rights.expires_ms;
+    const uint64_t now_ms = rk_wall_ms();
+    /* One more, because the caller's monotonic clock rounds differently. */
+    const uint64_t left_ms = expires_ms > now_ms ? expires_ms - now_ms + 1 : 0;
+    return left_ms < limit_ms ? left_ms : limit_ms;
+}
+
 /* At one root the same policies are at the same addresses. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf)
 {

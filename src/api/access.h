@@ -70,6 +70,14 @@ bool access_may_do(struct api_access *access, const struct sm_root *root,
  * unknown or expired token is shown nothing. */
 void access_follow(struct api_access *access, const struct sm_root *root);
 
+/* --- for streams --- */
+
+/* Authorizes an open stream, whose call has an access, at a later root. Returns NULL, or why it must end. */
+const char *access_stream_refusal(struct api_call *call, const struct sm_root *root,
+                                  const struct node_view *node);
+/* Returns the time until the token has expired, at most `limit_ms`. */
+uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms);
+
 /* --- for api.c, of a call that has an access --- */
 
 /* Finds the token and judges by the route. False, here and below: refused. */

@@ -45,21 +45,12 @@ static bool memory_note(struct event_stream *events, size_t memory)
     return memory <= before || *total <= STREAMS_MEMORY_MAX;
 }
 
-/* What was sent was chosen by the old rights, so new ones need a new stream. NULL: it may go on. */
 static const char *why_not_allowed(struct call *call, const struct sm_root *root)
 {
     struct gateway_loop *loop = call->loop;
-    const uint64_t version = call->access->token.rights.version;
 
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
-    if (!access_renew(&call->api, root, &loop->view)) {
-        return ACL_NOT_FOUND;
-    }
-    if (access_is_out_of_date(call->access, &loop->view)) {
-        return "no leader has confirmed the token for 30 s";
-    }
-    return version == call->access->token.rights.version ? NULL
-                                                         : "the token's permissions have changed";
+    return access_stream_refusal(&call->api, root, &loop->view);
 }
 
 /* True: there is more at once. */
@@ -110,7 +101,8 @@ static void wait_for_more(struct event_stream *events)
     request->wait.is_confirmed = !request->wait.is_stale;
     request->wait.topic = api_events_topic(call->api.events, &request->wait.after);
     request->wait.token = call->access != NULL ? &call->access->token : NULL;
-    request->wait.until_ms = rk_monotonic_ms() + KEEP_ALIVE_MS;
+    request->wait.until_ms =
+        rk_monotonic_ms() + access_time_left_ms(call->api.access, KEEP_ALIVE_MS);
     call->completions_due++;
     http_exchange_pause(exchange);
     http_exchange_watch_hangup(exchange);
