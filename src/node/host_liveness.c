@@ -59,9 +59,10 @@ static bool is_contradicted(const struct host_liveness *liveness,
     }
     const bool was_revived = registry_begins_with(
         registry_text(&item.record, REGISTRY_CHECK_OUTPUT), REGISTRY_BYTES(REVIVED_TEXT));
+    const uint64_t limit_ms = was_revived ? HOST_LIVENESS_REVIVED_MS_MAX : HOST_LIVENESS_MS_MAX;
     registry_walk_all(&walk, liveness->root, REGISTRY_CHECK, report->node);
     while (registry_walk_next(&walk, &item)) {
-        if (is_recently_updated(liveness, &item, was_revived ? UINT64_MAX : HOST_LIVENESS_MS_MAX)) {
+        if (is_recently_updated(liveness, &item, limit_ms)) {
             return true;
         }
     }

@@ -12,8 +12,8 @@
 #include "node/check_rules.h"
 
 /* An update counts for its check's TTL, but no longer than this: a daily job must not hide the death of its host
- * for a day. The limit does not apply once an update has shown that the probes of a host are wrong. */
-enum { HOST_LIVENESS_MS_MAX = 60 * 1000 };
+ * for a day. The second limit applies once an update has shown that the probes of a host are wrong. */
+enum { HOST_LIVENESS_MS_MAX = 60 * 1000, HOST_LIVENESS_REVIVED_MS_MAX = 60 * 60 * 1000 };
 
 /* The leader's view of TTL checks; all borrowed. */
 struct host_liveness {

@@ -92,16 +92,18 @@ START_TEST(update_revives_a_critical_host_and_keeps_its_port)
 }
 END_TEST
 
-START_TEST(long_ttl_counts_for_a_minute_until_the_probes_have_proved_wrong)
+START_TEST(long_ttl_counts_for_a_minute_or_an_hour_once_the_probes_proved_wrong)
 {
-    enrol_remote(TTL("1h"));
+    enrol_remote(TTL("24h"));
     pass_ms(HOST_LIVENESS_MS_MAX);
     ck_assert(!report_silence());
     pass_ms(1);
     ck_assert(report_silence());
     ck_assert(!beat("a", REGISTRY_PASSING, ""));
-    pass_ms(3600 * 1000);
+    pass_ms(HOST_LIVENESS_REVIVED_MS_MAX);
     ck_assert(!report_silence());
+    pass_ms(1);
+    ck_assert(report_silence());
 }
 END_TEST
 
@@ -124,6 +126,6 @@ TEST_SUITE(host_liveness)
     tcase_add_test(tcase, host_stays_passing_until_its_updates_stop);
     tcase_add_test(tcase, other_reports_are_kept);
     tcase_add_test(tcase, update_revives_a_critical_host_and_keeps_its_port);
-    tcase_add_test(tcase, long_ttl_counts_for_a_minute_until_the_probes_have_proved_wrong);
+    tcase_add_test(tcase, long_ttl_counts_for_a_minute_or_an_hour_once_the_probes_proved_wrong);
     tcase_add_test(tcase, new_leader_waits_for_the_next_update);
 }
