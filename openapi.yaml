@@ -2392,6 +2392,8 @@ paths:
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
+            X-Raftkv-Source:
+              $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
         "404":
@@ -2672,6 +2674,8 @@ paths:
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
+            X-Raftkv-Source:
+              $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
         "404":
@@ -2711,6 +2715,8 @@ paths:
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
+            X-Raftkv-Source:
+              $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
         "404":
@@ -2750,6 +2756,8 @@ paths:
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
+            X-Raftkv-Source:
+              $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
         "404":
@@ -2795,6 +2803,8 @@ paths:
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
+            X-Raftkv-Source:
+              $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
         "404":
@@ -4702,6 +4712,13 @@ components:
       schema:
         type: string
       example: foo%2Fb
+    X-Raftkv-Source:
+      description: |
+        Only with `node`: the address that the request came from, or that a trusted proxy named. A client whose
+        address has changed registers again to move its node.
+      schema:
+        type: string
+      example: 10.0.0.7
     X-Raftkv-Fence:
       description: |
         Our own. Of `acquire` that answers `true`: the index at which this holder took the lock. It

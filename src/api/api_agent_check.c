@@ -230,6 +230,15 @@ static void known_finish(struct api_call *call, const struct sm_result *result,
     }
 }
 
+static void set_finish(struct api_call *call, const struct sm_result *result,
+                       struct http_response *response)
+{
+    known_finish(call, result, response);
+    if (result->accepted) {
+        host_source_header(call, response);
+    }
+}
+
 /* --- what the host registered --- */
 
 /* Indexes are the catalog's: an agent shows none. */
@@ -284,12 +293,12 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
 
 #define PARAMETERS_WRITE \
     (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(host))
-#define CHECK_ROUTE(path_, takes_get_, parameters_, begin_)                                 \
+#define CHECK_ROUTE(path_, takes_get_, parameters_, begin_, finish_)                        \
     {                                                                                       \
         .method = HTTP_PUT, .takes_get = (takes_get_), .path = (path_),                     \
         .needs = NEEDS_TO_WRITE(SERVICE), .rest = "check", .rest_is_name = true,            \
         .rest_missing = "Missing check ID", .parameters = PARAMETERS_WRITE | (parameters_), \
-        .begin = (begin_), .finish_write = known_finish                                     \
+        .begin = (begin_), .finish_write = (finish_)                                        \
     }
 
 const struct api_route agent_check_routes[] = {
@@ -299,11 +308,11 @@ const struct api_route agent_check_routes[] = {
      .parameters = PARAMETERS_WRITE,
      .begin = check_register_begin,
      .finish_write = check_register_finish},
-    CHECK_ROUTE("/v1/agent/check/deregister/", true, 0, check_deregister_begin),
-    CHECK_ROUTE("/v1/agent/check/pass/", true, PARAMETER(note), pass_begin),
-    CHECK_ROUTE("/v1/agent/check/warn/", true, PARAMETER(note), warn_begin),
-    CHECK_ROUTE("/v1/agent/check/fail/", true, PARAMETER(note), fail_begin),
-    CHECK_ROUTE("/v1/agent/check/update/", false, 0, update_begin),
+    CHECK_ROUTE("/v1/agent/check/deregister/", true, 0, check_deregister_begin, known_finish),
+    CHECK_ROUTE("/v1/agent/check/pass/", true, PARAMETER(note), pass_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/warn/", true, PARAMETER(note), warn_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/fail/", true, PARAMETER(note), fail_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/update/", false, 0, update_begin, set_finish),
     {.method = HTTP_GET,
      .path = "/v1/agent/checks",
      .needs = NEEDS_FOR_EACH(SERVICE),

@@ -109,6 +109,15 @@ static bool id_is_legal(const struct api_call *call)
     return registry_name_is_legal(request_key(call));
 }
 
+static void service_register_finish(struct api_call *call, const struct sm_result *result,
+                                    struct http_response *response)
+{
+    agent_registered_finish(call, result, response);
+    if (result->accepted) {
+        host_source_header(call, response);
+    }
+}
+
 static enum api_action service_deregister_begin(struct api_call *call, const struct node_view *node,
                                                 struct http_response *response)
 {
@@ -246,7 +255,7 @@ const struct api_route agent_service_routes[] = {
      .needs = NEEDS_TO_WRITE(SERVICE),
      .parameters = PARAMETERS_WRITE | PARAMETER(replace_existing_checks),
      .begin = service_register_begin,
-     .finish_write = agent_registered_finish},
+     .finish_write = service_register_finish},
     {.method = HTTP_PUT,
      .takes_get = true,
      .path = "/v1/agent/service/deregister/",

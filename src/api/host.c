@@ -228,3 +228,13 @@ void host_caller(const struct api_call *call, char ret[RK_IP_TEXT_SIZE])
     caller_of(call, address);
     rk_ip_write(address, ret);
 }
+
+void host_source_header(const struct api_call *call, struct http_response *response)
+{
+    char address[RK_IP_TEXT_SIZE];
+
+    if (call->parameters.host != NULL) {
+        host_caller(call, address);
+        http_response_header(response, "X-Raftkv-Source", address);
+    }
+}

@@ -33,6 +33,10 @@ void host_origin(const struct api_call *call, const struct node_view *node,
 /* The caller's own address, behind trusted proxies too. */
 void host_caller(const struct api_call *call, char ret[RK_IP_TEXT_SIZE]);
 
+/* Adds X-Raftkv-Source, the caller's address, if the request names its host with `?node=`. Such a client cannot
+ * otherwise tell that its address has changed. */
+void host_source_header(const struct api_call *call, struct http_response *response);
+
 /* Of a route: a read of what the host has. */
 enum api_action host_read_begin(struct api_call *call, const struct node_view *node,
                                 struct http_response *response);

@@ -15,6 +15,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/network.h"
 #include "base/status.h"
 #include "cli/credentials.h"
 #include "cli/nodes.h"
@@ -63,9 +64,10 @@ struct client_response {
     uint32_t status; /* of HTTP; 0: no answer came, see error */
     struct rk_buf body;
     enum client_outcome outcome;
-    bool has_more;        /* a listing goes on behind this page */
-    uint64_t index;       /* X-Consul-Index; 0: there was none */
-    char error[256];      /* "" when an answer came */
+    bool has_more;                /* a listing goes on behind this page */
+    uint64_t index;               /* X-Consul-Index; 0: there was none */
+    char source[RK_IP_TEXT_SIZE]; /* X-Raftkv-Source; "": there was none */
+    char error[256];              /* "" when an answer came */
     const char *node;     /* URL of who was asked last; "": the failure is this side's own */
     const char *advice;   /* static: cause and remedy of a failure; NULL: none */
     const char *omission; /* static: why a listing may lack entries; NULL: it has all */

@@ -14,9 +14,10 @@ enum {
 struct running {
     struct child child;
     struct instance instance;
-    uint64_t due_ms; /* of the next heartbeat */
-    bool is_failing; /* that was said */
-    bool is_denied;  /* and was a refusal of token or certificate */
+    bool is_move_refused; /* that was reported */
+    uint64_t due_ms;      /* of the next heartbeat */
+    bool is_failing;      /* that was said */
+    bool is_denied;       /* and was a refusal of token or certificate */
 };
 
 static void failure_say(struct running *running, const char *what)
@@ -34,6 +35,27 @@ static void loss_say(struct running *running)
                 "raftkv: service run: %s had been deregistered, and is registered again\n",
                 running->instance.id);
         running->instance.was_lost = false;
+    }
+}
+
+static void address_follow(struct running *running)
+{
+    struct instance *instance = &running->instance;
+
+    if (!source_address_has_changed(&instance->source, instance->answer.source)) {
+        return;
+    }
+    if (instance_move(instance)) {
+        fprintf(running->child.cli->err,
+                "raftkv: service run: this host's address changed, so %s is registered again\n",
+                instance->id);
+        running->is_move_refused = false;
+    } else if (!client_may_pass(&instance->answer) && !running->is_move_refused) {
+        (void)cli_refused(
+            running->child.cli,
+            "service run: this host's address changed, but its node keeps the old one",
+            &instance->answer);
+        running->is_move_refused = true;
     }
 }
 
@@ -55,6 +77,9 @@ static void heartbeat(struct running *running)
         running->is_failing = false;
     } else if (!is_taken && is_news && client_rest(running->child.interrupts, 0)) {
         failure_say(running, "service run: a heartbeat failed, trying on");
+    }
+    if (is_taken) {
+        address_follow(running);
     }
 }
 

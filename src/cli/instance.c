@@ -128,6 +128,25 @@ bool instance_is_alive(struct instance *instance)
     return strcmp(status, "passing") == 0;
 }
 
+/* Frees `url`. */
+static bool registration_send(struct instance *instance, struct rk_buf *url)
+{
+    const bool is_done = ask(instance, "PUT", url, rk_buf_bytes(&instance->body));
+
+    if (is_done) {
+        source_address_registered(&instance->source, instance->answer.source);
+    }
+    return is_done;
+}
+
+bool instance_move(struct instance *instance)
+{
+    struct rk_buf url;
+
+    url_begin(instance, REGISTRATION_PATH, "", &url);
+    return registration_send(instance, &url);
+}
+
 bool instance_register(struct instance *instance)
 {
     const struct client_response *answer = &instance->answer;
@@ -135,7 +154,7 @@ bool instance_register(struct instance *instance)
 
     url_begin(instance, REGISTRATION_PATH, "", &url);
     rk_buf_append_text(&url, REGISTRATION_QUERY);
-    instance->is_registered = ask(instance, "PUT", &url, rk_buf_bytes(&instance->body));
+    instance->is_registered = registration_send(instance, &url);
     if (instance->is_registered ||
         (client_may_pass(answer) && answer->outcome != CLIENT_OUTCOME_NOT_DONE)) {
         instance->may_be_registered = true;

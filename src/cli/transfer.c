@@ -82,6 +82,23 @@ static void readable_take(const char *data, size_t size, struct client_readable 
     }
 }
 
+static void source_take(const char *data, size_t size, struct client_response *response)
+{
+    const char *value = header_value(data, size, "X-Raftkv-Source:");
+    const char *end = data + size;
+    uint8_t address[RK_IP_SIZE];
+
+    if (value == NULL) {
+        return;
+    }
+    while (end > value && (end[-1] == '\r' || end[-1] == '\n')) {
+        end--;
+    }
+    if (rk_ip_parse(value, (size_t)(end - value), address)) {
+        rk_ip_write(address, response->source);
+    }
+}
+
 size_t transfer_header_take(char *data, size_t size, size_t count, void *context)
 {
     struct client_response *response = context;
@@ -102,6 +119,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     }
     omission_take(data, header_size, response);
     readable_take(data, header_size, &response->readable);
+    source_take(data, header_size, response);
     return header_size;
 }
 

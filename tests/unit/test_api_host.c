@@ -337,6 +337,18 @@ START_TEST(host_that_is_named_is_the_same_from_everywhere)
 END_TEST
 
 /* Maintenance and registrations for a host come from an administrator's machine, too. */
+START_TEST(ttl_update_reports_its_source_and_moves_no_host)
+{
+    call_from(1);
+    does(REGISTER "?node=db1", "{\"name\":\"pg\",\"check\":{\"ttl\":\"10s\"}}");
+    ck_assert_str_eq(header("X-Raftkv-Source"), "10.1.1.1");
+    call_from(2);
+    does("/v1/agent/check/pass/service:pg?node=db1", "");
+    ck_assert_str_eq(header("X-Raftkv-Source"), "10.1.1.2");
+    ck_assert(shows("/v1/catalog/service/pg", "\"Address\":\"10.1.1.1\""));
+}
+END_TEST
+
 START_TEST(host_stays_where_it_is_whoever_does_something_for_it)
 {
     static const struct {
@@ -480,6 +492,7 @@ TEST_SUITE(api_host)
     tcase_add_test(tcase, case_96_136_137_health_is_that_of_the_worst_check);
     tcase_add_test(tcase, same_id_from_another_host_is_another_instance);
     tcase_add_test(tcase, host_that_is_named_is_the_same_from_everywhere);
+    tcase_add_test(tcase, ttl_update_reports_its_source_and_moves_no_host);
     tcase_add_test(tcase, host_stays_where_it_is_whoever_does_something_for_it);
     tcase_add_test(tcase, caller_behind_a_trusted_proxy_is_whom_it_names);
     tcase_add_test(tcase, host_that_is_named_from_a_members_machine_is_where_the_member_is);

@@ -74,6 +74,34 @@ START_TEST(run_registers_again_when_it_is_unknown)
 }
 END_TEST
 
+#define FROM(address) "HTTP/1.1 200 X\r\nX-Raftkv-Source: " address "\r\nConnection: close\r\n\r\n"
+
+static void serve_write(const char *start, const char *answer)
+{
+    (void)node_expect_after("GET ", start);
+    node_answer(answer);
+}
+
+/* The addresses are only reported; nothing connects to them. */
+START_TEST(run_registers_again_from_a_new_address_and_outlives_a_refusal)
+{
+    START_WEB("--ttl=1s", SERVER);
+    serve_write(REGISTER, FROM("233.252.0.1"));
+    process_prints("up\n");
+    for (int attempt = 0; attempt < 2; attempt++) {
+        for (int i = 0; i < 3; i++) {
+            serve_write(PASS, FROM("233.252.0.2"));
+        }
+        serve_write("PUT /v1/agent/service/register?node=h ",
+                    attempt == 0 ? ANSWER("403") "Permission denied" : FROM("233.252.0.2"));
+    }
+    serve_write(PASS, FROM("233.252.0.2"));
+    server_end();
+    ck_assert_contains(err_text, "its node keeps the old one");
+    ck_assert_contains(err_text, "address changed, so web-80 is registered again");
+}
+END_TEST
+
 START_TEST(run_outlives_an_absent_cluster_and_says_so_once)
 {
     START_WEB(SERVER);
@@ -209,6 +237,7 @@ void service_run_tests_add(TCase *tcase)
     tcase_add_test(tcase, run_is_registered_while_the_command_runs);
     tcase_add_test(tcase, run_goes_on_sending_heartbeats);
     tcase_add_test(tcase, run_registers_again_when_it_is_unknown);
+    tcase_add_test(tcase, run_registers_again_from_a_new_address_and_outlives_a_refusal);
     tcase_add_test(tcase, run_outlives_an_absent_cluster_and_says_so_once);
     tcase_add_test(tcase, run_starts_nothing_that_the_cluster_refuses);
     tcase_add_loop_test(tcase, run_deregisters_before_it_passes_a_stop_on, 0,
