@@ -39,7 +39,7 @@ AREAS = [
 # Globs of the unit test programs in tests/unit.
 UNIT_PROGRAMS = ("acl*_tests api_tests dns_tests node_tests secured_tests "
                  "server_tests statemachine_tests tls_tests whole_node_tests "
-                 "test_check_* test_dns_* test_expire test_renewals test_gateway*")
+                 "test_check_* test_dns_* test_expire test_host_liveness test_renewals test_gateway*")
 # The programs that the scripts run. Only the first is mutated.
 SCRIPT_PROGRAMS = ["raftkvd", "raftkv", "tests/acl/list_routes", "tests/integration/kvload"]
 
