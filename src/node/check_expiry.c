@@ -171,8 +171,8 @@ static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
     const uint8_t type = *bytes.data;
 
     if ((type != SM_COMMAND_CHECK_SET && type != SM_COMMAND_REGISTER &&
-         type != SM_COMMAND_TTL_CLOCK && type != SM_COMMAND_RESTORE_END &&
-         type != SM_COMMAND_ONCE) ||
+         type != SM_COMMAND_REGISTER_DISPLACING && type != SM_COMMAND_TTL_CLOCK &&
+         type != SM_COMMAND_RESTORE_END && type != SM_COMMAND_ONCE) ||
         sm_command_decode(bytes, ret) != RK_OK) {
         return false;
     }
@@ -190,7 +190,8 @@ void check_expiry_applied(struct check_expiry *expiry, const struct node_context
     }
     if (decoded.type == SM_COMMAND_CHECK_SET) {
         note_restart(expiry, context, sm, decoded.check.node, decoded.check.id);
-    } else if (decoded.type == SM_COMMAND_REGISTER) {
+    } else if (decoded.type == SM_COMMAND_REGISTER ||
+               decoded.type == SM_COMMAND_REGISTER_DISPLACING) {
         note_registration(expiry, context, sm, &decoded.registration);
     } else if (decoded.type == SM_COMMAND_TTL_CLOCK) {
         check_silence_elapsed(&expiry->silence, decoded.ttl_clock_ms);

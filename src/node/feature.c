@@ -120,6 +120,26 @@ enum rk_status feature_gate(struct node_feature *feature, const struct node_cont
     return gate(feature, context, level, node);
 }
 
+void feature_fall_back(const struct node_context *context, uint32_t cluster_level,
+                       uint32_t leader_level, struct rk_buf *frame, struct node *node)
+{
+    const struct rk_bytes command = rk_frame_body(rk_buf_bytes(frame));
+    const uint32_t level = feature_level_of_command(command);
+    uint32_t member_level = 0;
+
+    if (level <= cluster_level) {
+        return;
+    }
+    const bool is_readable = context->view.role == RAFT_LEADER
+                                 ? member_behind(context, level, node, &member_level) == NULL
+                                 : level <= leader_level;
+    if (!is_readable && feature_command_downgrade(frame->data + (command.data - frame->data),
+                                                  command.size, cluster_level)) {
+        frame->size -= RK_FRAME_CHECK_SIZE;
+        rk_frame_end(frame, 0);
+    }
+}
+
 bool feature_may_forward(struct node_feature *feature, const struct node_context *context,
                          uint32_t leader_level, struct rk_bytes command)
 {

@@ -18,6 +18,10 @@ struct node_feature {
 RK_MUST_USE enum rk_status feature_gate(struct node_feature *feature,
                                         const struct node_context *context, uint32_t cluster_level,
                                         struct rk_bytes command, struct node *node);
+/* Changes the command in `frame` to its fallback type, if it has one and cannot be written as it is: on the leader
+ * because the level cannot be raised now, on a follower because the leader is too old. */
+void feature_fall_back(const struct node_context *context, uint32_t cluster_level,
+                       uint32_t leader_level, struct rk_buf *frame, struct node *node);
 /* False: the leader cannot read the command, feature->reason says so. `leader_level`: up to which it reads;
  * 0: it has not said. */
 bool feature_may_forward(struct node_feature *feature, const struct node_context *context,

@@ -40,6 +40,7 @@ static void gather(struct client_list *waiting, struct wire_forward *forward,
     while (waiting->first != NULL && forward->count < RK_FORWARD_ITEMS_MAX &&
            bytes < FORWARD_BYTES_MAX) {
         struct client_request *request = client_list_pop(waiting);
+        node_feature_fall_back(node, &request->frame);
         const struct rk_bytes frame = rk_buf_bytes(&request->frame);
         if (!node_feature_may_forward(node, rk_frame_body(frame))) {
             node_refuse_behind(node, request);

@@ -33,6 +33,17 @@ enum rk_status node_feature_gate(struct node *node, struct rk_bytes command)
                         node);
 }
 
+void node_feature_fall_back(struct node *node, struct rk_buf *frame)
+{
+    const uint32_t cluster_level = sm_feature_level(node->sm);
+
+    if (cluster_level < RK_FEATURE_LEVEL_MAX) {
+        const struct peer *leader = node_peer(node, node->context.view.leader);
+        feature_fall_back(&node->context, cluster_level, leader != NULL ? leader->feature_level : 0,
+                          frame, node);
+    }
+}
+
 bool node_feature_may_forward(struct node *node, struct rk_bytes command)
 {
     const struct peer *leader = node_peer(node, node->context.view.leader);

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/bytes.h"
 #include "base/status.h"
 
@@ -19,6 +20,8 @@ void node_feature_heard(struct node *node, const struct wire_envelope *envelope)
 /* On the leader: RK_OK, the command may be proposed; RK_NOT_LEADER, not yet, ask again; RK_BEHIND, a
  * member cannot read it. */
 RK_MUST_USE enum rk_status node_feature_gate(struct node *node, struct rk_bytes command);
+/* feature_fall_back(), before a client's write is proposed or forwarded. */
+void node_feature_fall_back(struct node *node, struct rk_buf *frame);
 /* False: the leader cannot read it. */
 bool node_feature_may_forward(struct node *node, struct rk_bytes command);
 /* Why the last of these two said no. Lent until the next one does. */

@@ -71,6 +71,7 @@ enum rk_status node_propose(struct node *node, struct rk_buf *frame, struct orig
     if (status != RK_OK) {
         return status;
     }
+    node_feature_fall_back(node, frame);
     return proposals_add(&node->writes.proposals, &node->context, frame, origin, node);
 }
 

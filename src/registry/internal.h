@@ -36,6 +36,10 @@ void registry_host_check_remove(struct registry *registry, raft_index index, str
 /* check.c: the item counts (`by` 1), or no longer (-1), in registry_tally(). */
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by);
 
+/* endpoint.c: the index by address and port. */
+void registry_endpoint_add(struct registry *registry, const struct registry_item *item);
+void registry_endpoint_remove(struct registry *registry, const struct registry_item *item);
+
 /* maintenance.c: when a check with this record that comes at `time_ms` goes by itself; 0: never. */
 uint64_t registry_end_ms(struct rk_bytes check, uint64_t time_ms);
 /* After a row was put; before one is replaced or deleted. */

@@ -6,7 +6,8 @@
  *   n NODE             a node              j KIND NODE 0 INSTANCE       flags: how many vital checks
  *   s NODE 0 INSTANCE  an instance         f KIND NODE 0 INSTANCE       flags: how many of them are critical
  *   d NAME             a doubt             e TIME ROW                   maintenance that ends then
- *   m SERVICE          its maintenance: a check of all its instances
+ *   m SERVICE          its maintenance:    p PORT SIZE ADDRESS NODE 0 INSTANCE  (a node: PORT 0, INSTANCE empty)
+ *                      a check of all its instances
  *   t c|i|n|s          the last time that one of these went
  *
  * And those of extra.h, each with a record, and with a `t` row too:
@@ -44,6 +45,7 @@ enum {
     REGISTRY_ORDER_CRITICAL = 'f',
     REGISTRY_ORDER_CHECKED = 'j',
     REGISTRY_ORDER_CHECK = 'k',
+    REGISTRY_ORDER_ENDPOINT = 'p',
     REGISTRY_ORDER_QUERY = 'q',
     REGISTRY_ORDER_TOUCHED = 'w', /* NODE: its services have the index of the entry under way */
     REGISTRY_ORDER_SERVICE = 's',

@@ -11,6 +11,7 @@ static void item_remove(struct registry *registry, raft_index index,
 
     registry_key_of(&key, kind, item->node, item->id);
     registry_order_remove(registry, item);
+    registry_endpoint_remove(registry, item);
     registry_tally_add(registry, item, -1);
     registry_end_remove(registry, registry_key_bytes(&key));
     (void)omap_delete(&registry->rows, registry_key_bytes(&key));

@@ -263,6 +263,7 @@ void registry_follow(struct registry *registry, const struct omap_entry *row)
     }
     if (registry_item_read(row, &item)) {
         registry_order_add(registry, &item);
+        registry_endpoint_add(registry, &item);
         registry_tally_add(registry, &item, 1);
     }
 }

@@ -40,12 +40,14 @@ static void row_put(struct registry *registry, raft_index index, const struct re
     registry_tally_add(registry, &item, 1);
     if (old != NULL) {
         registry_tally_add(registry, old, -1);
+        registry_endpoint_remove(registry, old);
         registry_end_remove(registry, row->key);
         item_leave(registry, index, old, &item);
     }
     omap_put(&registry->rows, row);
     registry_end_add(registry, row);
     registry_order_add(registry, &item);
+    registry_endpoint_add(registry, &item);
     registry_touch(registry, index, &item);
     if (item.record.kind == REGISTRY_CHECK && registry_check_status(&item) == REGISTRY_CRITICAL) {
         registry_check_lost(registry, &item);

@@ -62,7 +62,10 @@
     X(SM_COMMAND_GUARDED, 37, sm_kind_guarded)                               \
     X(SM_COMMAND_ACL_BOOTSTRAP, 38, sm_kind_acl_bootstrap)                   \
     X(SM_COMMAND_ACL_SET, 39, sm_kind_acl_set)                               \
-    X(SM_COMMAND_ACL_DELETE, 40, sm_kind_acl_delete)
+    X(SM_COMMAND_ACL_DELETE, 40, sm_kind_acl_delete)                         \
+    X(SM_COMMAND_REGISTER_DISPLACING, 41, sm_kind_register_displacing)       \
+    X(SM_COMMAND_DEREGISTER_IF, 42, sm_kind_deregister_if)                   \
+    X(SM_COMMAND_SESSION_CREATE_REMOTE, 43, sm_kind_session_create_remote)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
 enum sm_command_type { SM_COMMAND_TABLE(SM_COMMAND_ENUM) };
@@ -178,7 +181,8 @@ struct sm_command_once {
 
 struct sm_command_session {
     struct session_id id;
-    struct session_record record; /* of a creation only; that of a CREATE_TIED has a host */
+    struct session_record
+        record;      /* of a creation only; that of a CREATE_TIED or _REMOTE has a host */
     bool needs_node; /* of a CREATE_TIED: its node is no member, and must be in the registry */
 };
 
@@ -251,6 +255,8 @@ struct sm_command_deregister {
     struct rk_bytes node;
     struct rk_bytes id;      /* of a node empty: it goes with all that it has */
     struct rk_bytes service; /* of the node, that must exist in any case; empty: none */
+    /* DEREGISTER_IF only, not empty: it fails with SM_STALE_INDEX unless a check of the instance has these notes. */
+    struct rk_bytes notes;
 };
 
 /* How a check is that has a time to live. Refused: SM_CHECK_UNKNOWN, SM_CHECK_HAS_NO_TTL. */
@@ -319,7 +325,8 @@ struct sm_command {
         /* Refused: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, SM_SERVICE_UNKNOWN: in the result's body
          * stand the service's ID, a 0, and the ID of the check that is of it. Done, with keeps_status:
          * nothing; or, where an instance that passes was at another address, its node, its ID, that
-         * address and the new one, a 0 behind each. */
+         * address and the new one, a 0 behind each. REGISTER_DISPLACING always has these four, possibly empty,
+         * and continues with the node and the ID of each displaced instance. */
         struct registry_registration registration;
         struct sm_command_deregister deregister;
         struct sm_command_check check;

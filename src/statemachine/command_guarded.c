@@ -128,7 +128,9 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     if (!admits(sm, rights, judged, ret)) {
         return;
     }
+    sm->caller = rights;
     sm_apply_command(sm, place, &inner, ret);
+    sm->caller = NULL;
     if (judged->type == SM_COMMAND_TXN || judged->type == SM_COMMAND_TXN_REGISTRY) {
         sm_judge_result(rights, ret);
     }

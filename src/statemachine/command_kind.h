@@ -17,6 +17,7 @@ struct sm_command_kind {
     uint8_t feature_level; /* that its reader needs (feature.h) */
     uint16_t options;      /* the bits that its head may have */
     bool may_be_once;      /* inside a command with a token */
+    uint8_t fallback;      /* an older type with the same encoding, for mixed versions; 0: none */
     uint8_t cause;         /* of the events that it makes */
 
     /* Appends all of it, the head included. */

@@ -9,6 +9,7 @@
  *      (the sidecar, its record, all its checks,)
  *      then check, its record, ...
  *
+ * register-displacing has the layout of register. deregister-if has that of deregister, followed by the notes.
  * Each of these is u32 size and its bytes. Records: src/registry/record.h.
  */
 #include "registry/sidecar.h"
@@ -101,7 +102,7 @@ static enum rk_status register_decode(struct rk_bytes bytes, struct sm_command *
     if (!registration_is_legal(&it)) {
         return RK_CORRUPT;
     }
-    *ret = (struct sm_command){.type = SM_COMMAND_REGISTER};
+    *ret = (struct sm_command){.type = (enum sm_command_type)bytes.data[0]};
     ret->registration = it;
     return RK_OK;
 }
@@ -182,6 +183,30 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
     }
 }
 
+static void register_displacing_apply(struct sm *sm, const struct sm_place *place,
+                                      const struct sm_command *command, struct sm_result *ret)
+{
+    static const uint8_t nothing_replaced[4] = {0};
+    const struct registry_registration *it = &command->registration;
+    const struct registry_registration sidecar = registry_sidecar_of(it);
+    const bool is_new = sm_displace_is_new(sm, it);
+    const bool is_sidecar_new = sm_displace_is_new(sm, &sidecar);
+
+    register_apply(sm, place, command, ret);
+    if (ret->reason != SM_DONE) {
+        return;
+    }
+    if (ret->body.size == 0) {
+        rk_buf_append(&ret->body, nothing_replaced, sizeof(nothing_replaced));
+    }
+    if (is_new) {
+        sm_displace(sm, place->index, it, it->service_id, &ret->body);
+    }
+    if (is_sidecar_new) {
+        sm_displace(sm, place->index, it, it->sidecar.id, &ret->body);
+    }
+}
+
 static void register_show(const struct sm_command *command, struct rk_json *json)
 {
     struct rk_bytes rest = command->registration.checks;
@@ -216,16 +241,27 @@ static void deregister_encode(const struct sm_command *command, struct rk_buf *b
     registry_part_put(buf, it->node);
     registry_part_put(buf, it->id);
     registry_part_put(buf, it->service);
+    if (command->type == SM_COMMAND_DEREGISTER_IF) {
+        registry_part_put(buf, it->notes);
+    }
+}
+
+static bool notes_take(struct rk_bytes *rest, uint32_t kind, struct rk_bytes *ret)
+{
+    return kind == REGISTRY_SERVICE && registry_part_take(rest, ret) && ret->size > 0 &&
+           ret->size <= REGISTRY_TEXT_SIZE_MAX;
 }
 
 static enum rk_status deregister_decode(struct rk_bytes bytes, struct sm_command *ret)
 {
+    const enum sm_command_type type = (enum sm_command_type)bytes.data[0];
     const uint32_t kind = rk_le_u32(&bytes.data[4]);
     struct rk_bytes rest = sm_command_part(bytes, 8, bytes.size - 8);
     struct sm_command_deregister it = {.must_exist = rk_le_u16(&bytes.data[2]) == MUST_EXIST};
 
     if (kind >= REGISTRY_KINDS_COUNT || !registry_part_take(&rest, &it.node) ||
         !registry_part_take(&rest, &it.id) || !registry_part_take(&rest, &it.service) ||
+        (type == SM_COMMAND_DEREGISTER_IF && !notes_take(&rest, kind, &it.notes)) ||
         rest.size > 0 || !registry_name_is_legal(it.node) ||
         (it.service.size > 0 && !registry_name_is_legal(it.service))) {
         return RK_CORRUPT;
@@ -234,7 +270,7 @@ static enum rk_status deregister_decode(struct rk_bytes bytes, struct sm_command
     if (it.kind == REGISTRY_NODE ? it.id.size > 0 : !registry_id_is_legal(it.kind, it.id)) {
         return RK_CORRUPT;
     }
-    *ret = (struct sm_command){.type = SM_COMMAND_DEREGISTER};
+    *ret = (struct sm_command){.type = type};
     ret->deregister = it;
     return RK_OK;
 }
@@ -263,6 +299,27 @@ static void deregister_apply(struct sm *sm, const struct sm_place *place,
         ret->reason = reasons[it->kind];
     } else if (has_sidecar) {
         registry_sidecar_remove(&sm->registry, place->index, it->node, it->id);
+    }
+}
+
+static void deregister_if_apply(struct sm *sm, const struct sm_place *place,
+                                const struct sm_command *command, struct sm_result *ret)
+{
+    const struct sm_command_deregister *it = &command->deregister;
+    const struct registry_root root = sm_registry(sm);
+    struct registry_walk walk;
+    struct registry_item item;
+    bool matches = false;
+
+    registry_walk_checks(&walk, &root, it->node, it->id);
+    while (!matches && registry_walk_next(&walk, &item)) {
+        matches =
+            omap_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_NOTES), it->notes) == 0;
+    }
+    if (!matches && registry_get(&root, REGISTRY_SERVICE, it->node, it->id, &item)) {
+        ret->reason = SM_STALE_INDEX;
+    } else {
+        deregister_apply(sm, place, command, ret);
     }
 }
 
@@ -298,5 +355,28 @@ const struct sm_command_kind sm_kind_deregister = {
     .encode = deregister_encode,
     .decode = deregister_decode,
     .apply = deregister_apply,
+    .show = deregister_show,
+};
+const struct sm_command_kind sm_kind_register_displacing = {
+    .name = "register-displacing",
+    .feature_level = 5,
+    .fallback = SM_COMMAND_REGISTER,
+    .options = REGISTER_OPTIONS,
+    .may_be_once = true,
+    .cause = SM_CAUSE_CHECK,
+    .encode = register_encode,
+    .decode = register_decode,
+    .apply = register_displacing_apply,
+    .show = register_show,
+};
+const struct sm_command_kind sm_kind_deregister_if = {
+    .name = "deregister-if",
+    .feature_level = 5,
+    .options = MUST_EXIST,
+    .may_be_once = true,
+    .cause = SM_CAUSE_CHECK,
+    .encode = deregister_encode,
+    .decode = deregister_decode,
+    .apply = deregister_if_apply,
     .show = deregister_show,
 };

@@ -11,9 +11,14 @@
 
 enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + SESSION_ID_SIZE, NEEDS_NODE = 1 };
 
+static bool is_tied(enum sm_command_type type)
+{
+    return type == SM_COMMAND_SESSION_CREATE_TIED || type == SM_COMMAND_SESSION_CREATE_REMOTE;
+}
+
 static bool creates(enum sm_command_type type)
 {
-    return type == SM_COMMAND_SESSION_CREATE || type == SM_COMMAND_SESSION_CREATE_TIED;
+    return type == SM_COMMAND_SESSION_CREATE || is_tied(type);
 }
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -41,7 +46,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
                               &record) != RK_OK) {
         return RK_CORRUPT;
     }
-    if ((record.host.size > 0) != (type == SM_COMMAND_SESSION_CREATE_TIED)) {
+    if ((record.host.size > 0) != is_tied(type)) {
         return RK_CORRUPT;
     }
     *ret = (struct sm_command){.type = type};
@@ -94,7 +99,8 @@ static void create_tied(struct sm *sm, const struct sm_place *place,
         ret->reason = SM_NODE_UNKNOWN;
         return;
     }
-    ret->reason = sm_ties_find(sm, &found.session.record, &ret->body);
+    ret->reason = sm_ties_find(sm, &found.session.record,
+                               command->type == SM_COMMAND_SESSION_CREATE_REMOTE, &ret->body);
     if (ret->reason == SM_DONE) {
         create(sm, place, &found, ret);
     }
@@ -149,6 +155,18 @@ const struct sm_command_kind sm_kind_session_create_tied = {
     .name = "session-create-tied",
     .feature_level = 4,
     .options = NEEDS_NODE,
+    .may_be_once = true,
+    .cause = SM_CAUSE_CHECK,
+    .encode = encode,
+    .decode = decode,
+    .apply = create_tied,
+    .show = show,
+};
+/* For a caller on another host, whose checks take precedence over those of the member that took the request. */
+const struct sm_command_kind sm_kind_session_create_remote = {
+    .name = "session-create-remote",
+    .feature_level = 5,
+    .fallback = SM_COMMAND_SESSION_CREATE_TIED,
     .may_be_once = true,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,

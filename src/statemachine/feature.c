@@ -45,6 +45,22 @@ uint32_t feature_level_of_command(struct rk_bytes command)
     return inside == 0 || inside > level ? inside : level;
 }
 
+bool feature_command_downgrade(uint8_t *command, uint32_t size, uint32_t level)
+{
+    struct rk_bytes inner = sm_command_unguarded((struct rk_bytes){.data = command, .size = size});
+    struct sm_command once;
+
+    if (*inner.data == SM_COMMAND_ONCE && sm_command_decode(inner, &once) == RK_OK) {
+        inner = once.once.command;
+    }
+    const struct sm_command_kind *kind = sm_command_kind(*inner.data);
+    if (kind == NULL || kind->fallback == 0 || kind->feature_level <= level) {
+        return false;
+    }
+    command[inner.data - command] = kind->fallback;
+    return true;
+}
+
 uint32_t feature_level_of_config(struct rk_bytes config)
 {
     const uint8_t version = config.size > 0 ? config.data[0] : 0;

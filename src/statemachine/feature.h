@@ -16,6 +16,7 @@
 #ifndef RK_STATEMACHINE_FEATURE_H
 #define RK_STATEMACHINE_FEATURE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -25,7 +26,11 @@
  * it; else sm_command_decode() may still find fault with the rest. */
 uint32_t feature_level_of_command(struct rk_bytes command);
 
-/* The same of an encoded configuration. */
+/* If the valid command, or the one inside it, needs more than `level` and has a fallback type, changes it to that
+ * type in place and returns true. */
+bool feature_command_downgrade(uint8_t *command, uint32_t size, uint32_t level);
+
+/* The level of an encoded configuration. */
 uint32_t feature_level_of_config(struct rk_bytes config);
 
 #endif

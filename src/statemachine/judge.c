@@ -136,13 +136,16 @@ bool sm_judge_command(const struct sm_judge *judge, const struct sm_command *com
         return txn_judge(judge, command->txn.ops);
     case SM_COMMAND_SESSION_CREATE:
     case SM_COMMAND_SESSION_CREATE_TIED:
+    case SM_COMMAND_SESSION_CREATE_REMOTE:
         return may_write(judge, ACL_SESSION, command->session.record.node);
     case SM_COMMAND_SESSION_DESTROY:
     case SM_COMMAND_SESSION_RENEW:
         return session_judge(judge, &command->session.id);
     case SM_COMMAND_REGISTER:
+    case SM_COMMAND_REGISTER_DISPLACING:
         return sm_judge_registration(judge, &command->registration);
     case SM_COMMAND_DEREGISTER:
+    case SM_COMMAND_DEREGISTER_IF:
         return sm_judge_deregistration(judge, &command->deregister);
     case SM_COMMAND_CHECK_SET:
         return sm_judge_registered(judge, REGISTRY_CHECK, command->check.node, command->check.id);

@@ -190,6 +190,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_TXN_REGISTRY:
         return txn_sum(root, &command->txn, op_growth);
     case SM_COMMAND_REGISTER:
+    case SM_COMMAND_REGISTER_DISPLACING:
         return registration_growth(root, &command->registration);
     case SM_COMMAND_MAINTENANCE:
         return command->maintenance.record.size > 0 ? new_row : 0;
@@ -197,6 +198,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_KV_RENAME:
     case SM_COMMAND_SESSION_CREATE:
     case SM_COMMAND_SESSION_CREATE_TIED:
+    case SM_COMMAND_SESSION_CREATE_REMOTE:
     case SM_COMMAND_EVENT_FIRE:
     case SM_COMMAND_COORDINATE_SET:
     case SM_COMMAND_QUERY_CREATE:
@@ -208,6 +210,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_SESSION_DESTROY:
     case SM_COMMAND_SESSION_RENEW:
     case SM_COMMAND_DEREGISTER:
+    case SM_COMMAND_DEREGISTER_IF:
     case SM_COMMAND_CHECK_SET:
     case SM_COMMAND_CHECK_REPORT:
     case SM_COMMAND_TTL_CLOCK:

@@ -40,10 +40,11 @@ struct sm {
     raft_index restored_index; /* of the restore that this state came by since the start; 0: none */
     uint64_t lineage;          /* the version that it took over at */
     struct sm_known_rights *known_rights; /* owned, may be NULL: command_guarded.c */
-    struct sm_restore *restore;           /* under way; NULL: none */
-    struct sm *successor;                 /* made by an end, not taken yet */
-    struct sm *discarded;                 /* gathered in vain, not taken yet */
-    uint8_t cause;                        /* of what the entry under way changes */
+    const struct acl_rights *caller; /* of the command being applied; NULL: it is not ACL-checked */
+    struct sm_restore *restore;      /* under way; NULL: none */
+    struct sm *successor;            /* made by an end, not taken yet */
+    struct sm *discarded;            /* gathered in vain, not taken yet */
+    uint8_t cause;                   /* of what the entry under way changes */
 
     /* Follow from the maps above, and are in no root and no image. `held` and `deadlines` may name a
      * key too many (a deleted prefix leaves it behind), which `locks` and `ttls` then deny. */
@@ -62,6 +63,14 @@ struct sm {
 /* sm.c: all the maps there are, one by one. */
 enum { SM_MAPS_COUNT = 15 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
+
+/* sm_displace.c: address reuse. */
+/* Before a registration is applied: whether its instance is new, or changes its name, address or port. */
+bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it);
+/* Afterwards: deregisters the failed instances at the address and port of `new_id`, as far as sm->caller may. Appends
+ * the node and the ID of each, both followed by a 0. */
+void sm_displace(struct sm *sm, raft_index index, const struct registry_registration *it,
+                 struct rk_bytes new_id, struct rk_buf *ret_displaced);
 
 /* sm_kv.c: keys. */
 /* What is stored about the key; false: nothing, and *ret is all zero. */
@@ -141,9 +150,10 @@ void sm_catalog_follow(struct sm *sm, const struct omap_entry *session); /* of o
 
 /* sm_ties.c: sessions that end with a check. */
 bool sm_ties_has_member(const struct session_record *record); /* its serfHealth is among them */
-/* Looks the checks of a new session up, and sets record->on_host. Refused: SM_CHECK_UNKNOWN,
+/* Looks the checks of a new session up on its node and then on its host, or with `prefers_host` in the opposite
+ * order, and sets record->on_host. Refused: SM_CHECK_UNKNOWN,
  * SM_CHECK_IS_CRITICAL, SM_TOO_MANY_SESSIONS, with the check's ID in *ret_check. */
-enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record,
+enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record, bool prefers_host,
                             struct rk_buf *ret_check);
 void sm_ties_add(struct sm *sm, const struct session_record *record, const struct session_id *id);
 void sm_ties_remove(struct sm *sm, const struct session_record *record,

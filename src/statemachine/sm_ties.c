@@ -59,13 +59,16 @@ void sm_ties_remove(struct sm *sm, const struct session_record *record, const st
 
 /* --- a new session --- */
 
-static enum sm_reason check_find(const struct sm *sm, struct session_record *record, uint32_t i)
+static enum sm_reason check_find(const struct sm *sm, struct session_record *record, uint32_t i,
+                                 bool prefers_host)
 {
     const struct registry_root root = sm_registry(sm);
     struct registry_item check;
     struct registry_key key;
 
-    if (!registry_get(&root, REGISTRY_CHECK, record->node, record->checks[i], &check)) {
+    if ((prefers_host &&
+         registry_get(&root, REGISTRY_CHECK, record->host, record->checks[i], &check)) ||
+        !registry_get(&root, REGISTRY_CHECK, record->node, record->checks[i], &check)) {
         record->on_host |= (uint16_t)(1U << i);
         if (!registry_get(&root, REGISTRY_CHECK, record->host, record->checks[i], &check)) {
             return SM_CHECK_UNKNOWN;
@@ -80,13 +83,14 @@ static enum sm_reason check_find(const struct sm *sm, struct session_record *rec
                : SM_TOO_MANY_SESSIONS;
 }
 
-enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record,
+enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record, bool prefers_host,
                             struct rk_buf *ret_check)
 {
     record->on_host = 0;
     for (uint32_t i = 0; i < record->checks_count; i++) {
-        const enum sm_reason reason =
-            session_set_has(record->in_registry, i) ? check_find(sm, record, i) : SM_DONE;
+        const enum sm_reason reason = session_set_has(record->in_registry, i)
+                                          ? check_find(sm, record, i, prefers_host)
+                                          : SM_DONE;
         if (reason != SM_DONE) {
             rk_buf_append(ret_check, record->checks[i].data, record->checks[i].size);
             return reason;

@@ -118,6 +118,7 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
         break;
     case SM_COMMAND_SESSION_CREATE:
     case SM_COMMAND_SESSION_CREATE_TIED:
+    case SM_COMMAND_SESSION_CREATE_REMOTE:
         id_add(texts, "session-create", &it->session.id, it->session.record.node);
         break;
     case SM_COMMAND_SESSION_DESTROY:
@@ -125,10 +126,12 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
         id_add(texts, what, &it->session.id, nothing);
         break;
     case SM_COMMAND_REGISTER:
+    case SM_COMMAND_REGISTER_DISPLACING:
         registration_add(texts, it->registration);
         break;
     case SM_COMMAND_DEREGISTER:
-        add(texts, it->deregister.kind == REGISTRY_CHECK ? "deregister-check" : what,
+    case SM_COMMAND_DEREGISTER_IF:
+        add(texts, it->deregister.kind == REGISTRY_CHECK ? "deregister-check" : "deregister",
             it->deregister.id, it->deregister.node);
         break;
     case SM_COMMAND_CHECK_SET:

@@ -144,7 +144,7 @@ static inline void random_tied_session(struct registry_maker *maker, struct sm_c
 /* ret->type says which. */
 static inline void random_registry_command(struct registry_maker *maker, struct sm_command *ret)
 {
-    if (ret->type == SM_COMMAND_REGISTER) {
+    if (ret->type == SM_COMMAND_REGISTER || ret->type == SM_COMMAND_REGISTER_DISPLACING) {
         random_registration(maker, ret);
     } else if (ret->type == SM_COMMAND_DEREGISTER) {
         random_deregistration(maker, ret);

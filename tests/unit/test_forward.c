@@ -75,6 +75,12 @@ enum rk_status node_post(struct node *node, enum link_class class, const char *p
     return post_status;
 }
 
+void node_feature_fall_back(struct node *node, struct rk_buf *frame)
+{
+    (void)node;
+    (void)frame;
+}
+
 bool node_feature_may_forward(struct node *node, struct rk_bytes command)
 {
     (void)node;

@@ -236,9 +236,10 @@ static void random_node(struct sm_command *ret)
 static enum sm_command_type random_type(void)
 {
     static const uint8_t others[] = {
-        SM_COMMAND_FEATURE_LEVEL, SM_COMMAND_NODE_SET,    SM_COMMAND_NODE_CLEAR,
-        SM_COMMAND_REGISTER,      SM_COMMAND_DEREGISTER,  SM_COMMAND_TXN_REGISTRY,
-        SM_COMMAND_CHECK_REPORT,  SM_COMMAND_MAINTENANCE, SM_COMMAND_SESSION_CREATE_TIED};
+        SM_COMMAND_FEATURE_LEVEL,      SM_COMMAND_NODE_SET,    SM_COMMAND_NODE_CLEAR,
+        SM_COMMAND_REGISTER,           SM_COMMAND_DEREGISTER,  SM_COMMAND_TXN_REGISTRY,
+        SM_COMMAND_CHECK_REPORT,       SM_COMMAND_MAINTENANCE, SM_COMMAND_SESSION_CREATE_TIED,
+        SM_COMMAND_REGISTER_DISPLACING};
     const uint64_t type = 1 + rk_prng_below(&prng, SM_COMMAND_EXPIRE_KEYS + sizeof(others));
 
     return (enum sm_command_type)(
@@ -306,16 +307,8 @@ static void random_command(struct sm_command *ret, struct name *name)
     case SM_COMMAND_NODE_CLEAR:
         random_node(ret);
         break;
-    case SM_COMMAND_REGISTER:
-    case SM_COMMAND_DEREGISTER:
-    case SM_COMMAND_TXN_REGISTRY:
-    case SM_COMMAND_CHECK_REPORT:
-    case SM_COMMAND_MAINTENANCE:
-    case SM_COMMAND_SESSION_CREATE_TIED:
-        random_registry_command(&registry_maker, ret);
-        break;
     default:
-        quick_assert(false);
+        random_registry_command(&registry_maker, ret);
     }
 }
 

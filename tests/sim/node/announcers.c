@@ -91,7 +91,8 @@ static uint32_t port_of(const struct registry_registration *registration)
 
 void oracle_announced(struct world *world, raft_index index, const struct sm_command *command)
 {
-    const bool is_in = command->type == SM_COMMAND_REGISTER;
+    const bool is_in =
+        command->type == SM_COMMAND_REGISTER || command->type == SM_COMMAND_REGISTER_DISPLACING;
 
     if (!is_in && command->type != SM_COMMAND_DEREGISTER) {
         return;

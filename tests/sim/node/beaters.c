@@ -144,7 +144,7 @@ void oracle_beater_committed(struct world *world, raft_index index,
 {
     struct registry_report report;
 
-    if (command->type == SM_COMMAND_REGISTER) {
+    if (command->type == SM_COMMAND_REGISTER || command->type == SM_COMMAND_REGISTER_DISPLACING) {
         revive(world, command->registration.node, index, BEATER_GONE);
     } else if (command->type == SM_COMMAND_CHECK_SET) {
         revive(world, command->check.node, index, BEATER_EXPIRED);

@@ -1,0 +1,21 @@
+/* endpoint.h -- finds instances by address and port, and decides which of them have failed.
+ *
+ * Replicated commands depend on these results, so the rules and the limit must not change.
+ *
+ * Thread: the node thread.
+ */
+#ifndef RK_REGISTRY_ENDPOINT_H
+#define RK_REGISTRY_ENDPOINT_H
+
+#include "registry/registry.h"
+
+/* Nodes and instances that one search examines. It bounds the cost of a registration. */
+enum { REGISTRY_ENDPOINT_SEARCH_MAX = 256 };
+
+/* Appends the node and the ID, as two parts (registry_part_put()), of each instance that has the address and port of
+ * `instance` and that failed before the entry `index`. An instance has failed if one of its checks, or its host's
+ * serfHealth, reported it critical. Maintenance and checks without a first result do not count. */
+void registry_endpoint_find_failed(const struct registry_root *root, raft_index index,
+                                   const struct registry_item *instance, struct rk_buf *ret);
+
+#endif

@@ -1,0 +1,133 @@
+/* sm_displace.c -- a new instance displaces the failed instances at its address and port. Otherwise their checks
+ * would reach the new process and pass again. */
+#include "registry/check.h"
+#include "registry/endpoint.h"
+#include "registry/sidecar.h"
+#include "statemachine/judge.h"
+#include "statemachine/sm_internal.h"
+
+enum {
+    FOUND_SIZE_MAX = REGISTRY_ENDPOINT_SEARCH_MAX * 2 * (4 + REGISTRY_NAME_SIZE_MAX),
+    DENIAL_SIZE_MAX = 4096,
+};
+
+bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it)
+{
+    static const uint8_t identity[] = {REGISTRY_SERVICE_NAME, REGISTRY_SERVICE_ADDRESS,
+                                       REGISTRY_SERVICE_PORT};
+    const struct registry_root root = sm_registry(sm);
+    struct registry_record record;
+    struct registry_item old;
+
+    if (it->service_id.size == 0 ||
+        !registry_record_read(REGISTRY_SERVICE, it->service_record, &record)) {
+        return false;
+    }
+    bool is_new = !registry_get(&root, REGISTRY_SERVICE, it->node, it->service_id, &old);
+    for (size_t i = 0; i < sizeof(identity) && !is_new; i++) {
+        is_new =
+            omap_bytes_compare(record.fields[identity[i]], old.record.fields[identity[i]]) != 0;
+    }
+    return is_new;
+}
+
+/* The caller needs the rights for a deregistration. Without them the registration still succeeds. */
+static bool is_authorized(const struct sm *sm, struct rk_bytes node, struct rk_bytes id)
+{
+    const struct sm_command command = {
+        .type = SM_COMMAND_DEREGISTER,
+        .deregister = {.kind = REGISTRY_SERVICE, .node = node, .id = id}};
+    const struct sm_root root = sm_view(sm);
+    struct rk_buf denial;
+
+    if (sm->caller == NULL) {
+        return true;
+    }
+    rk_buf_init(&denial, DENIAL_SIZE_MAX);
+    const bool is_allowed = sm_judge_command(
+        &(struct sm_judge){.rights = sm->caller, .root = &root, .why = &denial}, &command);
+    rk_buf_done(&denial);
+    return is_allowed;
+}
+
+static bool is_registered_by(const struct registry_registration *it, struct rk_bytes node,
+                             struct rk_bytes id)
+{
+    return omap_bytes_compare(node, it->node) == 0 &&
+           (omap_bytes_compare(id, it->service_id) == 0 ||
+            omap_bytes_compare(id, it->sidecar.id) == 0);
+}
+
+static bool instance_remove(struct sm *sm, raft_index index, const struct registry_registration *it,
+                            struct rk_bytes node, struct rk_bytes id)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_item sidecar;
+
+    if (is_registered_by(it, node, id) || !is_authorized(sm, node, id)) {
+        return false;
+    }
+    const bool has_sidecar =
+        registry_sidecar_find(&root, node, id, &sidecar) && !is_registered_by(it, node, sidecar.id);
+    const bool is_removed = registry_deregister(&sm->registry, index, REGISTRY_SERVICE, node, id);
+    if (has_sidecar) {
+        registry_sidecar_remove(&sm->registry, index, node, id);
+    }
+    return is_removed;
+}
+
+/* A host is removed with its last instance. If only the new instances remain, the host is new as well, and the
+ * serfHealth of its predecessor must not hide them. */
+static void host_check_reset(struct sm *sm, raft_index index,
+                             const struct registry_registration *it)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_record caller;
+    struct registry_walk walk;
+    struct registry_item item;
+
+    registry_walk_all(&walk, &root, REGISTRY_SERVICE, it->node);
+    while (registry_walk_next(&walk, &item)) {
+        if (!is_registered_by(it, item.node, item.id)) {
+            return;
+        }
+    }
+    if (registry_record_read(REGISTRY_NODE, it->node_record, &caller) &&
+        registry_get(&root, REGISTRY_CHECK, it->node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), &item) &&
+        registry_check_is_of_host(&item) &&
+        omap_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_ORIGIN),
+                           registry_text(&caller, REGISTRY_NODE_ADDRESS)) == 0) {
+        registry_check_set(&sm->registry, index, &item, REGISTRY_PASSING, REGISTRY_BYTES(""));
+    }
+}
+
+void sm_displace(struct sm *sm, raft_index index, const struct registry_registration *it,
+                 struct rk_bytes new_id, struct rk_buf *ret_displaced)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_item instance;
+    struct rk_buf found;
+    struct rk_bytes node;
+    struct rk_bytes id;
+    bool is_host_reused = false;
+
+    if (!registry_get(&root, REGISTRY_SERVICE, it->node, new_id, &instance)) {
+        return;
+    }
+    rk_buf_init(&found, FOUND_SIZE_MAX);
+    registry_endpoint_find_failed(&root, index, &instance, &found);
+    struct rk_bytes rest = rk_buf_bytes(&found);
+    while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
+        if (instance_remove(sm, index, it, node, id)) {
+            is_host_reused = is_host_reused || omap_bytes_compare(node, it->node) == 0;
+            rk_buf_append(ret_displaced, node.data, node.size);
+            rk_buf_append_byte(ret_displaced, 0);
+            rk_buf_append(ret_displaced, id.data, id.size);
+            rk_buf_append_byte(ret_displaced, 0);
+        }
+    }
+    rk_buf_done(&found);
+    if (is_host_reused) {
+        host_check_reset(sm, index, it);
+    }
+}
