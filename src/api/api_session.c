@@ -31,6 +31,7 @@ struct creation {
     const struct node_view *node;
     struct http_response *response;
     struct sm_command_session *session;
+    bool names_node;
     struct rk_buf texts; /* what the record points into; does not move */
 };
 
@@ -220,6 +221,7 @@ static bool node_take(struct creation *creation, const struct rk_json_value *val
         answer_text(creation->response, 500, "Missing node registration");
         return false;
     }
+    creation->names_node = true;
     creation->session->record.node = text;
     creation->session->needs_node = !is_member(creation->node, text);
     return true;
@@ -365,14 +367,70 @@ static void id_draw(struct session_id *id)
     memcpy(id->bytes, halves, SESSION_ID_SIZE);
 }
 
+/* Whether "host:port" or "[host]:port" has this host. */
+static bool has_host(const char *address, const char *host)
+{
+    const bool has_brackets = *address == '[';
+    const size_t size = strlen(host);
+
+    return strncmp(address + has_brackets, host, size) == 0 &&
+           address[has_brackets + size] == (has_brackets ? ']' : ':');
+}
+
+/* Whether the caller runs on another machine than the member that took the request. */
+static bool is_remote(const struct api_call *call, const struct node_view *node)
+{
+    char origin[RK_ADDRESS_SIZE_MAX + 1];
+
+    host_origin(call, node, origin);
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        const struct node_view_member *member = &node->members[i];
+        if (member->id == node->node_id) {
+            return !has_host(member->peer_address, origin) &&
+                   !has_host(member->client_address, origin);
+        }
+    }
+    return !has_host(call->options->peer_advertise, origin);
+}
+
+static bool is_node_health(const struct session_record *record, uint32_t i)
+{
+    return !session_set_has(record->of_services, i) &&
+           strcmp((const char *)record->checks[i].data, REGISTRY_HOST_CHECK) == 0;
+}
+
+/* Consul's clients name serfHealth, explicitly or by default, and mean the agent on their own machine. The health of a
+ * member elsewhere says nothing about them. The check is kept only if nothing else would ever end the session. */
+static void member_check_drop(struct session_record *record)
+{
+    struct session_record kept = *record;
+
+    kept.checks_count = 0;
+    kept.of_services = 0;
+    for (uint32_t i = 0; i < record->checks_count; i++) {
+        if (!is_node_health(record, i)) {
+            kept.of_services |=
+                (uint16_t)(session_set_has(record->of_services, i) << kept.checks_count);
+            kept.checks[kept.checks_count++] = record->checks[i];
+        }
+    }
+    if (kept.ttl_ms > 0 || kept.checks_count > 0) {
+        *record = kept;
+    }
+}
+
 /* A session that has nothing but a member's serfHealth stays a command that every version reads. */
 static enum sm_command_type ties_settle(const struct creation *creation, const struct host *host)
 {
     struct session_record *record = &creation->session->record;
+    const bool is_detached = !creation->names_node && is_remote(creation->call, creation->node);
 
+    /* record->node remains the member's name, because ACL rules for sessions refer to it. */
+    if (is_detached) {
+        member_check_drop(record);
+    }
     for (uint32_t i = 0; i < record->checks_count; i++) {
-        if (creation->session->needs_node || session_set_has(record->of_services, i) ||
-            strcmp((const char *)record->checks[i].data, REGISTRY_HOST_CHECK) != 0) {
+        if (creation->session->needs_node || !is_node_health(record, i)) {
             record->in_registry |= (uint16_t)(1U << i);
         }
     }
@@ -380,7 +438,7 @@ static enum sm_command_type ties_settle(const struct creation *creation, const s
         return SM_COMMAND_SESSION_CREATE;
     }
     record->host = host_name(host);
-    return SM_COMMAND_SESSION_CREATE_TIED;
+    return is_detached ? SM_COMMAND_SESSION_CREATE_REMOTE : SM_COMMAND_SESSION_CREATE_TIED;
 }
 
 static enum api_action session_create_begin(struct api_call *call, const struct node_view *node,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/api_harness.h"
 
 #define CREATE "/v1/session/create"
@@ -49,7 +50,7 @@ START_TEST(check_of_the_callers_host_ends_the_session_when_it_is_critical)
 {
     lock_with(OF_WEB);
     ck_assert_ptr_nonnull(strstr(get("/v1/session/list")->body,
-                                 "\"NodeChecks\":[\"serfHealth\"],\"ServiceChecks\":[{"
+                                 "\"NodeChecks\":[],\"ServiceChecks\":[{"
                                  "\"ID\":\"service:web\",\"Namespace\":\"\"}]"));
     does("/v1/agent/check/warn/service:web", "");
     ck_assert(is_locked());
@@ -114,12 +115,86 @@ START_TEST(check_has_as_many_sessions_as_one_entry_ends)
 }
 END_TEST
 
+/* The entries that the leader writes for a member that has stopped responding. */
+static void member_fails(void)
+{
+    struct sm_command command = {.type = SM_COMMAND_NODE_SET,
+                                 .node = {.term = 3,
+                                          .name = bytes_of("node1"),
+                                          .status = SM_CHECK_CRITICAL,
+                                          .id = 7,
+                                          .address = bytes_of("127.0.0.1:8300")}};
+    struct sm_result result;
+    struct rk_buf bytes;
+
+    rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
+    for (int i = 0; i < 2; i++) {
+        rk_buf_reset(&bytes);
+        sm_command_encode(&command, &bytes);
+        const struct sm_place place = {.term = 3, .index = ++harness.index};
+        ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&bytes), &result), RK_OK);
+        sm_result_done(&result);
+        command.type = SM_COMMAND_NODE_CLEAR;
+    }
+    rk_buf_done(&bytes);
+}
+
+static const struct {
+    const char *peer;
+    const char *forwarded_for;
+    const char *body;
+    bool survives;
+} callers[] = {
+    {"192.0.2.1", NULL, "{\"TTL\":\"15s\"}", true},
+    {"192.0.2.1", NULL, "{\"TTL\":\"15s\",\"Node\":\"\",\"Checks\":[\"serfHealth\"]}", true},
+    {"192.0.2.1", NULL, "{\"TTL\":\"15s\",\"NodeChecks\":[\"serfHealth\"]}", true},
+    {"192.0.2.1", NULL, OF_WEB, true},
+    {"192.0.2.1", NULL, "{\"Checks\":[\"serfHealth\",\"service:web\"]}", true},
+    {"127.0.0.1", "192.0.2.1", "{\"TTL\":\"15s\"}", true},
+    {"192.0.2.1", NULL, "{}", false},
+    {"192.0.2.1", NULL, "{\"TTL\":\"0s\"}", false},
+    {"192.0.2.1", NULL, "{\"TTL\":\"15s\",\"Node\":\"node1\"}", false},
+    {"127.0.0.1", NULL, "{\"TTL\":\"15s\"}", false},
+    {"192.0.2.7", NULL, "{\"TTL\":\"15s\"}", false}, /* the member's own address */
+};
+
+START_TEST(session_of_a_remote_caller_survives_the_member)
+{
+    const struct http_field forwarded = {.name = "X-Forwarded-For",
+                                         .value = callers[_i].forwarded_for};
+
+    (void)snprintf(harness.node.members[0].client_address, RK_ADDRESS_SIZE_MAX, "192.0.2.7:8500");
+    ck_assert(rk_networks_parse("127.0.0.1", &harness.options.trusted_proxies));
+    ck_assert(rk_ip_parse(callers[_i].peer, strlen(callers[_i].peer), harness.peer));
+    harness.headers = &forwarded;
+    harness.headers_count = forwarded.value != NULL;
+    lock_with(callers[_i].body);
+    ck_assert_ptr_nonnull(strstr(get("/v1/session/node/node1")->body, session));
+    member_fails();
+    ck_assert(is_locked() == callers[_i].survives);
+}
+END_TEST
+
+START_TEST(check_of_a_remote_caller_comes_before_the_members)
+{
+    does("/v1/agent/service/register?node=node1", WEB);
+    lock_with(OF_WEB);
+    does("/v1/agent/check/fail/service:web?node=node1", "");
+    ck_assert(is_locked());
+    does("/v1/agent/check/fail/service:web", "");
+    ended_in_the_last_entry();
+}
+END_TEST
+
 TEST_SUITE(api_session_ties)
 {
     tcase_add_checked_fixture(tcase, setup, harness_close);
     tcase_add_test(tcase, check_of_the_callers_host_ends_the_session_when_it_is_critical);
     tcase_add_test(tcase, check_that_is_removed_ends_the_session);
     tcase_add_test(tcase, check_of_the_sessions_node_comes_before_the_callers);
+    tcase_add_loop_test(tcase, session_of_a_remote_caller_survives_the_member, 0,
+                        sizeof(callers) / sizeof(callers[0]));
+    tcase_add_test(tcase, check_of_a_remote_caller_comes_before_the_members);
     tcase_add_test(tcase, transaction_may_use_a_session_that_it_ends);
     tcase_add_test(tcase, check_has_as_many_sessions_as_one_entry_ends);
 }
