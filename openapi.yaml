@@ -503,8 +503,11 @@ paths:
         nanoseconds, less than 1000 means seconds (default 15 s, at most 60 s); `Checks`, or
         `NodeChecks` (default `["serfHealth"]`, `[]` for none); `ServiceChecks`, `[{"ID": "service:web"}]`.
 
+        A session that is created from another machine without `Node`, and that has a TTL or another check, does not
+        depend on the member that takes the request: `serfHealth` is removed from its checks. Its node is still that member.
+
         Checks are looked up on the session's node, which may be any node of the catalog, then on the caller's
-        host. The entry that makes one of them critical, or removes it, ends the session. A session has at most 16
+        host; from another machine without `Node`, in the opposite order. The entry that makes one of them critical, or removes it, ends the session. A session has at most 16
         checks, and a check of the registry at most 256 sessions.
 
         It ends when it is destroyed, or when it was not renewed for **two** TTLs, in cluster time: no
@@ -1158,7 +1161,8 @@ paths:
         name; `ID` (default the name), `Address`, `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`,
         `EnableTagOverride`, `Kind`, `SocketPath`. `Check`, or several `Checks`: `Name`, `CheckID` (default the
         name), `Status` (default `critical`), `Notes`, `Output`, `ServiceID` (without one it is the node's),
-        `Definition`. All of it or nothing is registered; what is there already is replaced.
+        `Definition`. All of it or nothing is registered; what is there already is replaced. A new instance
+        displaces the failed instances at its address and port that the caller may deregister.
 
         Checks are not run: each keeps the status that it was registered with.
 
@@ -2356,7 +2360,8 @@ paths:
         `Address` (default the host's), `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`, `EnableTagOverride`,
         `Kind`, `SocketPath`; `Check`, or several `Checks`, called `service:ID` or `service:ID:1` and so on unless
         they have a `CheckID`. What the host has under this ID is replaced. Its checks stay, and those that are
-        registered again keep status and output, unless `replace-existing-checks` is given.
+        registered again keep status and output, unless `replace-existing-checks` is given. A new instance displaces the
+        failed instances at its address and port that the caller may deregister.
 
         `Connect.SidecarService` registers `ID-sidecar-proxy` too, of the kind `connect-proxy`, with an alias check; it is
         deregistered with the instance. It may have `Address`, `Port`, `Tags`, `Meta` and checks of its own. It is only
@@ -2420,6 +2425,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/service"
+        - $ref: "#/components/parameters/check-notes"
         - $ref: "#/components/parameters/node"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -2440,6 +2446,16 @@ paths:
           $ref: "#/components/responses/UnknownRegistration"
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          description: No check of the instance has the notes in `check-notes`; nothing was changed.
+          headers:
+            X-Raftkv-Outcome:
+              $ref: "#/components/headers/X-Raftkv-Outcome"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+              example: "Not deregistered: no check of the instance has these notes"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -4352,6 +4368,14 @@ components:
       name: note
       in: query
       description: What the check has to say.
+      schema:
+        type: string
+    check-notes:
+      name: check-notes
+      in: query
+      description: |
+        Deregister the instance only if one of its checks has exactly these `Notes` (1 to 4096 bytes). A client that
+        registers with unique notes cannot remove its replacement by mistake. Needs feature level 5.
       schema:
         type: string
     format:

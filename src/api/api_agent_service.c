@@ -15,7 +15,6 @@
 #include "api/read_options.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/log.h"
 
 enum { BODY_SIZE_MAX = 512 * 1024, HASH_TEXT_SIZE = 17 };
 
@@ -71,31 +70,12 @@ static enum api_action service_register_begin(struct api_call *call, const struc
     return action;
 }
 
-/* Two machines behind one address would take one another's instances out. */
-static void say_replaced(const struct sm_result *result)
-{
-    enum { NODE, ID, FROM, TO, COUNT };
-    const char *texts[COUNT] = {NULL};
-    size_t at = 0;
-
-    for (int i = 0; i < COUNT && at < result->body.size; i++) {
-        const char *text = (const char *)result->body.data + at;
-        at += strnlen(text, result->body.size - at) + 1;
-        texts[i] = at <= result->body.size ? text : NULL;
-    }
-    if (texts[TO] != NULL) {
-        rk_log(RK_LOG_WARN, "registry", "address_replaced", RK_TEXT("node", texts[NODE]),
-               RK_TEXT("service", texts[ID]), RK_TEXT("from", texts[FROM]),
-               RK_TEXT("to", texts[TO]), RK_END);
-    }
-}
-
 void agent_registered_finish(struct api_call *call, const struct sm_result *result,
                              struct http_response *response)
 {
     (void)call;
     if (result->accepted) {
-        say_replaced(result);
+        registration_log(result);
         http_response_header_u64(response, "X-Consul-Index", result->index);
     } else {
         registration_refused(result, response);
@@ -130,12 +110,23 @@ static enum api_action service_deregister_begin(struct api_call *call, const str
         agent_service_unknown(call, response);
         return API_RESPOND;
     }
-    const struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
-                                       .deregister = {.kind = REGISTRY_SERVICE,
-                                                      .must_exist = true,
-                                                      .node = host_name(&host),
-                                                      .id = request_key(call)}};
-    return propose(call, &command, sizeof(host.name) + request_key(call).size);
+    struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
+                                 .deregister = {.kind = REGISTRY_SERVICE,
+                                                .must_exist = true,
+                                                .node = host_name(&host),
+                                                .id = request_key(call)}};
+    const char *notes = call->parameters.check_notes;
+    const size_t notes_size = notes != NULL ? strlen(notes) : 0;
+    if (notes != NULL) {
+        if (notes_size == 0 || notes_size > REGISTRY_TEXT_SIZE_MAX) {
+            return answer_text(response, 400,
+                               "Invalid value for ?check-notes: must have 1 to 4096 bytes");
+        }
+        command.type = SM_COMMAND_DEREGISTER_IF;
+        command.deregister.notes =
+            (struct rk_bytes){.data = (const uint8_t *)notes, .size = (uint32_t)notes_size};
+    }
+    return propose(call, &command, sizeof(host.name) + request_key(call).size + notes_size);
 }
 
 void agent_service_finish(struct api_call *call, const struct sm_result *result,
@@ -143,6 +134,8 @@ void agent_service_finish(struct api_call *call, const struct sm_result *result,
 {
     if (result->reason == SM_SERVICE_UNKNOWN) {
         agent_service_unknown(call, response);
+    } else if (result->reason == SM_STALE_INDEX) {
+        answer_text(response, 409, "Not deregistered: no check of the instance has these notes");
     } else {
         agent_registered_finish(call, result, response);
     }
@@ -263,7 +256,7 @@ const struct api_route agent_service_routes[] = {
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service ID",
-     .parameters = PARAMETERS_WRITE,
+     .parameters = PARAMETERS_WRITE | PARAMETER(check_notes),
      .begin = service_deregister_begin,
      .finish_write = agent_service_finish},
     {.method = HTTP_GET,

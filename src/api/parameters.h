@@ -76,6 +76,7 @@
     ROW(reason, "reason", TEXT)                                     \
     ROW(for_ns, "for", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))    \
     ROW(note, "note", TEXT)                                         \
+    ROW(check_notes, "check-notes", TEXT)                           \
     ROW(format, "format", TEXT)                                     \
     ROW(replace_existing_checks, "replace-existing-checks", SWITCH) \
     ROW(insecure_peers, "insecure-peers", SWITCH)                   \

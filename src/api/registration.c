@@ -6,6 +6,7 @@
 #include "api/host.h"
 #include "api/propose.h"
 #include "base/assert.h"
+#include "base/log.h"
 #include "registry/check.h"
 
 enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512 };
@@ -320,12 +321,48 @@ enum api_action registration_propose(struct api_call *call, const struct registr
     if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
         return answer_text(registration->response, 413, "Request body too large");
     }
+    if (registration->service_id.size > 0) {
+        command.type = SM_COMMAND_REGISTER_DISPLACING;
+    }
     command.registration.node = rk_buf_bytes(&registration->node);
     command.registration.node_record = rk_buf_bytes(&registration->node_record);
     command.registration.service_id = rk_buf_bytes(&registration->service_id);
     command.registration.service_record = rk_buf_bytes(&registration->service_record);
     command.registration.checks = rk_buf_bytes(&registration->checks);
     return propose(call, &command, size);
+}
+
+/* Takes a NUL-terminated string off the front. Returns NULL at the end. */
+static const char *string_take(struct rk_bytes *rest)
+{
+    const uint8_t *begin = rest->data;
+    const uint8_t *end = rest->size > 0 ? memchr(begin, 0, rest->size) : NULL;
+
+    if (end == NULL) {
+        return NULL;
+    }
+    rest->size -= (uint32_t)(end + 1 - begin);
+    rest->data = end + 1;
+    return (const char *)begin;
+}
+
+void registration_log(const struct sm_result *result)
+{
+    struct rk_bytes rest = rk_buf_bytes(&result->body);
+    const char *node = string_take(&rest);
+    const char *id = string_take(&rest);
+    const char *from = string_take(&rest);
+    const char *to = string_take(&rest);
+
+    /* Two machines behind one address would take one another's instances out. */
+    if (to != NULL && *to != '\0') {
+        rk_log(RK_LOG_WARN, "registry", "address_replaced", RK_TEXT("node", node),
+               RK_TEXT("service", id), RK_TEXT("from", from), RK_TEXT("to", to), RK_END);
+    }
+    while ((node = string_take(&rest)) != NULL && (id = string_take(&rest)) != NULL) {
+        rk_log(RK_LOG_INFO, "registry", "instance_displaced", RK_TEXT("node", node),
+               RK_TEXT("service", id), RK_END);
+    }
 }
 
 static void service_unknown(const struct sm_result *result, struct http_response *response)

@@ -57,6 +57,8 @@ void registration_add_check(struct registration *registration, struct rk_bytes i
 /* Proposes it, with the options of `options`, or refuses what is too large. */
 enum api_action registration_propose(struct api_call *call, const struct registration *registration,
                                      const struct registry_registration *options);
+/* Logs the instances that an accepted registration has replaced or displaced. */
+void registration_log(const struct sm_result *result);
 /* The state machine refused it. */
 void registration_refused(const struct sm_result *result, struct http_response *response);
 

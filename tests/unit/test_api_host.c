@@ -129,6 +129,19 @@ START_TEST(case_80_81_service_that_is_not_there)
 END_TEST
 
 /* Cases 59, 121: IDs with slashes and hashes. */
+START_TEST(conditional_deregistration_needs_the_notes_of_a_check)
+{
+    does("/v1/agent/service/register",
+         "{\"Name\":\"a\",\"Check\":{\"TTL\":\"1h\",\"Notes\":\"new\"}}");
+    expect("PUT", "/v1/agent/service/deregister/a?check-notes=old", "", 409,
+           "Not deregistered: no check of the instance has these notes");
+    expect("PUT", "/v1/agent/service/deregister/a?check-notes=", "", 400,
+           "Invalid value for ?check-notes: must have 1 to 4096 bytes");
+    does("/v1/agent/service/deregister/a?check-notes=new", "");
+    ck_assert_uint_eq(put("/v1/agent/service/deregister/a?check-notes=new", "")->status, 404);
+}
+END_TEST
+
 START_TEST(id_is_the_whole_rest_of_the_path)
 {
     does(REGISTER, "{\"name\":\"a\",\"id\":\"app#127.0.0.1#3000\"}");
@@ -482,6 +495,7 @@ TEST_SUITE(api_host)
     tcase_add_test(tcase, case_75_to_77_what_is_wrong_with_a_registration);
     tcase_add_test(tcase, case_79_checks_stay_until_they_are_replaced);
     tcase_add_test(tcase, case_80_81_service_that_is_not_there);
+    tcase_add_test(tcase, conditional_deregistration_needs_the_notes_of_a_check);
     tcase_add_test(tcase, id_is_the_whole_rest_of_the_path);
     tcase_add_test(tcase, name_that_begins_with_a_slash_is_another);
     tcase_add_test(tcase, case_124_125_checks_are_numbered_where_there_are_several);
