@@ -9,6 +9,8 @@ enum {
     FIRST_HEARTBEAT_MS = 100, /* a command that fails at once should never pass */
     TAKEOVER_MS = 5000,       /* by then a command has found out that its port is taken */
     RETRY_MS = 300,
+    RELEASE_POLL_MS = 200,   /* while waiting to take over */
+    REPLACED_POLL_MS = 1000, /* the replacement may stop first */
 };
 
 struct running {
@@ -16,6 +18,7 @@ struct running {
     struct instance instance;
     bool is_move_refused; /* that was reported */
     uint64_t due_ms;      /* of the next heartbeat */
+    uint64_t takeover_ms; /* until then the instance is left to its owner; 0: it is not */
     bool is_failing;      /* that was said */
     bool is_denied;       /* and was a refusal of token or certificate */
 };
@@ -59,10 +62,29 @@ static void address_follow(struct running *running)
     }
 }
 
+static void replacement_report(const struct running *running)
+{
+    fprintf(running->child.cli->err, "raftkv: service run: %s %s\n", running->instance.id,
+            running->instance.is_replaced
+                ? "was taken over by another run; the command keeps running"
+                : "was left by the other run, and is taken back");
+}
+
+static bool is_waiting_to_take_over(struct running *running)
+{
+    if (rk_boottime_ms() >= running->takeover_ms || instance_is_released(&running->instance)) {
+        running->takeover_ms = 0;
+        return false;
+    }
+    running->due_ms = rk_boottime_ms() + RELEASE_POLL_MS;
+    return true;
+}
+
 /* An outage is said when it begins and when it is over. A request that was interrupted is none. */
 static void heartbeat(struct running *running)
 {
     const uint64_t sent_ms = rk_boottime_ms();
+    const bool was_replaced = running->instance.is_replaced;
     const bool is_taken = instance_heartbeat(&running->instance);
     const bool is_news =
         !running->is_failing || (running->instance.answer.is_denied && !running->is_denied);
@@ -70,7 +92,12 @@ static void heartbeat(struct running *running)
     running->due_ms = is_taken ? sent_ms + running->instance.ttl_ms / HEARTBEATS_IN_TTL
                                : rk_boottime_ms() + RETRY_MS;
     loss_say(running);
-    if (is_taken && running->is_failing) {
+    if (running->instance.is_replaced != was_replaced) {
+        replacement_report(running);
+    }
+    if (running->instance.is_replaced) {
+        running->due_ms = rk_boottime_ms() + REPLACED_POLL_MS;
+    } else if (is_taken && running->is_failing) {
         fprintf(running->child.cli->err,
                 "raftkv: service run: %s is registered, and heartbeats arrive\n",
                 running->instance.id);
@@ -78,7 +105,7 @@ static void heartbeat(struct running *running)
     } else if (!is_taken && is_news && client_rest(running->child.interrupts, 0)) {
         failure_say(running, "service run: a heartbeat failed, trying on");
     }
-    if (is_taken) {
+    if (is_taken && !running->instance.is_replaced) {
         address_follow(running);
     }
 }
@@ -92,19 +119,21 @@ static void heartbeats_send(struct running *running)
         const uint64_t now_ms = rk_boottime_ms();
         if (client_rest(child->interrupts,
                         running->due_ms > now_ms ? running->due_ms - now_ms : 0)) {
-            heartbeat(running);
+            if (!is_waiting_to_take_over(running)) {
+                heartbeat(running);
+            }
         } else if (child_signal_take(child) && child->stop_signal == 0) {
             child_signal_pass(child);
         }
     }
 }
 
-static int command_run(struct running *running, uint64_t first_heartbeat_ms)
+static int command_run(struct running *running)
 {
     if (!child_start(&running->child)) {
         return CLI_REFUSED;
     }
-    running->due_ms = rk_boottime_ms() + first_heartbeat_ms;
+    running->due_ms = rk_boottime_ms() + FIRST_HEARTBEAT_MS;
     heartbeats_send(running);
     if (running->child.stop_signal != 0) { /* nobody is sent to a server that shuts down */
         (void)instance_deregister(&running->instance);
@@ -128,21 +157,24 @@ static int register_and_run(struct running *running)
     if (!is_registered) {
         failure_say(running, "service run: not registered yet, trying on");
     }
-    return command_run(running, FIRST_HEARTBEAT_MS);
+    return command_run(running);
 }
 
 /* The instance is that of another run, which may live or have just been killed. To refuse would hold up a
- * restart, so it is left alone until the first heartbeat, which registers it. */
+ * restart, so it is left to that run until it stops or TAKEOVER_MS have passed. */
 static int run_and_take_over(struct running *running)
 {
+    instance_announce(&running->instance);
     if (child_signal_take(&running->child)) {
         return child_signal_status(&running->child);
     }
-    fprintf(running->child.cli->err,
-            "raftkv: service run: %s is registered and passing already; it is taken over if the "
-            "command still runs in %d s (--id makes another instance)\n",
-            running->instance.id, TAKEOVER_MS / 1000);
-    return command_run(running, TAKEOVER_MS);
+    fprintf(
+        running->child.cli->err,
+        "raftkv: service run: %s is registered and passing already; it is taken over if the "
+        "command still runs in %d s, or when the other run stops (--id makes another instance)\n",
+        running->instance.id, TAKEOVER_MS / 1000);
+    running->takeover_ms = rk_boottime_ms() + TAKEOVER_MS;
+    return command_run(running);
 }
 
 static enum cli_exit service_run(struct running *running)

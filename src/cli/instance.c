@@ -1,9 +1,11 @@
 #include "cli/instance.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/json_write.h"
 #include "cli/registration.h"
 #include "cli/reply.h"
 
@@ -15,8 +17,22 @@ enum {
     ANSWER_MAX_MS = 3000,
     DEREGISTER_MS = 3000,
     RETRY_MS = 200,
+    HANDOVER_MS = 2000, /* only a successor that was killed takes this long */
+    HANDOVER_POLL_MS = 50,
     STATUS_OK = 200,
     STATUS_NOT_FOUND = 404,
+    STATUS_CONFLICT = 409,
+    STATUS_FAILED = 500,
+};
+
+enum owner { OWNER_UNKNOWN, OWNER_NONE, OWNER_SELF, OWNER_OTHER };
+
+/* The instance's checks, as the cluster has them. */
+struct observation {
+    enum owner owner;
+    bool is_passing;
+    bool has_expired;
+    bool has_successor;
 };
 
 /* The port is in the id, so that two on one host are two instances. False: it is too long. */
@@ -28,6 +44,9 @@ static bool ids_make(struct instance *instance, const struct args *args)
 
     (void)snprintf(instance->heartbeat_id, sizeof(instance->heartbeat_id), "service:%s:heartbeat",
                    instance->id);
+    (void)snprintf(instance->successor_id, sizeof(instance->successor_id), "service:%s:successor",
+                   instance->id);
+    (void)snprintf(instance->notes, sizeof(instance->notes), "run-%016" PRIx64, rk_random_u64());
     return size < INSTANCE_NAME_SIZE;
 }
 
@@ -61,6 +80,7 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
     const struct registration registration = {.what = "service run",
                                               .id = instance->id,
                                               .heartbeat_id = instance->heartbeat_id,
+                                              .notes = instance->notes,
                                               .ttl_ms = instance->ttl_ms};
     return registration_write(cli, args, &registration, &instance->body);
 }
@@ -114,18 +134,70 @@ static bool put_empty(struct instance *instance, const char *path, const char *i
     return ask(instance, "PUT", &url, (struct rk_bytes){.size = 0});
 }
 
-bool instance_is_alive(struct instance *instance)
+static struct observation observe(struct instance *instance)
 {
-    struct rk_buf url;
+    struct observation seen = {.owner = OWNER_UNKNOWN};
+    char notes[sizeof(instance->notes)];
     char status[16];
+    struct rk_buf url;
 
     url_begin(instance, "/v1/agent/checks", "", &url);
+    if (strchr(instance->id, '`') == NULL) { /* a filter cannot quote it */
+        rk_buf_append_text(&url, "&filter=ServiceID%3D%3D%60");
+        client_append_key(&url, instance->id);
+        rk_buf_append_text(&url, "%60");
+    }
     (void)ask(instance, "GET", &url, (struct rk_bytes){.size = 0});
     json_t *checks = reply_parse(&instance->answer);
-    reply_take_text(json_object_get(checks, instance->heartbeat_id), "Status", status,
-                    sizeof(status));
+    const json_t *heartbeat = json_object_get(checks, instance->heartbeat_id);
+    if (heartbeat != NULL) {
+        reply_take_text(heartbeat, "Notes", notes, sizeof(notes));
+        reply_take_text(heartbeat, "Status", status, sizeof(status));
+        seen.owner = strcmp(notes, instance->notes) == 0 ? OWNER_SELF : OWNER_OTHER;
+        seen.is_passing = strcmp(status, "passing") == 0;
+        /* Before its first heartbeat a check is critical too, but has no output. */
+        seen.has_expired = strcmp(status, "critical") == 0 &&
+                           json_string_length(json_object_get(heartbeat, "Output")) > 0;
+        seen.has_successor = json_object_get(checks, instance->successor_id) != NULL;
+    } else if (checks != NULL) {
+        seen.owner = OWNER_NONE;
+    }
     json_decref(checks);
-    return strcmp(status, "passing") == 0;
+    return seen;
+}
+
+bool instance_is_alive(struct instance *instance)
+{
+    return observe(instance).is_passing;
+}
+
+/* The check must never expire: if this run is killed, it stays on an instance that is healthy. */
+void instance_announce(struct instance *instance)
+{
+    struct rk_json json;
+    struct rk_buf body;
+    struct rk_buf url;
+
+    rk_buf_init(&body, REGISTRATION_SIZE_MAX);
+    rk_json_init(&json, &body, false);
+    rk_json_object_begin(&json);
+    rk_json_member_text(&json, "ID", instance->successor_id);
+    rk_json_member_text(&json, "Name", "raftkv service run: waiting to take over");
+    rk_json_member_text(&json, "ServiceID", instance->id);
+    rk_json_member_text(&json, "TTL", "87600h");
+    rk_json_member_text(&json, "Status", "passing");
+    rk_json_object_end(&json);
+    url_begin(instance, "/v1/agent/check/register", "", &url);
+    instance->is_announced = ask(instance, "PUT", &url, rk_buf_bytes(&body));
+    rk_buf_done(&body);
+}
+
+bool instance_is_released(struct instance *instance)
+{
+    const struct observation seen = observe(instance);
+
+    return seen.owner != OWNER_UNKNOWN &&
+           (!seen.is_passing || (instance->is_announced && !seen.has_successor));
 }
 
 /* Frees `url`. */
@@ -155,6 +227,10 @@ bool instance_register(struct instance *instance)
     url_begin(instance, REGISTRATION_PATH, "", &url);
     rk_buf_append_text(&url, REGISTRATION_QUERY);
     instance->is_registered = registration_send(instance, &url);
+    if (instance->is_registered) {
+        instance->has_owned = true;
+        instance->is_announced = false; /* the registration has removed the successor check */
+    }
     if (instance->is_registered ||
         (client_may_pass(answer) && answer->outcome != CLIENT_OUTCOME_NOT_DONE)) {
         instance->may_be_registered = true;
@@ -172,20 +248,91 @@ static bool pass(struct instance *instance)
     return has_passed;
 }
 
+/* Returns false if the owner is unknown. A run whose heartbeats have stopped owns nothing: it was killed, or its
+ * registration came from a backup. */
+static bool owner_update(struct instance *instance)
+{
+    const struct observation seen = observe(instance);
+
+    if (seen.owner == OWNER_UNKNOWN) {
+        return false;
+    }
+    instance->is_replaced = seen.owner == OWNER_OTHER && !seen.has_expired;
+    if (seen.owner == OWNER_OTHER) {
+        instance->is_registered = false;
+    }
+    return true;
+}
+
 bool instance_heartbeat(struct instance *instance)
 {
+    /* If the owner is unknown, a heartbeat is harmless, but a registration could overwrite a successor's. */
+    const bool may_register =
+        !instance->has_owned || owner_update(instance) || !client_may_pass(&instance->answer);
+
+    if (instance->is_replaced) {
+        return may_register;
+    }
     if (instance->is_registered && pass(instance)) {
         return true;
     }
-    return !instance->is_registered && instance_register(instance) && pass(instance);
+    return !instance->is_registered && may_register && instance_register(instance) &&
+           pass(instance);
+}
+
+static void successor_check_remove(struct instance *instance)
+{
+    (void)put_empty(instance, "/v1/agent/check/deregister/", instance->successor_id);
+}
+
+/* Returns the last observation. */
+static struct observation hand_over(struct instance *instance)
+{
+    struct observation seen = {.owner = OWNER_SELF};
+
+    successor_check_remove(instance);
+    const uint64_t until_ms = rk_boottime_ms() + HANDOVER_MS;
+    while (seen.owner == OWNER_SELF && rk_boottime_ms() < until_ms &&
+           client_rest(instance->interrupts, HANDOVER_POLL_MS)) {
+        seen = observe(instance);
+    }
+    return seen;
+}
+
+/* The condition closes the race with a successor that registers after the observation. Older servers ignore it,
+ * and a cluster rejects it while some members are too old. */
+static bool deregister_own(struct instance *instance)
+{
+    const struct client_response *answer = &instance->answer;
+    struct observation seen = observe(instance);
+    struct rk_buf url;
+
+    if (seen.owner == OWNER_SELF && seen.has_successor) {
+        seen = hand_over(instance);
+    }
+    if (seen.owner == OWNER_OTHER || (seen.owner == OWNER_UNKNOWN && client_may_pass(answer))) {
+        return seen.owner == OWNER_OTHER;
+    }
+    url_begin(instance, DEREGISTRATION_PATH, instance->id, &url);
+    rk_buf_append_text(&url, "&check-notes=");
+    rk_buf_append_text(&url, instance->notes);
+    (void)ask(instance, "PUT", &url, (struct rk_bytes){.size = 0});
+    if (seen.owner == OWNER_SELF && answer->status == STATUS_FAILED && !client_may_pass(answer)) {
+        (void)put_empty(instance, DEREGISTRATION_PATH, instance->id);
+    }
+    return answer->status == STATUS_OK || answer->status == STATUS_NOT_FOUND ||
+           answer->status == STATUS_CONFLICT;
 }
 
 bool instance_deregister(struct instance *instance)
 {
     const uint64_t until_ms = rk_boottime_ms() + DEREGISTER_MS;
 
-    while (instance->may_be_registered && !put_empty(instance, DEREGISTRATION_PATH, instance->id) &&
-           instance->answer.status != STATUS_NOT_FOUND) {
+    if (instance->is_announced) {
+        instance->is_announced = false;
+        successor_check_remove(instance);
+    }
+    while (instance->may_be_registered && !deregister_own(instance)) {
         if (!client_may_pass(&instance->answer) || rk_boottime_ms() >= until_ms ||
             !client_rest(instance->interrupts, RETRY_MS)) {
             return false;

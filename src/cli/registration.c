@@ -60,6 +60,7 @@ static void heartbeat_write(struct rk_json *json, const struct registration *reg
     rk_json_object_begin(json);
     rk_json_member_text(json, "CheckID", registration->heartbeat_id);
     rk_json_member_text(json, "Name", "raftkv service run");
+    rk_json_member_text(json, "Notes", registration->notes);
     health_check_time_write(json, "TTL", registration->ttl_ms);
     rk_json_member_text(json, "DeregisterCriticalServiceAfter", "1m");
     rk_json_object_end(json);

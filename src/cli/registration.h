@@ -18,6 +18,7 @@ struct registration {
     const char *what;         /* the command, for messages */
     const char *id;           /* NULL: the service's name */
     const char *heartbeat_id; /* of a TTL check; NULL: it has none */
+    const char *notes;        /* of that check */
     uint64_t ttl_ms;
 };
 
