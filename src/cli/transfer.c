@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "cli/advice.h"
 #include "cli/lookup.h"
+#include "cli/transfer_tls.h"
 
 enum {
     CONNECT_MS = 5000,
@@ -148,14 +149,9 @@ static void credentials_set(struct transfer *transfer)
         (void)snprintf(header, sizeof(header), "X-Consul-Token: %s", credentials->token);
         transfer->headers = curl_slist_append(transfer->headers, header);
     }
-    if (credentials->ca != NULL) { /* and not the system's beside it */
-        curl_easy_setopt(transfer->easy, CURLOPT_CAINFO, credentials->ca);
-        curl_easy_setopt(transfer->easy, CURLOPT_CAPATH, NULL);
+    if (strcmp(nodes_scheme(transfer->response->node), "https://") == 0) {
+        transfer_tls_set(transfer->easy, credentials);
     }
-    curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT, credentials->cert);
-    curl_easy_setopt(transfer->easy, CURLOPT_SSLKEY, credentials->key);
-    curl_easy_setopt(transfer->easy, CURLOPT_KEYPASSWD, ""); /* else each connection prompts */
-    curl_easy_setopt(transfer->easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 }
 
 void transfer_begin(struct transfer *transfer, const struct client_request *request,

@@ -1,0 +1,97 @@
+/* transfer_tls.c -- see transfer_tls.h. */
+#include "cli/transfer_tls.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "tls/pem.h"
+
+/* The canonical form of a file, kept so that an unchanged bundle is not parsed for every request. */
+struct pem_file {
+    bool (*parse)(gnutls_datum_t *text);
+    CURLoption path_option;
+    CURLoption blob_option;
+    gnutls_datum_t original;
+    gnutls_datum_t canonical; /* empty: the parser rejected it */
+};
+
+/* GnuTLS skips OpenSSL's own format, and would drop such a CA from a mixed bundle. */
+static bool parse_certs(gnutls_datum_t *text)
+{
+    struct tls_certs certs = {.at = NULL};
+    const bool is_parsed = strstr((const char *)text->data, "BEGIN TRUSTED") == NULL &&
+                           tls_pem_parse_certs(text, &certs);
+
+    tls_certs_done(&certs);
+    return is_parsed;
+}
+
+static bool parse_key(gnutls_datum_t *text)
+{
+    gnutls_x509_privkey_t key = tls_pem_parse_key(text);
+
+    if (key == NULL) {
+        return false;
+    }
+    gnutls_x509_privkey_deinit(key);
+    return true;
+}
+
+static bool refresh(struct pem_file *file, const char *path)
+{
+    struct stat status;
+    gnutls_datum_t text = {.data = NULL};
+
+    /* A pipe is not even opened: its writer would see the reader leave. */
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
+        tls_pem_read_file(path, &text) != NULL || text.size == 0) {
+        tls_pem_free(&text);
+        return false;
+    }
+    if (text.size != file->original.size ||
+        memcmp(text.data, file->original.data, text.size) != 0) {
+        tls_pem_free(&file->original);
+        tls_pem_free(&file->canonical);
+        file->original = tls_pem_copy(text.data, text.size);
+        file->canonical = tls_pem_copy(text.data, text.size);
+        if (!file->parse(&file->canonical)) {
+            tls_pem_free(&file->canonical);
+        }
+    }
+    tls_pem_free(&text);
+    return file->canonical.size > 0;
+}
+
+/* A file that cannot be converted is left to libcurl, which reads it or reports what is wrong with it. */
+static void file_set(CURL *easy, struct pem_file *file, const char *path)
+{
+    bool is_converted = refresh(file, path);
+
+    if (is_converted) {
+        struct curl_blob blob = {
+            .data = file->canonical.data, .len = file->canonical.size, .flags = CURL_BLOB_COPY};
+        is_converted = curl_easy_setopt(easy, file->blob_option, &blob) == CURLE_OK;
+    }
+    curl_easy_setopt(easy, file->path_option, is_converted ? NULL : path);
+}
+
+void transfer_tls_set(CURL *easy, const struct credentials *credentials)
+{
+    static struct pem_file ca = {
+        .parse = parse_certs, .path_option = CURLOPT_CAINFO, .blob_option = CURLOPT_CAINFO_BLOB};
+    static struct pem_file cert = {
+        .parse = parse_certs, .path_option = CURLOPT_SSLCERT, .blob_option = CURLOPT_SSLCERT_BLOB};
+    static struct pem_file key = {
+        .parse = parse_key, .path_option = CURLOPT_SSLKEY, .blob_option = CURLOPT_SSLKEY_BLOB};
+
+    if (credentials->ca != NULL) { /* and not the system's beside it */
+        file_set(easy, &ca, credentials->ca);
+        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
+    if (credentials->cert != NULL) {
+        file_set(easy, &cert, credentials->cert);
+        file_set(easy, &key, credentials->key != NULL ? credentials->key : credentials->cert);
+    }
+    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); /* else each connection prompts */
+    curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+}
