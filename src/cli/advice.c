@@ -21,7 +21,7 @@ static const struct {
 } denials[] = {
     {CURLE_PEER_FAILED_VERIFICATION, "expired",
      "the node's certificate has expired: check this host's clock, or renew it with `raftkv tls "
-     "cert` and send the node SIGHUP"},
+     "renew` and send the node SIGHUP"},
     {CURLE_PEER_FAILED_VERIFICATION, "not yet valid",
      "the node's certificate is not valid yet: check this host's clock"},
     {CURLE_PEER_FAILED_VERIFICATION, "subject name",

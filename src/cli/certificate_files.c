@@ -2,6 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -39,10 +41,9 @@ bool certificate_files_are_free(const struct cli *cli, const struct certificate_
     return is_free(cli, files->crt) && is_free(cli, files->key);
 }
 
-static bool create(const struct cli *cli, const char *path, mode_t mode, const struct rk_buf *pem)
+/* Closes `fd`, and removes the file unless all was written. */
+static bool fill(const struct cli *cli, int fd, const char *path, const struct rk_buf *pem)
 {
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-
     if (fd < 0) {
         return is_fine(cli, path, strerror(errno));
     }
@@ -57,15 +58,21 @@ static bool create(const struct cli *cli, const char *path, mode_t mode, const s
     return is_written;
 }
 
+static bool create(const struct cli *cli, const char *path, mode_t mode, const struct rk_buf *pem)
+{
+    return fill(cli, open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode), path, pem);
+}
+
 bool certificate_files_write(const struct cli *cli, const struct certificate_files *files,
-                             const struct certificate *certificate)
+                             const struct certificate *certificate, const struct certificate_ca *ca)
 {
     struct rk_buf crt;
     struct rk_buf key;
 
     rk_buf_init(&crt, CERTIFICATE_PEM_SIZE_MAX);
     rk_buf_init(&key, CERTIFICATE_PEM_SIZE_MAX);
-    const bool has_key = is_fine(cli, files->crt, certificate_export(certificate, &crt, &key)) &&
+    const bool has_key = is_fine(cli, files->crt, certificate_export(certificate, ca, &crt)) &&
+                         is_fine(cli, files->key, certificate_export_key(certificate, &key)) &&
                          create(cli, files->key, 0600, &key);
     const bool has_both = has_key && create(cli, files->crt, 0644, &crt);
     if (has_key && !has_both) {
@@ -74,6 +81,62 @@ bool certificate_files_write(const struct cli *cli, const struct certificate_fil
     rk_buf_done(&crt);
     rk_buf_done(&key);
     return has_both;
+}
+
+bool certificate_files_renew(const struct cli *cli, const struct certificate_files *files,
+                             uint64_t days, const struct certificate_ca *ca,
+                             struct certificate *ret)
+{
+    gnutls_datum_t old;
+
+    *ret = (struct certificate){.crt = NULL};
+    const bool is_made =
+        is_fine(cli, files->crt, tls_pem_read_file(files->crt, &old)) &&
+        is_fine(cli, files->crt,
+                certificate_renew((struct rk_bytes){old.data, old.size}, days, ca, ret));
+    tls_pem_free(&old);
+    return is_made;
+}
+
+/* The owner matters when root renews a file that only the daemon's user may read. Others cannot give a file
+ * away, which is no reason to fail. */
+static bool replace(const struct cli *cli, const char *path, const struct rk_buf *pem)
+{
+    char temporary[CERTIFICATE_PATH_SIZE];
+    struct stat old;
+
+    if (stat(path, &old) != 0) {
+        return is_fine(cli, path, strerror(errno));
+    }
+    (void)snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
+    if (!fill(cli, mkostemp(temporary, O_CLOEXEC), temporary, pem)) {
+        return false;
+    }
+    const bool is_replaced =
+        ((chown(temporary, old.st_uid, old.st_gid) == 0 || errno == EPERM) &&
+         chmod(temporary, old.st_mode & ACCESSPERMS) == 0 && rename(temporary, path) == 0) ||
+        is_fine(cli, path, strerror(errno));
+    if (!is_replaced) {
+        (void)unlink(temporary);
+    }
+    return is_replaced;
+}
+
+bool certificate_files_replace(const struct cli *cli, const struct certificate_files *files,
+                               const struct certificate *certificate,
+                               const struct certificate_ca *ca)
+{
+    char path[PATH_MAX];
+    struct rk_buf pem;
+
+    if (realpath(files->crt, path) == NULL) {
+        return is_fine(cli, files->crt, strerror(errno));
+    }
+    rk_buf_init(&pem, CERTIFICATE_PEM_SIZE_MAX);
+    const bool is_replaced = is_fine(cli, files->crt, certificate_export(certificate, ca, &pem)) &&
+                             replace(cli, path, &pem);
+    rk_buf_done(&pem);
+    return is_replaced;
 }
 
 static bool ca_read(const struct cli *cli, const char *path, struct rk_buf *pem)
@@ -85,13 +148,13 @@ static bool ca_read(const struct cli *cli, const char *path, struct rk_buf *pem)
     return input_read(cli, "tls", path, pem) == RK_OK;
 }
 
-bool certificate_files_read_ca(const struct cli *cli, const char *dir, struct certificate *ret)
+bool certificate_files_read_ca(const struct cli *cli, const char *dir, struct certificate_ca *ret)
 {
     struct certificate_files files;
     struct rk_buf crt;
     struct rk_buf key;
 
-    *ret = (struct certificate){.crt = NULL};
+    *ret = (struct certificate_ca){.crt = NULL};
     certificate_files_name(dir, "ca", &files);
     rk_buf_init(&crt, CERTIFICATE_PEM_SIZE_MAX);
     rk_buf_init(&key, CERTIFICATE_PEM_SIZE_MAX);

@@ -1,4 +1,4 @@
-/* certificate_files.h -- NAME.pem and NAME-key.pem in a directory. Nothing is ever overwritten.
+/* certificate_files.h -- NAME.pem and NAME-key.pem in a directory. Only renewal replaces a file.
  *
  * What returns false has said why on cli->err.
  * Thread: the main one.
@@ -24,9 +24,19 @@ bool certificate_files_are_free(const struct cli *cli, const struct certificate_
 
 /* Writes both or neither; only its owner may read the key. */
 bool certificate_files_write(const struct cli *cli, const struct certificate_files *files,
-                             const struct certificate *certificate);
+                             const struct certificate *certificate,
+                             const struct certificate_ca *ca);
 
-/* Reads ca.pem and ca-key.pem. certificate_done() frees *ret, also after a failure. */
-bool certificate_files_read_ca(const struct cli *cli, const char *dir, struct certificate *ret);
+/* Makes the successor of the certificate in files->crt. certificate_done() frees *ret, also after a failure. */
+bool certificate_files_renew(const struct cli *cli, const struct certificate_files *files,
+                             uint64_t days, const struct certificate_ca *ca,
+                             struct certificate *ret);
+/* Replaces files->crt atomically, or the file that it links to, and keeps its mode and owner. */
+bool certificate_files_replace(const struct cli *cli, const struct certificate_files *files,
+                               const struct certificate *certificate,
+                               const struct certificate_ca *ca);
+
+/* Reads ca.pem and ca-key.pem. certificate_ca_done() frees *ret, also after a failure. */
+bool certificate_files_read_ca(const struct cli *cli, const char *dir, struct certificate_ca *ret);
 
 #endif

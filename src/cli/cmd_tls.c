@@ -1,4 +1,4 @@
-/* raftkv tls init, raftkv tls cert: a CA of the cluster's own, and what it signs. No node is asked. */
+/* raftkv tls init, cert and renew: a CA of the cluster's own, and what it signs. No node is asked. */
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -6,7 +6,7 @@
 
 #include "cli/certificate_files.h"
 
-enum { CA_DAYS = 3650, CERT_DAYS = 730, NAME_SIZE_MAX = 64 /* of a common name */ };
+enum { CA_DAYS = 3650, CERT_DAYS = 730, DATE_SIZE = 32, NAME_SIZE_MAX = 64 /* of a common name */ };
 
 /* NAME[=HOST,...], taken apart. */
 struct order {
@@ -15,27 +15,33 @@ struct order {
     struct certificate_files files;
 };
 
+static const char *expiry_text(const struct certificate *made, char ret[DATE_SIZE])
+{
+    const time_t end = gnutls_x509_crt_get_expiration_time(made->crt);
+    struct tm parts;
+
+    (void)strftime(ret, DATE_SIZE, "%Y-%m-%d", gmtime_r(&end, &parts));
+    return ret;
+}
+
 static void made_tell(const struct cli *cli, const struct order *order,
                       const struct certificate *made)
 {
     static const char *const kinds[] = {[CERTIFICATE_CA] = "a CA",
                                         [CERTIFICATE_NODE] = "a node",
                                         [CERTIFICATE_CLIENT] = "a client"};
-    const time_t end = gnutls_x509_crt_get_expiration_time(made->crt);
-    struct tm parts;
-    char date[32];
+    char date[DATE_SIZE];
 
-    (void)strftime(date, sizeof(date), "%Y-%m-%d", gmtime_r(&end, &parts));
     fprintf(cli->out, "%s, %s: %s, valid until %s\n", order->files.crt, order->files.key,
-            kinds[order->request.kind], date);
+            kinds[order->request.kind], expiry_text(made, date));
 }
 
 static enum cli_exit issue(const struct cli *cli, const struct order *order,
-                           const struct certificate *ca)
+                           const struct certificate_ca *ca)
 {
     struct certificate made;
     const char *fault = certificate_make(&order->request, ca, &made);
-    const bool is_written = fault == NULL && certificate_files_write(cli, &order->files, &made);
+    const bool is_written = fault == NULL && certificate_files_write(cli, &order->files, &made, ca);
 
     if (is_written) {
         made_tell(cli, order, &made);
@@ -99,7 +105,7 @@ static const char *order_parse(const struct args *args, const char *word, struct
 
 /* `ca` NULL: only checks them. */
 static enum cli_exit orders_run(const struct cli *cli, const struct args *args,
-                                const struct certificate *ca)
+                                const struct certificate_ca *ca)
 {
     for (uint32_t i = 2; i < args->words_count; i++) {
         struct order order;
@@ -119,13 +125,45 @@ static enum cli_exit orders_run(const struct cli *cli, const struct args *args,
 /* All names are checked first, so that the line can be run again once a mistake in it is mended. */
 enum cli_exit cmd_tls_cert(struct cli *cli, const struct args *args)
 {
-    struct certificate ca;
+    struct certificate_ca ca;
     enum cli_exit result = orders_run(cli, args, NULL);
 
     if (result == CLI_DONE) {
         result = certificate_files_read_ca(cli, args->dir, &ca) ? orders_run(cli, args, &ca)
                                                                 : CLI_REFUSED;
-        certificate_done(&ca);
+        certificate_ca_done(&ca);
     }
     return result;
+}
+
+/* `replaces` false: only checks that each certificate can be renewed. */
+static bool renew_all(const struct cli *cli, const struct args *args,
+                      const struct certificate_ca *ca, bool replaces)
+{
+    const uint64_t days = args->days > 0 ? args->days : CERT_DAYS;
+    bool is_done = true;
+
+    for (uint32_t i = 2; is_done && i < args->words_count; i++) {
+        struct certificate_files files;
+        struct certificate made;
+        char date[DATE_SIZE];
+        certificate_files_name(args->dir, args->words[i], &files);
+        is_done = certificate_files_renew(cli, &files, days, ca, &made) &&
+                  (!replaces || certificate_files_replace(cli, &files, &made, ca));
+        if (is_done && replaces) {
+            fprintf(cli->out, "%s: renewed, valid until %s\n", files.crt, expiry_text(&made, date));
+        }
+        certificate_done(&made);
+    }
+    return is_done;
+}
+
+enum cli_exit cmd_tls_renew(struct cli *cli, const struct args *args)
+{
+    struct certificate_ca ca;
+    const bool is_done = certificate_files_read_ca(cli, args->dir, &ca) &&
+                         renew_all(cli, args, &ca, false) && renew_all(cli, args, &ca, true);
+
+    certificate_ca_done(&ca);
+    return is_done ? CLI_DONE : CLI_REFUSED;
 }

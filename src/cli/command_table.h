@@ -135,6 +135,9 @@
       "make NAME.pem and NAME-key.pem for each node or client, signed by the CA")                  \
     X("tls", "init", 0, 0, ARGS_OFFLINE | ARGS_DIR | ARGS_DAYS, cmd_tls_init,                      \
       "[--dir DIR] [--days N]", "make a CA for a cluster: ca.pem and ca-key.pem")                  \
+    X("tls", "renew", 1, ARGS_WORDS_MAX, ARGS_OFFLINE | ARGS_DIR | ARGS_DAYS, cmd_tls_renew,       \
+      "NAME... [--dir DIR] [--days N]",                                                            \
+      "replace NAME.pem with a new certificate for the same names and key")                        \
     X("top", NULL, 0, 0, 0, cmd_top, "",                                                           \
       "show what is wrong, the members and their rates, live; q quits")                            \
     X("txn", NULL, 1, 1, 0, cmd_txn, "FILE | -",                                                   \

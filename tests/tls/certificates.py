@@ -5,11 +5,13 @@ import json
 import os
 import re
 import ssl
+import subprocess
+import textwrap
 import threading
 import time
 from pathlib import Path
 
-from harness import (FILES, HOST, Node, command, connect, context, members, pair, run, same, says,
+from harness import (FILES, HOST, PATIENCE, RAFTKV, Node, command, connect, context, members, pair, run, same, says,
                      wait_for)
 
 CA = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"]
@@ -190,6 +192,54 @@ def peer_connections_do_not_parse_the_cas_again():
         assert "peer_handshake_failed" not in node.log()
 
 
+FORMS = {"indented": lambda text: textwrap.indent(text, "    "),
+         "windows": lambda text: "\ufeff" + text.replace("\n", "\r\n"),
+         "one-line": lambda text: text.replace("\n", " "),
+         "old-label": lambda text: text.replace(" CERTIFICATE", " X509 CERTIFICATE")}
+
+
+def command_reads_the_pem_forms_of_the_daemon():
+    with Node(client_tls="require", client_certs="require", **FILES) as node:
+        for form, convert in FORMS.items():
+            os.mkdir(form)
+            for name in ("ca", "ca-key", "n1", "n1-key", "alice", "alice-key"):
+                Path(f"{form}/{name}.pem").write_text(convert(Path(f"old/{name}.pem").read_text()), "utf-8")
+            node.configure(**pair(f"{form}/n1"), tls_ca=f"{form}/ca.pem")
+            words = [RAFTKV, "reload", "--addr", f"{HOST}:{node.port}", "--ca", f"{form}/ca.pem", "--cert"]
+            command(*words, f"{form}/alice.pem", "--key", f"{form}/alice-key.pem")
+            command(*words, join(f"{form}/both.pem", f"{form}/alice-key", f"{form}/alice"))
+            command(RAFTKV, "tls", "cert", "--dir", form, "n2")
+            command(RAFTKV, "tls", "renew", "--dir", form, "n1")
+
+
+def describe(name, *options):
+    return subprocess.run(["openssl", "x509", "-noout", "-in", name, *options], capture_output=True, check=True,
+                          timeout=PATIENCE).stdout
+
+
+def intermediate_issues_and_renews_with_the_chain():
+    os.mkdir("sub")
+    issue("top", CA, days=30)
+    command(*"openssl genrsa -out big-key.pem".split())
+    issue("rsa", CA, key="big")
+    issue("upper", CA, "top")
+    issue("sub/ca", CA, "upper", subject="lower")
+    issue("sub/n2", [f"{LEAF[0]},URI:spiffe://a/b,email:a@b.example", "extendedKeyUsage=serverAuth,clientAuth"],
+          "rsa", days=1, subject="n2/O=Example+OU=a,b")
+    join("sub/ca.pem", "top", "sub/ca", "upper")
+    command(RAFTKV, "tls", "cert", "--dir", "sub", "n1")
+    kept = ("-subject", "-pubkey", "-ext", "subjectAltName,extendedKeyUsage")
+    before = describe("sub/n2.pem", *kept)
+    command(RAFTKV, "tls", "renew", "--dir", "sub", "n2")
+    same(describe("sub/n2.pem", *kept), before)
+    for name in ("sub/n1", "sub/n2"):
+        same(Path(f"{name}.pem").read_text().count("BEGIN"), 3)
+        same(describe(f"{name}.pem", "-enddate"), describe("top.pem", "-enddate"))
+        with Node(client_tls="require", peer_tls="require", tls_ca="top.pem", **pair(name)) as node:
+            same(node.ask(context(ca="top.pem"), "/healthz")[0], 200)
+
+
 run(expiry_is_the_earliest_in_the_chain, credentials_that_fail_a_handshake_are_refused, wrong_settings_are_named,
     client_port_has_its_own_certificate, checks_use_their_ca_and_certificate,
-    peer_connections_do_not_parse_the_cas_again)
+    peer_connections_do_not_parse_the_cas_again, command_reads_the_pem_forms_of_the_daemon,
+    intermediate_issues_and_renews_with_the_chain)

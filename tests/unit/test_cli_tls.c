@@ -125,10 +125,48 @@ START_TEST(one_bad_name_makes_no_certificate_at_all)
 }
 END_TEST
 
+START_TEST(renewal_keeps_names_and_mode)
+{
+    struct stat file;
+
+    ca_make();
+    ck_assert_int_eq(RUN("tls", "cert", "n1=a.example", "--days", "1", "--dir", dir), CLI_DONE);
+    ck_assert_int_eq(RUN("tls", "cert", "me", "--client", "--dir", dir), CLI_DONE);
+    ck_assert_int_eq(chmod(path_of("n1.pem"), 0640), 0);
+    ck_assert_int_eq(unlink(path_of("n1-key.pem")), 0);
+    ck_assert_int_eq(symlink("n1.pem", path_of("link.pem")), 0);
+    ck_assert_int_eq(RUN("tls", "renew", "link", "me", "--dir", dir), CLI_DONE);
+    ck_assert_int_eq(end_of("n1.pem"), end_of("ca.pem"));
+    ck_assert(is_for("n1.pem", "a.example") && is_for("n1.pem", "server.raftkv"));
+    ck_assert(!is_for("me.pem", "server.raftkv"));
+    ck_assert_int_eq(stat(path_of("n1.pem"), &file), 0);
+    ck_assert_int_eq(file.st_mode & 0777, 0640);
+    ca_remove();
+}
+END_TEST
+
+START_TEST(one_bad_name_renews_no_certificate_at_all)
+{
+    static const char *const bad[][2] = {
+        {"n2", "No such file"}, {"ca", "a CA's certificate"}, {"n1-key", "holds a private key"}};
+
+    ca_make();
+    ck_assert_int_eq(RUN("tls", "cert", "n1", "--days", "1", "--dir", dir), CLI_DONE);
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+        ck_assert_int_eq(RUN("tls", "renew", "n1", bad[i][0], "--dir", dir), CLI_REFUSED);
+        ck_assert_contains(err_text, bad[i][1]);
+        ck_assert_int_lt(end_of("n1.pem"), end_of("ca.pem"));
+    }
+    ca_remove();
+}
+END_TEST
+
 void tls_tests_add(TCase *tcase)
 {
     tcase_add_test(tcase, node_has_the_role_and_its_hosts_and_a_client_neither);
     tcase_add_test(tcase, certificate_ends_after_its_days_or_with_its_ca);
     tcase_add_test(tcase, key_is_private_and_never_overwritten);
     tcase_add_test(tcase, one_bad_name_makes_no_certificate_at_all);
+    tcase_add_test(tcase, renewal_keeps_names_and_mode);
+    tcase_add_test(tcase, one_bad_name_renews_no_certificate_at_all);
 }
