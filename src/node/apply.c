@@ -157,6 +157,9 @@ static void publish(struct node_applier *applier, const struct node_context *con
         const uint64_t held = node_snapshot_oldest_version(node);
         const uint64_t oldest = root_oldest(around->board);
         applier->is_reclaim_due = sm_reclaim(sm, held < oldest ? held : oldest, RECLAIM_BUDGET);
+        if (held < oldest && sm_reclaim_unpinned(sm, oldest, RECLAIM_BUDGET)) {
+            applier->is_reclaim_due = true;
+        }
     }
 }
 

@@ -55,7 +55,7 @@ void taking_turn(struct taking *taking, const struct node_context *context,
         return;
     }
     struct snap_job *job = snap_job_new(SNAP_TAKE);
-    job->root = sm_publish(sm);
+    job->root = sm_publish_pinned(sm);
     job->info = (struct snap_info){
         .ref = {.id = node_applied_id(node)},
         .chain = node_applied_chain(node),

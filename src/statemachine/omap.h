@@ -62,12 +62,18 @@ struct omap_dropping {
     uint32_t next; /* entry to free next */
 };
 
+struct omap_retired {
+    struct omap_retired_chunk *first;
+    struct omap_retired_chunk *last;
+};
+
 /* Memory and version of any number of maps that are published together. */
 struct omap_heap {
     uint64_t version; /* being built; rises when the owner publishes */
     uint64_t memory;  /* bytes of nodes and items, retired ones included */
-    struct omap_retired_chunk *retired_first;
-    struct omap_retired_chunk *retired_last;
+    uint64_t pinned;  /* the version of a root that is held for long; 0: none */
+    struct omap_retired retired;
+    struct omap_retired unpinned; /* retired nodes that are newer than the pinned root */
     struct omap_dropping dropping[OMAP_DEPTH_MAX];
     uint32_t dropping_depth;
 };
@@ -84,6 +90,8 @@ void omap_heap_done(struct omap_heap *heap);
 /* Frees what was retired while a version <= `oldest_version` was built, that is: every root held
  * has at least that version. At most `budget` nodes and items. True: there is more to free. */
 bool omap_heap_reclaim(struct omap_heap *heap, uint64_t oldest_version, uint32_t budget);
+/* The same for the nodes that the pinned root cannot reach, so `oldest_version` may ignore it. */
+bool omap_heap_reclaim_unpinned(struct omap_heap *heap, uint64_t oldest_version, uint32_t budget);
 
 void omap_init(struct omap *map, struct omap_heap *heap);
 /* Empties the map; what was in it is retired. O(1). */

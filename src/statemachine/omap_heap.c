@@ -29,14 +29,14 @@ void omap_heap_done(struct omap_heap *heap)
         left = omap_heap_reclaim(heap, UINT64_MAX, UINT32_MAX);
     }
     RK_ASSERT(heap->memory == 0);
-    rk_heap_free(heap->retired_first);
-    heap->retired_first = NULL;
-    heap->retired_last = NULL;
+    rk_heap_free(heap->retired.first);
+    rk_heap_free(heap->unpinned.first);
+    heap->retired = heap->unpinned = (struct omap_retired){.first = NULL};
 }
 
-static struct omap_retired_chunk *retired_chunk_with_room(struct omap_heap *heap)
+static struct omap_retired_chunk *retired_chunk_with_room(struct omap_retired *queue)
 {
-    struct omap_retired_chunk *last = heap->retired_last;
+    struct omap_retired_chunk *last = queue->last;
     if (last != NULL && last->end < RETIRED_CHUNK_COUNT) {
         return last;
     }
@@ -45,11 +45,11 @@ static struct omap_retired_chunk *retired_chunk_with_room(struct omap_heap *heap
     chunk->first = 0;
     chunk->end = 0;
     if (last == NULL) {
-        heap->retired_first = chunk;
+        queue->first = chunk;
     } else {
         last->next = chunk;
     }
-    heap->retired_last = chunk;
+    queue->last = chunk;
     return chunk;
 }
 
@@ -58,7 +58,10 @@ void omap_retire(struct omap_heap *heap, enum omap_retired_kind kind, void *thin
     if (thing == NULL) {
         return;
     }
-    struct omap_retired_chunk *chunk = retired_chunk_with_room(heap);
+    const bool is_unpinned = kind == OMAP_RETIRED_NODE && heap->pinned > 0 &&
+                             ((const struct omap_node *)thing)->version > heap->pinned;
+    struct omap_retired_chunk *chunk =
+        retired_chunk_with_room(is_unpinned ? &heap->unpinned : &heap->retired);
     chunk->things[chunk->end] = thing;
     chunk->versions[chunk->end] = heap->version;
     chunk->kinds[chunk->end] = (uint8_t)kind;
@@ -67,9 +70,9 @@ void omap_retire(struct omap_heap *heap, enum omap_retired_kind kind, void *thin
 
 /* True: the queue begins with something that may go. Drops chunks that are used up, except the
  * last one, which is used again. */
-static bool retired_is_due(struct omap_heap *heap, uint64_t oldest_version)
+static bool retired_is_due(struct omap_retired *queue, uint64_t oldest_version)
 {
-    struct omap_retired_chunk *chunk = heap->retired_first;
+    struct omap_retired_chunk *chunk = queue->first;
     if (chunk == NULL) {
         return false;
     }
@@ -79,9 +82,9 @@ static bool retired_is_due(struct omap_heap *heap, uint64_t oldest_version)
         if (chunk->next == NULL) {
             return false;
         }
-        heap->retired_first = chunk->next;
+        queue->first = chunk->next;
         rk_heap_free(chunk);
-        chunk = heap->retired_first;
+        chunk = queue->first;
         RK_ASSERT(chunk->first < chunk->end);
     }
     return chunk->versions[chunk->first] <= oldest_version;
@@ -110,9 +113,9 @@ static void dropping_step(struct omap_heap *heap)
     }
 }
 
-static void retired_free_first(struct omap_heap *heap)
+static void retired_free_first(struct omap_heap *heap, struct omap_retired *queue)
 {
-    struct omap_retired_chunk *chunk = heap->retired_first;
+    struct omap_retired_chunk *chunk = queue->first;
     void *thing = chunk->things[chunk->first];
     const enum omap_retired_kind kind = (enum omap_retired_kind)chunk->kinds[chunk->first];
     chunk->first++;
@@ -130,11 +133,23 @@ bool omap_heap_reclaim(struct omap_heap *heap, uint64_t oldest_version, uint32_t
     for (uint32_t freed = 0; freed < budget; freed++) {
         if (heap->dropping_depth > 0) {
             dropping_step(heap);
-        } else if (retired_is_due(heap, oldest_version)) {
-            retired_free_first(heap);
+        } else if (retired_is_due(&heap->retired, oldest_version)) {
+            retired_free_first(heap, &heap->retired);
         } else {
-            return false;
+            return omap_heap_reclaim_unpinned(heap, oldest_version, budget - freed);
         }
     }
-    return heap->dropping_depth > 0 || retired_is_due(heap, oldest_version);
+    return heap->dropping_depth > 0 || retired_is_due(&heap->retired, oldest_version) ||
+           retired_is_due(&heap->unpinned, oldest_version);
+}
+
+bool omap_heap_reclaim_unpinned(struct omap_heap *heap, uint64_t oldest_version, uint32_t budget)
+{
+    for (; retired_is_due(&heap->unpinned, oldest_version); budget--) {
+        if (budget == 0) {
+            return true;
+        }
+        retired_free_first(heap, &heap->unpinned);
+    }
+    return false;
 }

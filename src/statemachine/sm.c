@@ -169,12 +169,31 @@ void sm_continue(struct sm *sm, uint64_t version)
     sm->is_changed = true;
 }
 
-bool sm_reclaim(struct sm *sm, uint64_t oldest_version, uint32_t budget)
+static uint64_t oldest_held(const struct sm *sm, uint64_t oldest_version)
 {
     const uint64_t published = sm->heap.version - 1;
-    const uint64_t oldest = oldest_version < published ? oldest_version : published;
+
+    return oldest_version < published ? oldest_version : published;
+}
+
+bool sm_reclaim(struct sm *sm, uint64_t oldest_version, uint32_t budget)
+{
+    const uint64_t oldest = oldest_held(sm, oldest_version);
     sm_history_reclaim(&sm->history, oldest);
     return omap_heap_reclaim(&sm->heap, oldest, budget);
+}
+
+struct sm_root sm_publish_pinned(struct sm *sm)
+{
+    const struct sm_root root = sm_publish(sm);
+
+    sm->heap.pinned = root.version;
+    return root;
+}
+
+bool sm_reclaim_unpinned(struct sm *sm, uint64_t oldest_version, uint32_t budget)
+{
+    return omap_heap_reclaim_unpinned(&sm->heap, oldest_held(sm, oldest_version), budget);
 }
 
 uint32_t sm_feature_level(const struct sm *sm)

@@ -85,6 +85,13 @@ void sm_continue(struct sm *sm, uint64_t version);
  * At most `budget` nodes and items a call. Returns true while more is left to free. */
 bool sm_reclaim(struct sm *sm, uint64_t oldest_version, uint32_t budget);
 
+/* Publishes a root that is held for long, as a snapshot's is. It replaces the root pinned before,
+ * which must have been released. */
+struct sm_root sm_publish_pinned(struct sm *sm);
+/* As sm_reclaim(), but `oldest_version` may ignore the pinned root. Frees only the tree nodes that
+ * are newer than it: each write copies kilobytes of them, which would otherwise pile up. */
+bool sm_reclaim_unpinned(struct sm *sm, uint64_t oldest_version, uint32_t budget);
+
 /* The cluster's level (feature.h), as far as applied. It never falls. */
 uint32_t sm_feature_level(const struct sm *sm);
 

@@ -226,6 +226,39 @@ START_TEST(idempotency_key_blocks_neither_a_deletion_nor_a_retry)
 }
 END_TEST
 
+static void overwrite_all(uint32_t value_size)
+{
+    char key[16];
+
+    for (uint32_t i = 0; i < MANY; i++) {
+        (void)snprintf(key, sizeof(key), "%u", i);
+        apply(put(key, value_size, 0));
+        quick_assert(!sm_reclaim_unpinned(sm, sm_publish(sm).version, UINT32_MAX));
+    }
+}
+
+/* Without sm_reclaim_unpinned(), each write would leave about 4 KiB until the snapshot ends. */
+START_TEST(pinned_root_keeps_its_own_nodes_and_no_newer_ones)
+{
+    overwrite_all(1);
+    ck_assert(!sm_reclaim(sm, UINT64_MAX, UINT32_MAX));
+    const struct sm_root pinned = sm_publish_pinned(sm);
+    const uint64_t before = sm_memory(sm);
+
+    overwrite_all(2);
+
+    ck_assert_uint_lt(sm_memory(sm) - before, MANY * 400);
+    uint32_t count = 0;
+    for (struct omap_place at = omap_first_after(pinned.kv, (struct omap_cut){.side = OMAP_BEFORE});
+         at.item != NULL; at = omap_next(pinned.kv, at)) {
+        struct omap_entry entry;
+        omap_item_read(at.item, &entry);
+        count += entry.value.size == 1;
+    }
+    ck_assert_uint_eq(count, MANY);
+}
+END_TEST
+
 TEST_SUITE(sm_size)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -237,4 +270,5 @@ TEST_SUITE(sm_size)
     tcase_add_test(tcase, repeated_registration_adds_nothing);
     tcase_add_test(tcase, transaction_adds_what_its_operations_add);
     tcase_add_test(tcase, idempotency_key_blocks_neither_a_deletion_nor_a_retry);
+    tcase_add_test(tcase, pinned_root_keeps_its_own_nodes_and_no_newer_ones);
 }
