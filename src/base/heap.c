@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "base/assert.h"
 #include "base/log.h"
@@ -15,11 +16,20 @@ enum {
     MAPPED_SIZE = 4 << 20, /* what is larger is the system's own business */
 };
 
+/* glibc maps 128 MiB for a moment to create or extend a secondary arena. If RLIMIT_AS prevents
+ * that, it maps a whole page for each allocation, however small. */
+static bool is_address_space_scarce(void)
+{
+    struct rlimit limit;
+
+    return getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur < UINT64_C(2) << 30;
+}
+
 /* By itself glibc maps each buffer of 128 KiB or more anew, and the system clears and enters it page by
  * page: of a value of 500 KB, copied a few times on its way, that was three quarters of the cost. */
 void rk_heap_tune(void)
 {
-    (void)mallopt(M_ARENA_MAX, RK_HEAP_ARENAS);
+    (void)mallopt(M_ARENA_MAX, is_address_space_scarce() ? 1 : RK_HEAP_ARENAS);
     (void)mallopt(M_TOP_PAD, TOP_KEPT);
     (void)mallopt(M_TRIM_THRESHOLD, TOP_TRIMMED);
     (void)mallopt(M_MMAP_THRESHOLD, MAPPED_SIZE);
