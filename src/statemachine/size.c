@@ -7,6 +7,8 @@
 enum {
     /* Every table but that of the keys has indexes, of about its own size. */
     INDEXED = 2,
+    /* A registered instance is in several indexes. */
+    REGISTERED = 3,
     /* A release also sets the value. A short one, such as a holder's name, must not block it. */
     RELEASE_VALUE_SIZE = 1024,
     /* The fingerprint and the result that are kept with an idempotency key. */
@@ -25,8 +27,9 @@ static uint64_t table_weight(uint8_t type)
     case SM_IMAGE_SESSIONS:
     case SM_IMAGE_TOKENS:
     case SM_IMAGE_TTLS:
-    case SM_IMAGE_REGISTRY:
         return INDEXED;
+    case SM_IMAGE_REGISTRY:
+        return REGISTERED;
     default:
         return 0;
     }
@@ -102,7 +105,7 @@ static uint64_t op_growth(const struct sm_root *root, const struct sm_kv_op *op)
                INDEXED * row_growth(root->locks, op->key, sizeof(op->session));
     }
     if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
-        return INDEXED * row_growth(root->registry.rows, op->key, op->value.size);
+        return REGISTERED * row_growth(root->registry.rows, op->key, op->value.size);
     }
     return 0;
 }
@@ -140,7 +143,7 @@ static uint64_t item_growth(const struct sm_root *root, enum registry_kind kind,
     struct registry_key key;
 
     registry_key_of(&key, kind, node, id);
-    return INDEXED * row_growth(root->registry.rows, registry_key_bytes(&key), record.size);
+    return REGISTERED * row_growth(root->registry.rows, registry_key_bytes(&key), record.size);
 }
 
 static uint64_t instance_growth(const struct sm_root *root, struct rk_bytes node,
