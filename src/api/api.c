@@ -288,6 +288,30 @@ static void access_init(struct api_access *access)
     rk_buf_init(&access->why, 2 * RK_TARGET_SIZE_MAX);
 }
 
+static enum api_action refresh(struct api_call *call)
+{
+    call->wants_refresh = true;
+    call->consistency = API_CONSISTENT;
+    call->topic.kind = SM_TOPIC_NONE;
+    return API_READ;
+}
+
+void api_refresh_before_forwarding(struct api_call *call)
+{
+    if (call->action != API_RESPOND && call->action != API_READ) {
+        call->action = refresh(call);
+    }
+}
+
+void api_authorize_late(struct api_call *call, struct api_access *access,
+                        const struct node_view *node)
+{
+    RK_ASSERT(call->access == NULL && call->action == API_READ);
+    call->access = access;
+    access_init(access);
+    (void)access_begin(call, node);
+}
+
 static enum api_action judged_action(struct api_call *call, enum api_action action,
                                      struct http_response *response)
 {
@@ -296,9 +320,7 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
         action == API_RESTORE || (action == API_ADMIN && call->request->method != HTTP_GET);
 
     if (call->wants_refresh || ((is_refused || is_final) && waits_for_refresh(call))) {
-        call->consistency = API_CONSISTENT;
-        call->topic.kind = SM_TOPIC_NONE;
-        return API_READ;
+        return refresh(call);
     }
     if (is_refused || action == API_RESPOND) {
         access_conclude(call->access, response);

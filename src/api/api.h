@@ -107,6 +107,14 @@ enum api_action api_begin_as(struct api_call *call, struct api_access *access,
                              const struct api_options *options, const struct http_request *request,
                              const struct node_view *node, struct http_response *response);
 
+/* After api_begin() on a node that cannot know yet whether ACLs are enforced: a request that would go to the
+ * leader becomes an API_READ with wants_refresh. */
+void api_refresh_before_forwarding(struct api_call *call);
+
+/* Authorizes a read that api_begin() admitted before ACLs were enforced. api_finish_read() reports a refusal. */
+void api_authorize_late(struct api_call *call, struct api_access *access,
+                        const struct node_view *node);
+
 /* Whether a read may be answered at this root; if not, api_finish_read() says why. Its rights are then
  * those of this root. */
 bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,

@@ -67,6 +67,10 @@ void node_view_refresh(struct node *node, struct node_view *view, uint64_t *vers
  * that its state is that of no moment in the cluster's life: it is not even stale. */
 bool node_has_caught_up(const struct node *node);
 
+/* Whether the snapshot or the log on disk showed at the start that ACL tokens are in use. This is known before
+ * the entries are applied, which takes a quorum. */
+bool node_started_with_tokens(const struct node *node);
+
 /* With default-read = lease: whether what was read from a root that has applied `last_applied` is
  * linearizable as it is; asked after the reading (lease.h). */
 bool node_lease_holds(const struct node *node, raft_index last_applied);

@@ -99,6 +99,9 @@ static enum rk_status on_entry(void *context, const struct raft_entry *entry)
     if (restoring->level_above > 0) {
         return RK_BEHIND;
     }
+    if (entry->type == RAFT_ENTRY_COMMAND && sm_command_shows_tokens(rk_frame_body(entry->frame))) {
+        restoring->node->status.started_with_tokens = true;
+    }
     if (entry->type == RAFT_ENTRY_CONFIG) {
         const enum rk_status status = note_config(restoring, entry);
         if (status != RK_OK) {
@@ -405,6 +408,7 @@ static void start_core(struct node *node, struct restoring *restoring, struct lo
     restored->base = store->bounds.base;
     restored->last = store->bounds.last;
     node->status.log_end_at_start = restored->last.index;
+    node->status.started_with_tokens |= sm_view(node->sm).acl_index > 0;
     restored->runs = restoring->runs;
     if (restoring->snapshot != NULL) {
         restored->snapshot = restoring->snapshot->ref.id;

@@ -45,6 +45,7 @@ struct node_status {
     struct node_numbers numbers;    /* any thread */
     struct node_lag lag;
     raft_index log_end_at_start; /* of what was on disk */
+    bool started_with_tokens;         /* any thread: it never changes after the start */
     uint64_t started_wall_ms;    /* Unix time, to show */
     bool is_stale;               /* the view is */
     raft_term led_term;          /* the last in which a leader was seen */

@@ -67,7 +67,7 @@ static void warn_of_open_door(struct node *node)
                                 "whoever reaches the peer port needs none"),
                RK_END);
     }
-    if (!node->context.options->acl) {
+    if (node->context.options->acl == OPTIONS_ACL_OFF) {
         rk_log(RK_LOG_ERROR, "acl", "not_enforced",
                RK_TEXT("cause", "the cluster has tokens, but this node has acl = off and lets "
                                 "everybody do everything"),

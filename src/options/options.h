@@ -36,6 +36,12 @@ enum {
     OPTIONS_MESSAGE_SIZE = 1024,                    /* holds every message whole */
 };
 
+enum options_acl {
+    OPTIONS_ACL_OFF,
+    OPTIONS_ACL_ON,
+    OPTIONS_ACL_AUTO, /* on if the cluster has tokens */
+};
+
 struct options_peer {
     char name[OPTIONS_NAME_SIZE];
     char address[OPTIONS_ADDRESS_SIZE];
@@ -88,7 +94,7 @@ struct options {
     enum rk_client_tls client_tls; /* the modes at the start: a reload may change those in force */
     enum rk_client_certs client_certs;
     enum rk_peer_tls peer_tls;
-    bool acl;
+    enum options_acl acl;
     bool acl_default_allow;
     char dns_token[OPTIONS_NAME_SIZE];      /* a secret; "": none */
     char dns_token_file[OPTIONS_PATH_SIZE]; /* "": none */

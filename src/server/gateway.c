@@ -116,6 +116,7 @@ static void finish_read_from(struct call *call, uint32_t slot, const struct sm_r
     struct root_board *board = loop->gateway->board;
     bool streams = false;
 
+    (void)gateway_acl_adopt(call, root);
     api_finish_read(&call->api, root, &loop->view, response, &streams);
     if (call->api.is_backup && slot != 0) {
         response->stream = gateway_backup_new(call, root);
@@ -181,13 +182,6 @@ static bool finish_read_at_once(struct call *call, struct http_response *respons
 
 /* -- the handler -- */
 
-static void say_default(const struct gateway_loop *loop, struct http_response *response)
-{
-    if (loop->denies_by_default) {
-        api_say_default_deny(response);
-    }
-}
-
 static void seal_refusal_denying(enum http_method method, struct http_response *response)
 {
     api_seal_refusal(method, response);
@@ -201,7 +195,7 @@ static void respond(struct call *call, struct http_exchange *exchange,
     if (call->loop->gateway->is_audited) {
         gateway_audit_end(call, response);
     }
-    say_default(call->loop, response);
+    gateway_acl_say_default(call->loop, response);
     http_exchange_respond(exchange, response);
 }
 
@@ -252,7 +246,7 @@ static void make_shared(struct call *call, struct http_exchange *exchange,
         respond(call, exchange, response);
         return;
     }
-    say_default(loop, response);
+    gateway_acl_say_default(loop, response);
     struct http_answer *made = http_answer_new(response, closes);
     shared_answer_keep(&loop->shared, rk_buf_bytes(&loop->identity), version, rk_monotonic_ms(),
                        made);
@@ -269,6 +263,7 @@ static void answer_wait(struct call *call, struct http_exchange *exchange)
     const uint64_t version = root->version;
     struct http_response response;
 
+    (void)gateway_acl_adopt(call, root);
     const bool is_allowed = api_is_still_allowed(&call->api, root, &loop->view);
     rk_buf_reset(&loop->identity);
     api_append_identity(&call->api, &loop->identity);
@@ -385,7 +380,7 @@ static void submit_wait_until(struct call *call, struct http_exchange *exchange,
     wait->topic = call->api.topic;
     wait->after = call->api.after;
     wait->until_ms = until_ms;
-    wait->token = call->access != NULL ? &call->access->token : NULL;
+    wait->token = call->api.access != NULL ? &call->access->token : NULL;
     wait->is_stale =
         call->api.consistency == API_STALE && node_has_caught_up(call->loop->gateway->node);
     submit(call, exchange, CLIENT_READ);
@@ -416,6 +411,7 @@ static bool wait_again(struct call *call, struct http_exchange *exchange)
     const uint64_t until_ms = call->request.wait.until_ms;
     const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
 
+    (void)gateway_acl_adopt(call, root);
     const bool waits = api_waits_again(&call->api, root, &loop->view);
     root_release(loop->gateway->board, loop->slots_first);
     if (waits) {
@@ -499,10 +495,7 @@ static void begin(struct call *call, struct http_exchange *exchange,
 
     call->request.exchange = exchange;
     call->request.server = http_exchange_server(exchange);
-    const enum api_action action =
-        loop->guard != NULL
-            ? gateway_acl_begin(call, request, view, &response)
-            : api_begin(&call->api, loop->gateway->api_options, request, view, &response);
+    const enum api_action action = gateway_acl_begin(call, request, view, &response);
     if (loop->gateway->is_audited) {
         gateway_audit_begin(call);
     }
@@ -588,7 +581,7 @@ static void on_health(void *context, const struct http_request *request,
         api_begin(&api, loop->gateway->api_options, request, view_for(loop, request), response);
     RK_ASSERT(action == API_RESPOND);
     rk_meter_answered(loop->meter, api.route, response->status);
-    say_default(loop, response);
+    gateway_acl_say_default(loop, response);
     api_end(&api);
 }
 
@@ -608,7 +601,8 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     for (uint32_t i = 0; i < gateway->loops_count; i++) {
         gateway->loops[i].gateway = gateway;
         gateway->loops[i].guard = gateway_guard_new(options);
-        gateway->loops[i].denies_by_default = options->acl && !options->acl_default_allow;
+        gateway->loops[i].denies_by_default =
+            options->acl == OPTIONS_ACL_ON && !options->acl_default_allow;
         gateway->loops[i].meter = rk_meter_of(node_meters(node), RK_METER_HTTP, i);
         gateway->loops[i].slots_first = i * GATEWAY_SLOTS_PER_LOOP;
         rk_prng_seed(&gateway->loops[i].prng, rk_random_u64());

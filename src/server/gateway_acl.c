@@ -1,4 +1,4 @@
-/* gateway_acl.c -- with acl = on: requests begin at a root, by which their token is judged. */
+/* gateway_acl.c -- decides whether ACLs are enforced, and gives requests the root at which they are authorized. */
 #include <gnutls/crypto.h>
 
 #include "api/access.h"
@@ -15,7 +15,7 @@ static void sha256(struct rk_bytes bytes, uint8_t digest[ACL_DIGEST_SIZE])
 
 struct api_guard *gateway_guard_new(const struct options *options)
 {
-    if (!options->acl) {
+    if (options->acl == OPTIONS_ACL_OFF) {
         return NULL;
     }
     struct api_guard *guard = rk_heap_zalloc(1, sizeof(*guard));
@@ -24,43 +24,86 @@ struct api_guard *gateway_guard_new(const struct options *options)
     return guard;
 }
 
-static enum api_action begin_at_root(struct gateway_loop *loop, struct api_call *api,
-                                     struct api_access *access, const struct http_request *request,
-                                     const struct node_view *view, struct http_response *response)
+/* `has_caught_up` is read before the root is acquired: the other order could pair an old root with a later
+ * "yes". */
+static bool enforces(const struct gateway *gateway, bool has_caught_up, const struct sm_root *root)
 {
-    const struct gateway *gateway = loop->gateway;
+    return gateway->options->acl == OPTIONS_ACL_ON || root->acl_index > 0 ||
+           (!has_caught_up && node_started_with_tokens(gateway->node));
+}
 
-    access->guard = loop->guard;
-    access->root = root_acquire(gateway->board, loop->slots_first);
-    const enum api_action action =
-        api_begin_as(api, access, gateway->api_options, request, view, response);
-    root_release(gateway->board, loop->slots_first);
-    access->root = NULL;
-    return action;
+static struct api_access *access_of(struct call *call, const struct sm_root *root)
+{
+    if (call->access == NULL) {
+        call->access = rk_heap_alloc(sizeof(*call->access));
+    }
+    call->access->guard = call->loop->guard;
+    call->access->root = root;
+    call->access->is_fresh = call->is_fresh;
+    return call->access;
+}
+
+static void note_enforced(struct gateway_loop *loop, bool is_enforced)
+{
+    loop->denies_by_default = is_enforced && !loop->guard->allows_by_default;
 }
 
 enum api_action gateway_acl_begin(struct call *call, const struct http_request *request,
                                   const struct node_view *view, struct http_response *response)
 {
-    if (call->access == NULL) {
-        call->access = rk_heap_alloc(sizeof(*call->access));
+    struct gateway_loop *loop = call->loop;
+    const struct gateway *gateway = loop->gateway;
+    const struct api_options *options = gateway->api_options;
+
+    if (loop->guard == NULL) {
+        return api_begin(&call->api, options, request, view, response);
     }
-    call->access->is_fresh = call->is_fresh;
-    return begin_at_root(call->loop, &call->api, call->access, request, view, response);
+    const bool has_caught_up = call->is_fresh || node_has_caught_up(gateway->node);
+    const struct sm_root *root = root_acquire(gateway->board, loop->slots_first);
+    const bool is_enforced = enforces(gateway, has_caught_up, root);
+    note_enforced(loop, is_enforced);
+    if (is_enforced) {
+        (void)api_begin_as(&call->api, access_of(call, root), options, request, view, response);
+        call->access->root = NULL;
+    } else {
+        (void)api_begin(&call->api, options, request, view, response);
+    }
+    root_release(gateway->board, loop->slots_first);
+    /* A new or wiped member knows nothing of the cluster's tokens yet, and the leader trusts what it forwards. */
+    if (!is_enforced && !has_caught_up) {
+        api_refresh_before_forwarding(&call->api);
+    }
+    return call->api.action;
+}
+
+bool gateway_acl_adopt(struct call *call, const struct sm_root *root)
+{
+    if (root->acl_index == 0 || call->api.access != NULL || call->loop->guard == NULL) {
+        return false;
+    }
+    note_enforced(call->loop, true);
+    api_authorize_late(&call->api, access_of(call, root), &call->loop->view);
+    call->access->root = NULL;
+    return true;
+}
+
+void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response)
+{
+    if (loop->denies_by_default) {
+        api_say_default_deny(response);
+    }
 }
 
 bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request)
 {
-    struct api_access access = {.is_fresh = true};
+    struct call call = {.loop = loop, .is_fresh = true};
     struct http_response response;
-    struct api_call api;
 
-    if (loop->guard == NULL) {
-        return false;
-    }
-    (void)begin_at_root(loop, &api, &access, request, &loop->view, &response);
-    const bool refuses = access.why.size > 0 || !access.token.exists;
+    (void)gateway_acl_begin(&call, request, &loop->view, &response);
+    const struct api_access *access = call.api.access;
+    const bool refuses = access != NULL && (access->why.size > 0 || !access->token.exists);
     http_response_done(&response);
-    api_end(&api);
+    api_end(&call.api);
+    rk_heap_free(call.access);
     return refuses;
 }

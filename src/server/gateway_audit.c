@@ -244,7 +244,7 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
     host_caller(&call->api, from);
     const char *outcome = outcome_of(call, response);
     struct rk_log_field fields[COMMON_COUNT + 5] = {
-        RK_TEXT("accessor", accessor_of(call->access, accessor)),
+        RK_TEXT("accessor", accessor_of(call->api.access, accessor)),
         RK_TEXT("from", from),
         RK_TEXT("method", route_method_name(call->api.route->method)),
         RK_TEXT("route", call->api.route->path),

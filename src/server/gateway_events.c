@@ -61,7 +61,10 @@ static bool render(struct event_stream *events)
     const struct sm_root *root = root_acquire(board, loop->slots_first);
 
     const char *why = http_exchange_refusal(events->call->request.exchange);
-    if (why == NULL && events->call->access != NULL) {
+    if (why == NULL && gateway_acl_adopt(events->call, root)) {
+        why = "ACLs are enforced from now on";
+    }
+    if (why == NULL && events->call->api.access != NULL) {
         why = why_not_allowed(events->call, root);
     }
     if (why != NULL) {
@@ -100,7 +103,7 @@ static void wait_for_more(struct event_stream *events)
     request->wait.is_stale = call->api.consistency == API_STALE;
     request->wait.is_confirmed = !request->wait.is_stale;
     request->wait.topic = api_events_topic(call->api.events, &request->wait.after);
-    request->wait.token = call->access != NULL ? &call->access->token : NULL;
+    request->wait.token = call->api.access != NULL ? &call->access->token : NULL;
     request->wait.until_ms =
         rk_monotonic_ms() + access_time_left_ms(call->api.access, KEEP_ALIVE_MS);
     call->completions_due++;

@@ -16,7 +16,7 @@ struct gateway_loop;
 struct call {
     struct client_request request; /* first: the completion is the call */
     struct api_call api;
-    struct api_access *access;      /* owned, and kept in the pool; NULL with acl = off */
+    struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
     struct rk_buf subjects;         /* for its audit lines: statemachine/subjects.h */
     bool is_fresh;                  /* it has begun again, after api.wants_refresh */
     struct client_request *give_up; /* submitted, too: the client went while it waited */
@@ -92,9 +92,14 @@ void gateway_audit_begin(struct call *call);
 void gateway_audit_end(struct call *call, const struct http_response *response);
 
 /* gateway_acl.c */
-/* api_begin_as() at the root of this moment. */
+/* api_begin_as() at the current root, or api_begin() if ACLs are not enforced. */
 enum api_action gateway_acl_begin(struct call *call, const struct http_request *request,
                                   const struct node_view *view, struct http_response *response);
+/* With acl = auto, authorizes a read that began before this node knew of tokens, if `root` has some. Returns
+ * whether it did. */
+bool gateway_acl_adopt(struct call *call, const struct sm_root *root);
+/* Sets X-Consul-Default-Acl-Policy in a finished response. */
+void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response);
 /* Whether a request of which only the head has come would be refused at the root of this moment. */
 bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request);
 

@@ -300,10 +300,12 @@ static bool is_loopback(const char *address)
            strncmp(address, "[::1]:", 6) == 0;
 }
 
-static void warn_exposed(const struct options *options)
+static void warn_exposed(const struct options *options, const struct node *node)
 {
+    const bool enforces_acls = options->acl == OPTIONS_ACL_ON ||
+                               (options->acl == OPTIONS_ACL_AUTO && node_started_with_tokens(node));
     const bool is_guarded = options->client_certs == RK_CLIENT_CERTS_REQUIRE ||
-                            (options->acl && !options->acl_default_allow);
+                            (enforces_acls && !options->acl_default_allow);
 
     if (!is_loopback(options->client_listen) && !is_guarded) {
         rk_log(RK_LOG_WARN, "node", "client_api_exposed",
@@ -483,7 +485,7 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
         (void)snprintf(message, message_size, "%s", life.message);
         return status;
     }
-    warn_exposed(options);
+    warn_exposed(options, life.node);
     warn_advertised(options);
     warn_leases(options);
     options_log_variables();

@@ -29,7 +29,9 @@ struct names {
     struct root_board *board;
     uint32_t slot;
     bool only_passing;
-    struct api_access *access;  /* owned, with its guard: that of dns-token; NULL with acl = off */
+    bool awaits_tokens;         /* acl = auto */
+    struct api_access *token;   /* owned, with its guard: that of dns-token; NULL with acl = off */
+    struct api_access *access;  /* `token`, or NULL if ACLs are not enforced at the held root */
     const struct sm_root *root; /* while it is held */
     struct catalog_node found;  /* lent until the next one */
     const struct options *options;
@@ -71,6 +73,7 @@ static bool hold(void *context)
     const bool has_caught_up = node_has_caught_up(names->node);
 
     names->root = root_acquire(names->board, names->slot);
+    names->access = names->awaits_tokens && names->root->acl_index == 0 ? NULL : names->token;
     return has_caught_up && (names->access == NULL || follow_token(names));
 }
 
@@ -324,7 +327,8 @@ struct names *names_new(const struct options *options, const struct node *node,
         .options = options,
         .board = board,
         .slot = slot,
-        .access = options->acl ? access_new(options) : NULL,
+        .awaits_tokens = options->acl == OPTIONS_ACL_AUTO,
+        .token = options->acl != OPTIONS_ACL_OFF ? access_new(options) : NULL,
         .only_passing = options->dns_only_passing,
     };
     return names;
@@ -332,9 +336,9 @@ struct names *names_new(const struct options *options, const struct node *node,
 
 void names_free(struct names *names)
 {
-    if (names != NULL && names->access != NULL) {
-        rk_heap_free(names->access->guard);
-        rk_heap_free(names->access);
+    if (names != NULL && names->token != NULL) {
+        rk_heap_free(names->token->guard);
+        rk_heap_free(names->token);
     }
     rk_heap_free(names);
 }

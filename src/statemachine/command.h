@@ -304,6 +304,9 @@ struct sm_command_acl {
     struct rk_bytes management; /* of a bootstrap: the record of global-management */
 };
 
+/* Whether the encoded command creates ACL tokens, by bootstrap or restore, or is sent in the name of one. */
+bool sm_command_shows_tokens(struct rk_bytes command);
+
 struct sm_command {
     enum sm_command_type type;
     union {

@@ -5,6 +5,7 @@
  */
 #include "registry/check.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/image.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 29 };
@@ -158,6 +159,27 @@ static void bootstrap_apply(struct sm *sm, const struct sm_place *place,
     acl_put(rows, place->index, &token);
     acl_mark(rows, place->index, ACL_BOOTSTRAPPED);
     note_change(sm, place->index);
+}
+
+bool sm_command_shows_tokens(struct rk_bytes command)
+{
+    const uint8_t type = command.size > 0 ? *command.data : 0;
+    struct sm_command decoded;
+    struct omap_entry row;
+
+    if (type != SM_COMMAND_RESTORE_RECORD) {
+        return type == SM_COMMAND_ACL_BOOTSTRAP || type == SM_COMMAND_GUARDED;
+    }
+    if (sm_command_decode(command, &decoded) != RK_OK ||
+        decoded.restore.record_type != SM_IMAGE_REGISTRY) {
+        return false;
+    }
+    while (sm_image_entry_next(&decoded.restore.body, &row) == RK_OK) {
+        if (row.key.size > 0 && *row.key.data == ACL_ROW) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void show(const struct sm_command *command, struct rk_json *json)

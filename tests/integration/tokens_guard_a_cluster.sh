@@ -32,6 +32,7 @@ ports_choose 4
 DNS=$PORT
 EXTRA[1]="--acl on --acl-default-policy deny --audit-log $WORK/audit --dns-listen 127.0.0.1:$((DNS + 1)) --dns-token $NAMES"
 EXTRA[2]="--acl on --acl-default-policy deny --audit-log /dev/full --dns-listen 127.0.0.1:$((DNS + 2))"
+EXTRA[3]="--acl off"
 cluster_start
 put 3 old 1
 curl -sf --noproxy '*' -o "$WORK/before" "$(url 3)/v1/snapshot" || fail "no backup"

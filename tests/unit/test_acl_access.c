@@ -82,6 +82,22 @@ START_TEST(only_a_fresh_root_lets_members_be_changed)
 }
 END_TEST
 
+START_TEST(node_that_knows_no_tokens_yet_forwards_nothing)
+{
+    static const struct http_request requests[] = {
+        {.method = HTTP_PUT, .method_name = "PUT", .target = "/v1/kv/a"},
+        {.method = HTTP_DELETE, .method_name = "DELETE", .target = "/v1/cluster/members/n2"},
+        {.method = HTTP_GET, .method_name = "GET", .target = "/v1/status/leader"},
+    };
+
+    end();
+    (void)api_begin(&call, &options, &requests[_i], &node, &response);
+    api_refresh_before_forwarding(&call);
+    ck_assert_int_eq(call.action, _i < 2 ? API_READ : API_RESPOND);
+    ck_assert(call.wants_refresh == (_i < 2));
+}
+END_TEST
+
 START_TEST(stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader)
 {
     bool streams = false;
@@ -115,6 +131,7 @@ TEST_SUITE(acl_access)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, only_a_fresh_root_refuses);
+    tcase_add_loop_test(tcase, node_that_knows_no_tokens_yet_forwards_nothing, 0, 3);
     tcase_add_test(tcase, only_a_fresh_root_lets_members_be_changed);
     tcase_add_test(tcase, stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader);
     tcase_add_test(tcase, rights_are_looked_up_again_in_a_state_that_took_over);
