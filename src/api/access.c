@@ -184,6 +184,11 @@ bool access_renew(struct api_call *call, const struct sm_root *root, const struc
     return token_is_alive(access) && route_allows(call, node);
 }
 
+bool access_is_too_stale(const struct api_call *call, const struct node_view *node)
+{
+    return access_is_out_of_date(call->access, node) && !call->route->is_rescue;
+}
+
 void access_conclude(const struct api_access *access, struct http_response *response)
 {
     if (access->why.size > 0) {

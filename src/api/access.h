@@ -93,6 +93,8 @@ static inline bool access_is_out_of_date(const struct api_access *access,
     return access != NULL && access->secret != NULL &&
            node->leader_contact_age_ms > API_STALE_MS_MAX;
 }
+/* The same, for a ?stale read. A backup is exempt: it is how the data of a cluster without a quorum is saved. */
+bool access_is_too_stale(const struct api_call *call, const struct node_view *node);
 /* Appends what is equal for callers who are shown the same at one root. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf);
 

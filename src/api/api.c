@@ -409,7 +409,7 @@ bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
 {
     return call->access == NULL ||
            (access_renew(call, root, node) &&
-            !(call->consistency == API_STALE && access_is_out_of_date(call->access, node)));
+            !(call->consistency == API_STALE && access_is_too_stale(call, node)));
 }
 
 void api_finish_read(struct api_call *call, const struct sm_root *root,

@@ -77,6 +77,7 @@ const struct api_route snapshot_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/snapshot",
      .needs = NEEDS(ACL, WRITE),
+     .is_rescue = true,
      .parameters = PARAMETERS_LOCAL | PARAMETERS_FRESHNESS,
      .finish_read = snapshot_get_finish},
     {.method = HTTP_PUT,

@@ -35,7 +35,7 @@ static enum api_consistency consistency_of(const struct api_parameters *given,
 void read_options_take(struct api_call *call, const struct node_view *node)
 {
     call->consistency = consistency_of(&call->parameters, node);
-    if (call->consistency == API_STALE && access_is_out_of_date(call->access, node)) {
+    if (call->consistency == API_STALE && access_is_too_stale(call, node)) {
         call->consistency = API_DEFAULT;
     }
 }

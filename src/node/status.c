@@ -201,14 +201,29 @@ static void copy_view(const struct shown *shown, struct node_view *view)
 
 /* -- a turn -- */
 
-static void store_numbers(struct node_numbers *numbers, const struct node_context *context,
+/* The core of a leader that has stepped down remembers only the leader before it. */
+static uint64_t leader_contact_ms(struct node_status *status, const struct node_context *context)
+{
+    const uint64_t contact_ms = context->view.leader_contact_ms;
+
+    if (context_is_leader(context)) {
+        const uint64_t quorum_ms = contact_ms < context->now_ms ? contact_ms : context->now_ms;
+        status->quorum_contact_ms = quorum_ms > 0 ? quorum_ms : status->quorum_contact_ms;
+        return contact_ms;
+    }
+    return contact_ms > status->quorum_contact_ms ? contact_ms : status->quorum_contact_ms;
+}
+
+static void store_numbers(struct node_status *status, const struct node_context *context,
                           const struct sm *sm)
 {
+    struct node_numbers *numbers = &status->numbers;
+
     atomic_store(&numbers->commit_index, context->view.commit_index);
     atomic_store(&numbers->last_applied, context->last_applied);
     atomic_store(&numbers->last_index, context->view.last.index);
     atomic_store(&numbers->durable_index, context->view.durable_index);
-    atomic_store(&numbers->leader_contact_ms, context->view.leader_contact_ms);
+    atomic_store(&numbers->leader_contact_ms, leader_contact_ms(status, context));
     atomic_store(&numbers->turned_at_ms, context->now_ms);
     atomic_store(&numbers->state_bytes, sm_memory(sm));
     atomic_store(&numbers->state_size, context->state_size);
@@ -230,7 +245,7 @@ void status_turn(struct node_status *status, const struct node_context *context,
     const bool is_progress_due =
         context_is_leader(context) && context->now_ms - status->copied_ms >= VIEW_INTERVAL_MS;
 
-    store_numbers(&status->numbers, context, sm);
+    store_numbers(status, context, sm);
     lag_turn(status, context, sm, differs > 0);
     if (!status->is_stale && !is_progress_due) {
         return;

@@ -45,10 +45,11 @@ struct node_status {
     struct node_numbers numbers;    /* any thread */
     struct node_lag lag;
     raft_index log_end_at_start; /* of what was on disk */
-    bool started_with_tokens;         /* any thread: it never changes after the start */
+    bool started_with_tokens;    /* any thread: it never changes after the start */
     uint64_t started_wall_ms;    /* Unix time, to show */
     bool is_stale;               /* the view is */
     raft_term led_term;          /* the last in which a leader was seen */
+    uint64_t quorum_contact_ms;  /* when a quorum last answered this node as leader; 0: never */
     uint64_t copied_ms;
     pthread_mutex_t lock;
     struct node_view view; /* under the lock */

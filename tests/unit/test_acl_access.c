@@ -113,6 +113,20 @@ START_TEST(stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader)
 }
 END_TEST
 
+START_TEST(stale_backup_needs_a_management_token_but_no_leader)
+{
+    bool streams = false;
+
+    node.leader_contact_age_ms = 3600000;
+    ck_assert_int_eq(begin(HTTP_GET, "/v1/snapshot?stale&token=" SECRET, false), API_READ);
+    ck_assert_int_eq(call.consistency, API_STALE);
+    api_finish_read(&call, &root, &node, &response, &streams);
+    ck_assert(call.is_backup);
+    ck_assert_int_eq(begin(HTTP_GET, "/v1/snapshot?stale", false), API_READ);
+    ck_assert(call.wants_refresh);
+}
+END_TEST
+
 /* As after a snapshot from the leader: what was remembered points into memory that is freed. */
 START_TEST(rights_are_looked_up_again_in_a_state_that_took_over)
 {
@@ -134,5 +148,6 @@ TEST_SUITE(acl_access)
     tcase_add_loop_test(tcase, node_that_knows_no_tokens_yet_forwards_nothing, 0, 3);
     tcase_add_test(tcase, only_a_fresh_root_lets_members_be_changed);
     tcase_add_test(tcase, stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader);
+    tcase_add_test(tcase, stale_backup_needs_a_management_token_but_no_leader);
     tcase_add_test(tcase, rights_are_looked_up_again_in_a_state_that_took_over);
 }

@@ -113,6 +113,20 @@ START_TEST(numbers_are_there_at_once_and_the_rest_when_it_has_changed)
 }
 END_TEST
 
+START_TEST(former_leader_remembers_when_a_quorum_last_answered)
+{
+    context.view.leader_contact_ms = 990;
+    (void)turn();
+    context.view = (struct raft_view){.role = RAFT_FOLLOWER, .leader_contact_ms = 5};
+    context.now_ms = 3000;
+    (void)turn();
+    ck_assert_uint_eq(status.numbers.leader_contact_ms, 990);
+    context.view.leader_contact_ms = 2990;
+    (void)turn();
+    ck_assert_uint_eq(status.numbers.leader_contact_ms, 2990);
+}
+END_TEST
+
 START_TEST(leader_shows_how_far_the_others_are_now_and_then)
 {
     (void)turn();
@@ -201,6 +215,7 @@ TEST_SUITE(status)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, numbers_are_there_at_once_and_the_rest_when_it_has_changed);
+    tcase_add_test(tcase, former_leader_remembers_when_a_quorum_last_answered);
     tcase_add_test(tcase, leader_shows_how_far_the_others_are_now_and_then);
     tcase_add_test(tcase, leader_shows_of_a_member_what_it_has_heard);
     tcase_add_test(tcase, leader_shows_how_a_new_member_is_filled);
