@@ -866,6 +866,41 @@ paths:
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/keep-tokens"
+      requestBody:
+        required: true
+        content:
+          application/x-gzip:
+            schema:
+              type: string
+              format: binary
+      responses:
+        "200":
+          description: Restored. The body is empty; `X-Consul-Index` is the index of all that is there.
+          headers:
+            X-Consul-Index:
+              $ref: "#/components/headers/X-Consul-Index"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/snapshot/restore:
+    put:
+      tags: [operator]
+      operationId: snapshotRestore
+      summary: Restore a backup, with options
+      description: |
+        Our own. The same as `PUT /v1/snapshot`. Send `keep-tokens` here: a version that does not know the
+        parameter ignores it on `/v1/snapshot`, but rejects this path and restores nothing.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/keep-tokens"
       requestBody:
         required: true
         content:
@@ -4316,6 +4351,14 @@ components:
       description: A policy's name.
       schema:
         type: string
+    keep-tokens:
+      name: keep-tokens
+      in: query
+      description: |
+        Our own. The cluster keeps its ACL tokens and policies; those of the backup are ignored. Needs feature
+        level 5 on every member.
+      schema:
+        type: boolean
     insecure-peers:
       name: insecure-peers
       in: query

@@ -18,13 +18,17 @@ static void snapshot_get_finish(struct api_call *call, const struct sm_root *roo
     call->is_backup = true;
 }
 
+static bool has_path(const char *target, const char *path)
+{
+    const size_t size = strlen(path);
+
+    return strncmp(target, path, size) == 0 && (target[size] == '\0' || target[size] == '?');
+}
+
 bool snapshot_takes_body(const struct http_request *request)
 {
-    static const char path[] = "/v1/snapshot";
-    const char *target = request->target;
-
-    return request->method == HTTP_PUT && strncmp(target, path, sizeof(path) - 1) == 0 &&
-           (target[sizeof(path) - 1] == '\0' || target[sizeof(path) - 1] == '?');
+    return request->method == HTTP_PUT && (has_path(request->target, "/v1/snapshot") ||
+                                           has_path(request->target, "/v1/snapshot/restore"));
 }
 
 static enum api_action snapshot_put_begin(struct api_call *call, const struct node_view *node,
@@ -83,7 +87,13 @@ const struct api_route snapshot_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/snapshot",
      .needs = NEEDS(ACL, WRITE),
-     .parameters = PARAMETERS_LOCAL,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
+     .begin = snapshot_put_begin},
+    /* Older versions ignore a parameter that they do not know, but they reject this path. */
+    {.method = HTTP_PUT,
+     .path = "/v1/snapshot/restore",
+     .needs = NEEDS(ACL, WRITE),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
      .begin = snapshot_put_begin},
     {.path = NULL},
 };

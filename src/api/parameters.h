@@ -80,6 +80,7 @@
     ROW(format, "format", TEXT)                                     \
     ROW(replace_existing_checks, "replace-existing-checks", SWITCH) \
     ROW(insecure_peers, "insecure-peers", SWITCH)                   \
+    ROW(keep_tokens, "keep-tokens", SWITCH)                         \
     ROW(token, "token", TEXT)
 
 enum api_parameter {

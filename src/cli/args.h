@@ -62,6 +62,7 @@ enum {
 #define ARGS_DESCRIPTION    (UINT64_C(1) << 41)
 #define ARGS_EXPIRES_IN     (UINT64_C(1) << 42)
 #define ARGS_INSECURE_PEERS (UINT64_C(1) << 43)
+#define ARGS_KEEP_TOKENS    (UINT64_C(1) << 50)
 /* No flag: marks a command that sends no token. Its output may be the file that is to hold one. */
 #define ARGS_NO_TOKEN (UINT64_C(1) << 62)
 /* No flag: marks a command that asks no node, and so needs no credentials. */

@@ -305,12 +305,14 @@ static size_t restore_bytes(void *context, uint8_t *to, size_t size)
 static enum cli_exit restore_send(const struct cli *cli, const struct args *args,
                                   struct restoring *restoring, const struct backup_summary *summary)
 {
+    const bool keeps_tokens = (args->given & ARGS_KEEP_TOKENS) != 0;
+    const char *url = keeps_tokens ? "/v1/snapshot/restore?keep-tokens" : "/v1/snapshot";
     struct client_response response;
     enum cli_exit result = CLI_DONE;
 
     client_response_init(&response);
     progress_begin(&restoring->progress, cli->err, "sending", NULL, restoring->disk.size);
-    client_send(&(struct client_upload){.url = "/v1/snapshot",
+    client_send(&(struct client_upload){.url = url,
                                         .size = restoring->disk.size,
                                         .timeout_ms = (args->given & ARGS_TIMEOUT) != 0
                                                           ? (uint32_t)args->timeout_ms
@@ -321,13 +323,19 @@ static enum cli_exit restore_send(const struct cli *cli, const struct args *args
     progress_end(&restoring->progress);
     if (response.status == 200) {
         report(cli, args, ": restored: ", summary);
-        if (cli->credentials.token[0] != '\0') {
+        if (!keeps_tokens && cli->credentials.token[0] != '\0') {
             fputs("raftkv: snapshot restore: if the backup has tokens, they now count: those made "
                   "since are gone, those deleted since work again\n",
                   cli->err);
         }
     } else {
         result = cli_refused(cli, "snapshot restore", &response);
+        /* An older node treats the body as that of any unknown path, for which it may be too large. */
+        if (keeps_tokens && (response.status == 404 || response.status == 413)) {
+            fputs("raftkv: snapshot restore: nothing was restored; check that the node's version "
+                  "supports --keep-tokens\n",
+                  cli->err);
+        }
     }
     client_response_done(&response);
     return result;

@@ -120,8 +120,9 @@
     X("session", "list", 0, 0, 0, cmd_session_list, "", "print all sessions")                      \
     X("snapshot", "inspect", 1, 1, ARGS_OFFLINE, cmd_snapshot_inspect, "FILE | -",                 \
       "check a backup and print what is in it; no node is asked")                                  \
-    X("snapshot", "restore", 1, 1, ARGS_TIMEOUT, cmd_snapshot_restore,                             \
-      "FILE | - [--timeout TIME]", "replace the whole state of the cluster by a backup")           \
+    X("snapshot", "restore", 1, 1, ARGS_TIMEOUT | ARGS_KEEP_TOKENS, cmd_snapshot_restore,          \
+      "FILE | - [--keep-tokens] [--timeout TIME]",                                                 \
+      "replace the whole state of the cluster by a backup")                                        \
     X("snapshot", "save", 1, 1, ARGS_STALE | ARGS_CONSISTENT, cmd_snapshot_save,                   \
       "FILE | - [--stale | --consistent]",                                                         \
       "take a backup of the whole state, checked before it has its name")                          \

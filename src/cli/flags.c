@@ -178,6 +178,8 @@ static const struct args_flag_row flags[] = {
      "the token ends after that time, such as 8h (default: never)"},
     {"insecure-peers", NULL, ARGS_INSECURE_PEERS, BIT_ONLY,
      "without peer-tls = require: whoever reaches a peer port needs no token"},
+    {"keep-tokens", NULL, ARGS_KEEP_TOKENS, BIT_ONLY,
+     "keep the cluster's tokens and policies, and ignore those of the backup"},
     {"addr", "URL", 0, FIELD(a_text, addr),
      "the node to ask, or several: a,b:8501 (default: RAFTKV_ADDR, else 127.0.0.1:8500)"},
     {"ca", "FILE", 0, FIELD(a_text, ca), "speak TLS, and trust this CA (default: RAFTKV_CA)"},

@@ -42,6 +42,7 @@ struct client_restore {
     struct spool *spool; /* the node takes it over, and leaves NULL */
     char why[160];       /* what is wrong with it; empty: see the status */
     raft_index index;    /* of the restore */
+    bool keeps_tokens;   /* the cluster's ACL tokens and policies replace those of the backup */
 };
 
 /* CLIENT_READ: how long it may wait for a change of what it reads (contract 1.7). */

@@ -61,6 +61,9 @@ static void send_begin(struct restore_drive *drive, struct rk_prng *prng, struct
     struct sm_command command = {.type = summary->has_registry ? SM_COMMAND_RESTORE_BEGIN_REGISTRY
                                                                : SM_COMMAND_RESTORE_BEGIN};
 
+    if (drive->request->restore->keeps_tokens) {
+        command.type = SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
+    }
     drive->id = rk_prng_next(prng) | 1;
     drive->records_count = summary->restored_count;
     command.restore = (struct sm_command_restore){

@@ -34,9 +34,9 @@ static enum rk_status admit_part(struct restore_gate *gate, const struct node_co
 
 static bool is_part(struct rk_bytes command)
 {
-    return command.size > 0 && ((command.data[0] >= SM_COMMAND_RESTORE_BEGIN &&
-                                 command.data[0] <= SM_COMMAND_RESTORE_END) ||
-                                command.data[0] == SM_COMMAND_RESTORE_BEGIN_REGISTRY);
+    return command.size > 0 && (sm_command_begins_restore((enum sm_command_type)command.data[0]) ||
+                                command.data[0] == SM_COMMAND_RESTORE_RECORD ||
+                                command.data[0] == SM_COMMAND_RESTORE_END);
 }
 
 enum rk_status restore_gate_admit(struct restore_gate *gate, const struct node_context *context,

@@ -95,6 +95,7 @@ bool gateway_restore_begin(struct call *call, struct http_sink *sink)
 
     call->request.restore = rk_heap_zalloc(1, sizeof(*call->request.restore));
     call->request.restore->spool = restore->spool;
+    call->request.restore->keeps_tokens = call->api.parameters.keep_tokens;
     restore->spool = NULL;
     return !restore->is_refused;
 }

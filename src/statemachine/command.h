@@ -65,7 +65,8 @@
     X(SM_COMMAND_ACL_DELETE, 40, sm_kind_acl_delete)                         \
     X(SM_COMMAND_REGISTER_DISPLACING, 41, sm_kind_register_displacing)       \
     X(SM_COMMAND_DEREGISTER_IF, 42, sm_kind_deregister_if)                   \
-    X(SM_COMMAND_SESSION_CREATE_REMOTE, 43, sm_kind_session_create_remote)
+    X(SM_COMMAND_SESSION_CREATE_REMOTE, 43, sm_kind_session_create_remote)   \
+    X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
 enum sm_command_type { SM_COMMAND_TABLE(SM_COMMAND_ENUM) };
@@ -245,7 +246,8 @@ struct sm_command_restore {
 
 static inline bool sm_command_begins_restore(enum sm_command_type type)
 {
-    return type == SM_COMMAND_RESTORE_BEGIN || type == SM_COMMAND_RESTORE_BEGIN_REGISTRY;
+    return type == SM_COMMAND_RESTORE_BEGIN || type == SM_COMMAND_RESTORE_BEGIN_REGISTRY ||
+           type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
 }
 
 /* Refused, where it must exist: SM_NODE_UNKNOWN, SM_SERVICE_UNKNOWN, SM_CHECK_UNKNOWN. */

@@ -71,7 +71,7 @@ static void begin(struct sm *sm, const struct sm_place *place, const struct sm_c
                   struct sm_result *ret)
 {
     (void)ret;
-    sm_restore_apply_begin(sm, place, &command->restore);
+    sm_restore_apply_begin(sm, place, command);
 }
 
 static void record(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
@@ -91,6 +91,9 @@ static void show(const struct sm_command *command, struct rk_json *json)
 {
     rk_json_name(json, "id");
     rk_json_hex64(json, command->restore.id);
+    if (command->type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS) {
+        rk_json_member_bool(json, "keep_tokens", true);
+    }
     rk_json_member_u64(json, "number", command->restore.number);
     rk_json_member_u64(json, "record_type", command->restore.record_type);
     rk_json_member_u64(json, "record_size", command->restore.body.size);
@@ -104,5 +107,6 @@ static void show(const struct sm_command *command, struct rk_json *json)
     }
 const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin, 2);
 const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin, 4);
+const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin, 5);
 const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 2);
 const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 2);

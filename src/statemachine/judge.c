@@ -169,6 +169,7 @@ bool sm_judge_command(const struct sm_judge *judge, const struct sm_command *com
     case SM_COMMAND_EXPIRE_KEYS:
     case SM_COMMAND_RESTORE_BEGIN:
     case SM_COMMAND_RESTORE_BEGIN_REGISTRY:
+    case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS:
     case SM_COMMAND_RESTORE_RECORD:
     case SM_COMMAND_RESTORE_END:
     case SM_COMMAND_FEATURE_LEVEL:

@@ -229,6 +229,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     /* A backup is measured as a whole before its restore begins. */
     case SM_COMMAND_RESTORE_BEGIN:
     case SM_COMMAND_RESTORE_BEGIN_REGISTRY:
+    case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS:
     case SM_COMMAND_RESTORE_RECORD:
     case SM_COMMAND_RESTORE_END:
     /* The caller has unwrapped these. */

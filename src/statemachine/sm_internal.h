@@ -166,7 +166,7 @@ void sm_ties_end_lost(struct sm *sm, const struct sm_place *place);
 /* Before an entry: what is not the next part of the restore under way ends it. NULL: no command. */
 void sm_restore_pass(struct sm *sm, const struct sm_place *place, const struct sm_command *command);
 void sm_restore_apply_begin(struct sm *sm, const struct sm_place *place,
-                            const struct sm_command_restore *command);
+                            const struct sm_command *command);
 void sm_restore_apply_record(struct sm *sm, const struct sm_place *place,
                              const struct sm_command_restore *command, struct sm_result *ret);
 void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm_result *ret);

@@ -16,6 +16,7 @@ struct sm_restore {
     struct sm_image_restore image;
     struct sm_image_reader *reader;
     bool has_failed;
+    bool keeps_tokens;
 };
 
 bool sm_restore_takes(uint8_t type)
@@ -87,16 +88,17 @@ void sm_restore_pass(struct sm *sm, const struct sm_place *place, const struct s
 }
 
 void sm_restore_apply_begin(struct sm *sm, const struct sm_place *place,
-                            const struct sm_command_restore *command)
+                            const struct sm_command *command)
 {
     struct sm_restore *restore = rk_heap_zalloc(1, sizeof(*restore));
 
     RK_ASSERT(sm->restore == NULL);
-    restore->begin = *command;
+    restore->begin = command->restore;
+    restore->keeps_tokens = command->type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
     restore->begin.body = (struct rk_bytes){.data = NULL, .size = 0};
     restore->term = place->term;
     restore->next_index = place->index + 1;
-    restore->image.index = place->index + command->number + 1;
+    restore->image.index = place->index + command->restore.number + 1;
     restore->reader = sm_image_reader_new_restoring(&restore->image);
     sm->restore = restore;
 }
@@ -136,9 +138,15 @@ static void keep_catalog(const struct sm *sm, struct sm *successor)
 }
 
 /* A backup from before tokens would leave the cluster to whoever bootstraps first. */
-static void keep_tokens(const struct sm *sm, struct sm *successor)
+static void keep_tokens(const struct sm *sm, struct sm *successor, bool is_requested)
 {
-    if (successor->registry.acl_index == 0) {
+    const uint8_t row = ACL_ROW;
+
+    if (is_requested) {
+        (void)omap_delete_prefix(&successor->registry.rows,
+                                 (struct rk_bytes){.data = &row, .size = 1});
+    }
+    if (is_requested || successor->registry.acl_index == 0) {
         acl_copy(&successor->registry.rows, sm->registry.rows.root);
         successor->registry.acl_index = sm->registry.acl_index;
     }
@@ -176,7 +184,7 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
     successor->tombstones.floor = place->index;
     successor->feature_level = sm->feature_level;
     keep_catalog(sm, successor);
-    keep_tokens(sm, successor);
+    keep_tokens(sm, successor, restore->keeps_tokens);
     nodes_place(successor, place->index);
     if (sm->registry.rows.root != NULL || successor->registry.rows.root != NULL) {
         registry_touch_all(&successor->registry, place->index);

@@ -11,7 +11,7 @@ from asker import NAMED, ROOT, Token, ask, bootstrap, done, wait_for
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|agent/token/)")
 # Said a second time, so that a slip in the route table shows.
-FIXED = {r"\w+ /v1/snapshot": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy).*": "acl:write",
+FIXED = {r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy).*": "acl:write",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write"}
 # What nobody sees who may not read the resource.

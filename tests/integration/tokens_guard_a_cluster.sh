@@ -73,7 +73,14 @@ as "" 403 PUT 2 'acl/bootstrap?insecure-peers'
 as $ROOT 200 PUT 2 acl/token
 later=$(jq -r .SecretID <<<"$BODY")
 as "$later" 200 GET 2 acl/token/self
+as $ROOT 200 DELETE 2 "acl/policy/$policy"
+RAFTKV_TOKEN=$ROOT "$RK_BUILD/raftkv" --addr "${CLIENT[2]}" snapshot restore "$WORK/after" --keep-tokens ||
+    fail "no restore with --keep-tokens"
+as $ROOT 200 GET 3 kv/by-default
+as "$later" 200 GET 3 acl/token/self
+as $ROOT 404 GET 3 "acl/policy/$policy"
 as $ROOT 200 PUT 1 snapshot --data-binary "@$WORK/after"
+as $ROOT 200 GET 3 "acl/policy/$policy"
 as "$later" 403 GET 2 acl/token/self
 as $ROOT 200 GET 2 acl/token/self
 

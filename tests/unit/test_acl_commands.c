@@ -67,6 +67,27 @@ START_TEST(commands_keep_their_bytes_and_need_all_of_them)
 }
 END_TEST
 
+static const struct rk_bytes golden_of_level_5[] = {
+    BYTES("\55\1\0\0"
+          "restore."
+          "\2\0\0\0" NONE "digest.."),
+};
+
+START_TEST(commands_of_level_5_keep_their_bytes)
+{
+    const struct rk_bytes bytes = golden_of_level_5[_i];
+    struct sm_command command;
+    struct rk_buf again;
+
+    ck_assert_int_eq(sm_command_decode(bytes, &command), RK_OK);
+    ck_assert_uint_eq(feature_level_of_command(bytes), 5);
+    rk_buf_init(&again, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&command, &again);
+    ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&again), bytes), 0);
+    rk_buf_done(&again);
+}
+END_TEST
+
 START_TEST(write_behind_a_loss_of_rights_is_refused)
 {
     ck_assert_int_eq(apply(golden[WRITE]), SM_DONE);
@@ -116,6 +137,8 @@ TEST_SUITE(acl_commands)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, commands_keep_their_bytes_and_need_all_of_them, 0, GOLDEN_COUNT);
+    tcase_add_loop_test(tcase, commands_of_level_5_keep_their_bytes, 0,
+                        sizeof(golden_of_level_5) / sizeof(golden_of_level_5[0]));
     tcase_add_loop_test(tcase, write_behind_a_loss_of_rights_is_refused, LOWER, DELETE + 1);
     tcase_add_test(tcase, default_allows_nothing_to_a_token_that_is_not_there);
     tcase_add_test(tcase, second_bootstrap_in_the_log_is_refused);
