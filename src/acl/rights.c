@@ -21,22 +21,38 @@ bool acl_rights_of(const struct omap_node *rows, struct session_id accessor, boo
 }
 
 /* Of all policies. Where there is none: ACL_NO_RULE, for the empty name. */
+static inline struct acl_rule best_of(const struct acl_rights *rights, struct acl_rule wanted,
+                                      bool (*match)(struct rk_bytes rules, struct acl_rule wanted,
+                                                    struct acl_rule *ret))
+{
+    struct acl_rule best = {.resource = wanted.resource};
+    struct acl_rule rule;
+
+    for (uint32_t i = 0; i < rights->count; i++) {
+        if (match(rights->rules[i], wanted, &rule) && acl_rule_overrides(&rule, &best)) {
+            best = rule;
+        }
+    }
+    return best;
+}
+
 static inline struct acl_rule best_match(const struct acl_rights *rights,
                                          enum acl_resource resource, struct rk_bytes name,
                                          bool is_prefix)
 {
     const struct acl_rule wanted = {.resource = resource, .is_prefix = is_prefix, .name = name};
-    struct acl_rule best = {.resource = resource};
-    struct acl_rule rule;
 
-    for (uint32_t i = 0; i < rights->count; i++) {
-        if (acl_rules_match(rights->rules[i], wanted, &rule) &&
-            (rule.name.size == best.name.size ? rule.level > best.level
-                                              : rule.name.size > best.name.size)) {
-            best = rule;
-        }
-    }
-    return best;
+    return best_of(rights, wanted, acl_rules_match);
+}
+
+static struct acl_rule best_match_any_case(const struct acl_rights *rights,
+                                           enum acl_resource resource, struct rk_bytes name)
+{
+    struct acl_rule wanted = {.resource = resource, .name = name};
+    const struct acl_rule exact = best_of(rights, wanted, acl_rules_match_any_case);
+
+    wanted.is_prefix = true;
+    return exact.level != ACL_NO_RULE ? exact : best_of(rights, wanted, acl_rules_match_any_case);
 }
 
 static bool grants(const struct acl_rights *rights, struct acl_rule rule, enum acl_level level)
@@ -51,10 +67,13 @@ bool acl_allows(const struct acl_rights *rights, enum acl_resource resource, str
                 enum acl_level level)
 {
     const struct acl_rule exact = best_match(rights, resource, name, false);
+    const bool ignores_case =
+        rights->is_strict && (resource == ACL_SERVICE || resource == ACL_NODE);
 
     return grants(rights,
                   exact.level != ACL_NO_RULE ? exact : best_match(rights, resource, name, true),
-                  level);
+                  level) &&
+           (!ignores_case || grants(rights, best_match_any_case(rights, resource, name), level));
 }
 
 /* False: the rule at this place is not of the same resource and form, or there is none. */
@@ -122,8 +141,7 @@ bool acl_allows_some(const struct acl_rights *rights, enum acl_resource resource
 struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room)
 {
     for (uint32_t i = 0; i < name.size; i++) {
-        const uint8_t byte = name.data[i];
-        room[i] = byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
+        room[i] = acl_lower(name.data[i]);
     }
     return (struct rk_bytes){.data = room, .size = name.size};
 }

@@ -3,6 +3,9 @@
  * An exact rule counts before any prefix, then the longest prefix; of several policies on the same one deny,
  * then write, list, read. Without a rule the default counts, which never grants `acl`.
  *
+ * DNS finds services and nodes in any case. With is_strict, such a name must therefore be allowed twice: as it is
+ * spelled, and by the rules that match it when case is ignored. The second check only ever takes rights away.
+ *
  * Thread: any. Rules are lent from the rows: they last as long as no token or policy changes in that map.
  */
 #ifndef RK_ACL_RIGHTS_H
@@ -14,6 +17,8 @@
 struct acl_rights {
     struct session_id accessor;
     bool allows_by_default;
+    bool
+        is_strict; /* also the checks of feature level 5, which older log entries are replayed without */
     uint32_t count;
     uint64_t version;    /* differs once the token or one of its policies has changed */
     uint64_t expires_ms; /* since 1970; 0: never. For who has a clock to look at */

@@ -143,6 +143,77 @@ bool acl_rules_match(struct rk_bytes rules, struct acl_rule wanted, struct acl_r
     return false;
 }
 
+static bool is_same_form(const struct acl_rule *a, const struct acl_rule *b)
+{
+    return a->resource == b->resource && a->is_prefix == b->is_prefix;
+}
+
+/* The least spelling of name[at] that is above `byte`, or UINT8_MAX + 1 if there is none. */
+static uint32_t spelling_above(struct rk_bytes name, uint32_t at, uint8_t byte)
+{
+    if (at == name.size) {
+        return UINT8_MAX + 1;
+    }
+    const uint32_t lower = acl_lower(name.data[at]);
+    const uint32_t upper = lower >= 'a' && lower <= 'z' ? lower - 'a' + 'A' : lower;
+    if (byte < upper) {
+        return upper;
+    }
+    return byte < lower ? lower : UINT8_MAX + 1;
+}
+
+/* Skips the rule at `place` and those that have its first `size` bytes, followed by a byte below `limit`. */
+static uint32_t skip_below(struct rk_bytes rules, uint32_t place, uint32_t size, uint32_t limit)
+{
+    const struct acl_rule first = rule_at(rules, place);
+    uint32_t low = place + 1;
+
+    for (uint32_t high = acl_rules_count(rules); low < high;) {
+        const uint32_t middle = (low + high) / 2;
+        const struct acl_rule other = rule_at(rules, middle);
+        if (is_same_form(&other, &first) && common_size(other.name, first.name) >= size &&
+            other.name.data[size] < limit) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* The stored order is case-sensitive, so the search jumps from one possible spelling to the next. */
+bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret)
+{
+    const struct acl_rule first = {.resource = wanted.resource, .is_prefix = wanted.is_prefix};
+    const uint32_t rank = rank_of(rules, &first);
+    /* The rank is past a rule for the empty name. */
+    const struct acl_rule before = rank > 0 ? rule_at(rules, rank - 1) : first;
+    uint32_t place = rank > 0 && is_same_form(&before, &first) ? rank - 1 : rank;
+
+    *ret = first;
+    while (place < acl_rules_count(rules)) {
+        const struct acl_rule rule = rule_at(rules, place);
+        if (!is_same_form(&rule, &wanted)) {
+            break;
+        }
+        uint32_t size = 0;
+        while (size < rule.name.size && size < wanted.name.size &&
+               acl_lower(rule.name.data[size]) == acl_lower(wanted.name.data[size])) {
+            size++;
+        }
+        if (size < rule.name.size) {
+            place = skip_below(rules, place, size,
+                               spelling_above(wanted.name, size, rule.name.data[size]));
+            continue;
+        }
+        if ((rule.is_prefix || size == wanted.name.size) && acl_rule_overrides(&rule, ret)) {
+            *ret = rule;
+        }
+        place++;
+    }
+    return ret->level != ACL_NO_RULE;
+}
+
 static void offsets_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled)
 {
     uint32_t offset = 2 * (count + 1);

@@ -41,6 +41,18 @@ struct acl_rule {
     struct rk_bytes name;
 };
 
+/* Whether `rule` takes precedence over another one that matches the same name in the same form. */
+static inline bool acl_rule_overrides(const struct acl_rule *rule, const struct acl_rule *other)
+{
+    return rule->name.size == other->name.size ? rule->level > other->level
+                                               : rule->name.size > other->name.size;
+}
+
+static inline uint8_t acl_lower(uint8_t byte)
+{
+    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
+}
+
 struct acl_fault {
     uint32_t line;      /* from 1 */
     const char *reason; /* static text */
@@ -62,6 +74,8 @@ int acl_rule_compare(const struct acl_rule *a, const struct acl_rule *b);
 uint32_t acl_rules_rank(struct rk_bytes rules, const struct acl_rule *rule);
 /* The exact rule for the name of `wanted`, or with is_prefix the longest prefix rule. False: there is none. */
 bool acl_rules_match(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret);
+/* The same, ignoring ASCII case. Of rules that differ only in case, the one with the greatest level. */
+bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret);
 /* Appends rules that are sorted and distinct. */
 void acl_rules_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled);
 

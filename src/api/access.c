@@ -71,6 +71,7 @@ static void look_up(const struct api_guard *guard, const char *secret, const str
                    acl_find(rows, ACL_TOKENS,
                             (struct rk_bytes){.data = digest, .size = sizeof(digest)}, &item)) &&
                   acl_rights_of(rows, item.id, guard->allows_by_default, &ret->rights);
+    ret->rights.is_strict = true;
 }
 
 /* Where the secret is remembered, or else where it is to be. */

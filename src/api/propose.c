@@ -82,6 +82,8 @@ static void guard_encode(struct api_call *call, const struct sm_command *command
     outer.type = SM_COMMAND_GUARDED;
     outer.guarded = (struct sm_command_guarded){.accessor = rights->accessor,
                                                 .allows_by_default = rights->allows_by_default};
+    /* Below that level the write must still go through, and only this node makes the strict checks. */
+    outer.guarded.is_strict = call->access->root->feature_level >= SM_GUARDED_STRICT_LEVEL;
     (void)access_may_do(call->access, call->access->root, command);
     sm_command_encode(&outer, &call->frame);
 }

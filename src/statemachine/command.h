@@ -280,10 +280,11 @@ struct sm_command_extra {
 };
 
 /* Another command, in the name of an ACL token. Refused: SM_DENIED, with the reason as text in the body. */
-enum { SM_GUARDED_FIXED_SIZE = 20 };
+enum { SM_GUARDED_FIXED_SIZE = 20, SM_GUARDED_OPTION_STRICT = 2, SM_GUARDED_STRICT_LEVEL = 5 };
 struct sm_command_guarded {
     struct session_id accessor;
     bool allows_by_default;
+    bool is_strict;          /* see struct acl_rights; needs SM_GUARDED_STRICT_LEVEL */
     struct rk_bytes command; /* encoded; or empty, for who appends it behind this one's encoding */
 };
 

@@ -1,7 +1,7 @@
 /* command_guarded.c -- a write in the name of an ACL token: done only if the token may do it at that place in
  * the log. It carries the default policy of the node that was asked, for members must not judge by settings.
  *
- *    2 u16 options; bit 0: allows_by_default
+ *    2 u16 options; bit 0: allows_by_default; bit 1, from feature level 5: is_strict
  *    4 accessor          20 the other command
  */
 #include "base/heap.h"
@@ -22,7 +22,9 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     const struct sm_command_guarded *it = &command->guarded;
     uint8_t fixed[SM_GUARDED_FIXED_SIZE];
 
-    sm_command_head(fixed, command->type, it->allows_by_default ? OPTION_ALLOWS : 0);
+    sm_command_head(fixed, command->type,
+                    (uint16_t)((it->allows_by_default ? OPTION_ALLOWS : 0) |
+                               (it->is_strict ? SM_GUARDED_OPTION_STRICT : 0)));
     memcpy(&fixed[SM_COMMAND_HEAD_SIZE], it->accessor.bytes, SESSION_ID_SIZE);
     rk_buf_append(buf, fixed, sizeof(fixed));
     rk_buf_append(buf, it->command.data, it->command.size);
@@ -41,7 +43,9 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     }
     ret->type = SM_COMMAND_GUARDED;
     ret->guarded =
-        (struct sm_command_guarded){.allows_by_default = bytes.data[2] != 0, .command = command};
+        (struct sm_command_guarded){.allows_by_default = (bytes.data[2] & OPTION_ALLOWS) != 0,
+                                    .is_strict = (bytes.data[2] & SM_GUARDED_OPTION_STRICT) != 0,
+                                    .command = command};
     memcpy(ret->guarded.accessor.bytes, &bytes.data[SM_COMMAND_HEAD_SIZE], SESSION_ID_SIZE);
     return RK_OK;
 }
@@ -77,6 +81,7 @@ bool sm_admits(const struct sm *sm, const struct sm_command_guarded *guarded, st
     const bool exists = acl_rights_of(sm->registry.rows.root, guarded->accessor,
                                       guarded->allows_by_default, &rights);
 
+    rights.is_strict = guarded->is_strict;
     return admits(sm, exists ? &rights : NULL, inner_decode(guarded->command, &inner), ret);
 }
 
@@ -95,7 +100,7 @@ static struct sm_known_rights *place_find(const struct sm *sm, const struct sess
     }
 }
 
-static const struct acl_rights *rights_find(struct sm *sm, const struct sm_command_guarded *it)
+static struct acl_rights *rights_find(struct sm *sm, const struct sm_command_guarded *it)
 {
     bool is_known = false;
 
@@ -117,11 +122,14 @@ static const struct acl_rights *rights_find(struct sm *sm, const struct sm_comma
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
-    const struct acl_rights *rights = rights_find(sm, &command->guarded);
+    struct acl_rights *rights = rights_find(sm, &command->guarded);
     struct sm_command inner;
     struct sm_command innermost;
     const struct sm_command *judged = inner_decode(command->guarded.command, &inner);
 
+    if (rights != NULL) {
+        rights->is_strict = command->guarded.is_strict;
+    }
     if (inner.type == SM_COMMAND_ONCE) {
         judged = inner_decode(inner.once.command, &innermost);
     }
@@ -149,7 +157,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
 const struct sm_command_kind sm_kind_guarded = {
     .name = "guarded",
     .feature_level = 4, /* and what the other needs */
-    .options = OPTION_ALLOWS,
+    .options = OPTION_ALLOWS | SM_GUARDED_OPTION_STRICT,
     .encode = encode,
     .decode = decode,
     .apply = apply,

@@ -34,14 +34,18 @@ static inline uint32_t level_of_unguarded(struct rk_bytes command)
 
 uint32_t feature_level_of_command(struct rk_bytes command)
 {
-    const uint32_t level = level_of_unguarded(command);
+    uint32_t level = level_of_unguarded(command);
 
     if (level == 0 || command.data[0] != SM_COMMAND_GUARDED) {
         return level;
     }
-    const uint32_t inside = command.size > SM_GUARDED_FIXED_SIZE
-                                ? level_of_unguarded(sm_command_unguarded(command))
-                                : 0;
+    if (command.size <= SM_GUARDED_FIXED_SIZE) {
+        return 0;
+    }
+    if ((command.data[2] & SM_GUARDED_OPTION_STRICT) != 0) {
+        level = SM_GUARDED_STRICT_LEVEL;
+    }
+    const uint32_t inside = level_of_unguarded(sm_command_unguarded(command));
     return inside == 0 || inside > level ? inside : level;
 }
 

@@ -255,6 +255,18 @@ def test_queries_are_judged_without_case():
         assert made not in expect(200, "", token, "GET", "query").text
 
 
+def test_services_and_nodes_are_authorized_in_any_case():
+    token = Token(rules("service_prefix  write", "service bank deny", "service_prefix Pay read",
+                        "node_prefix  write", "node Vault deny"))
+    for name in "Bank", "BANK", "payroll":
+        lacks("service:write", name, token, "PUT", REGISTER, {"Name": name})
+    lacks("node:write", "vault", token, "PUT", "catalog/register", {"Node": "vault", "Address": "127.0.0.5"})
+    done(token, "PUT", REGISTER, {"Name": "Banker"})
+    done(ROOT, "PUT", REGISTER, {"Name": "BanK"})
+    assert done(token, "GET", "catalog/service/BanK") == []
+    lacks("service:write", "Web", WEB, "PUT", REGISTER, {"Name": "Web"})
+
+
 def test_denied_node_is_not_made():
     token = Token(rules("service web write", "node shut deny"))
     lacks("node:write", "shut", token, "PUT", "agent/service/register?node=shut", {"Name": "web"})

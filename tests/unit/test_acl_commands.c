@@ -71,6 +71,7 @@ static const struct rk_bytes golden_of_level_5[] = {
     BYTES("\55\1\0\0"
           "restore."
           "\2\0\0\0" NONE "digest.."),
+    BYTES("\45\1\2\0" ACCESSOR DELETE_ALL_K),
 };
 
 START_TEST(commands_of_level_5_keep_their_bytes)
@@ -93,6 +94,29 @@ START_TEST(write_behind_a_loss_of_rights_is_refused)
     ck_assert_int_eq(apply(golden[WRITE]), SM_DONE);
     ck_assert_int_eq(apply(golden[_i]), SM_DONE);
     ck_assert_int_eq(apply(golden[WRITE]), SM_DENIED);
+}
+END_TEST
+
+/* The policy becomes: node "n" deny. Everything else is allowed by default. */
+START_TEST(only_a_strict_write_is_authorized_without_case)
+{
+    /* clang-format off */
+    const struct rk_bytes deny = BYTES("\47\1\0\0p" MANAGEMENT "\1\0\0\0" NONE
+                                       "\25\0\0\0" "\1\0p" NONE "\10\0" "\4\0\10\0\3\0\4n" NONE NONE);
+    /* clang-format on */
+    const struct sm_command inner = {.type = SM_COMMAND_DEREGISTER,
+                                     .deregister = {.kind = REGISTRY_NODE, .node = BYTES("N")}};
+    struct sm_command outer = {.type = SM_COMMAND_GUARDED,
+                               .guarded = {.allows_by_default = true, .is_strict = _i == 1}};
+    struct rk_buf bytes;
+
+    ck_assert_int_eq(apply(deny), SM_DONE);
+    memcpy(outer.guarded.accessor.bytes, ACCESSOR, SESSION_ID_SIZE);
+    rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&outer, &bytes);
+    sm_command_encode(&inner, &bytes);
+    ck_assert_int_eq(apply(rk_buf_bytes(&bytes)), _i == 1 ? SM_DENIED : SM_DONE);
+    rk_buf_done(&bytes);
 }
 END_TEST
 
@@ -140,6 +164,7 @@ TEST_SUITE(acl_commands)
     tcase_add_loop_test(tcase, commands_of_level_5_keep_their_bytes, 0,
                         sizeof(golden_of_level_5) / sizeof(golden_of_level_5[0]));
     tcase_add_loop_test(tcase, write_behind_a_loss_of_rights_is_refused, LOWER, DELETE + 1);
+    tcase_add_loop_test(tcase, only_a_strict_write_is_authorized_without_case, 0, 2);
     tcase_add_test(tcase, default_allows_nothing_to_a_token_that_is_not_there);
     tcase_add_test(tcase, second_bootstrap_in_the_log_is_refused);
     tcase_add_test(tcase, full_table_has_room_when_a_token_has_expired);

@@ -183,6 +183,58 @@ START_TEST(exact_counts_then_the_longest_prefix_then_the_strongest_level)
 }
 END_TEST
 
+static void spelling_draw(struct rk_prng *prng, char name[5])
+{
+    memset(name, 0, 5);
+    for (uint64_t i = 0, size = rk_prng_below(prng, 5); i < size; i++) {
+        name[i] = "aAbB-_"[rk_prng_below(prng, 6)];
+    }
+}
+
+static struct acl_rule scan_any_case(struct rk_bytes rules, struct acl_rule wanted)
+{
+    struct acl_rule best = {.level = ACL_NO_RULE};
+
+    for (uint32_t i = 0; i < acl_rules_count(rules); i++) {
+        const struct acl_rule rule = acl_rule_at(rules, i);
+        if (rule.resource == wanted.resource && rule.is_prefix == wanted.is_prefix &&
+            (rule.is_prefix || rule.name.size == wanted.name.size) &&
+            strncasecmp((const char *)rule.name.data, (const char *)wanted.name.data,
+                        rule.name.size) == 0 &&
+            rule.name.size * 10 + rule.level > best.name.size * 10 + best.level) {
+            best = rule;
+        }
+    }
+    return best;
+}
+
+START_TEST(search_without_case_finds_what_a_scan_finds)
+{
+    static const char *const forms[] = {"session", "service", "service_prefix", "node"};
+    static const char *const levels[] = {"read", "write", "deny"};
+    char text[4096] = "";
+    char name[5];
+    struct rk_prng prng;
+
+    rk_prng_seed(&prng, (uint64_t)_i);
+    for (int i = 0; i < 10 * _i; i++) {
+        spelling_draw(&prng, name);
+        (void)snprintf(strchr(text, '\0'), 48, "%s \"%s\" {policy=%s}",
+                       forms[rk_prng_below(&prng, 4)], name, levels[rk_prng_below(&prng, 3)]);
+    }
+    const struct rk_bytes rules = compile(0, text);
+    for (int i = 0; i < 2000; i++) {
+        struct acl_rule found;
+        spelling_draw(&prng, name);
+        const struct acl_rule wanted = {
+            .resource = ACL_SERVICE, .is_prefix = i % 2 == 0, .name = bytes_of(name)};
+        const struct acl_rule best = scan_any_case(rules, wanted);
+        ck_assert(acl_rules_match_any_case(rules, wanted, &found) == (best.level != ACL_NO_RULE) &&
+                  found.level == best.level && found.name.size == best.name.size);
+    }
+}
+END_TEST
+
 TEST_SUITE(acl_rules)
 {
     tcase_add_loop_test(tcase, every_spelling_has_the_same_bytes, 0,
@@ -190,6 +242,7 @@ TEST_SUITE(acl_rules)
     tcase_add_loop_test(tcase, mistake_is_named_with_its_line, 0,
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, rules_are_bounded);
+    tcase_add_loop_test(tcase, search_without_case_finds_what_a_scan_finds, 0, 9);
     tcase_add_test(tcase, default_never_grants_acl);
     tcase_add_test(tcase, exact_counts_then_the_longest_prefix_then_the_strongest_level);
 }
