@@ -15,7 +15,8 @@ info:
     **Every answer** carries `Vary: Accept-Encoding` and `X-Consul-Default-Acl-Policy`, `allow` or `deny`.
 
     **Tokens**: with `acl = on` a request may be answered 403 `ACL not found` or `Permission denied: ...`, and
-    lists leave out what the token may not read (`X-Consul-Results-Filtered-By-Acls: true`), and
+    lists leave out what the token may not read (`X-Consul-Results-Filtered-By-Acls: true` if its rules could hide
+    anything that was requested), and
     `X-Raftkv-Readable` says whether its rules cover `all`, `some` or `none` of a list. See docs/acl.md.
 
     **Reads** are linearizable unless `stale` is given, on every node.

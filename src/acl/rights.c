@@ -152,14 +152,14 @@ static bool is_before(struct rk_bytes name, struct omap_cut cut)
            (cut.side == OMAP_AFTER_PREFIX && begins_with(name, cut.key));
 }
 
-/* The prefix that hides the key hides all up to its end, or to the next rule. */
-struct omap_cut acl_hidden_until(const struct acl_rights *rights, struct rk_bytes key)
+/* The prefix rule that decides for the key decides up to its end, or to the next rule. */
+struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_bytes key)
 {
     const struct acl_rule over = best_match(rights, ACL_KEY, key, true);
     struct omap_cut cut = {.key = over.name, .side = OMAP_AFTER_PREFIX};
     struct acl_rule next;
 
-    if (grants(rights, over, ACL_READ)) {
+    if (grants(rights, over, ACL_READ) != acl_allows(rights, ACL_KEY, key, ACL_READ)) {
         return (struct omap_cut){.key = key, .side = OMAP_AFTER};
     }
     for (uint32_t i = 0; i < 2 * rights->count; i++) {

@@ -41,9 +41,9 @@ bool acl_allows_some(const struct acl_rights *rights, enum acl_resource resource
  * The result is lent from `room`, of at least name.size bytes; that may be where the name is. */
 struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room);
 
-/* Behind a key that may not be read, the place before which no other may be: so a listing takes a step for
- * each rule, not for each hidden key. Lent from the rules or the key. */
-struct omap_cut acl_hidden_until(const struct acl_rights *rights, struct rk_bytes key);
+/* A cut after `key`, up to which all keys are readable if it is and hidden if it is not. A listing thus takes a
+ * step for each rule, not for each hidden key. Lent from the rules or the key. */
+struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_bytes key);
 
 /* What clients look for in a 403. */
 #define ACL_NOT_FOUND "ACL not found"

@@ -244,22 +244,18 @@ void access_append_identity(const struct api_access *access, struct rk_buf *buf)
 
 /* --- item by item --- */
 
-bool access_shows(struct api_access *access, enum acl_resource resource, struct rk_bytes name)
+bool access_shows(const struct api_access *access, enum acl_resource resource, struct rk_bytes name)
 {
-    if (access == NULL || acl_allows(&access->token.rights, resource, name, ACL_READ)) {
-        return true;
-    }
-    access->is_filtered = true;
-    return false;
+    return access == NULL || acl_allows(&access->token.rights, resource, name, ACL_READ);
 }
 
-bool access_shows_service(struct api_access *access, const struct registry_item *instance)
+bool access_shows_service(const struct api_access *access, const struct registry_item *instance)
 {
     return access_shows(access, ACL_SERVICE,
                         registry_text(&instance->record, REGISTRY_SERVICE_NAME));
 }
 
-bool access_shows_check(struct api_access *access, const struct sm_root *root,
+bool access_shows_check(const struct api_access *access, const struct sm_root *root,
                         const struct registry_item *check)
 {
     const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
@@ -277,17 +273,81 @@ bool access_shows_below(const struct api_access *access, struct rk_bytes prefix)
     return access == NULL || acl_allows_some(&access->token.rights, ACL_KEY, prefix, ACL_READ);
 }
 
-bool access_next_key(struct api_access *access, struct sm_kv_cursor *cursor,
+bool access_next_key(const struct api_access *access, struct sm_kv_cursor *cursor,
                      struct sm_kv_entry *ret)
 {
-    return access == NULL
-               ? sm_kv_cursor_next(cursor, ret)
-               : sm_judge_next_key(&access->token.rights, cursor, ret, &access->is_filtered);
+    return access == NULL ? sm_kv_cursor_next(cursor, ret)
+                          : sm_judge_next_key(&access->token.rights, cursor, ret);
 }
 
-bool access_may_read(struct api_access *access, enum acl_resource resource, struct rk_bytes name)
+static bool shows_all(const struct api_access *access, enum acl_resource resource,
+                      struct rk_bytes prefix)
 {
-    return access == NULL || demand(access, resource, name, ACL_READ);
+    return access == NULL || acl_allows_all(&access->token.rights, resource, prefix, ACL_READ);
+}
+
+struct sm_topic access_topic(const struct api_access *access, enum sm_topic_kind kind,
+                             struct rk_bytes key)
+{
+    struct sm_topic topic = {.kind = kind, .key = key};
+
+    if (kind == SM_TOPIC_PREFIX && !shows_all(access, ACL_KEY, key)) {
+        topic.reader = &access->token.rights;
+    } else if (kind == SM_TOPIC_SERVICE && !access_shows(access, ACL_SERVICE, key)) {
+        topic.key.size = 0;
+    }
+    return topic;
+}
+
+raft_index access_index(const struct api_access *access, const struct sm_root *root,
+                        enum sm_topic_kind kind, struct rk_bytes key)
+{
+    const struct sm_topic topic = access_topic(access, kind, key);
+
+    if (kind == SM_TOPIC_PREFIX && topic.reader == NULL) {
+        return sm_kv_index_of_prefix(root, key); /* saves finding out whether it is absent */
+    }
+    return sm_topic_state(root, &topic).index;
+}
+
+void access_note_name(struct api_access *access, enum acl_resource resource, struct rk_bytes name)
+{
+    if (!access_shows(access, resource, name)) {
+        access->is_filtered = true;
+    }
+}
+
+void access_note_prefix(struct api_access *access, enum acl_resource resource,
+                        struct rk_bytes prefix)
+{
+    if (!shows_all(access, resource, prefix)) {
+        access->is_filtered = true;
+    }
+}
+
+void access_note_route(const struct api_call *call)
+{
+    const struct api_needs *needs = &call->route->needs;
+
+    if (call->parameters.keys || call->parameters.recurse ||
+        (needs->filters & 1U << ACL_KEY) != 0) {
+        access_note_prefix(call->access, ACL_KEY, request_key(call));
+        return;
+    }
+    for (enum acl_resource it = ACL_KEY; needs->filters >> it != 0; it++) {
+        if (it == needs->resource && call->route->rest_is_name) {
+            access_note_name(call->access, it, request_key(call));
+        } else if ((needs->filters & 1U << it) != 0) {
+            access_note_prefix(call->access, it, extra_bytes(NULL));
+        }
+    }
+}
+
+bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id)
+{
+    return access == NULL ||
+           acl_allows_some(&access->token.rights, resource, extra_bytes(NULL), ACL_READ) ||
+           acl_refuse(&access->token.rights, resource, id, ACL_READ, &access->why);
 }
 
 bool access_may_do(struct api_access *access, const struct sm_root *root,

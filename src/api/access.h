@@ -41,7 +41,7 @@ struct api_access {
     bool is_fresh;              /* it has all that was committed before the request came */
 
     const char *secret; /* lent from the request; NULL: anonymous */
-    bool is_filtered;   /* something was left out */
+    bool is_filtered;   /* the rules may hide a part of what was requested */
     struct rk_buf why;  /* not empty: refused, whatever the handler answers */
     void *prepared;     /* owned: what a handler keeps for its answer; NULL: nothing */
     struct api_token token;
@@ -50,19 +50,35 @@ struct api_access {
 /* --- for handlers --- */
 
 /* False: the item is to be left out. */
-bool access_shows(struct api_access *access, enum acl_resource resource, struct rk_bytes name);
-bool access_shows_service(struct api_access *access, const struct registry_item *instance);
+bool access_shows(const struct api_access *access, enum acl_resource resource,
+                  struct rk_bytes name);
+bool access_shows_service(const struct api_access *access, const struct registry_item *instance);
 /* By its instance, or else its node. */
-bool access_shows_check(struct api_access *access, const struct sm_root *root,
+bool access_shows_check(const struct api_access *access, const struct sm_root *root,
                         const struct registry_item *check);
 /* Whether any key with the prefix could be shown. */
 bool access_shows_below(const struct api_access *access, struct rk_bytes prefix);
 /* sm_kv_cursor_next() of the keys that are shown. */
-bool access_next_key(struct api_access *access, struct sm_kv_cursor *cursor,
+bool access_next_key(const struct api_access *access, struct sm_kv_cursor *cursor,
                      struct sm_kv_entry *ret);
 
+/* The topic as the caller may observe it, for X-Consul-Index and blocking: hidden keys do not count, and a hidden
+ * service is replaced by one that cannot exist. */
+struct sm_topic access_topic(const struct api_access *access, enum sm_topic_kind kind,
+                             struct rk_bytes key);
+raft_index access_index(const struct api_access *access, const struct sm_root *root,
+                        enum sm_topic_kind kind, struct rk_bytes key);
+
+/* Set is_filtered if the rules hide the name, or some name with the prefix. Whether such an item exists must not
+ * matter, or callers could guess names from the header. */
+void access_note_name(struct api_access *access, enum acl_resource resource, struct rk_bytes name);
+void access_note_prefix(struct api_access *access, enum acl_resource resource,
+                        struct rk_bytes prefix);
+
+/* Precedes the lookup of an item by `id`; a hidden item is then reported as missing. False: the caller may read
+ * nothing of this kind, and the request is refused. */
+bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id);
 /* False: the request is refused; the handler just returns. */
-bool access_may_read(struct api_access *access, enum acl_resource resource, struct rk_bytes name);
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command);
 
@@ -84,7 +100,9 @@ uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
 bool access_begin(struct api_call *call, const struct node_view *node);
 /* The same at a later root; cheap while no token or policy has changed. */
 bool access_renew(struct api_call *call, const struct sm_root *root, const struct node_view *node);
-/* The response becomes the 403, if the request was refused; else it says whether something was left out. */
+/* access_note_name() and access_note_prefix() for all that the route lists. The root is still held. */
+void access_note_route(const struct api_call *call);
+/* The response becomes the 403, if the request was refused; else it gets the header for is_filtered. */
 void access_conclude(const struct api_access *access, struct http_response *response);
 /* The caller has a token, and this node cannot know any more whether it is still good. */
 static inline bool access_is_out_of_date(const struct api_access *access,

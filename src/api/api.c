@@ -323,6 +323,9 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
         return refresh(call);
     }
     if (is_refused || action == API_RESPOND) {
+        if (!is_refused && call->route != NULL && response->status == 200) {
+            access_note_route(call);
+        }
         access_conclude(call->access, response);
         answer_seal(call->request->method, response);
         return API_RESPOND;
@@ -424,6 +427,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
         answer_text(response, error_http_status(RK_NO_LEADER), error_read_text(RK_NO_LEADER));
     }
     if (call->access != NULL) {
+        access_note_route(call);
         access_conclude(call->access, response);
     }
     RK_ASSERT(*ret_streams == (response->stream != NULL));

@@ -315,7 +315,7 @@ const struct api_route agent_check_routes[] = {
     CHECK_ROUTE("/v1/agent/check/update/", false, 0, update_begin, set_finish),
     {.method = HTTP_GET,
      .path = "/v1/agent/checks",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
      .parameters = PARAMETERS_FRESHNESS | PARAMETERS_WRITE | PARAMETER(filter),
      .filter = FILTER_SHAPE_CHECK,
      .begin = host_read_begin,

@@ -122,12 +122,15 @@ static void health_id_finish(struct api_call *call, const struct sm_root *root,
     (void)ret_streams;
     host_of(call, node, &host);
     answer_standing_headers(response, node);
+    if (!access_may_look_up(call->access, ACL_SERVICE, request_key(call))) {
+        return;
+    }
+    access_note_name(call->access, ACL_NODE, host_name(&host));
     if (registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
-                     &service)) {
+                     &service) &&
+        access_shows_service(call->access, &service)) {
         const uint64_t state = checks_judge(&root->registry, &service, NULL, NULL);
-        if (access_may_read(call->access, ACL_SERVICE,
-                            registry_text(&service.record, REGISTRY_SERVICE_NAME)) &&
-            !word_say(call, state, http_status_of(state), response)) {
+        if (!word_say(call, state, http_status_of(state), response)) {
             answer_json_begin(call, response, &json);
             judged_render(call->access, call->options->datacenter, root, &service, &json);
         }
@@ -158,6 +161,7 @@ static void health_name_finish(struct api_call *call, const struct sm_root *root
 
     host_of(call, node, &host);
     answer_standing_headers(response, node);
+    access_note_name(call->access, ACL_NODE, host_name(&host));
     registry_walk_on_node(&walk, &root->registry, request_key(call), host_name(&host));
     list->walk = walk;
     while (registry_walk_next(&walk, &service)) {
@@ -181,7 +185,7 @@ static void health_name_finish(struct api_call *call, const struct sm_root *root
 const struct api_route agent_health_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/agent/health/service/id/",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_FOUND(SERVICE),
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing serviceID",

@@ -202,8 +202,7 @@ static bool service_is_unchanged(struct api_call *call, const struct sm_root *ro
     host_of(call, node, &host);
     if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
                       &service) ||
-        !access_may_read(call->access, ACL_SERVICE,
-                         registry_text(&service.record, REGISTRY_SERVICE_NAME))) {
+        !access_shows_service(call->access, &service)) {
         return false;
     }
     read_options_watch_content(call, SM_TOPIC_SERVICE,
@@ -224,14 +223,14 @@ static void service_finish(struct api_call *call, const struct sm_root *root,
     (void)ret_streams;
     host_of(call, node, &host);
     answer_standing_headers(response, node);
-    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), id, &service)) {
+    if (!access_may_look_up(call->access, ACL_SERVICE, id)) {
+        return;
+    }
+    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), id, &service) ||
+        !access_shows_service(call->access, &service)) {
         answer_text_begin(response, 404);
         rk_buf_append_text(&response->body, "unknown service ID: ");
         rk_buf_append(&response->body, id.data, id.size);
-        return;
-    }
-    if (!access_may_read(call->access, ACL_SERVICE,
-                         registry_text(&service.record, REGISTRY_SERVICE_NAME))) {
         return;
     }
     http_response_header(response, "X-Consul-Contenthash", hash_text(&service, hash));
@@ -268,7 +267,7 @@ const struct api_route agent_service_routes[] = {
      .finish_read = services_finish},
     {.method = HTTP_GET,
      .path = "/v1/agent/service/",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_FOUND(SERVICE),
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service ID",

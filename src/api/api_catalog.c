@@ -139,6 +139,9 @@ static void catalog_services_finish(struct api_call *call, const struct sm_root 
 {
     struct catalog_list *list = catalog_list_new(call, root, response, services_step);
 
+    if (list->wants.node_meta.size > 0 || list->filter != NULL) {
+        access_note_prefix(call->access, ACL_NODE, (struct rk_bytes){.size = 0});
+    }
     rk_json_object_begin(&list->list.json);
     catalog_list_finish(list, call, node, sm_catalog_index(root), response, ret_streams);
     readable_header_listing(call, ACL_SERVICE, response);
@@ -168,12 +171,12 @@ static void catalog_service_finish(struct api_call *call, const struct sm_root *
                                    bool *ret_streams)
 {
     struct catalog_list *list = catalog_list_new(call, root, response, instances_step);
-    bool is_absent = false;
+    const struct sm_topic topic = access_topic(call->access, SM_TOPIC_SERVICE, request_key(call));
 
-    catalog_instances_begin(&list->instances, &list->root, request_key(call));
+    catalog_instances_begin(&list->instances, &list->root, topic.key);
     rk_json_array_begin(&list->list.json);
-    catalog_list_finish(list, call, node, sm_service_index(root, request_key(call), &is_absent),
-                        response, ret_streams);
+    catalog_list_finish(list, call, node, sm_topic_state(root, &topic).index, response,
+                        ret_streams);
 }
 
 /* -- the services of a node -- */
@@ -300,7 +303,7 @@ const struct api_route catalog_routes[] = {
      .finish_read = catalog_services_finish},
     {.method = HTTP_GET,
      .path = "/v1/catalog/service/",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service name",
@@ -311,7 +314,7 @@ const struct api_route catalog_routes[] = {
      .finish_read = catalog_service_finish},
     {.method = HTTP_GET,
      .path = "/v1/catalog/node/",
-     .needs = NEEDS_FOR_EACH(NODE),
+     .needs = NEEDS_FOR_EACH_AND(NODE, SERVICE),
      .rest = "node-name",
      .rest_is_name = true,
      .rest_missing = "Missing node name",
@@ -321,7 +324,7 @@ const struct api_route catalog_routes[] = {
      .finish_read = catalog_node_finish},
     {.method = HTTP_GET,
      .path = "/v1/catalog/node-services/",
-     .needs = NEEDS_FOR_EACH(NODE),
+     .needs = NEEDS_FOR_EACH_AND(NODE, SERVICE),
      .rest = "node-name",
      .rest_is_name = true,
      .rest_missing = "Missing node name",

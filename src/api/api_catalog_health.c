@@ -68,12 +68,12 @@ static void service_finish(const struct api_call *call, const struct sm_root *ro
                            bool *ret_streams, bool (*step)(struct answer_list *list))
 {
     struct catalog_list *list = catalog_list_new(call, root, response, step);
-    bool is_absent = false;
+    const struct sm_topic topic = access_topic(call->access, SM_TOPIC_SERVICE, request_key(call));
 
-    catalog_instances_begin(&list->instances, &list->root, request_key(call));
+    catalog_instances_begin(&list->instances, &list->root, topic.key);
     rk_json_array_begin(&list->list.json);
-    catalog_list_finish(list, call, node, sm_service_index(root, request_key(call), &is_absent),
-                        response, ret_streams);
+    catalog_list_finish(list, call, node, sm_topic_state(root, &topic).index, response,
+                        ret_streams);
 }
 
 static void health_service_finish(struct api_call *call, const struct sm_root *root,
@@ -193,7 +193,7 @@ static void health_state_finish(struct api_call *call, const struct sm_root *roo
 const struct api_route catalog_health_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/health/node/",
-     .needs = NEEDS_FOR_EACH(NODE),
+     .needs = NEEDS_FOR_EACH_AND(NODE, SERVICE),
      .rest = "node-name",
      .rest_is_name = true,
      .rest_missing = "Missing node name",
@@ -203,7 +203,7 @@ const struct api_route catalog_health_routes[] = {
      .finish_read = health_node_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/state/",
-     .needs = NEEDS_FOR_EACH(NODE),
+     .needs = NEEDS_FOR_EACH_AND(NODE, SERVICE),
      .rest = "state",
      .rest_is_key = true,
      .rest_missing = "Missing check state",
@@ -213,7 +213,7 @@ const struct api_route catalog_health_routes[] = {
      .finish_read = health_state_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/service/",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service name",
@@ -224,7 +224,7 @@ const struct api_route catalog_health_routes[] = {
      .finish_read = health_service_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/checks/",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service name",

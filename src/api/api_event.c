@@ -134,7 +134,8 @@ static void select_for(const struct api_call *call, const struct sm_root *root,
     struct host host;
 
     host_of(call, node, &host);
-    event_select(&root->registry, host_name(&host), extra_bytes(call->parameters.name), ret);
+    event_select(&root->registry, call->access, host_name(&host),
+                 extra_bytes(call->parameters.name), ret);
 }
 
 static enum api_action list_begin(struct api_call *call, const struct node_view *node,
@@ -164,9 +165,7 @@ static bool list_step(struct answer_list *base)
     }
     list->left.count--;
     if (registry_extra_get(&list->base.root.registry, REGISTRY_EVENT,
-                           list->left.rows[list->left.count], &event) &&
-        access_shows(list->base.wants.access, ACL_EVENT,
-                     registry_text(&event.record, REGISTRY_EVENT_NAME))) {
+                           list->left.rows[list->left.count], &event)) {
         catalog_item_begin(&list->base);
         event_render(&base->json, &event.record, registry_event_number(&event));
         catalog_item_end(&list->base);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/access.h"
 #include "api/answer.h"
 #include "api/propose.h"
 #include "api/read_options.h"
@@ -293,7 +294,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
     raft_index index = 0;
 
     if (lists(call)) {
-        index = sm_kv_index_of_prefix(root, request_key(call));
+        index = access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call));
         if (!kv_list_finish(call, root, response, ret_streams)) {
             response->status = 404;
         }

@@ -188,21 +188,36 @@ static enum api_action read_begin(struct api_call *call, const struct node_view 
     return API_READ;
 }
 
+/* Executing needs no right to the query, but the response names its service. */
+static bool is_shown(const struct api_call *call, enum verb verb,
+                     const struct registry_extra *query)
+{
+    uint8_t room[REGISTRY_NAME_SIZE_MAX];
+
+    return access_shows(call->access, ACL_QUERY, judged_name(query, room)) ||
+           (verb == VERB_EXECUTE &&
+            access_shows(call->access, ACL_SERVICE,
+                         registry_text(&query->record, REGISTRY_QUERY_SERVICE)));
+}
+
 static void read_finish(struct api_call *call, const struct sm_root *root,
                         const struct node_view *node, struct http_response *response,
                         bool *ret_streams)
 {
     struct registry_extra query;
     struct rk_bytes name;
-    uint8_t room[REGISTRY_NAME_SIZE_MAX];
     const enum verb verb = verb_of(call, &name);
 
-    if (!registry_extra_get(&root->registry, REGISTRY_QUERY, name, &query) &&
-        (verb == VERB_GET || !find_by_name(&root->registry, name, &query))) {
+    if (verb != VERB_EXECUTE && !access_may_look_up(call->access, ACL_QUERY, name)) {
+        return;
+    }
+    const bool exists = registry_extra_get(&root->registry, REGISTRY_QUERY, name, &query) ||
+                        (verb != VERB_GET && find_by_name(&root->registry, name, &query));
+    if (!exists || !is_shown(call, verb, &query)) {
         answer_text(response, 404, "Query not found");
     } else if (verb == VERB_EXECUTE) {
         query_execute(call, root, &query.record, response, ret_streams);
-    } else if (access_may_read(call->access, ACL_QUERY, judged_name(&query, room))) {
+    } else {
         definition_answer(call, verb, &query, response);
     }
     catalog_headers(call, node, extra_index(root, SM_TOPIC_QUERIES), response);
@@ -226,7 +241,7 @@ const struct api_route query_routes[] = {
      .finish_write = create_finish},
     {.method = HTTP_GET,
      ONE_QUERY,
-     .needs = NEEDS_FOR_EACH(QUERY),
+     .needs = NEEDS_FOR_FOUND(QUERY),
      .parameters = PARAMETERS_READ | PARAMETER(query_limit) | PARAMETER(near) | PARAMETER(connect),
      .topic = SM_TOPIC_QUERIES,
      .begin = read_begin,

@@ -147,6 +147,17 @@ static enum api_action txn_take(struct api_call *call, struct txn_reading *readi
     return reading->unknown_count > 0 ? unknown_verbs(call, response) : API_PROPOSE;
 }
 
+static void trees_note(struct api_access *access, struct rk_bytes ops)
+{
+    struct sm_kv_op op;
+
+    while (access != NULL && sm_kv_op_next(&ops, &op)) {
+        if (op.verb == SM_KV_GET_TREE) {
+            access_note_prefix(access, ACL_KEY, op.key);
+        }
+    }
+}
+
 static enum api_action command_make(struct api_call *call, const struct txn_reading *reading)
 {
     const struct sm_command command = {
@@ -155,6 +166,7 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
     };
 
     if (!reading->is_read_only) {
+        trees_note(call->access, command.txn.ops);
         return propose(call, &command, reading->ops.size);
     }
     sm_command_encode(&command, &call->frame); /* kept for the read */
@@ -388,8 +400,7 @@ static void txn_write_finish(struct api_call *call, const struct sm_result *resu
         http_response_header_u64(response, "X-Consul-Index", result->index);
     }
     txn_render(call, result, response);
-    if (result->is_filtered && call->access != NULL) {
-        call->access->is_filtered = true;
+    if (call->access != NULL) {
         access_conclude(call->access, response);
     }
 }
@@ -411,7 +422,7 @@ static void txn_read_finish(struct api_call *call, const struct sm_root *root,
     sm_txn_read(root, &command.txn, &result);
     if (call->access != NULL) {
         sm_judge_result(&call->access->token.rights, &result);
-        call->access->is_filtered = result.is_filtered;
+        trees_note(call->access, command.txn.ops);
     }
     answer_standing_headers(response, node);
     txn_render(call, &result, response);

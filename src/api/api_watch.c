@@ -25,6 +25,7 @@ enum phase {
 struct api_events {
     struct service_watch *service; /* owned; NULL: the events are of keys, as below */
     struct api_access *access;
+    const struct acl_rights *reader; /* of its topic */
     enum phase phase;
     bool has_place; /* the client named one */
     struct sm_event_place place;
@@ -124,7 +125,9 @@ static void watch_finish(struct api_call *call, const struct sm_root *root,
                          bool *ret_streams)
 {
     (void)ret_streams;
-    stream_begin(call, node, sm_kv_index_of_prefix(root, request_key(call)), response);
+    stream_begin(call, node, access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call)),
+                 response);
+    call->events->reader = access_topic(call->access, SM_TOPIC_PREFIX, request_key(call)).reader;
     readable_header_listing(call, ACL_KEY, response);
 }
 
@@ -132,10 +135,9 @@ static void watch_service_finish(struct api_call *call, const struct sm_root *ro
                                  const struct node_view *node, struct http_response *response,
                                  bool *ret_streams)
 {
-    bool is_absent = false;
-
     (void)ret_streams;
-    stream_begin(call, node, sm_service_index(root, request_key(call), &is_absent), response);
+    stream_begin(call, node, access_index(call->access, root, SM_TOPIC_SERVICE, request_key(call)),
+                 response);
     readable_header_service(call, response);
     call->events->service = service_watch_new(call, call->events->place);
 }
@@ -152,7 +154,7 @@ const struct api_route watch_routes[] = {
      .finish_read = watch_finish},
     {.method = HTTP_GET,
      .path = "/v1/watch-service/",
-     .needs = NEEDS_FOR_EACH(SERVICE),
+     .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service name",
@@ -267,8 +269,10 @@ static bool concerns(const struct api_events *events, const struct sm_event *eve
     if (event->type != SM_EVENT_DELETE_PREFIX) {
         return begins_with(event->key, prefix) && access_shows(events->access, ACL_KEY, event->key);
     }
-    return (begins_with(event->key, prefix) || begins_with(prefix, event->key)) &&
-           access_shows_below(events->access, event->key);
+    if (begins_with(event->key, prefix)) {
+        return access_shows_below(events->access, event->key);
+    }
+    return begins_with(prefix, event->key) && access_shows_below(events->access, prefix);
 }
 
 static enum api_events_status follow(struct api_events *events, const struct sm_root *root,
@@ -390,7 +394,8 @@ struct sm_topic api_events_topic(const struct api_events *events, raft_index *re
         return service_watch_topic(events->service, ret_after);
     }
     *ret_after = events->place.index;
-    return (struct sm_topic){.kind = SM_TOPIC_PREFIX, .key = rk_buf_bytes(&events->prefix)};
+    return (struct sm_topic){
+        .kind = SM_TOPIC_PREFIX, .key = rk_buf_bytes(&events->prefix), .reader = events->reader};
 }
 
 size_t api_events_memory(const struct api_events *events)

@@ -85,8 +85,8 @@ static uint64_t index_of(const struct registry_record *event)
     return index > 0 ? index : 1;
 }
 
-void event_select(const struct registry_root *root, struct rk_bytes host, struct rk_bytes name,
-                  struct event_selection *ret)
+void event_select(const struct registry_root *root, const struct api_access *access,
+                  struct rk_bytes host, struct rk_bytes name, struct event_selection *ret)
 {
     struct matcher matcher = {.root = root, .host = host, .budget = BUDGET};
     struct registry_extra event = {.name = {.size = 0}};
@@ -97,7 +97,7 @@ void event_select(const struct registry_root *root, struct rk_bytes host, struct
            registry_extra_previous(root, REGISTRY_EVENT, event.name, &event)) {
         const struct rk_bytes called = registry_text(&event.record, REGISTRY_EVENT_NAME);
         if ((name.size == 0 || omap_bytes_compare(name, called) == 0) &&
-            is_for_host(&matcher, &event.record)) {
+            access_shows(access, ACL_EVENT, called) && is_for_host(&matcher, &event.record)) {
             ret->index = ret->count == 0 ? index_of(&event.record) : ret->index;
             ret->rows[ret->count++] = event.name;
         }

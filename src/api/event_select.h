@@ -6,6 +6,7 @@
 #ifndef RK_API_EVENT_SELECT_H
 #define RK_API_EVENT_SELECT_H
 
+#include "api/access.h"
 #include "registry/extra.h"
 
 struct event_selection {
@@ -16,8 +17,8 @@ struct event_selection {
 };
 
 /* `name`: only events that are called so; empty: all. The work is bounded: once the filters have looked at some
- * thousands of names and tags, older events with filters are left out. */
-void event_select(const struct registry_root *root, struct rk_bytes host, struct rk_bytes name,
-                  struct event_selection *ret);
+ * thousands of names and tags, older events with filters are left out. So are those that `access` hides. */
+void event_select(const struct registry_root *root, const struct api_access *access,
+                  struct rk_bytes host, struct rk_bytes name, struct event_selection *ret);
 
 #endif

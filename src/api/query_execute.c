@@ -174,6 +174,8 @@ void query_execute(const struct api_call *call, const struct sm_root *root,
     struct execution *it = rk_heap_zalloc(1, sizeof(*it));
     struct answer_list *list = &it->base.list;
 
+    access_note_name(call->access, ACL_SERVICE, service);
+    access_note_prefix(call->access, ACL_NODE, extra_bytes(NULL));
     catalog_list_init(&it->base, call, root, response, gather_step);
     list->free = execution_free;
     it->query = *query;

@@ -43,7 +43,7 @@ void read_options_take(struct api_call *call, const struct node_view *node)
 void read_options_watch(struct api_call *call, enum sm_topic_kind kind, struct rk_bytes key)
 {
     if (call->parameters.index > 0) {
-        call->topic = (struct sm_topic){.kind = kind, .key = key};
+        call->topic = access_topic(call->access, kind, key);
         call->after = call->parameters.index;
         call->wait_us = wait_us_of(call->parameters.wait_ns);
     }

@@ -44,7 +44,7 @@ struct service_watch *service_watch_new(const struct api_call *call, struct sm_e
 {
     struct service_watch *watch = rk_heap_zalloc(1, sizeof(*watch));
 
-    watch->service = request_key(call);
+    watch->service = access_topic(call->access, SM_TOPIC_SERVICE, request_key(call)).key;
     watch->datacenter = call->options->datacenter;
     watch->filter = catalog_filter_of(call);
     watch->index = since.index;

@@ -89,12 +89,17 @@ static bool event_judge(const struct sm_judge *judge, struct rk_bytes record)
            may_write(judge, ACL_EVENT, registry_text(&event, REGISTRY_EVENT_NAME));
 }
 
-/* A template answers for all names that begin with its own. */
-static bool definition_judge(const struct sm_judge *judge, const struct registry_record *query)
+/* A template answers for all names that begin with its own. `id`: a stored query was found by it, and a refusal
+ * must not reveal its name; NULL: the definition is the caller's. */
+static bool definition_judge(const struct sm_judge *judge, const struct registry_record *query,
+                             const struct rk_bytes *id)
 {
     uint8_t room[REGISTRY_NAME_SIZE_MAX];
     const struct rk_bytes name = acl_query_name(registry_text(query, REGISTRY_QUERY_NAME), room);
 
+    if (id != NULL && !sm_judge_found(judge, ACL_QUERY, name, *id, ACL_WRITE)) {
+        return false;
+    }
     return registry_text(query, REGISTRY_QUERY_TEMPLATE).size > 0
                ? may_write_all(judge, ACL_QUERY, name)
                : may_write(judge, ACL_QUERY, name);
@@ -107,11 +112,11 @@ static bool query_judge(const struct sm_judge *judge, const struct sm_command *c
 
     if (command->type != SM_COMMAND_QUERY_DELETE &&
         !(registry_record_read(REGISTRY_QUERY, command->extra.record, &query) &&
-          definition_judge(judge, &query))) {
+          definition_judge(judge, &query, NULL))) {
         return false;
     }
     return registry_extra_get(&judge->root->registry, REGISTRY_QUERY, command->extra.name, &old)
-               ? definition_judge(judge, &old.record)
+               ? definition_judge(judge, &old.record, &command->extra.name)
                : sm_judge_unknown(judge, ACL_QUERY, command->extra.name);
 }
 
@@ -205,7 +210,7 @@ void sm_judge_result(const struct acl_rights *rights, struct sm_result *result)
 }
 
 bool sm_judge_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cursor,
-                       struct sm_kv_entry *ret, bool *is_filtered)
+                       struct sm_kv_entry *ret)
 {
     struct omap_entry next;
 
@@ -213,9 +218,8 @@ bool sm_judge_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cur
         if (acl_allows(rights, ACL_KEY, ret->key, ACL_READ)) {
             return true;
         }
-        *is_filtered = true;
         const struct omap_item *item =
-            omap_first_after(cursor->root->kv, acl_hidden_until(rights, ret->key)).item;
+            omap_first_after(cursor->root->kv, acl_key_range_end(rights, ret->key)).item;
         if (item == NULL) {
             break;
         }

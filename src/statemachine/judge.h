@@ -29,11 +29,12 @@ bool sm_judge_found(const struct sm_judge *judge, enum acl_resource resource, st
 /* A write to an ID that stands for nothing is for those who may write something of its kind. */
 bool sm_judge_unknown(const struct sm_judge *judge, enum acl_resource resource, struct rk_bytes id);
 
-/* Takes the keys that may not be read out of a transaction's result, and sets its is_filtered. */
+/* Takes the keys that may not be read out of a transaction's result, and sets its is_filtered, which only
+ * members of older versions use. */
 void sm_judge_result(const struct acl_rights *rights, struct sm_result *result);
-/* sm_kv_cursor_next() of the keys that may be read; *is_filtered is set if one was passed over. */
+/* sm_kv_cursor_next() of the keys that may be read. */
 bool sm_judge_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cursor,
-                       struct sm_kv_entry *ret, bool *is_filtered);
+                       struct sm_kv_entry *ret);
 
 /* judge_registry.c: the parts of sm_judge_command() that concern nodes, instances and checks. */
 bool sm_judge_registration(const struct sm_judge *judge, const struct registry_registration *it);

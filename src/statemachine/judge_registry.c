@@ -51,7 +51,12 @@ bool sm_judge_registered(const struct sm_judge *judge, enum registry_kind kind,
         return sm_judge_name(judge, ACL_NODE, node, ACL_WRITE);
     }
     if (registry_get(&judge->root->registry, kind, node, id, &item)) {
-        return record_judge(judge, node, id, &item.record, ACL_WRITE);
+        /* A hidden node's own check is first refused as a missing one would be. */
+        const bool is_hidden = kind == REGISTRY_CHECK &&
+                               registry_text(&item.record, REGISTRY_CHECK_SERVICE_ID).size == 0 &&
+                               !acl_allows(judge->rights, ACL_NODE, node, ACL_READ);
+        return (!is_hidden || sm_judge_unknown(judge, ACL_SERVICE, id)) &&
+               record_judge(judge, node, id, &item.record, ACL_WRITE);
     }
     return acl_allows(judge->rights, ACL_NODE, node, ACL_WRITE) ||
            sm_judge_unknown(judge, ACL_SERVICE, id);
@@ -193,7 +198,20 @@ bool sm_judge_deregistration(const struct sm_judge *judge, const struct sm_comma
            (it->kind != REGISTRY_CHECK || reserved_id_judge(judge, it->node, it->id)) &&
            (it->kind != REGISTRY_SERVICE ||
             !registry_sidecar_find(&judge->root->registry, it->node, it->id, &sidecar) ||
-            record_judge(judge, it->node, sidecar.id, &sidecar.record, ACL_WRITE));
+            record_judge(judge, it->node, it->id, &sidecar.record, ACL_WRITE));
+}
+
+/* A get fails for a missing ID anyway. It fails as for a hidden one, unless nothing can be hidden. */
+static bool get_judge(const struct sm_judge *judge, enum registry_kind kind, struct rk_bytes node,
+                      struct rk_bytes id)
+{
+    struct registry_item item;
+
+    if (registry_get(&judge->root->registry, kind, node, id, &item)) {
+        return record_judge(judge, node, id, &item.record, ACL_READ);
+    }
+    return !judge->rights->is_strict || kind == REGISTRY_NODE ||
+           all_services_judge(judge, id, ACL_READ);
 }
 
 bool sm_judge_registry_op(const struct sm_judge *judge, const struct sm_kv_op *op)
@@ -205,8 +223,7 @@ bool sm_judge_registry_op(const struct sm_judge *judge, const struct sm_kv_op *o
     const struct rk_bytes node = registry_key_take(&id);
 
     if (op->verb == SM_REGISTRY_GET) {
-        return sm_judge_name(judge, ACL_NODE, node, ACL_READ) &&
-               stored_judge(judge, kind, node, id, ACL_READ);
+        return sm_judge_name(judge, ACL_NODE, node, ACL_READ) && get_judge(judge, kind, node, id);
     }
     if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
         return put_judge(judge, kind, node, id, op->value);

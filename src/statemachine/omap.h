@@ -131,6 +131,10 @@ struct omap_cut {
     enum omap_cut_side side;
 };
 
+/* Of the items between two cuts, of which `low` is not after `high`. */
+struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut low,
+                                   struct omap_cut high);
+
 /* A place in a leaf; item NULL: past the end. */
 struct omap_place {
     const struct omap_item *item;

@@ -66,9 +66,17 @@ struct omap_total omap_prefix_total(const struct omap_node *root, struct rk_byte
     if (root == NULL || prefix.size == 0) {
         return omap_total(root);
     }
-    const struct omap_cut low = {.key = prefix, .side = OMAP_BEFORE};
-    const struct omap_cut high = {.key = prefix, .side = OMAP_AFTER_PREFIX};
+    return omap_range_total(root, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE},
+                            (struct omap_cut){.key = prefix, .side = OMAP_AFTER_PREFIX});
+}
+
+struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut low,
+                                   struct omap_cut high)
+{
     struct omap_total total = {0};
+    if (root == NULL) {
+        return total;
+    }
     const struct omap_node *node = root;
     uint32_t from = omap_node_cut_slot(node, low);
     uint32_t to = omap_node_cut_slot(node, high);

@@ -105,9 +105,12 @@ enum sm_topic_kind {
     SM_TOPIC_QUERIES,
     SM_TOPIC_KINDS_COUNT
 };
+struct acl_rights;
 struct sm_topic {
     enum sm_topic_kind kind;
     struct rk_bytes key; /* borrowed: a key, a prefix, a service's name; of a table empty */
+    const struct acl_rights
+        *reader; /* borrowed; of a prefix: only keys that it may read count. NULL: all */
 };
 
 /* Where a topic stands at a root: the index that a read of it has, and whether there is nothing

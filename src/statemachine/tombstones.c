@@ -98,7 +98,7 @@ static uint32_t common_size(struct rk_bytes a, struct rk_bytes b)
 
 /* The index of the longest deleted prefix that `prefix` begins with: it is the latest one too,
  * because deleting a shorter one removes those below it. Each round looks at a shorter key. */
-static raft_index index_above(const struct omap_node *root, struct rk_bytes prefix)
+raft_index sm_tombstones_index_above(const struct omap_node *root, struct rk_bytes prefix)
 {
     struct omap_cut cut = {.key = prefix, .side = OMAP_AFTER};
     for (;;) {
@@ -124,6 +124,6 @@ static raft_index index_above(const struct omap_node *root, struct rk_bytes pref
 raft_index sm_tombstones_index(const struct omap_node *root, struct rk_bytes prefix)
 {
     const raft_index below = omap_prefix_total(root, prefix).index_max;
-    const raft_index above = index_above(root, prefix);
+    const raft_index above = sm_tombstones_index_above(root, prefix);
     return below > above ? below : above;
 }

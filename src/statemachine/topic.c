@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "statemachine/query.h"
+#include "statemachine/readable.h"
 #include "statemachine/tombstones.h"
 
 static bool is_key_absent(const struct sm_root *root, struct rk_bytes key)
@@ -16,6 +17,20 @@ static bool is_prefix_absent(const struct sm_root *root, struct rk_bytes prefix)
 {
     return sm_kv_count(root, prefix) == 0 && sm_tombstones_index(root->tombstones, prefix) == 0 &&
            sm_tombstones_index(root->tombstones_old, prefix) == 0;
+}
+
+/* As sm_kv_index_of_prefix() would be if the hidden keys had never existed. */
+static struct sm_topic_state readable_state(const struct sm_root *root,
+                                            const struct sm_topic *topic)
+{
+    const raft_index index = sm_readable_index(root, topic->reader, topic->key);
+
+    if (index == 0) {
+        return (struct sm_topic_state){.index = root->kv_index > 0 ? root->kv_index : 1,
+                                       .is_absent = true};
+    }
+    return (struct sm_topic_state){.index = index > root->tombstone_floor ? index
+                                                                          : root->tombstone_floor};
 }
 
 static raft_index extra_index(const struct sm_root *root, enum registry_kind kind, raft_index least)
@@ -60,6 +75,9 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
         return (struct sm_topic_state){.index = table_index(root, topic->kind)};
     }
     RK_ASSERT(topic->kind == SM_TOPIC_PREFIX);
+    if (topic->reader != NULL) {
+        return readable_state(root, topic);
+    }
     return (struct sm_topic_state){
         .index = sm_kv_index_of_prefix(root, topic->key),
         .is_absent = is_prefix_absent(root, topic->key),

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "acl/rights.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "statemachine/omap.h"
@@ -11,6 +12,7 @@
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
  * the cheaper way. */
 enum { CHANGES_MAX = 2048, TOUCHES_MAX = 65536 };
+enum { RULE_COST = 2 }; /* of a reader's rule, in watchers that could be judged instead */
 
 static const struct rk_bytes everything = {.data = NULL, .size = 0};
 static const struct rk_bytes of_members = {.data = (const uint8_t *)SM_SERVICE_OF_MEMBERS,
@@ -311,17 +313,36 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
 /* --- watchers --- */
 
 /* What is not there in a state that the watcher's index is ahead of may have been there when it was given
- * that index. */
-static bool is_absent_to(const struct sm_watch_set *set, raft_index after,
+ * that index. A watcher with a reader relies on tombstones for that: a hidden write must not wake it. */
+static bool is_absent_to(const struct sm_watch_set *set, const struct sm_watcher *watcher,
                          const struct sm_topic_state *state)
 {
-    return state->is_absent && set->root.last_applied >= after;
+    return state->is_absent &&
+           (set->root.last_applied >= watcher->after || watcher->reader != NULL);
+}
+
+/* The reader's rules were lent from an earlier root, so they are looked up again. Adds the work to *cost. */
+static struct sm_topic_state state_for_reader(const struct sm_watch_set *set, struct sm_topic topic,
+                                              const struct acl_rights *reader, uint32_t *cost)
+{
+    struct acl_rights rights;
+
+    (void)acl_rights_of(set->root.registry.rows, reader->accessor, reader->allows_by_default,
+                        &rights);
+    for (uint32_t i = 0; i < rights.count; i++) {
+        *cost += RULE_COST * acl_rules_count(rights.rules[i]);
+    }
+    topic.reader = &rights;
+    return sm_topic_state(&set->root, &topic);
 }
 
 bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_index after,
                   struct sm_watcher *watcher)
 {
-    const struct sm_topic_state state = sm_topic_state(&set->root, topic);
+    uint32_t cost = 0;
+    const struct sm_topic_state state = topic->reader != NULL
+                                            ? state_for_reader(set, *topic, topic->reader, &cost)
+                                            : sm_topic_state(&set->root, topic);
 
     RK_ASSERT(watcher->group == NULL);
     if (state.index > after) {
@@ -332,8 +353,8 @@ bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_i
     if (group == NULL) {
         group = group_new(set, topic);
     }
-    *watcher = (struct sm_watcher){
-        .group = group, .after = after, .was_absent = is_absent_to(set, after, &state)};
+    *watcher = (struct sm_watcher){.group = group, .after = after, .reader = topic->reader};
+    watcher->was_absent = is_absent_to(set, watcher, &state);
     ring_push(&group->waiting, watcher);
     return true;
 }
@@ -375,7 +396,7 @@ static bool is_woken(const struct sm_watch_set *set, struct sm_watcher *watcher,
     const bool is_absent_still =
         watcher->was_absent && state->is_absent && set->root.restored_index <= watcher->after;
 
-    watcher->was_absent = is_absent_to(set, watcher->after, state);
+    watcher->was_absent = is_absent_to(set, watcher, state);
     return state->index > watcher->after && !is_absent_still;
 }
 
@@ -389,8 +410,12 @@ static struct sm_watcher *group_next(struct sm_watch_set *set, struct sm_watch_g
     }
     while (*budget > 0 && !ring_is_empty(&group->touched)) {
         struct sm_watcher *watcher = group->touched.next;
-        (*budget)--;
-        if (is_woken(set, watcher, &group->state)) {
+        uint32_t cost = 1;
+        const struct sm_topic_state state =
+            watcher->reader != NULL ? state_for_reader(set, group->topic, watcher->reader, &cost)
+                                    : group->state;
+        *budget -= cost < *budget ? cost : *budget;
+        if (is_woken(set, watcher, &state)) {
             (void)unregister(watcher);
             return watcher;
         }

@@ -30,7 +30,8 @@ struct sm_watcher {
     struct sm_watcher *next;
     struct sm_watch_group *group; /* NULL: not registered */
     raft_index after;
-    bool was_absent; /* when it was last judged */
+    const struct acl_rights *reader; /* that of its topic, borrowed for as long as it waits */
+    bool was_absent;                 /* when it was last judged */
 };
 
 struct sm_watch_set *sm_watch_set_new(void);

@@ -3,12 +3,16 @@ import gzip
 import json
 import os
 import pathlib
+import re
+import time
 
-from asker import ROOT, Token, ask, done, expect, lacks, read_until, receive, rules, run, send, wait_for
+from asker import (NAMED, ROOT, Token, ask, done, expect, lacks, read_until, receive, rules, run, send,
+                   wait_for)
 
 AUDIT = pathlib.Path(os.environ["AUDIT"])
 REGISTER = "agent/service/register?node=h"
 FILTERED = "X-Consul-Results-Filtered-By-ACLs"
+NO_ID = "99999999-9999-4999-8999-999999999999"
 ANONYMOUS = "acl/token/00000000-0000-0000-0000-000000000002"
 MANAGEMENT = "acl/policy/00000000-0000-0000-0000-000000000001"
 APP = Token(rules("key_prefix app/ write", "key_prefix app/hid/ deny", "key app/hid/but read", "key ro read"))
@@ -154,8 +158,8 @@ def test_another_s_service_check_or_host_is_not_taken_over():
 def test_query_is_executed_with_the_caller_s_rights():
     done(ROOT, "POST", "query", {"Name": "members", "Service": {"Service": "consul"}})
     assert done(ROOT, "GET", "query/members/execute")["Nodes"] != []
-    for rule in "node_prefix  read", "service_prefix  read":
-        assert done(Token(rules(rule)), "GET", "query/members/execute")["Nodes"] == []
+    for each in ["node_prefix  read", "query members read"], ["service_prefix  read"]:
+        assert done(Token(rules(*each)), "GET", "query/members/execute")["Nodes"] == []
 
 
 def test_heartbeats_and_refusals_need_no_entry():
@@ -197,6 +201,75 @@ def test_stream_hides_events_and_ends_with_its_rights():
         assert "shut" not in read_until(stream, "w/open")
         end(token)
         assert reason in stream.read().decode()
+
+
+def observed(token, method, path, body, name):
+    """All that a response shows, with the name that was requested left out."""
+    answer = ask(token, method, path.replace("NAME", name), body and json.dumps(body).replace("NAME", name))
+    headers = {key: value for key, value in answer.headers.items() if key not in ("Date", "Content-Length")}
+    return answer.status, headers, re.sub(r'(id: |"Index":)\d+', "", answer.text.replace(name, "NAME"))
+
+
+def test_hidden_name_is_answered_like_a_missing_one():
+    done(ROOT, "PUT", "catalog/register", {"Node": "cellar", "Address": "127.0.0.6",
+                                           "Check": {"CheckID": "cellar", "Name": "c", "Status": "passing"}})
+    done(ROOT, "PUT", "coordinate/update", {"Node": "cellar", "Coord": {"Vec": [0] * 8}})
+    session = done(ROOT, "PUT", "session/create", {"Node": "cellar", "Checks": []})["ID"]
+    done(ROOT, "PUT", REGISTER, {"Name": "cellar", "Check": {"CheckID": "cellar", "TTL": "1h"}})
+    done(ROOT, "PUT", REGISTER, {"Name": "the-owner", "ID": "cellar-1"})
+    query = done(ROOT, "POST", "query", {"Name": "cellar", "Service": {"Service": "cellar"}})["ID"]
+    for path in "event/fire/cellar", "kv/cellar/a", "kv/cellar/b", "kv/later":
+        done(ROOT, "PUT", path)
+    done(ROOT, "DELETE", "kv/cellar/b")
+    done(ROOT, "PUT", "kv/later")
+    reads = ["kv/NAME?keys", "kv/NAME/?recurse", "kv/NAME/b?recurse", "kv/NAME/a", "watch/NAME?since=0",
+             "catalog/service/NAME", "health/service/NAME", "health/checks/NAME", "watch-service/NAME?since=0",
+             "catalog/node/NAME", "catalog/node-services/NAME", "health/node/NAME", "coordinate/node/NAME",
+             "session/node/NAME", "agent/services?node=NAME", "agent/checks?node=NAME",
+             "agent/service/NAME-1?node=h", "agent/health/service/id/NAME-1?node=h",
+             "agent/health/service/name/NAME?node=h", "event/list?name=NAME",
+             "query/NAME/explain", "query/NAME/execute"]
+    others = [("PUT", "txn", [op("get-tree", "NAME")]),
+              ("PUT", "txn", [{"Service": {"Verb": "get", "Node": "h", "Service": {"ID": "NAME-1"}}}]),
+              ("PUT", "agent/service/deregister/NAME-1?node=h", None),
+              ("PUT", "agent/check/deregister/NAME?node=cellar", None)]
+    partial = Token(rules(*(f"{each} h read" for each in NAMED)))
+    for token in None, Token(""), partial:
+        for request in [("GET", path, None) for path in reads] + others:
+            hidden, missing = (observed(token, *request, name) for name in ("cellar", "garret"))
+            assert hidden == missing and "the-owner" not in hidden[2], (request, hidden, missing)
+        for method, path, known in [("GET", "query/NAME", query), ("DELETE", "query/NAME", query),
+                                    ("GET", "session/info/NAME", session)]:
+            hidden, missing = (observed(token, method, path, None, name) for name in (known, NO_ID))
+            assert hidden == missing, (path, hidden, missing)
+
+
+def test_blocking_read_with_partial_rights_follows_only_readable_keys():
+    token = Token(rules("key_prefix b/ read", "key_prefix b/hid/ deny", "key b/hid/but read"))
+    done(ROOT, "PUT", "kv/b/a")
+    for change in ("PUT", "kv/b/hid/but"), ("DELETE", "kv/b/hid/?recurse"), ("DELETE", "kv/b/a"):
+        index = ask(token, "GET", "kv/b/?keys").headers["X-Consul-Index"]
+        waiting = send(token, "GET", f"kv/b/?keys&index={index}")
+        for hidden in ("PUT", "kv/b/hid/x"), ("DELETE", "kv/b/hid/x"), ("PUT", "kv/b/hid/y"):
+            done(ROOT, *hidden)
+        assert ask(token, "GET", "kv/b/?keys").headers["X-Consul-Index"] == index
+        done(ROOT, *change)
+        assert receive(waiting).headers["X-Consul-Index"] == index_of("kv/b/?keys")
+
+
+def test_hidden_change_wakes_no_stream_and_no_reader_of_a_service():
+    token = Token(rules("key_prefix s/open read"))
+    stream = send(token, "GET", "watch/s/").getresponse()
+    read_until(stream, "event: start")
+    index = ask(token, "GET", "health/service/attic").headers["X-Consul-Index"]
+    began = time.monotonic()
+    waiting = send(token, "GET", f"health/service/attic?index={index}&wait=300ms")
+    done(ROOT, "PUT", REGISTER, {"Name": "attic"})
+    receive(waiting)
+    assert time.monotonic() - began >= 0.3
+    for key in "shut", "shut", "open":
+        done(ROOT, "PUT", f"kv/s/{key}")
+    assert "keep-alive" not in read_until(stream, "s/open") or time.monotonic() - began > 14
 
 
 def refusal_is_audited(part, *request):
@@ -251,7 +324,7 @@ def test_queries_are_judged_without_case():
     for name in '"Db"', "Db":
         token = Token(rules("query_prefix  write") + f"query {name} {{ policy = deny }}")
         lacks("query:write", "db", token, "POST", "query", body)
-        lacks("query:read", "db", token, "GET", "query/db/explain")
+        expect(404, "not found", token, "GET", "query/db/explain")
         assert made not in expect(200, "", token, "GET", "query").text
 
 

@@ -154,14 +154,15 @@ static bool agrees(const struct acl_rights *rights, const char *text, enum acl_l
 
 static bool skips_only_hidden(const struct acl_rights *rights, const char *key)
 {
-    const struct omap_cut cut = acl_hidden_until(rights, bytes_of(key));
+    const struct omap_cut cut = acl_key_range_end(rights, bytes_of(key));
     bool is_good = true;
 
     for (uint32_t i = 0; i < NAMES_COUNT; i++) {
         const bool is_skipped = strcmp(names[i], key) > 0 &&
                                 (omap_bytes_compare(bytes_of(names[i]), cut.key) < 0 ||
                                  (cut.side == OMAP_AFTER_PREFIX && begins(names[i], cut.key)));
-        is_good = is_good && !(is_skipped && model_allows(rights, names[i], ACL_READ));
+        is_good = is_good && !(is_skipped && model_allows(rights, names[i], ACL_READ) !=
+                                                 model_allows(rights, key, ACL_READ));
     }
     return is_good;
 }
