@@ -6,7 +6,7 @@ const { Browser } = require('./browser');
 const { startCluster } = require('./cluster');
 
 // The first shows a store that no other has written to; the last ends nodes.
-const SUITES = ['looks', 'safety', 'keys', 'services', 'live', 'tokens', 'failures'];
+const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'failures'];
 
 async function passes(name, test, browser, members) {
   const page = await browser.newPage();

@@ -1,0 +1,54 @@
+// The node's protection against foreign pages, with the headers that a real browser sends.
+// The browser resolves kv.test to 127.0.0.1. Under that name it sends Origin, but no Sec-Fetch-Site.
+'use strict';
+const assert = require('assert');
+const http = require('http');
+
+// Runs `test` with the URL of a reverse proxy that adds or replaces `headers`.
+async function withProxy(node, headers, test) {
+  const server = http.createServer((request, response) => {
+    const options = { method: request.method, headers: { ...request.headers, ...headers } };
+    request.pipe(http.request(node.url + request.url, options, (answer) => {
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+    }).on('error', () => response.destroy()));
+  });
+  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+  try {
+    await test(`http://kv.test:${server.address().port}`);
+  } finally {
+    server.close();
+    server.closeAllConnections();
+  }
+}
+
+async function save(page, node, url) {
+  await node.put('kv/origin', 'old');
+  await page.open({ url }, 'keys?key=origin');
+  await page.type('textarea', 'new');
+  await page.press('Control+Enter');
+}
+
+const savesThroughProxy = (headersFor) => ({ page, node }) => withProxy(node, headersFor(node), async (url) => {
+  await save(page, node, url);
+  await page.sees('#toast', 'Saved');
+  assert.strictEqual(await node.value('origin'), 'new');
+});
+
+exports['the page writes through a proxy that replaces Host'] = savesThroughProxy((node) => ({ host: node.client }));
+exports['the page writes through a proxy that keeps Host'] = savesThroughProxy(() => ({ 'x-forwarded-for': '::1' }));
+
+exports['a page under a rebound name cannot write'] = async ({ page, node }) => {
+  await save(page, node, node.url.replace('127.0.0.1', 'kv.test'));
+  await page.sees('#toast', 'allowed-hosts');
+  assert.strictEqual(await node.value('origin'), 'old');
+};
+
+exports['a page of another origin cannot write'] = async ({ browser, members: [node, other] }) => {
+  const page = await browser.newPage();
+  const body = JSON.stringify({ Name: 'foreign', Service: { Service: 'web' } });
+  await page.send('Page.navigate', { url: `${other.url}/` });
+  await page.sees('body', 'RaftKV');
+  await page.evaluate(`fetch('${node.url}/v1/query', { method: 'POST', mode: 'no-cors', body: '${body}' })`);
+  await page.close();
+  assert.deepStrictEqual(await node.get('query'), []);
+};
