@@ -8,7 +8,7 @@
 #include "api/api_watch.h"
 #include "unit/acl_model.h"
 
-enum { STREAMS = 4 };
+enum { STREAMS = 4, WAIT_MS_MAX = 15000 };
 
 static struct stream {
     bool is_open;
@@ -159,6 +159,17 @@ static bool stream_ends(struct stream *stream, const struct sm_root *root)
     return must_end;
 }
 
+/* An idle stream must wake as soon as its token has expired. */
+static void compare_wait(const struct stream *stream)
+{
+    const uint64_t expires_ms = model.acls.tokens[stream->token].expires_ms;
+    const uint64_t left_ms = expires_ms == 0 ? UINT64_MAX : expires_ms + 1 - model.acls.now_ms;
+    const uint64_t wait_ms = access_time_left_ms(&stream->exchange.access, WAIT_MS_MAX);
+
+    require(wait_ms == (left_ms < WAIT_MS_MAX ? left_ms : WAIT_MS_MAX),
+            "the stream of token %u waits for the wrong time", stream->token);
+}
+
 /* Returns whether more events are pending. */
 static bool stream_advance(struct stream *stream)
 {
@@ -178,6 +189,7 @@ static bool stream_advance(struct stream *stream)
     require(status != API_EVENTS_CUT, "the stream was cut off");
     if (status == API_EVENTS_DONE) {
         (stream->is_of_service ? compare_instances : compare_keys)(stream);
+        compare_wait(stream);
     }
     return status == API_EVENTS_MORE;
 }
