@@ -9,6 +9,7 @@ registers() { # ID TTL
     expect_status 200
 }
 
+# shellcheck disable=SC2317 # called through wait_for
 expired_after_a_transfer() {
     http POST "$(url 1)/v1/operator/raft/transfer-leader"
     http PUT "$(url 2)/v1/agent/check/pass/service:alive"
