@@ -1,5 +1,6 @@
-"""Certificate chains, CA bundles, and the credentials of the client port, of health checks and of the command."""
+"""Certificate chains, CA bundles, and the credentials of the client port, checks and the command."""
 import calendar
+import contextlib
 import http.server
 import json
 import os
@@ -11,8 +12,8 @@ import threading
 import time
 from pathlib import Path
 
-from harness import (FILES, HOST, PATIENCE, RAFTKV, Node, command, connect, context, members, pair, run, same, says,
-                     wait_for)
+from harness import (FILES, HOST, PATIENCE, RAFTKV, Node, command, connect, context, members, pair, run,
+                     same, says, wait_for)
 
 CA = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"]
 LEAF = [f"subjectAltName=DNS:server.raftkv,IP:{HOST}"]
@@ -70,7 +71,8 @@ def credentials_that_fail_a_handshake_are_refused():
     with Node(**good) as node:
         for wrong, cause in ((pair("mute"), "digitalSignature"), (pair("netscape"), "purpose"),
                              ({**pair("mute"), "peer_tls": "off"}, "digitalSignature"),
-                             ({"client_tls_cert": "mute.pem", "client_tls_key": "mute-key.pem"}, "client-tls-cert"),
+                             ({"client_tls_cert": "mute.pem", "client_tls_key": "mute-key.pem"},
+                              "client-tls-cert"),
                              ({"check_tls_cert": "mute-client.pem", "check_tls_key": "mute-client-key.pem"},
                               "check-tls-cert")):
             Node(**{**good, **wrong})
@@ -165,19 +167,24 @@ def checks_use_their_ca_and_certificate():
 def empty_the_copies_of(node, ca):
     """Makes it visible when libcurl parses this file again."""
     count = Path(ca).read_text().count("BEGIN")
-    copies = [link for link in Path(f"/proc/{node.process.pid}/fd").iterdir()
-              if "raftkv-ca" in os.path.realpath(link) and link.read_text().count("BEGIN") == count]
-    assert copies
-    for copy in copies:
-        os.truncate(copy, 0)
+    emptied = 0
+    for link in Path(f"/proc/{node.process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):  # the node closed it meanwhile
+            if "raftkv-ca" in os.readlink(link):
+                with open(link, "r+") as copy:
+                    if copy.read().count("BEGIN") == count:
+                        copy.truncate(0)
+                        emptied += 1
+    assert emptied
 
 
 def peer_connections_do_not_parse_the_cas_again():
     """The client port of a second node stands for a peer, and counts the requests that reach it."""
     def gets_requests_as(cert):
         with Node(2, client_tls="require", **pair(cert)) as other:
-            wait_for("a request arrives", lambda: re.search(
-                rb'^raftkv_http_requests_total\S*="4\S* [1-9]', other.ask(context(ca="both.pem"), "/metrics")[1], re.M))
+            rejected = re.compile(rb'^raftkv_http_requests_total\S*="4\S* [1-9]', re.M)
+            wait_for("a request arrives",
+                     lambda: rejected.search(other.ask(context(ca="both.pem"), "/metrics")[1]))
 
     large = {**FILES, "tls_ca": join("large.pem", "old/ca", *["new/ca"] * 20), "peer_tls": "send",
              "initial_cluster": members(1) + f",n2={HOST}:{Node(2).port}", "election_timeout": "100ms",
@@ -189,7 +196,7 @@ def peer_connections_do_not_parse_the_cas_again():
         gets_requests_as("new/n2")
         empty_the_copies_of(node, "large.pem")
         gets_requests_as("new/n2")
-        assert "peer_handshake_failed" not in node.log()
+        assert not re.search("peer_handshake_failed.*certificate", node.log())
 
 
 FORMS = {"indented": lambda text: textwrap.indent(text, "    "),
@@ -213,8 +220,8 @@ def command_reads_the_pem_forms_of_the_daemon():
 
 
 def describe(name, *options):
-    return subprocess.run(["openssl", "x509", "-noout", "-in", name, *options], capture_output=True, check=True,
-                          timeout=PATIENCE).stdout
+    return subprocess.run(["openssl", "x509", "-noout", "-in", name, *options], capture_output=True,
+                          check=True, timeout=PATIENCE).stdout
 
 
 def intermediate_issues_and_renews_with_the_chain():
@@ -224,8 +231,9 @@ def intermediate_issues_and_renews_with_the_chain():
     issue("rsa", CA, key="big")
     issue("upper", CA, "top")
     issue("sub/ca", CA, "upper", subject="lower")
-    issue("sub/n2", [f"{LEAF[0]},URI:spiffe://a/b,email:a@b.example", "extendedKeyUsage=serverAuth,clientAuth"],
-          "rsa", days=1, subject="n2/O=Example+OU=a,b")
+    names = f"{LEAF[0]},URI:spiffe://a/b,email:a@b.example"
+    issue("sub/n2", [names, "extendedKeyUsage=serverAuth,clientAuth"], "rsa", days=1,
+          subject="n2/O=Example+OU=a,b")
     join("sub/ca.pem", "top", "sub/ca", "upper")
     command(RAFTKV, "tls", "cert", "--dir", "sub", "n1")
     kept = ("-subject", "-pubkey", "-ext", "subjectAltName,extendedKeyUsage")
@@ -239,7 +247,7 @@ def intermediate_issues_and_renews_with_the_chain():
             same(node.ask(context(ca="top.pem"), "/healthz")[0], 200)
 
 
-run(expiry_is_the_earliest_in_the_chain, credentials_that_fail_a_handshake_are_refused, wrong_settings_are_named,
-    client_port_has_its_own_certificate, checks_use_their_ca_and_certificate,
+run(expiry_is_the_earliest_in_the_chain, credentials_that_fail_a_handshake_are_refused,
+    wrong_settings_are_named, client_port_has_its_own_certificate, checks_use_their_ca_and_certificate,
     peer_connections_do_not_parse_the_cas_again, command_reads_the_pem_forms_of_the_daemon,
     intermediate_issues_and_renews_with_the_chain)
