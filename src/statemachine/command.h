@@ -182,8 +182,7 @@ struct sm_command_once {
 
 struct sm_command_session {
     struct session_id id;
-    struct session_record
-        record;      /* of a creation only; that of a CREATE_TIED or _REMOTE has a host */
+    struct session_record record; /* of a creation only; with a host if it is tied or remote */
     bool needs_node; /* of a CREATE_TIED: its node is no member, and must be in the registry */
 };
 
