@@ -110,6 +110,11 @@ stage_faults() {
     make_reporting check-power
 }
 
+stage_fleet() {
+    gcc_build all || return 1
+    make_reporting check-fleet
+}
+
 stage_programs() {
     gcc_build all || return 1
     make_reporting check-clients-discovery
