@@ -56,12 +56,17 @@ static bool begins_with(struct rk_bytes text, const char *beginning)
     return text.size >= size && memcmp(text.data, beginning, size) == 0;
 }
 
+bool client_has_no_leader(const struct client_response *response)
+{
+    return response->status == STATUS_FAILED &&
+           begins_with(rk_buf_bytes(&response->body), rk_status_text(RK_NO_LEADER));
+}
+
 bool client_is_turned_away(const struct client_response *response)
 {
-    const struct rk_bytes text = rk_buf_bytes(&response->body);
-
-    return response->status == STATUS_FAILED &&
-           (begins_with(text, rk_status_text(RK_NO_LEADER)) || begins_with(text, "this node"));
+    return client_has_no_leader(response) ||
+           (response->status == STATUS_FAILED &&
+            begins_with(rk_buf_bytes(&response->body), "this node"));
 }
 
 bool client_may_pass(const struct client_response *response)

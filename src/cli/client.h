@@ -51,7 +51,7 @@ struct client_request {
 /* X-Raftkv-Readable: how much of what was requested the token's rules cover. */
 struct client_readable {
     enum client_extent {
-        CLIENT_READS_UNKNOWN, /* ACLs are off, the node is older, or the response is no listing */
+        CLIENT_READS_UNKNOWN, /* the response has no such header */
         CLIENT_READS_ALL,
         CLIENT_READS_SOME,
         CLIENT_READS_NONE,
@@ -94,6 +94,7 @@ bool client_may_pass(const struct client_response *response);
 
 /* The node cannot serve now, and did nothing: it knows no leader, is stopping or lags. Another one may. */
 bool client_is_turned_away(const struct client_response *response);
+bool client_has_no_leader(const struct client_response *response);
 
 /* A PUT of a body that is read while it is sent. */
 struct client_upload {

@@ -170,7 +170,7 @@ static enum cli_exit watch_run(struct watch *watch, const char *url)
     while (goes_on && !watch->is_over) {
         struct client_response response;
         client_response_init(&response);
-        if (follow(watch, url, &response)) {
+        if (follow(watch, url, &response) || client_has_no_leader(&response)) {
             until_ms = rk_monotonic_ms() + VAIN_MS;
             watch->denied_since_ms = 0;
         }

@@ -96,6 +96,7 @@ END_TEST
 /* ---- Time that passes a hundred times as fast, in the place of the C library's ---- */
 
 static _Atomic int64_t fast_from_ns; /* 0: it does not */
+static _Atomic int skipped_s;
 
 __attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct timespec *ret)
 {
@@ -107,6 +108,7 @@ __attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct
         const int64_t ns = from_ns + 100 * (real_ns - from_ns);
         *ret = (struct timespec){.tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000};
     }
+    ret->tv_sec += clock == CLOCK_MONOTONIC ? atomic_load(&skipped_s) : 0;
     return failed;
 }
 
@@ -137,6 +139,33 @@ START_TEST(watch_asks_for_a_minute_and_no_longer)
     ck_assert_uint_ge(rk_monotonic_ms() - begin_ms, 60000);
     http_stub_stop(node);
     ck_assert_uint_lt(asked, 100);
+}
+END_TEST
+
+/* One stream, then no leader for 80 seconds, and then an error that ends the command. */
+static const char *lose_leader(void *context, const char *request)
+{
+    uint32_t *asked = context;
+
+    (void)request;
+    if (++*asked == 1) {
+        return STREAM_HEAD EVENTS;
+    }
+    if (atomic_fetch_add(&skipped_s, 10) < 80) {
+        return "HTTP/1.1 500 X\r\n\r\nNo cluster leader";
+    }
+    return "HTTP/1.1 400 X\r\n\r\nafter the election";
+}
+
+START_TEST(watch_waits_for_a_leader_without_a_limit)
+{
+    uint32_t asked = 0;
+    struct http_stub *node = http_stub_start_with(lose_leader, &asked);
+
+    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", (unsigned)http_stub_port(node));
+    (void)RUN("kv", "watch");
+    http_stub_stop(node);
+    ck_assert_contains(err_text, "after the election");
 }
 END_TEST
 
@@ -194,6 +223,7 @@ void watch_tests_add(TCase *tcase)
     tcase_add_test(tcase, watch_resumes_at_the_next_node_when_a_stream_ends);
     tcase_add_test(tcase, watch_of_nobody_fails_at_once);
     tcase_add_test(tcase, watch_asks_for_a_minute_and_no_longer);
+    tcase_add_test(tcase, watch_waits_for_a_leader_without_a_limit);
     tcase_add_loop_test(tcase, events_are_whole_however_the_bytes_are_cut, 1, 8);
     tcase_add_test(tcase, line_without_an_end_is_refused);
 }
