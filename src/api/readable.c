@@ -56,6 +56,13 @@ void readable_header_listing(const struct api_call *call, enum acl_resource reso
     }
 }
 
+void readable_header_stream(const struct api_call *call, struct http_response *response)
+{
+    if (call->access == NULL) {
+        http_response_header_static(response, header, "all");
+    }
+}
+
 /* False: the response needs no other value of the header. */
 static bool name_is_readable(const struct api_call *call, enum acl_resource resource,
                              struct http_response *response)

@@ -2,7 +2,7 @@
  *
  * A filtered listing looks like one whose items were deleted. The header lets a client tell them apart. It depends
  * only on the caller's policies and on the request, never on stored items, so it reveals nothing about hidden ones.
- * With ACLs off these functions do nothing.
+ * With ACLs off only streams have it.
  *
  * Thread: the HTTP loop that has the request.
  */
@@ -11,6 +11,8 @@
 
 #include "api/access.h"
 
+/* Sends "all" if ACLs are off, so that a reader notices what it loses when they are turned on. */
+void readable_header_stream(const struct api_call *call, struct http_response *response);
 /* For a listing of the keys with the request's prefix, or of all items of another resource. */
 void readable_header_listing(const struct api_call *call, enum acl_resource resource,
                              struct http_response *response);

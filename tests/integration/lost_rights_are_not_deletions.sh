@@ -47,6 +47,13 @@ fails() { # PATTERN ARGUMENT...
     [[ $status == 1 && $said =~ $1 ]] || fail "raftkv ${*:2}: $status, no '$1' in: $said"
 }
 
+acl_set() {
+    node_stop 1
+    FLAGS[1]=$1
+    node_start 1
+    wait_for 30 "the node is ready" raftkv status --check 2>/dev/null
+}
+
 cluster_new 1 --acl on --client-certs require
 cluster_use_tls
 must tls cert --client admin app
@@ -134,4 +141,15 @@ shows 1 certificate env.err
 cp admin.pem app.pem
 cp admin-key.pem app-key.pem
 shows 1 c=next env.out
+
+note "ACLs are turned on under running streams"
+must service register web --id web2 --node h2 --address 127.0.0.1
+grant app/a web h1
+acl_set off
+follow open-keys kv watch app/
+follow open-service service watch web
+shows 1 'start|listed' open-keys.out open-service.out
+acl_set on
+shows 1 "lacks permission 'key:read' on part of \"app/\"" open-keys.err
+shows 1 "lacks permission 'node:read' on \"h2\"" open-service.err
 finish
