@@ -24,7 +24,7 @@ enum { CONFIRM_TIMEOUT_MS = 3500 };
 struct confirm_scan {
     uint64_t due_ms; /* of the next pass */
     uint32_t rows_count;
-    uint32_t refuted_count; /* own doubts about checks that the confirmer keeps passing */
+    uint32_t refuted_count; /* own doubts about checks that keep passing */
     bool was_refuted;       /* the previous pass found some */
     uint32_t last_size;     /* 0: no pass is in progress */
     uint8_t last[REGISTRY_NAME_SIZE_MAX];

@@ -53,8 +53,7 @@ struct job {
     uint64_t output_due_ms; /* before, a change of the output alone is not reported */
 
     /* See confirm.h. */
-    bool
-        is_unreached; /* the last probes could not connect, and there were enough of them to count */
+    bool is_unreached;  /* enough probes in a row could not connect */
     bool is_confirming; /* the next result is the first since the owner's doubt */
     uint64_t unreached_since_ms;
     raft_index confirmed_index; /* of the owner's doubt that this member last acted on */

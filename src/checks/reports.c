@@ -8,8 +8,8 @@ enum {
     BACKOFF_MS = 250,
     OUTPUT_EVERY_MS = 5 * 60 * 1000,
     JOB_ITEMS_MAX = 2, /* a doubt and a status */
-    JOBS_BATCH_MAX =
-        REGISTRY_REPORT_ITEMS_MAX - 16, /* items; the rest is kept for confirm_scan() */
+    /* Items; the rest of a batch is kept for confirm_scan(). */
+    JOBS_BATCH_MAX = REGISTRY_REPORT_ITEMS_MAX - 16,
 };
 
 void reports_add(struct runner *runner, struct job *job, enum job_news news)
