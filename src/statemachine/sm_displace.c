@@ -43,9 +43,12 @@ static bool is_authorized(const struct sm *sm, struct rk_bytes node, struct rk_b
     if (sm->caller == NULL) {
         return true;
     }
+    /* The registration that raises the cluster to feature level 5 is not yet marked as strict. */
+    struct acl_rights rights = *sm->caller;
+    rights.is_strict = true;
     rk_buf_init(&denial, DENIAL_SIZE_MAX);
     const bool is_allowed = sm_judge_command(
-        &(struct sm_judge){.rights = sm->caller, .root = &root, .why = &denial}, &command);
+        &(struct sm_judge){.rights = &rights, .root = &root, .why = &denial}, &command);
     rk_buf_done(&denial);
     return is_allowed;
 }
