@@ -17,7 +17,7 @@ enum {
 
 /* -- the state -- */
 
-static uint64_t table_weight(uint8_t type)
+static uint64_t table_weight(uint32_t type)
 {
     switch (type) {
     case SM_IMAGE_KV:
@@ -60,7 +60,7 @@ uint64_t sm_size_of_image(const struct omap_total *totals)
 {
     uint64_t size = 0;
 
-    for (uint8_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
+    for (uint32_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
         size += table_weight(type) * totals[type].size;
     }
     return size;
