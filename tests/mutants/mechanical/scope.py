@@ -18,7 +18,7 @@ class Area:
 
 # A file belongs to the first glob that matches it.
 AREAS = [
-    Area("acl", {"acl/*.c": WHOLE_FILE}, "acl/routes_by_tokens.sh integration/tokens_*.sh"),
+    Area("acl", {"acl/*.c": WHOLE_FILE}, "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"),
     Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/services_are_found_by_dns.sh"),
     Area("tls", {"tls/*.c": WHOLE_FILE}, "integration/tls_*.sh"),
     Area("ttl", {
@@ -33,13 +33,13 @@ AREAS = [
         "api/access*.c api/acl_*.c api/api_acl*.c server/gateway_acl.c": WHOLE_FILE,
         "statemachine/judge*.c statemachine/command_acl.c statemachine/command_guarded.c": WHOLE_FILE,
         "api/*.c statemachine/*.c": AUTHORIZATION,
-    }, "acl/routes_by_tokens.sh integration/tokens_*.sh"),
+    }, "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"),
 ]
 
 # Globs of the unit test programs in tests/unit.
-UNIT_PROGRAMS = ("acl*_tests api_tests dns_tests node_tests secured_tests "
+UNIT_PROGRAMS = ("api_tests dns_tests node_tests secured_tests "
                  "server_tests statemachine_tests tls_tests whole_node_tests "
-                 "test_check_* test_dns_* test_expire test_host_liveness test_renewals test_gateway*")
+                 "test_acl_* test_check_* test_dns_* test_expire test_host_liveness test_renewals")
 # The programs that the scripts run. Only the first is mutated.
 SCRIPT_PROGRAMS = ["raftkvd", "raftkv", "tests/acl/list_routes", "tests/integration/kvload"]
 
