@@ -1,7 +1,9 @@
 /* The least privileges of requests: the listed rules suffice, and none of them can be left out or lowered. */
 #include <string.h>
 
+#include "statemachine/judge.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/secured_api.h"
 
 enum { RULES_MAX = 4 };
@@ -114,6 +116,7 @@ static const struct request writes[] = {
      {WRITE("service", "mesh"), WRITE("service", "mesh-sidecar-proxy")},
      NULL},
     {"PUT agent/service/maintenance/db1?node=host&enable=true", "", {WRITE("service", "db")}, NULL},
+    {"PUT catalog/maintenance/db?enable=true", "", {WRITE("service", "db")}, NULL},
     {"PUT agent/maintenance?node=host&enable=true", "", {WRITE("node", "host")}, NULL},
     {"PUT catalog/register", "{'Node':'host','Address':'10.0.0.1'}", {WRITE("node", "host")}, NULL},
     {"PUT catalog/register",
@@ -159,6 +162,7 @@ static const struct request reads[] = {
     {"GET kv/a", "", {READ("key", "a")}, "'a'"},
     {"GET kv/?keys", "", {READ("key", "a")}, "'a'"},
     {"GET kv/?recurse", "", {READ("key", "a")}, "'a'"},
+    {"GET locks", "", {READ("key", "lock")}, "'lock'"},
     {"GET session/info/*", "", {READ("session", "host")}, "'host'"},
     {"GET session/list", "", {READ("session", "host")}, "'host'"},
     {"GET event/list", "", {READ("event", "deploy")}, "'deploy'"},
@@ -168,6 +172,7 @@ static const struct request reads[] = {
     {"GET query/find/execute", "", NODE_AND_DB, "'db1'"},
     {"GET coordinate/nodes", "", {READ("node", "host")}, "'host'"},
     {"GET coordinate/node/host", "", {READ("node", "host")}, "'host'"},
+    {"GET coordinate/datacenters", "", {READ("node", "node1")}, "'node1'"},
     {"GET agent/members", "", {READ("node", "node1")}, "'node1'"},
     {"GET agent/self", "", {READ("agent", "node1")}, "'dc1'"},
     {"GET agent/services?node=host", "", {READ("service", "db")}, "'db1'"},
@@ -183,6 +188,7 @@ static const struct request reads[] = {
     {"GET catalog/node/host", "", NODE_AND_DB, "'db1'"},
     {"GET catalog/node/host", "", {READ("node", "host")}, "10.0.0.1"},
     {"GET health/service/db", "", NODE_AND_DB, "'db1'"},
+    {"GET health/instances", "", NODE_AND_DB, "'db1'"},
     {"GET health/checks/db", "", NODE_AND_DB, "'up'"},
     {"GET health/state/any", "", NODE_AND_DB, "'up'"},
     {"GET health/node/host", "", {READ("node", "host")}, "'disk'"},
@@ -205,6 +211,7 @@ static void setup(void)
     secured_do("PUT event/fire/deploy", "");
     secured_do("PUT session/create", "{'Node':'host','Checks':[],'TTL':'1h'}");
     session = secured_uuid("ID");
+    secured_do(formatted("PUT kv/lock?acquire=%s", session.text), "");
     secured_do("POST query", "{'Name':'find','Service':{'Service':'db'}}");
     query = secured_uuid("ID");
 }
@@ -299,6 +306,120 @@ START_TEST(denied_node_cannot_be_created_by_registering_a_service)
 }
 END_TEST
 
+/* The right to some service suffices for other unknown IDs. */
+START_TEST(reserved_check_ids_need_the_right_to_their_owner)
+{
+    static const char *const ids[] = {"_service_maintenance:db1", "_node_maintenance",
+                                      "serfHealth"};
+    const struct uuid secret = secured_token(WRITE("service", "web"));
+
+    secured_expect(secret.text, "PUT catalog/deregister",
+                   formatted("{'Node':'host','CheckID':'%s'}", ids[_i]), 403, "lacks permission");
+    secured_expect(secret.text, "PUT catalog/deregister",
+                   formatted("{'Node':'host','ServiceID':'%s'}", ids[_i]), 200, "");
+    secured_expect(secret.text, "PUT catalog/deregister", "{'Node':'host','CheckID':'free'}", 200,
+                   "");
+}
+END_TEST
+
+START_TEST(service_on_a_member_needs_no_right_to_its_node)
+{
+    const struct sm_command member = {.type = SM_COMMAND_NODE_SET,
+                                      .node = {.term = 1,
+                                               .name = bytes_of("node1"),
+                                               .status = SM_CHECK_PASSING,
+                                               .id = 7,
+                                               .address = bytes_of("10.0.0.7:8300")}};
+    const struct uuid secret = secured_token(WRITE("service", "web"));
+
+    (void)sm_do(harness.sm, ++harness.index, &member);
+    secured_do("PUT catalog/register", "{'Node':'node1','Address':'10.0.0.7'}");
+    /* A member's address cannot be changed this way, so the request does not move the node. */
+    secured_expect(secret.text, "PUT catalog/register",
+                   "{'Node':'node1','Address':'10.9.9.9','Service':{'Service':'web'}}", 200, "");
+}
+END_TEST
+
+START_TEST(displacement_needs_the_right_to_the_failed_instance)
+{
+    static const char *const rules[] = {WRITE("service", "web"),
+                                        WRITE("service", "web") WRITE("service", "old")};
+
+    secured_do(
+        REGISTER,
+        "{'Name':'old','Address':'10.1.1.1','Port':80,'Check':{'TTL':'1h','Status':'passing'}}");
+    secured_do("PUT agent/check/fail/service:old?node=host", "");
+    secured_expect(secured_token(rules[_i]).text, REGISTER,
+                   "{'Name':'web','Address':'10.1.1.1','Port':80}", 200, "");
+    secured_do("GET catalog/services", "");
+    ck_assert(secured_body_has("'old'") == (_i == 0));
+}
+END_TEST
+
+START_TEST(no_token_may_send_the_commands_of_the_cluster)
+{
+    const struct acl_rights rights = {.allows_by_default = true};
+    struct rk_buf why;
+
+    rk_buf_init(&why, 64);
+    ck_assert(!sm_judge_command(&(struct sm_judge){.rights = &rights, .why = &why},
+                                &(struct sm_command){.type = SM_COMMAND_EXPIRE}));
+    ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&why), bytes_of("Permission denied")), 0);
+    rk_buf_done(&why);
+}
+END_TEST
+
+/* Returns the value of X-Raftkv-Readable, which must not be repeated. */
+static const char *readable(const char *rules, const char *request)
+{
+    static const char name[] = "X-Raftkv-Readable: ";
+
+    (void)secured_send(secured_token(rules).text, request, "");
+    const char *line = strstr((const char *)secured.headers.data, name);
+    ck_assert(line != NULL && strstr(line + 1, name) == NULL);
+    line += strlen(name);
+    return formatted("%.*s", (int)strcspn(line, "\n"), line);
+}
+
+static const char *const scopes[][3] = {
+    {READ("key_prefix", "a"), "GET kv/a?keys", "all"},
+    {READ("key_prefix", "a"), "GET kv/?recurse", "some key "},
+    {READ("key_prefix", "a"), "GET kv/b?keys", "none key"},
+    {READ("service_prefix", ""), "GET catalog/services", "all"},
+    {READ("node_prefix", ""), "GET health/service/db", "none service"},
+    {READ("service", "db"), "GET health/service/db", "none node"},
+    {READ("service", "db") READ("node", "db"), "GET health/service/db", "some node "},
+    {READ("service", "db") READ("node_prefix", ""), "GET health/service/db", "all"},
+    {READ("session_prefix", ""), "GET session/list", "all"},
+    {READ("node", "host"), "GET catalog/node/host", "all"},
+    {READ("node", "o"), "GET catalog/node/host", "none node"},
+};
+
+START_TEST(listing_reports_how_much_of_its_scope_is_readable)
+{
+    for (size_t i = 0; i < sizeof(scopes) / sizeof(scopes[0]); i++) {
+        const char *value = readable(scopes[i][0], scopes[i][1]);
+        const size_t size = strlen(scopes[i][2]);
+        ck_assert_msg(strncmp(value, scopes[i][2], size) == 0 &&
+                          strlen(value) == size + (*value == 's' ? 16 : 0),
+                      "%s: %s", scopes[i][1], value);
+    }
+    (void)get("/v1/health/service/db");
+    ck_assert_ptr_null(header("X-Raftkv-Readable"));
+}
+END_TEST
+
+START_TEST(digest_of_a_partly_readable_listing_follows_the_rules)
+{
+    const char *first = readable(READ("key", "a"), "GET kv/?keys");
+    char digest[64] = "";
+
+    strncat(digest, first, sizeof(digest) - 1);
+    ck_assert_str_eq(readable(READ("key", "a"), "GET kv/?keys"), digest);
+    ck_assert_str_ne(readable(READ("key", "b"), "GET kv/?keys"), digest);
+}
+END_TEST
+
 START_TEST(refusal_names_a_service_only_to_its_readers)
 {
     secured_expect(secured_token(READ("service", "db")).text, "PUT agent/check/fail/up?node=host",
@@ -345,6 +466,12 @@ TEST_SUITE(secured_rights)
     tcase_add_test(tcase, read_needs_each_of_its_rules);
     tcase_add_test(tcase, recursive_write_needs_a_prefix_rule);
     tcase_add_test(tcase, denied_node_cannot_be_created_by_registering_a_service);
+    tcase_add_loop_test(tcase, reserved_check_ids_need_the_right_to_their_owner, 0, 3);
+    tcase_add_test(tcase, service_on_a_member_needs_no_right_to_its_node);
+    tcase_add_loop_test(tcase, displacement_needs_the_right_to_the_failed_instance, 0, 2);
+    tcase_add_test(tcase, no_token_may_send_the_commands_of_the_cluster);
+    tcase_add_test(tcase, listing_reports_how_much_of_its_scope_is_readable);
+    tcase_add_test(tcase, digest_of_a_partly_readable_listing_follows_the_rules);
     tcase_add_test(tcase, refusal_names_a_service_only_to_its_readers);
     tcase_add_loop_test(tcase, filtered_tree_is_marked_and_keeps_the_readable_keys, 0, 3);
     tcase_add_test(tcase, failed_transaction_keeps_its_errors);

@@ -131,6 +131,37 @@ START_TEST(follower_of_a_token_loses_its_rights_when_it_expires)
 }
 END_TEST
 
+START_TEST(wait_is_cut_short_at_the_expiry_of_the_token)
+{
+    struct api_access access = {.secret = NULL};
+
+    ck_assert_uint_eq(access_time_left_ms(NULL, 500), 500);
+    ck_assert_uint_eq(access_time_left_ms(&access, 500), 500);
+    access.token.rights.expires_ms = secured.wall_ms + 100;
+    ck_assert_uint_eq(access_time_left_ms(&access, 500), 101);
+    ck_assert_uint_eq(access_time_left_ms(&access, 50), 50);
+    secured.wall_ms += 100;
+    ck_assert_uint_eq(access_time_left_ms(&access, 500), 0);
+}
+END_TEST
+
+START_TEST(copy_of_the_rows_has_all_tokens_and_nothing_else)
+{
+    const struct omap_node *rows = sm_publish(harness.sm).registry.rows;
+    const uint64_t count = omap_total(rows).count;
+    struct omap_heap heap;
+    struct omap copy;
+
+    secured_do("PUT agent/service/register?node=h", "{'Name':'web'}");
+    omap_heap_init(&heap, 1);
+    omap_init(&copy, &heap);
+    acl_copy(&copy, sm_publish(harness.sm).registry.rows);
+    ck_assert_uint_eq(omap_total(copy.root).count, count);
+    omap_clear(&copy);
+    omap_heap_done(&heap);
+}
+END_TEST
+
 static uint64_t version_of(const char *secret)
 {
     const struct sm_root root = sm_publish(harness.sm);
@@ -334,6 +365,8 @@ TEST_SUITE(secured_tokens)
     tcase_add_test(tcase, colliding_tokens_keep_their_own_rights);
     tcase_add_test(tcase, cache_holds_eight_colliding_secrets_and_no_unknown_one);
     tcase_add_test(tcase, follower_of_a_token_loses_its_rights_when_it_expires);
+    tcase_add_test(tcase, wait_is_cut_short_at_the_expiry_of_the_token);
+    tcase_add_test(tcase, copy_of_the_rows_has_all_tokens_and_nothing_else);
     tcase_add_test(tcase, version_of_the_rights_changes_only_with_the_token_and_its_policies);
     tcase_add_test(tcase, only_tokens_with_the_same_policies_share_responses);
     tcase_add_test(tcase, idempotency_keys_are_separate_for_each_token);

@@ -6,6 +6,7 @@ from operators import Mutant, mutants_of
 
 WHOLE_FILE = ""
 AUTHORIZATION = r"access|ACL_|acl_|rights|is_guarded|judge"
+ACL_SCRIPTS = "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"
 TTL = r"(?<![a-z])ttl|TTL|deadline|renew|expir"
 
 
@@ -18,8 +19,8 @@ class Area:
 
 # A file belongs to the first glob that matches it.
 AREAS = [
-    Area("acl", {"acl/*.c": WHOLE_FILE}, "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"),
-    Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/services_are_found_by_dns.sh"),
+    Area("acl", {"acl/*.c": WHOLE_FILE}, ACL_SCRIPTS),
+    Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/*dns_token*.sh integration/*_by_dns.sh"),
     Area("tls", {"tls/*.c": WHOLE_FILE}, "integration/tls_*.sh"),
     Area("ttl", {
         "statemachine/*_ttl*.c statemachine/sm_deadline.c statemachine/command_expire.c": WHOLE_FILE,
@@ -31,9 +32,10 @@ AREAS = [
     }, "integration/keys_end_by_themselves.sh integration/heartbeats_*.sh"),
     Area("authorization", {
         "api/access*.c api/acl_*.c api/api_acl*.c server/gateway_acl.c": WHOLE_FILE,
+        "api/browser.c api/readable.c": WHOLE_FILE,
         "statemachine/judge*.c statemachine/command_acl.c statemachine/command_guarded.c": WHOLE_FILE,
         "api/*.c statemachine/*.c": AUTHORIZATION,
-    }, "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"),
+    }, ACL_SCRIPTS),
 ]
 
 # Globs of the unit test programs in tests/unit.
