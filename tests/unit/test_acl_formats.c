@@ -4,6 +4,7 @@
 #include "acl/store.h"
 #include "base/heap.h"
 #include "statemachine/command.h"
+#include "statemachine/image.h"
 #include "support/run.h"
 
 #define BYTES(text)                                               \
@@ -288,6 +289,36 @@ START_TEST(commands_are_validated)
 }
 END_TEST
 
+/* A restore record with a row whose key is "z", followed by one whose key is `letter`. */
+static bool record_shows_tokens(uint8_t record_type, char letter)
+{
+    const uint8_t body[2 * 41] = {[0] = 1, [40] = 'z', [41] = 1, [81] = (uint8_t)letter};
+    const struct sm_command record = {
+        .type = SM_COMMAND_RESTORE_RECORD,
+        .restore = {
+            .id = 1, .number = 1, .record_type = record_type, .body = {body, sizeof(body)}}};
+    struct rk_buf bytes;
+
+    rk_buf_init(&bytes, 256);
+    sm_command_encode(&record, &bytes);
+    const bool shows = sm_command_shows_tokens(rk_buf_bytes(&bytes));
+    rk_buf_done(&bytes);
+    return shows;
+}
+
+START_TEST(log_shows_tokens_by_bootstraps_authorized_writes_and_restored_rows)
+{
+    ck_assert(sm_command_shows_tokens(exact_copy(BOOTSTRAP, 1)));
+    ck_assert(sm_command_shows_tokens(exact_copy(GUARDED, 1)));
+    ck_assert(!sm_command_shows_tokens(exact_copy("", 0)));
+    ck_assert(!sm_command_shows_tokens(exact_copy(&(uint8_t){SM_COMMAND_KV_PUT}, 1)));
+    ck_assert(!sm_command_shows_tokens(exact_copy(&(uint8_t){SM_COMMAND_RESTORE_RECORD}, 1)));
+    ck_assert(record_shows_tokens(SM_IMAGE_REGISTRY, ACL_ROW));
+    ck_assert(!record_shows_tokens(SM_IMAGE_REGISTRY, 'n'));
+    ck_assert(!record_shows_tokens(SM_IMAGE_TTLS, ACL_ROW));
+}
+END_TEST
+
 TEST_SUITE(acl_formats)
 {
     tcase_add_test(tcase, text_compiles_to_the_expected_rules_or_error);
@@ -300,4 +331,5 @@ TEST_SUITE(acl_formats)
                         sizeof(records) / sizeof(records[0]));
     tcase_add_test(tcase, snapshot_rows_are_validated);
     tcase_add_test(tcase, commands_are_validated);
+    tcase_add_test(tcase, log_shows_tokens_by_bootstraps_authorized_writes_and_restored_rows);
 }

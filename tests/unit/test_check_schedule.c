@@ -377,6 +377,28 @@ START_TEST(expiry_reports_the_latest_note_also_if_it_is_empty_or_logged)
 }
 END_TEST
 
+START_TEST(new_registration_discards_an_unlogged_note)
+{
+    enrol("a", TTL("1s"));
+    ck_assert(beat("a", REGISTRY_PASSING, "logged"));
+    ck_assert(!beat("a", REGISTRY_PASSING, "unlogged"));
+    enrol("a", TTL("2s"));
+    expires_after(2000);
+    ck_assert(!shows("unlogged"));
+}
+END_TEST
+
+START_TEST(first_update_after_an_expiry_may_log_another_note_at_once)
+{
+    enrol("a", TTL("1s"));
+    ck_assert(beat("a", REGISTRY_CRITICAL, "first"));
+    ck_assert(beat("a", REGISTRY_CRITICAL, "second"));
+    ck_assert(!beat("a", REGISTRY_CRITICAL, "third"));
+    pass_ms(1001);
+    ck_assert(beat("a", REGISTRY_CRITICAL, "fourth"));
+}
+END_TEST
+
 START_TEST(failing_update_starts_a_ttl_too)
 {
     enrol("a", TTL("1s"));
@@ -410,5 +432,7 @@ TEST_SUITE(check_schedule)
     tcase_add_test(tcase, silence_is_the_sum_of_the_last_4096_earlier_terms);
     tcase_add_test(tcase, first_applied_entry_of_a_term_counts_as_an_entry_of_that_term);
     tcase_add_loop_test(tcase, expiry_reports_the_latest_note_also_if_it_is_empty_or_logged, 0, 2);
+    tcase_add_test(tcase, new_registration_discards_an_unlogged_note);
+    tcase_add_test(tcase, first_update_after_an_expiry_may_log_another_note_at_once);
     tcase_add_test(tcase, failing_update_starts_a_ttl_too);
 }

@@ -1,6 +1,8 @@
 /* The least privileges of requests: the listed rules suffice, and none of them can be left out or lowered. */
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "statemachine/judge.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -199,6 +201,7 @@ static struct uuid query;
 
 static void setup(void)
 {
+    rk_log_set_level(RK_LOG_WARN);
     secured_open();
     secured_do("PUT kv/a", "1");
     secured_do("PUT catalog/register", "{'Node':'host','Address':'10.0.0.1'}");
@@ -451,6 +454,124 @@ START_TEST(filtered_tree_is_marked_and_keeps_the_readable_keys)
 }
 END_TEST
 
+#define ALL(resource) READ(resource "_prefix", "")
+
+/* Rules, a request, and rules with which the response is not marked as filtered. */
+static const char *const filters[][3] = {
+    {READ("key", "a"), "GET kv/a?keys", READ("key_prefix", "a")},
+    {READ("key", "a"), "GET locks", ALL("key")},
+    {READ("service", "db"), "GET catalog/services", ALL("service")},
+    {ALL("service"), "GET catalog/services?node-meta=a:b", ALL("service") ALL("node")},
+    {ALL("node"), "GET health/service/db", READ("service", "db") ALL("node")},
+    {ALL("service"), "GET health/service/db", READ("service", "db") ALL("node")},
+    {ALL("service"), "GET catalog/node/host", ALL("service") READ("node", "host")},
+    {READ("node", "host"), "GET catalog/node/host", ALL("service") READ("node", "host")},
+    {READ("node", "node1"), "GET agent/members", ALL("node")},
+    {ALL("service"), "GET agent/health/service/id/db1?node=host", ALL("service") ALL("node")},
+    {ALL("service"), "GET agent/health/service/name/db?node=host", ALL("service") ALL("node")},
+    {ALL("query") ALL("node"), "GET query/find/execute", READ("service", "db") ALL("node")},
+    {ALL("service"), "GET query/find/execute", READ("service", "db") ALL("node")},
+};
+
+START_TEST(response_is_marked_as_filtered_whenever_the_rules_could_hide_something)
+{
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+        (void)secured_send(secured_token(filters[i][0]).text, filters[i][1], "");
+        ck_assert_msg(secured.is_filtered, "%s is not marked", filters[i][1]);
+        secured_expect(secured_token(filters[i][2]).text, filters[i][1], "", 200, "");
+        ck_assert_msg(!secured.is_filtered, "%s is marked", filters[i][1]);
+    }
+    secured_expect(secured_token(READ("key", "a")).text, "PUT txn", "[" KV("get", "a") "]", 200,
+                   "");
+    ck_assert(!secured.is_filtered);
+}
+END_TEST
+
+/* A request for something that exists, the same for something that does not, and the status for a token that
+ * may read and write only unrelated names. */
+static const struct {
+    struct request hidden;
+    struct request missing;
+    uint32_t status;
+} lookups[] = {
+    {{.line = "GET agent/service/db1?node=host", .body = ""},
+     {.line = "GET agent/service/db2?node=host", .body = ""},
+     404},
+    {{.line = "GET agent/health/service/id/db1?node=host", .body = ""},
+     {.line = "GET agent/health/service/id/db2?node=host", .body = ""},
+     404},
+    {{.line = "GET query/+", .body = ""}, {.line = "GET query/*", .body = ""}, 404},
+    {{.line = "GET query/find/explain", .body = ""},
+     {.line = "GET query/lost/explain", .body = ""},
+     404},
+    {{.line = "GET query/find/execute", .body = ""},
+     {.line = "GET query/lost/execute", .body = ""},
+     404},
+    {{.line = "PUT txn", .body = SERVICE_OP("get", "db1")},
+     {.line = "PUT txn", .body = SERVICE_OP("get", "db2")},
+     403},
+};
+
+START_TEST(hidden_item_gets_the_status_of_a_missing_one)
+{
+    const char *unrelated = WRITE("service", "x") WRITE("query", "x") READ("node", "host");
+    const uint32_t without_rules = strstr(lookups[_i].hidden.line, "execute") != NULL ? 404 : 403;
+
+    ck_assert_uint_eq(send_with(&lookups[_i].hidden, unrelated), lookups[_i].status);
+    ck_assert_uint_eq(send_with(&lookups[_i].missing, unrelated), lookups[_i].status);
+    ck_assert_uint_eq(send_with(&lookups[_i].hidden, ""), without_rules);
+    ck_assert_uint_eq(send_with(&lookups[_i].missing, ""), without_rules);
+    ck_assert_uint_ne(send_with(&lookups[_i].missing, ALL("service") ALL("query") ALL("node")),
+                      403);
+}
+END_TEST
+
+START_TEST(refusal_does_not_reveal_a_hidden_query_or_node_check)
+{
+    const char *deregister = "PUT agent/check/deregister/disk?node=host";
+
+    secured_expect(secured_token("").text, formatted("DELETE query/%s", query.text), "", 403,
+                   query.text);
+    secured_expect(secured_token("").text, deregister, "", 403, "service:write");
+    secured_expect(secured_token(READ("node", "host")).text, deregister, "", 403, "node:write");
+    secured_expect(secured_token(READ("node", "host")).text, "PUT txn",
+                   "[{'Node':{'Verb':'get','Node':{'Node':'none'}}}]", 403, "node:read");
+    secured_expect(secured_token(READ("node", "none")).text, "PUT txn",
+                   "[{'Node':{'Verb':'get','Node':{'Node':'none'}}}]", 409, "");
+}
+END_TEST
+
+static uint64_t index_for(const char *secret, const char *request)
+{
+    (void)secured_send(secret, request, "");
+    return strtoull(strstr((const char *)secured.headers.data, "X-Consul-Index: ") + 16, NULL, 10);
+}
+
+START_TEST(index_of_a_hidden_service_is_that_of_a_missing_one)
+{
+    const struct uuid secret = secured_token(ALL("node") READ("service", "db"));
+
+    secured_do(REGISTER, "{'Name':'later'}");
+    ck_assert_uint_eq(index_for(secret.text, "GET health/service/mesh"),
+                      index_for(secret.text, "GET health/service/none"));
+    ck_assert_uint_eq(index_for(secret.text, "GET health/service/db"),
+                      index_for(ROOT_SECRET, "GET health/service/db"));
+}
+END_TEST
+
+START_TEST(services_and_nodes_are_denied_in_any_case)
+{
+    const struct uuid secret = secured_token(
+        WRITE("service_prefix", "") WRITE("node_prefix", "")
+            WRITE("key_prefix",
+                  "") "service zap {policy=deny} node AZ {policy=deny} key a {policy=deny}");
+
+    secured_expect(secret.text, REGISTER, "{'Name':'ZAp'}", 403, "service:write");
+    secured_expect(secret.text, "PUT catalog/register", "{'Node':'az','Address':'a'}", 403, "node");
+    secured_expect(secret.text, "PUT kv/A", "", 200, "true");
+}
+END_TEST
+
 START_TEST(failed_transaction_keeps_its_errors)
 {
     secured_expect(secured_token(WRITE("key", "z")).text, "PUT txn",
@@ -474,5 +595,11 @@ TEST_SUITE(secured_rights)
     tcase_add_test(tcase, digest_of_a_partly_readable_listing_follows_the_rules);
     tcase_add_test(tcase, refusal_names_a_service_only_to_its_readers);
     tcase_add_loop_test(tcase, filtered_tree_is_marked_and_keeps_the_readable_keys, 0, 3);
+    tcase_add_test(tcase, response_is_marked_as_filtered_whenever_the_rules_could_hide_something);
+    tcase_add_loop_test(tcase, hidden_item_gets_the_status_of_a_missing_one, 0,
+                        sizeof(lookups) / sizeof(lookups[0]));
+    tcase_add_test(tcase, refusal_does_not_reveal_a_hidden_query_or_node_check);
+    tcase_add_test(tcase, index_of_a_hidden_service_is_that_of_a_missing_one);
+    tcase_add_test(tcase, services_and_nodes_are_denied_in_any_case);
     tcase_add_test(tcase, failed_transaction_keeps_its_errors);
 }

@@ -240,6 +240,43 @@ START_TEST(expiry_stops_at_64_kib_of_keys)
 }
 END_TEST
 
+static const struct {
+    uint64_t ttl_ms;
+    const char *old_value;
+    const char *value;
+    uint64_t flags;
+    bool is_change;
+} sets[] = {
+    {0, "ab", "ab", 0, false}, {0, "", "", 0, false},   {1, "ab", "ab", 0, true},
+    {0, "a", "b", 0, true},    {0, "ab", "a", 0, true}, {0, "ab", "ab", 1, true},
+};
+
+/* The validation of a transaction has to predict the index that its application will assign. */
+START_TEST(set_changes_the_index_only_with_the_value_the_flags_or_the_ttl)
+{
+    const struct rk_bytes key = bytes_of("key");
+    const struct sm_kv_op set = {
+        .verb = SM_KV_SET, .key = key, .value = bytes_of(sets[_i].value), .flags = sets[_i].flags};
+    const raft_index expected = sets[_i].is_change ? 2 : 1;
+    struct rk_buf ops;
+
+    (void)sm_do(
+        sm, 1,
+        &(struct sm_command){
+            .type = sets[_i].ttl_ms > 0 ? SM_COMMAND_KV_PUT_TTL : SM_COMMAND_KV_PUT,
+            .put = {.key = key, .value = bytes_of(sets[_i].old_value), .ttl_ms = sets[_i].ttl_ms}});
+    rk_buf_init(&ops, 256);
+    sm_kv_op_append(&set, &ops);
+    sm_kv_op_append(&(struct sm_kv_op){.verb = SM_KV_CHECK_INDEX, .key = key, .index = expected},
+                    &ops);
+    const struct sm_command txn = {.type = SM_COMMAND_TXN,
+                                   .txn = {.count = 2, .ops = rk_buf_bytes(&ops)}};
+    ck_assert(sm_do(sm, 2, &txn).accepted);
+    ck_assert_uint_eq(omap_total(sm->kv.root).index_max, expected);
+    rk_buf_done(&ops);
+}
+END_TEST
+
 START_TEST(session_expires_before_a_key_with_the_same_deadline)
 {
     const struct sm_command create = {
@@ -266,5 +303,7 @@ TEST_SUITE(sm_deadlines)
     tcase_add_test(tcase, each_command_removes_at_most_512_obsolete_deadlines_from_the_front);
     tcase_add_test(tcase, each_new_ttl_examines_eight_deadlines_in_a_cycle);
     tcase_add_test(tcase, expiry_stops_at_64_kib_of_keys);
+    tcase_add_loop_test(tcase, set_changes_the_index_only_with_the_value_the_flags_or_the_ttl, 0,
+                        sizeof(sets) / sizeof(sets[0]));
     tcase_add_test(tcase, session_expires_before_a_key_with_the_same_deadline);
 }

@@ -1,5 +1,6 @@
 /* Loading of certificates, keys and CAs: errors, expiry dates, and large bundles. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -7,6 +8,7 @@
 #include "support/run.h"
 #include "tls/pem.h"
 #include "tls/report.h"
+#include "tls/trial.h"
 #include "unit/log_capture.h"
 #include "unit/tls_fixture.h"
 
@@ -327,6 +329,60 @@ START_TEST(each_published_bundle_has_a_new_path)
 }
 END_TEST
 
+static const char *trial_with(const struct tls_identity *client, const struct tls_bundle *ca)
+{
+    static char cause[TLS_TRIAL_CAUSE_SIZE];
+    const struct tls_trial trial = {
+        .server = loaded->x509, .priorities = loaded->priorities, .client = client, .ca = ca};
+
+    return tls_trial_run(&trial, cause) != NULL ? cause : "";
+}
+
+START_TEST(trial_names_the_failure_of_either_end)
+{
+    const struct tls_identity none = {.cert.size = 0};
+    struct tls_bundle other = {.pem.size = 0};
+
+    (void)ca_make("other", NULL, 100);
+    ck_assert_ptr_null(tls_pem_read_file("other.pem", &other.pem));
+    ck_assert_str_eq(load(), "");
+    ck_assert_str_eq(trial_with(&loaded->peer, &loaded->ca), "");
+    ck_assert_ptr_nonnull(strstr(trial_with(NULL, &other), "local issuer"));
+    ck_assert_ptr_nonnull(strstr(trial_with(&none, NULL), "Certificate is required"));
+    tls_bundle_done(&other);
+
+    use_client_port_cert((struct cert_spec){.issuer = tls.ca});
+    ck_assert_str_eq(load(), "");
+    ck_assert_ptr_nonnull(strstr(trial_with(NULL, &loaded->ca), TLS_PEER_ROLE));
+}
+END_TEST
+
+START_TEST(trial_ignores_a_proxy_in_the_environment)
+{
+    ck_assert_int_eq(setenv("https_proxy", "invalid://127.0.0.1:1", 1), 0);
+    ck_assert_str_eq(load(), "");
+    ck_assert_int_eq(unsetenv("https_proxy"), 0);
+}
+END_TEST
+
+START_TEST(bundle_is_used_from_memory_if_it_cannot_be_published)
+{
+    const int resource = _i == 0 ? RLIMIT_NOFILE : RLIMIT_FSIZE;
+    struct tls_bundle bundle = {.pem.size = 0};
+    struct rlimit original;
+
+    ck_assert_ptr_null(tls_pem_read_file("ca.pem", &bundle.pem));
+    ck_assert_int_eq(getrlimit(resource, &original), 0);
+    (void)setrlimit(resource, &(struct rlimit){1, original.rlim_max});
+    tls_bundle_publish(&bundle);
+    (void)setrlimit(resource, &original);
+    ck_assert_str_eq(bundle.path, "");
+    ck_assert_str_eq(load(), "");
+    ck_assert_str_eq(trial_with(NULL, &bundle), "");
+    tls_bundle_done(&bundle);
+}
+END_TEST
+
 START_TEST(health_checks_trust_their_setting_or_else_the_environment)
 {
     tls.settings.modes = (struct rk_tls_modes){.expires_s = 0};
@@ -366,6 +422,21 @@ START_TEST(file_has_at_most_1_mib_and_is_made_canonical)
 }
 END_TEST
 
+/* Without standard input, descriptor 0 goes to the published bundle, or else to the trial. */
+START_TEST(descriptor_0_is_an_ordinary_descriptor)
+{
+    const int input = dup(0);
+
+    (void)close(0);
+    tls.settings.modes.peer = _i == 0 ? RK_PEER_TLS_REQUIRE : RK_PEER_TLS_OFF;
+    loaded = tls_credentials_load(&tls.settings, tls.message, MESSAGE_SIZE);
+    ck_assert(loaded != NULL && (loaded->ca.path[0] != '\0') == (_i == 0));
+    tls_credentials_drop(loaded);
+    loaded = NULL;
+    ck_assert(input < 0 || (dup(input) == 0 && close(input) == 0));
+}
+END_TEST
+
 /* The first load lets the libraries open their configuration files. */
 START_TEST(load_fails_cleanly_at_any_descriptor_limit)
 {
@@ -401,7 +472,11 @@ TEST_SUITE(tls_credentials)
     tcase_add_test(tcase, ca_of_the_check_certificate_counts_without_any_tls_port);
     tcase_add_loop_test(tcase, peers_get_only_the_own_ca_of_a_bundle_of_more_than_eight, 0, 2);
     tcase_add_test(tcase, each_published_bundle_has_a_new_path);
+    tcase_add_test(tcase, trial_names_the_failure_of_either_end);
+    tcase_add_test(tcase, trial_ignores_a_proxy_in_the_environment);
+    tcase_add_loop_test(tcase, bundle_is_used_from_memory_if_it_cannot_be_published, 0, 2);
     tcase_add_test(tcase, health_checks_trust_their_setting_or_else_the_environment);
     tcase_add_test(tcase, file_has_at_most_1_mib_and_is_made_canonical);
+    tcase_add_loop_test(tcase, descriptor_0_is_an_ordinary_descriptor, 0, 2);
     tcase_add_test(tcase, load_fails_cleanly_at_any_descriptor_limit);
 }

@@ -260,6 +260,21 @@ START_TEST(incomplete_handshake_is_logged_unless_the_client_disconnected)
 }
 END_TEST
 
+START_TEST(handshake_message_of_more_than_64_kib_is_rejected)
+{
+    /* A ClientHello that announces 100,000 bytes, in records of 10,000. */
+    static uint8_t record[5 + 10000] = {0x16, 3, 1, 0x27, 0x10, 1, 0x01, 0x86, 0xa0};
+
+    sessions_open(TLS_CLIENT_PORT, "NORMAL");
+    int result = GNUTLS_E_AGAIN;
+    for (int i = 0; i < 11 && result == GNUTLS_E_AGAIN; i++) {
+        ck_assert_int_eq(send(ends[0], record, sizeof(record), 0), sizeof(record));
+        result = gnutls_handshake(server.gnutls);
+    }
+    ck_assert_int_eq(result, GNUTLS_E_HANDSHAKE_TOO_LARGE);
+}
+END_TEST
+
 static ssize_t server_read(uint8_t *data, size_t size, bool expects_progress)
 {
     has_moved = false;
@@ -355,6 +370,7 @@ TEST_SUITE(tls_session)
     tcase_add_test(tcase, open_connection_is_verified_again_after_a_reload);
     tcase_add_loop_test(tcase, only_the_client_port_resumes_sessions_and_only_until_a_reload, 0, 2);
     tcase_add_loop_test(tcase, incomplete_handshake_is_logged_unless_the_client_disconnected, 0, 3);
+    tcase_add_test(tcase, handshake_message_of_more_than_64_kib_is_rejected);
     tcase_add_test(tcase, records_of_any_size_arrive_and_count_as_progress);
     tcase_add_test(tcase, key_update_makes_the_owner_read_again);
     tcase_add_loop_test(tcase, first_bytes_are_classified_and_left_unread, 0,

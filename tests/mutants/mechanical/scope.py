@@ -32,7 +32,7 @@ AREAS = [
     }, "integration/keys_end_by_themselves.sh integration/heartbeats_*.sh"),
     Area("authorization", {
         "api/access*.c api/acl_*.c api/api_acl*.c server/gateway_acl.c": WHOLE_FILE,
-        "api/browser.c api/readable.c": WHOLE_FILE,
+        "api/browser.c api/readable.c statemachine/readable.c": WHOLE_FILE,
         "statemachine/judge*.c statemachine/command_acl.c statemachine/command_guarded.c": WHOLE_FILE,
         "api/*.c statemachine/*.c": AUTHORIZATION,
     }, ACL_SCRIPTS),
