@@ -1,5 +1,6 @@
 #include "sim/node/heap.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,6 +49,12 @@ static struct sim_heap_block *leave(void *memory)
     heap->count--;
     heap->bytes -= block->size;
     return block;
+}
+
+_Noreturn void rk_heap_exhausted(const char *detail)
+{
+    (void)fprintf(stderr, "out of memory: %s\n", detail);
+    abort();
 }
 
 void *rk_heap_alloc(size_t size)
