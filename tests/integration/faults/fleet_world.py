@@ -45,17 +45,21 @@ class Instance:
             definition["Check"] = dict(check, DeregisterCriticalServiceAfter="1m")
         return json.dumps(definition)
 
+    def register(self):
+        """Instances register only once, so that the oracle sees every wrong removal."""
+        wait_for(60, "the registration of " + self.id,
+                 lambda: self.host.request("PUT", "/v1/agent/service/register", self.definition())[0] == 200)
+
     def start(self):
-        self.listener = self.host.inside(lambda: socket.create_server(("", self.port)))
-        threading.Thread(target=self.serve, daemon=True).start()
+        """Registers before it listens, so that no check of a predecessor at its address can pass."""
         if self.kind == "run":
             self.process = self.host.spawn(
                 "service", "run", self.service, "--id", self.id, "--node", self.host.name,
                 "--port", str(self.port), "--ttl", "%ds" % TTL_SECONDS, "--", "tail", "-f", "/dev/null")
-            return
-        # Instances register only once, so that the oracle sees every wrong removal.
-        wait_for(60, "the registration of " + self.id,
-                 lambda: self.host.request("PUT", "/v1/agent/service/register", self.definition())[0] == 200)
+        else:
+            self.register()
+        self.listener = self.host.inside(lambda: socket.create_server(("", self.port)))
+        threading.Thread(target=self.serve, daemon=True).start()
         if self.kind == "ttl":
             threading.Thread(target=self.update_ttl, daemon=True).start()
 
