@@ -21,8 +21,10 @@ __attribute__((format(printf, 1, 2))) static void append(const char *format, ...
     va_end(arguments);
 }
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names */
 void __wrap_rk_log_write(enum rk_log_level level, const char *subsystem, const char *event,
                          const struct rk_log_field *fields);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 void __wrap_rk_log_write(enum rk_log_level level, const char *subsystem, const char *event,
                          const struct rk_log_field *fields)

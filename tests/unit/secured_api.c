@@ -13,7 +13,9 @@ enum { TEXT_SIZE = 1 << 20, FORMATTED_COUNT = 8 };
 struct secured secured;
 static struct rk_buf response_body;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names */
 uint64_t __wrap_rk_wall_ms(void);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 uint64_t __wrap_rk_wall_ms(void)
 {

@@ -159,8 +159,9 @@ static const struct rk_bytes invalid_rules[] = {
 
 START_TEST(invalid_compiled_rules_are_rejected)
 {
-    ck_assert(acl_rules_are_legal(exact_copy("\2\0", 2)));
-    ck_assert(acl_rules_are_legal(exact_copy("\6\0\11\0\14\0\0\0\1\13\0\4", 12)));
+    ck_assert(acl_rules_are_legal(exact_copy((uint8_t[]){2, 0}, 2)));
+    ck_assert(
+        acl_rules_are_legal(exact_copy((uint8_t[]){6, 0, 9, 0, 12, 0, 0, 0, 1, 11, 0, 4}, 12)));
     for (size_t i = 0; i < sizeof(invalid_rules) / sizeof(invalid_rules[0]); i++) {
         ck_assert_msg(
             !acl_rules_are_legal(exact_copy(invalid_rules[i].data, invalid_rules[i].size)),
@@ -261,7 +262,7 @@ static const struct {
     {BYTES(COMMAND(SET, "p", RECORD RECORD)), false},
     {BYTES(COMMAND(SET, "p", BROKEN NONE)), false},
     {BYTES(COMMAND(DELETE, "p", NONE NONE)), true},
-    {BYTES(COMMAND(DELETE, "x", NONE NONE)), false},
+    {BYTES(COMMAND(DELETE, "q", NONE NONE)), false},
     {BYTES(COMMAND(DELETE, "p", RECORD NONE)), false},
     {BYTES(GUARDED COMMAND(DELETE, "p", NONE NONE)), true},
     {BYTES(GUARDED GUARDED COMMAND(DELETE, "p", NONE NONE)), false},

@@ -25,10 +25,12 @@ static _Atomic int last_timeout_ms;
 static _Atomic uint32_t walks_count;
 static _Atomic int holders_count;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names */
 uint64_t __real_rk_monotonic_ms(void);
 uint64_t __wrap_rk_monotonic_ms(void);
 int __real_epoll_wait(int epoll, struct epoll_event *events, int count, int timeout_ms);
 int __wrap_epoll_wait(int epoll, struct epoll_event *events, int count, int timeout_ms);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 uint64_t __wrap_rk_monotonic_ms(void)
 {
@@ -142,6 +144,16 @@ static const char *exchange(int client, const char *name)
     return shown.text;
 }
 
+/* A busy kernel may deliver loopback datagrams later, but it keeps their order. */
+static void await_delivery(void)
+{
+    uint16_t port = 0;
+    const int udp = bind_udp(&port);
+
+    send_query(connect_to(port, SOCK_DGRAM), "consul");
+    (void)receive(udp);
+}
+
 static void await_timeout(int timeout_ms)
 {
     for (int waited_ms = 0; last_timeout_ms != timeout_ms; waited_ms++) {
@@ -178,6 +190,7 @@ START_TEST(batch_responds_to_each_sender_and_skips_invalid_messages)
         send_query(clients[1], "many.service.consul");
     }
     send_query(clients[0], "n1.node.consul");
+    await_delivery();
     ck_assert(dns_datagrams_run(&datagrams));
     ck_assert(!dns_datagrams_run(&datagrams));
     for (int i = 0; i < DNS_BATCH; i++) {

@@ -1,4 +1,5 @@
 /* The least privileges of requests: the listed rules suffice, and none of them can be left out or lowered. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -417,7 +418,7 @@ START_TEST(digest_of_a_partly_readable_listing_follows_the_rules)
     const char *first = readable(READ("key", "a"), "GET kv/?keys");
     char digest[64] = "";
 
-    strncat(digest, first, sizeof(digest) - 1);
+    (void)snprintf(digest, sizeof(digest), "%.63s", first);
     ck_assert_str_eq(readable(READ("key", "a"), "GET kv/?keys"), digest);
     ck_assert_str_ne(readable(READ("key", "b"), "GET kv/?keys"), digest);
 }
@@ -443,7 +444,7 @@ START_TEST(filtered_tree_is_marked_and_keeps_the_readable_keys)
     };
     const struct uuid secret = secured_token(READ("key", "b") READ("key", "d") WRITE("key", "z"));
 
-    for (char key = 'b'; key <= 'e'; key++) {
+    for (int key = 'b'; key <= 'e'; key++) {
         secured_do(formatted("PUT kv/%c", key), "");
     }
     secured_expect(secret.text, requests[_i][0], requests[_i][1], 200, "'b'");

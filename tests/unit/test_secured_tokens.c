@@ -1,4 +1,5 @@
 /* Token resolution: where a secret is read from, the caches of rights, and what is kept per token. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/frame.h"
@@ -205,7 +206,7 @@ static bool share_responses(const char *secret, const char *other)
 {
     char first[256] = "";
 
-    strncat(first, identity_of(secret), sizeof(first) - 1);
+    (void)snprintf(first, sizeof(first), "%.255s", identity_of(secret));
     return strcmp(first, identity_of(other)) == 0;
 }
 

@@ -367,7 +367,7 @@ END_TEST
 
 START_TEST(bundle_is_used_from_memory_if_it_cannot_be_published)
 {
-    const int resource = _i == 0 ? RLIMIT_NOFILE : RLIMIT_FSIZE;
+    const unsigned resource = _i == 0 ? RLIMIT_NOFILE : RLIMIT_FSIZE;
     struct tls_bundle bundle = {.pem.size = 0};
     struct rlimit original;
 

@@ -17,8 +17,10 @@ static struct test_cert certs[CERTS_MAX];
 static uint8_t certs_count;
 static char directory[TEST_DIR_SIZE];
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names */
 uint64_t __wrap_rk_wall_ms(void);
 uint64_t __wrap_rk_monotonic_ms(void);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 uint64_t __wrap_rk_wall_ms(void)
 {
