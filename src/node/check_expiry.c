@@ -146,7 +146,8 @@ static void note_restart(struct check_expiry *expiry, const struct node_context 
     check_silence_heard(&expiry->silence, &root, &item);
     if (context_leads_in(context, expiry->silence.applied.term)) {
         check_clock_advance(&expiry->clock, context->now_ms);
-        (void)timed(expiry, context, &item); /* it is no longer awaited */
+        const struct timed_check check = timed(expiry, context, &item); /* no longer awaited */
+        check_restart_ttl(&check); /* the entry is acknowledged now, and may have changed no row */
     }
 }
 

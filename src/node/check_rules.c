@@ -55,7 +55,7 @@ bool check_needs_timer(const struct registry_item *check)
 
 /* --- changes --- */
 
-static void restart_ttl(const struct timed_check *check)
+void check_restart_ttl(const struct timed_check *check)
 {
     check->timer->heard_ms = check->clock->now_ms;
     check->timer->inherited_ms = 0;
@@ -68,7 +68,7 @@ static void restart(const struct timed_check *check, bool is_status_new)
 
     timer->is_reported = false;
     timer->is_revived = false;
-    restart_ttl(check);
+    check_restart_ttl(check);
     timer->note_after_ms = is_note_free ? 0 : check->clock->now_ms + CHECK_NOTE_INTERVAL_MS;
     check_timer_keep_note(timer, NULL);
     if (is_status_new) {
@@ -94,7 +94,7 @@ void check_follow(const struct timed_check *check, raft_term term)
 
 void check_registered(const struct timed_check *check)
 {
-    restart_ttl(check);
+    check_restart_ttl(check);
     check->timer->critical_since_ms = check_clock_of_removal(check->clock, check->item)->now_ms;
 }
 
@@ -104,7 +104,7 @@ bool check_renew(const struct timed_check *check, const struct sm_command_check 
     struct check_timer *timer = check->timer;
     const bool is_note_new = omap_bytes_compare(heartbeat->output, output_of(check->item)) != 0;
 
-    restart_ttl(check);
+    check_restart_ttl(check);
     check_timer_keep_note(timer, is_note_new ? &heartbeat->output : NULL);
     return timer->is_reported || timer->is_awaited || heartbeat->status != timer->status ||
            (is_note_new && check->clock->now_ms >= timer->note_after_ms);

@@ -28,6 +28,7 @@ bool check_needs_timer(const struct registry_item *check);
  * then sets timer->inherited_ms. */
 void check_follow(const struct timed_check *check, raft_term term);
 
+void check_restart_ttl(const struct timed_check *check);
 /* It was registered again, perhaps unchanged: its TTL and the time to its removal begin anew. */
 void check_registered(const struct timed_check *check);
 

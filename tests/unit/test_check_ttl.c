@@ -177,6 +177,23 @@ START_TEST(update_cancels_the_inherited_silence)
 }
 END_TEST
 
+/* A logged update is acknowledged when it is applied, which a slow disk delays. */
+START_TEST(ttl_restarts_when_a_logged_update_is_applied)
+{
+    const struct sm_command update = {
+        .type = SM_COMMAND_CHECK_SET,
+        .check = {.status = REGISTRY_PASSING, .node = bytes_of("h"), .id = bytes_of("a")}};
+    enum sm_reason reason = SM_DONE;
+
+    enrol("a", TTL("3s"));
+    elect_after(0);
+    ck_assert(check_expiry_renew(&expiry, &context, harness.sm, &update.check, &reason));
+    pass_ms(2000);
+    apply(&update);
+    expires_after(3000);
+}
+END_TEST
+
 START_TEST(time_without_a_leader_does_not_count)
 {
     enrol("a", TTL("30s"));
@@ -290,6 +307,7 @@ TEST_SUITE(check_ttl)
     tcase_add_test(tcase, only_the_first_update_of_a_term_is_logged_and_it_stops_the_clock_entries);
     tcase_add_test(tcase, term_in_which_a_check_was_updated_does_not_count_against_it);
     tcase_add_test(tcase, update_cancels_the_inherited_silence);
+    tcase_add_test(tcase, ttl_restarts_when_a_logged_update_is_applied);
     tcase_add_test(tcase, time_without_a_leader_does_not_count);
     tcase_add_test(tcase, silence_is_forgotten_when_entries_are_skipped);
     tcase_add_test(tcase, entries_of_removed_checks_do_not_accumulate);
