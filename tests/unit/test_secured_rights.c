@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/frame.h"
 #include "base/log.h"
 #include "statemachine/judge.h"
 #include "support/run.h"
@@ -360,6 +361,27 @@ START_TEST(displacement_needs_the_right_to_the_failed_instance)
 }
 END_TEST
 
+/* Below feature level 5 a write is not marked as strict. That includes the registration that raises the level. */
+START_TEST(displacement_respects_a_denial_in_another_case)
+{
+    static const char *const rules[] = {WRITE("service_prefix", "") "service old {policy=deny}",
+                                        WRITE("service_prefix", "")};
+    struct sm_command command;
+
+    secured_do(
+        REGISTER,
+        "{'Name':'Old','Address':'10.1.1.1','Port':80,'Check':{'TTL':'1h','Status':'passing'}}");
+    secured_do("PUT agent/check/fail/service:Old?node=host", "");
+    secured_expect(secured_token(rules[_i]).text, REGISTER,
+                   "{'Name':'web','Address':'10.1.1.1','Port':80}", 200, "");
+    ck_assert_int_eq(sm_command_decode(rk_frame_body(rk_buf_bytes(&secured.frame)), &command),
+                     RK_OK);
+    ck_assert(command.type == SM_COMMAND_GUARDED && !command.guarded.is_strict);
+    secured_do("GET catalog/services", "");
+    ck_assert(secured_body_has("'Old'") == (_i == 0));
+}
+END_TEST
+
 START_TEST(no_token_may_send_the_commands_of_the_cluster)
 {
     const struct acl_rights rights = {.allows_by_default = true};
@@ -591,6 +613,7 @@ TEST_SUITE(secured_rights)
     tcase_add_loop_test(tcase, reserved_check_ids_need_the_right_to_their_owner, 0, 3);
     tcase_add_test(tcase, service_on_a_member_needs_no_right_to_its_node);
     tcase_add_loop_test(tcase, displacement_needs_the_right_to_the_failed_instance, 0, 2);
+    tcase_add_loop_test(tcase, displacement_respects_a_denial_in_another_case, 0, 2);
     tcase_add_test(tcase, no_token_may_send_the_commands_of_the_cluster);
     tcase_add_test(tcase, listing_reports_how_much_of_its_scope_is_readable);
     tcase_add_test(tcase, digest_of_a_partly_readable_listing_follows_the_rules);
