@@ -367,32 +367,6 @@ static void id_draw(struct session_id *id)
     memcpy(id->bytes, halves, SESSION_ID_SIZE);
 }
 
-/* Whether "host:port" or "[host]:port" has this host. */
-static bool has_host(const char *address, const char *host)
-{
-    const bool has_brackets = *address == '[';
-    const size_t size = strlen(host);
-
-    return strncmp(address + has_brackets, host, size) == 0 &&
-           address[has_brackets + size] == (has_brackets ? ']' : ':');
-}
-
-/* Whether the caller runs on another machine than the member that took the request. */
-static bool is_remote(const struct api_call *call, const struct node_view *node)
-{
-    char origin[RK_ADDRESS_SIZE_MAX + 1];
-
-    host_origin(call, node, origin);
-    for (uint32_t i = 0; i < node->members_count; i++) {
-        const struct node_view_member *member = &node->members[i];
-        if (member->id == node->node_id) {
-            return !has_host(member->peer_address, origin) &&
-                   !has_host(member->client_address, origin);
-        }
-    }
-    return !has_host(call->options->peer_advertise, origin);
-}
-
 static bool is_node_health(const struct session_record *record, uint32_t i)
 {
     return !session_set_has(record->of_services, i) &&
@@ -423,7 +397,7 @@ static void member_check_drop(struct session_record *record)
 static enum sm_command_type ties_settle(const struct creation *creation, const struct host *host)
 {
     struct session_record *record = &creation->session->record;
-    const bool is_detached = !creation->names_node && is_remote(creation->call, creation->node);
+    const bool is_detached = !creation->names_node && host_is_remote(creation->call, creation->node);
 
     /* record->node remains the member's name, because ACL rules for sessions refer to it. */
     if (is_detached) {

@@ -192,6 +192,22 @@ void host_origin(const struct api_call *call, const struct node_view *node,
     }
 }
 
+bool host_is_remote(const struct api_call *call, const struct node_view *node)
+{
+    char origin[RK_ADDRESS_SIZE_MAX + 1];
+
+    host_origin(call, node, origin);
+    const size_t size = strlen(origin);
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        const struct node_view_member *member = &node->members[i];
+        if (member->id == node->node_id) {
+            return !is_at(member->peer_address, origin, size) &&
+                   !is_at(member->client_address, origin, size);
+        }
+    }
+    return !is_at(call->options->peer_advertise, origin, size);
+}
+
 static struct rk_bytes text_bytes(const char *text)
 {
     return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};

@@ -30,6 +30,9 @@ void host_of(const struct api_call *call, const struct node_view *node, struct h
 void host_origin(const struct api_call *call, const struct node_view *node,
                  char ret[RK_ADDRESS_SIZE_MAX + 1]);
 
+/* Whether the caller runs on another machine than the member that took the request. */
+bool host_is_remote(const struct api_call *call, const struct node_view *node);
+
 /* The caller's own address, behind trusted proxies too. */
 void host_caller(const struct api_call *call, char ret[RK_IP_TEXT_SIZE]);
 
