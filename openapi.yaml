@@ -4419,7 +4419,8 @@ components:
       in: query
       description: |
         Deregister the instance only if one of its checks has exactly these `Notes` (1 to 4096 bytes). A client that
-        registers with unique notes cannot remove its replacement by mistake. Needs feature level 5.
+        registers with unique notes cannot remove its replacement by mistake. Needs feature level 5. During an upgrade,
+        a member of an older version ignores the parameter and deregisters the instance.
       schema:
         type: string
     format:
