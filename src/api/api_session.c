@@ -397,7 +397,8 @@ static void member_check_drop(struct session_record *record)
 static enum sm_command_type ties_settle(const struct creation *creation, const struct host *host)
 {
     struct session_record *record = &creation->session->record;
-    const bool is_detached = !creation->names_node && host_is_remote(creation->call, creation->node);
+    const bool is_detached =
+        !creation->names_node && host_is_remote(creation->call, creation->node);
 
     /* record->node remains the member's name, because ACL rules for sessions refer to it. */
     if (is_detached) {
