@@ -5,6 +5,8 @@
 #include "api/extra.h"
 #include "base/origin.h"
 
+enum { HTTP_PORT = 80 }; /* browsers omit it from Host */
+
 static struct rk_bytes header_of(const struct http_request *request, const char *name)
 {
     return extra_bytes(http_request_header(request, name));
@@ -127,7 +129,8 @@ static bool has_foreign_host(const struct api_options *options, const struct htt
     if (!rk_authority_parse(header_of(request, "Host"), &host)) {
         return true;
     }
-    const bool is_proxied = has_proxy_header(request) && host.port != listener.port;
+    const uint16_t port = host.port != 0 ? host.port : HTTP_PORT;
+    const bool is_proxied = has_proxy_header(request) && port != listener.port;
     return !is_proxied && !is_own_host(options, host.host);
 }
 

@@ -104,6 +104,16 @@ START_TEST(host_is_validated_only_on_a_loopback_listener)
 }
 END_TEST
 
+START_TEST(host_without_a_port_names_a_listener_on_port_80)
+{
+    add_header("Host", "a.test");
+    add_header("Origin", "http://a.test");
+    add_header("X-Forwarded-For", "10.0.0.9");
+    harness.options.client_listen = "127.0.0.1:80";
+    ck_assert_uint_eq(put("/v1/kv/a", "1")->status, 403);
+}
+END_TEST
+
 START_TEST(every_writing_route_rejects_a_cross_origin_request)
 {
     const struct api_route *route = NULL;
@@ -129,5 +139,6 @@ TEST_SUITE(api_browser)
     tcase_add_loop_test(tcase, write_is_validated_by_origin_and_host, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(tcase, host_is_validated_only_on_a_loopback_listener);
+    tcase_add_test(tcase, host_without_a_port_names_a_listener_on_port_80);
     tcase_add_test(tcase, every_writing_route_rejects_a_cross_origin_request);
 }
