@@ -1097,7 +1097,7 @@ paths:
       operationId: agentReload
       summary: Read the TLS settings and files again
       description: |
-        As SIGHUP, on the node that is asked. All other settings are read when it starts.
+        As SIGHUP, on the node that is asked. It also reads dns-token-file. All other settings are read when it starts.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
