@@ -69,23 +69,6 @@ static void call_free(struct call *call)
 
 /* -- roots -- */
 
-static size_t held_read(struct http_stream *stream, uint8_t *data, size_t size)
-{
-    struct held_stream *held = (struct held_stream *)(void *)stream;
-
-    return held->inner->read(held->inner, data, size);
-}
-
-static void held_close(struct http_stream *stream)
-{
-    struct held_stream *held = (struct held_stream *)(void *)stream;
-
-    held->inner->close(held->inner);
-    root_release(held->loop->gateway->board, held->loop->slots_first + held->slot);
-    held->loop->slots_used &= ~(UINT32_C(1) << held->slot);
-    rk_heap_free(held);
-}
-
 /* Slot 0 when every other one is streaming: a read that then turns out large is refused. */
 static uint32_t slot_choose(const struct gateway_loop *loop)
 {
@@ -95,18 +78,6 @@ static uint32_t slot_choose(const struct gateway_loop *loop)
         }
     }
     return 0;
-}
-
-static void hold_stream(struct gateway_loop *loop, uint32_t slot, struct http_response *response)
-{
-    struct held_stream *held = rk_heap_zalloc(1, sizeof(*held));
-
-    held->stream = (struct http_stream){.read = held_read, .close = held_close};
-    held->inner = response->stream;
-    held->loop = loop;
-    held->slot = slot;
-    loop->slots_used |= UINT32_C(1) << slot;
-    response->stream = &held->stream;
 }
 
 static void finish_read_from(struct call *call, uint32_t slot, const struct sm_root *root,
@@ -123,7 +94,7 @@ static void finish_read_from(struct call *call, uint32_t slot, const struct sm_r
         response->is_bulk = true;
     }
     if ((streams || call->api.is_backup) && slot != 0) {
-        hold_stream(loop, slot, response);
+        gateway_held_begin(loop, slot, response);
         return;
     }
     if (call->api.events != NULL) {
@@ -333,6 +304,9 @@ static void on_run_end(void *context)
     }
     if (loop->answered_count > 0 || loop->local_count > 0) {
         gateway_measure_sent(loop, rk_monotonic_us());
+    }
+    if (loop->slots_used != 0) {
+        gateway_held_limit_memory(loop);
     }
 }
 
@@ -596,6 +570,7 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     gateway->node = node;
     gateway->board = board;
     gateway->api_options = node_api_options(node);
+    gateway->memory_share = gateway_held_memory_share(options);
     gateway->loops_count = options->http_threads;
     gateway->loops = rk_heap_zalloc(gateway->loops_count, sizeof(*gateway->loops));
     for (uint32_t i = 0; i < gateway->loops_count; i++) {

@@ -11,6 +11,7 @@
 enum { GATEWAY_SUBMITTED_MAX = 64, GATEWAY_ANSWERED_MAX = 256, GATEWAY_BODY_ROOM_SIZE = 2048 };
 
 struct gateway_loop;
+struct held_stream;
 
 /* One request on its way. */
 struct call {
@@ -34,14 +35,6 @@ struct answered {
     uint64_t passed_us;
 };
 
-/* A large answer under way: holds its root's slot until it is closed. */
-struct held_stream {
-    struct http_stream stream; /* first */
-    struct http_stream *inner;
-    struct gateway_loop *loop;
-    uint32_t slot;
-};
-
 struct gateway_loop {
     struct gateway *gateway;
     uint32_t slots_first;
@@ -55,6 +48,7 @@ struct gateway_loop {
     struct shared_answer shared;
     struct rk_buf identity;                    /* scratch: of a question */
     uint8_t body_room[GATEWAY_BODY_ROOM_SIZE]; /* scratch: of an answer until it is given away */
+    struct held_stream *held[GATEWAY_SLOTS_PER_LOOP]; /* by slot; NULL if it is not in use */
     struct call *pool;
     uint32_t pool_count;
     struct client_request *submitted[GATEWAY_SUBMITTED_MAX]; /* not handed to the node yet */
@@ -72,6 +66,7 @@ struct gateway {
     const struct api_options *api_options; /* the node's */
     _Atomic uint32_t uploads_count;        /* backups that come in: each is a file, too */
     _Atomic size_t streams_memory;         /* bytes that streams of events hold between slices */
+    uint64_t memory_share;                 /* bytes; see gateway_held_memory_share() */
     bool is_audited;
     struct rk_log_file *audit_file;  /* owned; NULL: the lines go to the log */
     _Atomic uint64_t refusals_count; /* both since gateway_audit_tick() */
@@ -102,6 +97,14 @@ bool gateway_acl_adopt(struct call *call, const struct sm_root *root);
 void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response);
 /* Whether a request of which only the head has come would be refused at the root of this moment. */
 bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request);
+
+/* gateway_held.c */
+/* Makes the stream of `response` release the root in `slot` when it is closed. */
+void gateway_held_begin(struct gateway_loop *loop, uint32_t slot, struct http_response *response);
+/* Returns the size of the largest state that this node is expected to hold: about a third of its memory. */
+uint64_t gateway_held_memory_share(const struct options *options);
+/* Aborts the streams whose roots keep too much memory from being freed. */
+void gateway_held_limit_memory(struct gateway_loop *loop);
 
 /* gateway_events.c: the body of an answer whose call has events, as a stream. */
 struct http_stream *gateway_events_new(struct call *call);
