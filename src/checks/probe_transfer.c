@@ -55,10 +55,9 @@ static void set_route(struct probe_transfer *transfer)
 
 /* Reading the system's CAs takes tens of milliseconds. The multi handle keeps them, but only for transfers
  * that have no CA directory besides. */
-static void set_trust(struct probe_transfer *transfer, const struct probe_plan *plan)
+static void set_trust(struct probe_transfer *transfer, const struct probe_plan *plan,
+                      const struct tls_credentials *credentials)
 {
-    const struct tls_credentials *credentials = transfer->credentials;
-
     if (plan->verifies && credentials != NULL && credentials->check_ca.pem.size > 0) {
         note(transfer, tls_client_trust(transfer->easy, &credentials->check_ca));
         return;
@@ -73,11 +72,13 @@ static void set_trust(struct probe_transfer *transfer, const struct probe_plan *
 static void set_tls(struct probe_transfer *transfer, const struct probe_plan *plan,
                     struct tls_state *tls)
 {
-    transfer->credentials = tls != NULL ? tls_hold(tls) : NULL;
-    set_trust(transfer, plan);
-    if (transfer->credentials != NULL && transfer->credentials->check.cert.size > 0) {
-        note(transfer, tls_client_identify(transfer->easy, &transfer->credentials->check));
+    struct tls_credentials *credentials = tls != NULL ? tls_hold(tls) : NULL;
+
+    set_trust(transfer, plan, credentials);
+    if (credentials != NULL && credentials->check.cert.size > 0) {
+        note(transfer, tls_client_identify(transfer->easy, &credentials->check));
     }
+    tls_credentials_drop(credentials);
     /* A resumed session would skip the certificates, which a reload may have replaced. */
     SET(transfer, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     SET(transfer, CURLOPT_SSL_VERIFYPEER, plan->verifies ? 1L : 0L);
@@ -161,7 +162,6 @@ struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
 void probe_transfer_free(struct probe_transfer *transfer)
 {
     curl_easy_cleanup(transfer->easy);
-    tls_credentials_drop(transfer->credentials);
     curl_url_cleanup(transfer->url);
     curl_slist_free_all(transfer->route);
     rk_heap_free(transfer);

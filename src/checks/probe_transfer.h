@@ -13,7 +13,6 @@ struct probe_transfer {
     CURL *easy;
     CURLU *url;
     struct curl_slist *route;
-    struct tls_credentials *credentials; /* held, because the handle reads their CA file; or NULL */
     struct target_address address;
     uint16_t port;
     int socket;       /* libcurl's; -1: none was opened */

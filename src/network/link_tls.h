@@ -1,7 +1,7 @@
 /* link_tls.h -- mutual TLS on one easy handle of the link. Thread: the link's.
  *
  * The URL names the role and the connection goes to the peer's address, so that libcurl checks the role as
- * it would a host name. It does not reuse a connection that was opened before a reload.
+ * it would a host name. It reuses a connection only under the same certificate and CAs.
  */
 #ifndef RK_NETWORK_LINK_TLS_H
 #define RK_NETWORK_LINK_TLS_H
@@ -13,7 +13,7 @@
 
 /* Zero at first. The handle points into it. */
 struct link_tls {
-    struct tls_credentials *credentials; /* held, because the handle reads their CA file */
+    struct tls_credentials *credentials; /* held for link_tls_widen_trust() */
     uint32_t generation;                 /* of those */
     bool is_on;
     bool has_all_cas; /* false: only own_ca of the credentials */

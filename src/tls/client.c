@@ -1,70 +1,99 @@
 /* client.c -- see client.h. */
 #include "tls/client.h"
 
-#include <stdatomic.h>
+#include <gnutls/crypto.h>
+#include <pthread.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "tls/pem.h"
+#include "base/assert.h"
 
-/* libcurl identifies parsed CAs and reusable connections by the path, and descriptor numbers repeat. To keep
- * CAs that a reload removed from being trusted again, each bundle spells its path differently: the bits of a
- * serial number become the redundant components "./" and "/". */
-static void path_write(struct tls_bundle *bundle)
+enum { COPIES_MAX = 16, DIGEST_SIZE = 32, PATH_SIZE = 32 };
+
+struct copy {
+    uint8_t digest[DIGEST_SIZE];
+    char path[PATH_SIZE]; /* empty: unused */
+};
+
+/* libcurl may keep the CAs that it has read from a path, and the connections that it has verified with them.
+ * A path must therefore never name other CAs, so the copies stay open until the process exits. */
+static struct copy copies[COPIES_MAX];
+static pthread_mutex_t copies_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static const char *copy_create(struct copy *copy, gnutls_datum_t pem)
 {
-    static _Atomic uint32_t count;
-    char *end = stpcpy(bundle->path, "/proc/self/fd/");
+    const int file = memfd_create("raftkv-ca", MFD_CLOEXEC);
+    const char *cause = NULL;
 
-    for (uint32_t serial = atomic_fetch_add(&count, 1); serial > 0; serial /= 2) {
-        end = stpcpy(end, serial % 2 != 0 ? "./" : "/");
+    if (file < 0) {
+        return "memfd_create() failed";
     }
-    (void)snprintf(end, sizeof bundle->path - (size_t)(end - bundle->path), "%d", bundle->file);
+    (void)snprintf(copy->path, sizeof copy->path, "/proc/self/fd/%d", file);
+    if (write(file, pem.data, pem.size) != (ssize_t)pem.size) {
+        cause = "cannot write to an anonymous file";
+    } else if (access(copy->path, R_OK) != 0) {
+        cause = "cannot read /proc/self/fd";
+    }
+    if (cause != NULL) {
+        (void)close(file);
+        copy->path[0] = '\0';
+    }
+    return cause;
 }
 
-void tls_bundle_publish(struct tls_bundle *bundle)
+static const char *copy_find_or_create(struct tls_bundle *bundle, const uint8_t digest[DIGEST_SIZE])
 {
-    bundle->file = memfd_create("raftkv-ca", MFD_CLOEXEC);
-    if (bundle->file < 0) {
-        return;
+    for (struct copy *copy = copies; copy < copies + COPIES_MAX; copy++) {
+        if (copy->path[0] == '\0') {
+            const char *cause = copy_create(copy, bundle->pem);
+            if (cause != NULL) {
+                return cause;
+            }
+            memcpy(copy->digest, digest, DIGEST_SIZE);
+        }
+        if (memcmp(copy->digest, digest, DIGEST_SIZE) == 0) {
+            bundle->path = copy->path;
+            return NULL;
+        }
     }
-    path_write(bundle);
-    if (write(bundle->file, bundle->pem.data, bundle->pem.size) != (ssize_t)bundle->pem.size ||
-        access(bundle->path, R_OK) != 0) {
-        (void)close(bundle->file);
-        bundle->path[0] = '\0';
-    }
+    return "the limit of 16 different large CA files is reached; a restart resets it";
 }
 
-void tls_bundle_done(struct tls_bundle *bundle)
+const char *tls_bundle_publish(struct tls_bundle *bundle)
 {
-    if (bundle->path[0] != '\0') {
-        (void)close(bundle->file);
-    }
-    tls_pem_free(&bundle->pem);
+    uint8_t digest[DIGEST_SIZE];
+    const int error =
+        gnutls_hash_fast(GNUTLS_DIG_SHA256, bundle->pem.data, bundle->pem.size, digest);
+
+    RK_ASSERT(error == 0);
+    (void)pthread_mutex_lock(&copies_lock);
+    const char *cause = copy_find_or_create(bundle, digest);
+    (void)pthread_mutex_unlock(&copies_lock);
+    return cause;
 }
 
+/* Some TLS backends of libcurl take no blobs, which matters only if there is one to set. */
 static CURLcode set_blob(CURL *easy, CURLoption option, gnutls_datum_t text)
 {
     struct curl_blob blob = {.data = text.data, .len = text.size, .flags = CURL_BLOB_COPY};
+    const CURLcode code = curl_easy_setopt(easy, option, text.size > 0 ? &blob : NULL);
 
-    return curl_easy_setopt(easy, option, text.size > 0 ? &blob : NULL);
+    return text.size > 0 ? code : CURLE_OK;
 }
 
 /* A CA directory would add the system's CAs, and libcurl would not cache the result. */
 CURLcode tls_client_trust(CURL *easy, const struct tls_bundle *bundle)
 {
-    const bool has_file = bundle->path[0] != '\0';
     const gnutls_datum_t none = {.data = NULL};
 
     (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     (void)curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, -1L);
-    const CURLcode code = set_blob(easy, CURLOPT_CAINFO_BLOB, has_file ? none : bundle->pem);
-    return code != CURLE_OK
-               ? code
-               : curl_easy_setopt(easy, CURLOPT_CAINFO, has_file ? bundle->path : NULL);
+    const CURLcode code =
+        set_blob(easy, CURLOPT_CAINFO_BLOB, bundle->path != NULL ? none : bundle->pem);
+    return code != CURLE_OK ? code : curl_easy_setopt(easy, CURLOPT_CAINFO, bundle->path);
 }
 
 CURLcode tls_client_identify(CURL *easy, const struct tls_identity *identity)

@@ -9,8 +9,6 @@
 #include <gnutls/gnutls.h>
 #include <stdbool.h>
 
-enum { TLS_BUNDLE_PATH_SIZE = 96 };
-
 /* Canonical PEM (pem.h); empty: none. */
 struct tls_identity {
     gnutls_datum_t cert;
@@ -22,15 +20,14 @@ struct tls_identity {
  * file. */
 struct tls_bundle {
     gnutls_datum_t pem; /* canonical; empty: none */
-    int file;
-    char path[TLS_BUNDLE_PATH_SIZE]; /* empty: there is no file, and libcurl gets `pem` */
+    const char *path;   /* static; NULL: there is no file, and libcurl gets `pem` */
 };
 
-/* Copies bundle->pem to an anonymous file, if the system allows it. */
-void tls_bundle_publish(struct tls_bundle *bundle);
-void tls_bundle_done(struct tls_bundle *bundle);
+/* Sets bundle->path to an anonymous file with the content of bundle->pem. Returns NULL, or the cause of a
+ * failure, after which the bundle is still usable. */
+const char *tls_bundle_publish(struct tls_bundle *bundle);
 
-/* Trusts these CAs and no others. `bundle` must outlive the transfers of `easy`. */
+/* Trusts these CAs and no others. `bundle` is copied. */
 CURLcode tls_client_trust(CURL *easy, const struct tls_bundle *bundle);
 /* Presents this certificate to servers that request one. `identity` is copied. */
 CURLcode tls_client_identify(CURL *easy, const struct tls_identity *identity);

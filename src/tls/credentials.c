@@ -42,6 +42,7 @@ struct loading {
     struct pair client_port;
     struct pair check;
     struct tls_certs cas;
+    bool has_large_check_ca;
     char cause[TLS_TRIAL_CAUSE_SIZE];
     char *message;
     size_t message_size;
@@ -179,9 +180,6 @@ static void select_own_cas(const struct loading *loading)
             }
         }
     }
-    if (own->pem.size > 0) {
-        tls_bundle_publish(own);
-    }
 }
 
 /* The trust list takes the parsed certificates over. */
@@ -202,10 +200,8 @@ static const char *load_check_ca(struct loading *loading, const char *path)
     struct tls_certs cas = {.at = NULL};
     const char *cause = read_cas(path, &loading->credentials->check_ca, &cas);
 
+    loading->has_large_check_ca = cause == NULL && cas.count > SMALL_BUNDLE_CAS_MAX;
     tls_certs_done(&cas);
-    if (cause == NULL) {
-        tls_bundle_publish(&loading->credentials->check_ca);
-    }
     return cause;
 }
 
@@ -293,6 +289,27 @@ static bool prove(struct loading *loading, const struct pair *pair, const struct
            passes(loading, pair->cert, tls_trial_run(&trial, loading->cause));
 }
 
+static bool prove_peer(struct loading *loading)
+{
+    const struct tls_credentials *credentials = loading->credentials;
+
+    return loading->peer.chain.count == 0 ||
+           (passes(loading, loading->peer.cert, check_as_peer(loading)) &&
+            prove(loading, &loading->peer,
+                  credentials->needs_all_cas ? &credentials->ca : &credentials->own_ca));
+}
+
+static void publish(struct tls_bundle *bundle, const char *setting)
+{
+    const char *cause = tls_bundle_publish(bundle);
+
+    if (cause != NULL) {
+        rk_log(RK_LOG_WARN, "tls", "ca_file_not_cached", RK_TEXT("setting", setting),
+               RK_TEXT("cause", cause),
+               RK_TEXT("meaning", "new connections that need these CAs parse them again"), RK_END);
+    }
+}
+
 static bool load(struct loading *loading)
 {
     struct tls_credentials *credentials = loading->credentials;
@@ -301,22 +318,26 @@ static bool load(struct loading *loading)
         return false;
     }
     find_expiry(loading);
-    if (loading->cas.count > SMALL_BUNDLE_CAS_MAX) {
+    const bool has_large_ca =
+        loading->peer.chain.count > 0 && loading->cas.count > SMALL_BUNDLE_CAS_MAX;
+    if (has_large_ca) {
         select_own_cas(loading);
     }
     credentials->needs_all_cas = credentials->own_ca.pem.size == 0;
     if (loading->cas.count > 0) {
         trust_cas(loading);
     }
-    if (loading->peer.chain.count > 0) {
-        if (!passes(loading, loading->peer.cert, check_as_peer(loading))) {
-            return false;
-        }
-        tls_bundle_publish(&credentials->ca);
+    if (!prove_peer(loading) || !prove(loading, &loading->client_port, NULL) ||
+        !prove(loading, &loading->check, NULL)) {
+        return false;
     }
-    return prove(loading, &loading->peer,
-                 credentials->needs_all_cas ? &credentials->ca : &credentials->own_ca) &&
-           prove(loading, &loading->client_port, NULL) && prove(loading, &loading->check, NULL);
+    if (has_large_ca) {
+        publish(&credentials->ca, "tls-ca");
+    }
+    if (loading->has_large_check_ca) {
+        publish(&credentials->check_ca, "check-tls-ca");
+    }
+    return true;
 }
 
 static gnutls_certificate_credentials_t x509_new(void)
@@ -399,8 +420,8 @@ void tls_credentials_drop(struct tls_credentials *credentials)
     gnutls_free(credentials->ticket_key.data);
     identity_done(&credentials->peer);
     identity_done(&credentials->check);
-    tls_bundle_done(&credentials->ca);
-    tls_bundle_done(&credentials->own_ca);
-    tls_bundle_done(&credentials->check_ca);
+    tls_pem_free(&credentials->ca.pem);
+    tls_pem_free(&credentials->own_ca.pem);
+    tls_pem_free(&credentials->check_ca.pem);
     rk_heap_free(credentials);
 }

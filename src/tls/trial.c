@@ -52,7 +52,7 @@ static CURLcode client_open(struct ends *ends, const struct tls_trial *trial)
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, ends->client_error),
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, trial->ca != NULL ? 1L : 0L),
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, trial->ca != NULL ? 2L : 0L),
-        tls_client_trust(easy, trial->ca != NULL ? trial->ca : &(struct tls_bundle){.file = -1}),
+        tls_client_trust(easy, trial->ca != NULL ? trial->ca : &(struct tls_bundle){.path = NULL}),
         trial->client != NULL ? tls_client_identify(easy, trial->client) : CURLE_OK,
     };
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {

@@ -155,9 +155,14 @@ def checks_use_their_ca_and_certificate():
         check_ends(node, mutual, "critical")
         same(node.reload(None, check_tls_cert="old/alice.pem", check_tls_key="old/alice-key.pem")[0], 200)
         check_ends(node, mutual, "passing")
-        for _ in range(2):  # so that the descriptor of the CA file is used again
-            same(node.reload(None, check_tls_ca="old/ca.pem")[0], 200)
-        check_ends(node, public, "critical", "certificate")
+        for count in range(9, 27):  # 18 large files, of which the node caches 16
+            trusts = count in (9, 25)
+            large = join("large.pem", *["new/ca" if trusts else "old/ca"] * count)
+            for _ in range(2):
+                same(node.reload(None, check_tls_ca=large)[0], 200)
+            same("event=ca_file_not_cached" in node.log(), count >= 25)
+            if count in (9, 11, 25, 26):
+                check_ends(node, public, *(["passing"] if trusts else ["critical", "certificate"]))
     node = Node()
     node.words[:0] = ["env", "SSL_CERT_FILE=missing.pem"]
     with node:
@@ -192,7 +197,7 @@ def peer_connections_do_not_parse_the_cas_again():
     with Node(**large) as node:
         empty_the_copies_of(node, "large.pem")
         gets_requests_as("old/n2")
-        same(node.reload(None)[0], 200)
+        same(node.reload(None, tls_ca=join("large.pem", "old/ca", *["new/ca"] * 21))[0], 200)
         gets_requests_as("new/n2")
         empty_the_copies_of(node, "large.pem")
         gets_requests_as("new/n2")

@@ -192,7 +192,7 @@ START_TEST(files_are_required_only_by_the_modes_that_use_them)
     tls.settings.modes = (struct rk_tls_modes){.client = RK_CLIENT_TLS_ACCEPT, .expires_s = 1};
     path_set(tls.settings.ca, "none");
     expect_expiry(100, "tls-cert");
-    ck_assert(loaded->peer.cert.size == 0 && loaded->ca.path[0] == '\0');
+    ck_assert(loaded->peer.cert.size == 0 && loaded->ca.pem.size == 0);
     tls.settings.modes.client_certs = RK_CLIENT_CERTS_WANT;
     expect_error("tls-ca = none");
     tls.settings.modes = (struct rk_tls_modes){.peer = RK_PEER_TLS_ACCEPT};
@@ -284,6 +284,7 @@ static void expect_published(const struct tls_bundle *bundle, unsigned count)
     ck_assert_ptr_null(tls_pem_read_file(bundle->path, &text));
     ck_assert(certs_in(text) == count && certs_in(bundle->pem) == count);
     tls_pem_free(&text);
+    initial_descriptors++; /* the copy stays open */
 }
 
 START_TEST(peers_get_only_the_own_ca_of_a_bundle_of_more_than_eight)
@@ -296,7 +297,7 @@ START_TEST(peers_get_only_the_own_ca_of_a_bundle_of_more_than_eight)
     }
     if (_i == 0) {
         ck_assert_str_eq(load(), "");
-        ck_assert(loaded->needs_all_cas && loaded->own_ca.path[0] == '\0');
+        ck_assert(loaded->needs_all_cas && loaded->own_ca.pem.size == 0 && loaded->ca.path == NULL);
         cert_append("ca.pem", unrelated);
     } else {
         cert_append("unrelated.pem", tls.ca);
@@ -304,28 +305,36 @@ START_TEST(peers_get_only_the_own_ca_of_a_bundle_of_more_than_eight)
     }
     ck_assert_str_eq(load(), "");
     ck_assert(!loaded->needs_all_cas);
-    expect_published(&loaded->own_ca, 1);
+    ck_assert_uint_eq(certs_in(loaded->own_ca.pem), 1);
     expect_published(&loaded->ca, 9);
     tls.settings.modes.peer = RK_PEER_TLS_OFF;
     ck_assert_str_eq(load(), "");
-    ck_assert(loaded->own_ca.path[0] == '\0');
+    ck_assert(loaded->own_ca.pem.size == 0 && loaded->ca.path == NULL);
 }
 END_TEST
 
-START_TEST(each_published_bundle_has_a_new_path)
+START_TEST(each_content_keeps_its_own_path_up_to_the_limit)
 {
-    char paths[20][TLS_BUNDLE_PATH_SIZE];
+    const char *paths[16];
 
-    for (size_t i = 0; i < 20; i++) {
-        struct tls_bundle bundle = {.pem = tls_pem_copy("BEGIN", 5)};
-        tls_bundle_publish(&bundle);
-        expect_published(&bundle, 1);
-        memcpy(paths[i], bundle.path, sizeof(bundle.path));
-        tls_bundle_done(&bundle);
-        for (size_t earlier = 0; earlier < i; earlier++) {
-            ck_assert_str_ne(paths[earlier], paths[i]);
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned char i = 0; i <= 16; i++) {
+            unsigned char content = i;
+            struct tls_bundle bundle = {.pem = {&content, 1}};
+            const char *cause = tls_bundle_publish(&bundle);
+            if (i == 16) {
+                ck_assert(bundle.path == NULL && strstr(cause, "limit of 16") != NULL);
+                continue;
+            }
+            gnutls_datum_t text;
+            ck_assert(cause == NULL && tls_pem_read_file(bundle.path, &text) == NULL);
+            ck_assert(text.size == 1 && text.data[0] == i);
+            ck_assert(round == 0 || strcmp(paths[i], bundle.path) == 0);
+            paths[i] = bundle.path;
+            tls_pem_free(&text);
         }
     }
+    initial_descriptors += 16;
 }
 END_TEST
 
@@ -349,7 +358,7 @@ START_TEST(trial_names_the_failure_of_either_end)
     ck_assert_str_eq(trial_with(&loaded->peer, &loaded->ca), "");
     ck_assert_ptr_nonnull(strstr(trial_with(NULL, &other), "local issuer"));
     ck_assert_ptr_nonnull(strstr(trial_with(&none, NULL), "Certificate is required"));
-    tls_bundle_done(&other);
+    tls_pem_free(&other.pem);
 
     use_client_port_cert((struct cert_spec){.issuer = tls.ca});
     ck_assert_str_eq(load(), "");
@@ -374,12 +383,12 @@ START_TEST(bundle_is_used_from_memory_if_it_cannot_be_published)
     ck_assert_ptr_null(tls_pem_read_file("ca.pem", &bundle.pem));
     ck_assert_int_eq(getrlimit(resource, &original), 0);
     (void)setrlimit(resource, &(struct rlimit){1, original.rlim_max});
-    tls_bundle_publish(&bundle);
+    const char *cause = tls_bundle_publish(&bundle);
     (void)setrlimit(resource, &original);
-    ck_assert_str_eq(bundle.path, "");
+    ck_assert(cause != NULL && bundle.path == NULL);
     ck_assert_str_eq(load(), "");
     ck_assert_str_eq(trial_with(NULL, &bundle), "");
-    tls_bundle_done(&bundle);
+    tls_pem_free(&bundle.pem);
 }
 END_TEST
 
@@ -389,17 +398,21 @@ START_TEST(health_checks_trust_their_setting_or_else_the_environment)
     ck_assert_str_eq(load(), "");
     path_set(tls.settings.system_ca, "ca.pem");
     ck_assert_str_eq(load(), "");
-    expect_published(&loaded->check_ca, 1);
+    ck_assert_uint_eq(certs_in(loaded->check_ca.pem), 1);
     ck_assert_str_eq(log_capture_take(), "");
 
     path_set(tls.settings.system_ca, "ca.key");
     ck_assert_str_eq(load(), "");
-    ck_assert(loaded->check_ca.pem.size == 0 && loaded->check_ca.path[0] == '\0');
+    ck_assert(loaded->check_ca.pem.size == 0 && loaded->check_ca.path == NULL);
     ck_assert_ptr_nonnull(strstr(log_capture_take(), "warn ssl_cert_file_ignored path=ca.key"));
 
     path_set(tls.settings.check_ca, "ca.pem");
+    for (int i = 1; i < 9; i++) {
+        ck_assert(*load() == '\0' && loaded->check_ca.path == NULL);
+        cert_append("ca.pem", tls.ca);
+    }
     ck_assert_str_eq(load(), "");
-    expect_published(&loaded->check_ca, 1);
+    expect_published(&loaded->check_ca, 9);
 }
 END_TEST
 
@@ -422,7 +435,7 @@ START_TEST(file_has_at_most_1_mib_and_is_made_canonical)
 }
 END_TEST
 
-/* Without standard input, descriptor 0 goes to the published bundle, or else to the trial. */
+/* Without standard input, descriptor 0 goes to the trial. */
 START_TEST(descriptor_0_is_an_ordinary_descriptor)
 {
     const int input = dup(0);
@@ -430,7 +443,7 @@ START_TEST(descriptor_0_is_an_ordinary_descriptor)
     (void)close(0);
     tls.settings.modes.peer = _i == 0 ? RK_PEER_TLS_REQUIRE : RK_PEER_TLS_OFF;
     loaded = tls_credentials_load(&tls.settings, tls.message, MESSAGE_SIZE);
-    ck_assert(loaded != NULL && (loaded->ca.path[0] != '\0') == (_i == 0));
+    ck_assert_ptr_nonnull(loaded);
     tls_credentials_drop(loaded);
     loaded = NULL;
     ck_assert(input < 0 || (dup(input) == 0 && close(input) == 0));
@@ -471,7 +484,7 @@ TEST_SUITE(tls_credentials)
     tcase_add_test(tcase, only_the_cas_that_a_chain_leads_to_count_towards_its_expiry);
     tcase_add_test(tcase, ca_of_the_check_certificate_counts_without_any_tls_port);
     tcase_add_loop_test(tcase, peers_get_only_the_own_ca_of_a_bundle_of_more_than_eight, 0, 2);
-    tcase_add_test(tcase, each_published_bundle_has_a_new_path);
+    tcase_add_test(tcase, each_content_keeps_its_own_path_up_to_the_limit);
     tcase_add_test(tcase, trial_names_the_failure_of_either_end);
     tcase_add_test(tcase, trial_ignores_a_proxy_in_the_environment);
     tcase_add_loop_test(tcase, bundle_is_used_from_memory_if_it_cannot_be_published, 0, 2);
