@@ -17,6 +17,7 @@ static void settings_of(const struct options *options, struct tls_settings *ret)
     ret->modes = (struct rk_tls_modes){.client = options->client_tls,
                                        .client_certs = options->client_certs,
                                        .peer = options->peer_tls};
+    ret->is_startup = false;
     memcpy(ret->cert, options->tls_cert, sizeof ret->cert);
     memcpy(ret->key, options->tls_key, sizeof ret->key);
     memcpy(ret->ca, options->tls_ca, sizeof ret->ca);
@@ -74,6 +75,7 @@ enum rk_status options_tls_open(struct options *options, char *message, size_t m
     struct tls_settings settings;
 
     settings_of(options, &settings);
+    settings.is_startup = true;
     return tls_state_new(&settings, read_again, options, &options->tls, message, message_size);
 }
 

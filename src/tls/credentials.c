@@ -278,25 +278,51 @@ static const char *check_as_peer(const struct loading *loading)
     return tls_verify(loading->credentials, &borrowed, TLS_PEER_PORT).cause;
 }
 
-static bool prove(struct loading *loading, const struct pair *pair, const struct tls_bundle *ca)
+static const char *shake_hands(struct loading *loading, const struct pair *pair,
+                               const struct tls_identity *client, const struct tls_bundle *ca)
 {
     const struct tls_trial trial = {.server = pair->x509,
                                     .priorities = loading->credentials->priorities,
-                                    .client = pair != &loading->client_port ? pair->pem : NULL,
+                                    .client = client,
                                     .ca = ca};
 
-    return pair->chain.count == 0 ||
-           passes(loading, pair->cert, tls_trial_run(&trial, loading->cause));
+    return tls_trial_run(&trial, loading->cause);
 }
 
+static bool prove(struct loading *loading, const struct pair *pair,
+                  const struct tls_identity *client)
+{
+    return pair->chain.count == 0 ||
+           passes(loading, pair->cert, shake_hands(loading, pair, client, NULL));
+}
+
+/* A node whose certificate only libcurl rejects works while no peer connects to it with TLS. A reload can keep
+ * the previous credentials, but a refused start would take that node out of service. */
 static bool prove_peer(struct loading *loading)
 {
     const struct tls_credentials *credentials = loading->credentials;
+    const struct pair *peer = &loading->peer;
 
-    return loading->peer.chain.count == 0 ||
-           (passes(loading, loading->peer.cert, check_as_peer(loading)) &&
-            prove(loading, &loading->peer,
-                  credentials->needs_all_cas ? &credentials->ca : &credentials->own_ca));
+    if (peer->chain.count == 0) {
+        return true;
+    }
+    if (!passes(loading, peer->cert, check_as_peer(loading))) {
+        return false;
+    }
+    const char *cause =
+        shake_hands(loading, peer, peer->pem,
+                    credentials->needs_all_cas ? &credentials->ca : &credentials->own_ca);
+    if (cause == NULL || !loading->settings->is_startup) {
+        return passes(loading, peer->cert, cause);
+    }
+    if (!prove(loading, peer, NULL)) {
+        return false;
+    }
+    rk_log(RK_LOG_WARN, "tls", "peer_certificate_unusable", RK_TEXT("path", peer->cert.path),
+           RK_TEXT("cause", cause),
+           RK_TEXT("meaning", "TLS connections between nodes may fail, and reloads are refused"),
+           RK_END);
+    return true;
 }
 
 static void publish(struct tls_bundle *bundle, const char *setting)
@@ -328,7 +354,7 @@ static bool load(struct loading *loading)
         trust_cas(loading);
     }
     if (!prove_peer(loading) || !prove(loading, &loading->client_port, NULL) ||
-        !prove(loading, &loading->check, NULL)) {
+        !prove(loading, &loading->check, loading->check.pem)) {
         return false;
     }
     if (has_large_ca) {

@@ -29,6 +29,7 @@ struct tls_settings {
     char check_key[TLS_PATH_SIZE];
     char check_ca[TLS_PATH_SIZE];  /* empty: `system_ca` */
     char system_ca[TLS_PATH_SIZE]; /* SSL_CERT_FILE; empty or unusable: libcurl's default */
+    bool is_startup; /* a certificate that only libcurl rejects causes a warning, not an error */
 };
 
 /* Reads the settings anew. Errors: RK_INVALID; `message` says why. */

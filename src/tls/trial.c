@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/log.h"
 #include "tls/state.h"
 
 enum { TIMEOUT_MS = 30000, BACKLOG = 16 };
@@ -174,6 +175,11 @@ const char *tls_trial_run(const struct tls_trial *trial, char cause[TLS_TRIAL_CA
     if (listener_open(&ends)) {
         run(&ends, trial);
         failure = has_failed(&ends) ? failure_of(&ends) : NULL;
+    } else if (errno == EAFNOSUPPORT || errno == EPERM || errno == EACCES) {
+        /* A sandbox forbids Unix sockets, which the node does not otherwise need. */
+        rk_log(RK_LOG_WARN, "tls", "test_handshake_skipped", RK_TEXT("cause", strerror(errno)),
+               RK_TEXT("meaning", "cannot open a Unix socket; the certificate is used untested"),
+               RK_END);
     } else {
         failure = strerror(errno);
     }

@@ -18,7 +18,7 @@ struct tls_trial {
     const struct tls_bundle *ca; /* the client verifies the server as a peer; NULL: it does not */
 };
 
-/* Returns NULL if the handshake succeeds, otherwise `cause`. */
+/* Returns NULL if the handshake succeeds or the process may not use Unix sockets, otherwise `cause`. */
 const char *tls_trial_run(const struct tls_trial *trial, char cause[TLS_TRIAL_CAUSE_SIZE]);
 
 #endif

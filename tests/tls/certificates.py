@@ -83,6 +83,19 @@ def credentials_that_fail_a_handshake_are_refused():
         same(node.ask(context(), "/healthz")[0], 200)
 
 
+def startup_fails_only_if_clients_cannot_connect_either():
+    issue("any", [*LEAF, "extendedKeyUsage=anyExtendedKeyUsage"], "old/ca")  # only OpenSSL objects to this
+    with Node(client_tls="require", peer_tls="accept", **{**FILES, **pair("any")}) as node:
+        node.logs("event=peer_certificate_unusable", "purpose")
+        lenient = context()
+        lenient.check_hostname, lenient.verify_mode = False, ssl.CERT_NONE
+        same(node.ask(lenient, "/healthz")[0], 200)
+    issue("unsigning", [*LEAF, "keyUsage=keyAgreement"], "old/ca")
+    node = Node(peer_tls="accept", **{**FILES, **pair("unsigning")})
+    done = subprocess.run([*node.words, "--check-config"], capture_output=True, timeout=PATIENCE)
+    assert done.returncode != 0 and b"digitalSignature" in done.stderr, done
+
+
 def wrong_settings_are_named():
     with Node(client_tls="accept", **FILES) as node:
         for wrong, cause in (({"client_tls_cert": "old/n2.pem"}, "client-tls-key"),
@@ -253,6 +266,7 @@ def intermediate_issues_and_renews_with_the_chain():
 
 
 run(expiry_is_the_earliest_in_the_chain, credentials_that_fail_a_handshake_are_refused,
+    startup_fails_only_if_clients_cannot_connect_either,
     wrong_settings_are_named, client_port_has_its_own_certificate, checks_use_their_ca_and_certificate,
     peer_connections_do_not_parse_the_cas_again, command_reads_the_pem_forms_of_the_daemon,
     intermediate_issues_and_renews_with_the_chain)
