@@ -361,7 +361,8 @@ static bool load(struct loading *loading)
         publish(&credentials->ca, "tls-ca");
     }
     if (loading->has_large_check_ca) {
-        publish(&credentials->check_ca, "check-tls-ca");
+        publish(&credentials->check_ca,
+                loading->settings->check_ca[0] != '\0' ? "check-tls-ca" : "SSL_CERT_FILE");
     }
     return true;
 }
