@@ -37,7 +37,8 @@ struct sm_watch_set {
     uint32_t groups_count;
     struct sm_watch_group *due_first;
     struct sm_watch_group *due_last;
-    uint32_t touches_count; /* by this root */
+    uint32_t touches_count;  /* by this root */
+    raft_index unseen_floor; /* deletions up to here may have had a tombstone in no root */
 };
 
 /* --- rings --- */
@@ -304,6 +305,9 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
     if (root->kv_index == before.kv_index) {
         return;
     }
+    if (root->tombstone_floor > before.kv_index) {
+        set->unseen_floor = root->tombstone_floor;
+    }
     /* Deletions that were given up since cannot be found any more. */
     if (root->tombstone_floor > before.kv_index || !touch_changes(set, root, before.kv_index)) {
         touch_all(set);
@@ -393,8 +397,9 @@ static void due_pop(struct sm_watch_set *set)
 static bool is_woken(const struct sm_watch_set *set, struct sm_watcher *watcher,
                      const struct sm_topic_state *state)
 {
-    const bool is_absent_still =
-        watcher->was_absent && state->is_absent && set->root.restored_index <= watcher->after;
+    const bool is_absent_still = watcher->was_absent && state->is_absent &&
+                                 set->root.restored_index <= watcher->after &&
+                                 (watcher->reader == NULL || set->unseen_floor <= watcher->after);
 
     watcher->was_absent = is_absent_to(set, watcher, state);
     return state->index > watcher->after && !is_absent_still;

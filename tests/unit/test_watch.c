@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "acl/rights.h"
 #include "base/prng.h"
 #include "support/quick.h"
 #include "support/run.h"
@@ -351,6 +352,27 @@ START_TEST(deletion_whose_tombstone_was_given_up_still_wakes)
 }
 END_TEST
 
+/* The reader saw the key at a node that was ahead. This node never has a root with the key or its tombstone. */
+START_TEST(deletion_whose_tombstone_was_given_up_wakes_a_reader_with_partial_rights)
+{
+    const struct acl_rights rights = {.accessor = acl_anonymous_id, .allows_by_default = true};
+    const struct sm_topic topic = {
+        .kind = SM_TOPIC_PREFIX, .key = bytes_of("k"), .reader = &rights};
+    struct sm_watcher watcher = {0};
+    char key[16];
+
+    ck_assert(sm_watch_add(set, &topic, last_index + 1, &watcher));
+    put("k", "1");
+    delete_key("k");
+    for (int i = 0; i < SM_TOMBSTONES_MAX + 1; i++) {
+        (void)snprintf(key, sizeof(key), "x%d", i);
+        put(key, "1");
+        delete_key(key);
+    }
+    ck_assert(wakes(&watcher));
+}
+END_TEST
+
 /* A node that lagged behind takes over a snapshot: who waits is judged by the state in it. */
 START_TEST(state_that_takes_the_place_of_another_wakes_whom_it_concerns)
 {
@@ -515,6 +537,7 @@ TEST_SUITE(watch)
     tcase_add_test(tcase, watcher_that_leaves_while_its_group_is_due_is_not_woken);
     tcase_add_test(tcase, more_changes_than_are_looked_at_one_by_one_still_wake);
     tcase_add_test(tcase, deletion_whose_tombstone_was_given_up_still_wakes);
+    tcase_add_test(tcase, deletion_whose_tombstone_was_given_up_wakes_a_reader_with_partial_rights);
     tcase_add_test(tcase, state_that_takes_the_place_of_another_wakes_whom_it_concerns);
     tcase_add_loop_test(tcase, wakes_whom_looking_at_every_watcher_would_wake, 0, 4);
 }
