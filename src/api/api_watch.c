@@ -276,6 +276,23 @@ static bool concerns(const struct api_events *events, const struct sm_event *eve
     return begins_with(prefix, event->key) && access_shows_below(events->access, prefix);
 }
 
+/* Writes to other keys, or to hidden ones, push an idle stream's place out of the history without waking it. If the
+ * prefix has not changed since, the stream has missed nothing. */
+static void skip_if_unchanged(struct api_events *events, const struct sm_root *root)
+{
+    raft_index after = 0;
+    const struct sm_topic topic = api_events_topic(events, &after);
+
+    if (after >= root->history.floor || after < root->tombstone_floor ||
+        events->place.sequence != SM_EVENT_SEQUENCE_LAST) {
+        return;
+    }
+    const struct sm_topic_state state = sm_topic_state(root, &topic);
+    if (state.is_absent || state.index <= after) {
+        events->place.index = root->last_applied;
+    }
+}
+
 static enum api_events_status follow(struct api_events *events, const struct sm_root *root,
                                      struct rk_buf *chunk)
 {
@@ -381,6 +398,7 @@ enum api_events_status api_events_render(struct api_events *events, const struct
             status = list(events, root, chunk);
             break;
         case PHASE_FOLLOW:
+            skip_if_unchanged(events, root);
             status = follow(events, root, chunk);
             break;
         }

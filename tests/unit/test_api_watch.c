@@ -254,6 +254,27 @@ START_TEST(reader_that_falls_behind_is_cut_off_with_the_reason)
 }
 END_TEST
 
+START_TEST(idle_reader_is_cut_off_only_if_it_may_have_missed_a_change)
+{
+    char *value = rk_heap_zalloc(1, 100 * 1024 + 1);
+
+    put("/v1/kv/quiet/a", "1");
+    connect_with(_i == 0 ? "/v1/watch/absent/" : "/v1/watch/quiet/", NULL);
+    (void)sent();
+    if (_i == 2) {
+        del("/v1/kv/quiet/a");
+    }
+    memset(value, 'x', 100 * 1024);
+    fill("/v1/kv/large", 100, value);
+    ck_assert_int_eq(slice(), _i == 2 ? API_EVENTS_CUT : API_EVENTS_DONE);
+    if (_i < 2) {
+        put(_i == 0 ? "/v1/kv/absent/b" : "/v1/kv/quiet/b", "1");
+        ck_assert_ptr_nonnull(strstr(sent(), "event: put"));
+    }
+    rk_heap_free(value);
+}
+END_TEST
+
 START_TEST(deletion_of_many_concerns_who_watches_above_and_below)
 {
     fill("/v1/kv/p/q/k", 1000, "x");
@@ -422,6 +443,7 @@ TEST_SUITE(api_watch)
     tcase_add_test(tcase, place_that_is_not_kept_gets_a_listing);
     tcase_add_test(tcase, change_during_a_listing_is_left_to_its_event);
     tcase_add_test(tcase, reader_that_falls_behind_is_cut_off_with_the_reason);
+    tcase_add_loop_test(tcase, idle_reader_is_cut_off_only_if_it_may_have_missed_a_change, 0, 3);
     tcase_add_test(tcase, deletion_of_many_concerns_who_watches_above_and_below);
     tcase_add_test(tcase, sign_of_life_carries_the_place_reached);
     tcase_add_test(tcase, stream_waits_for_its_prefix_behind_what_it_has_seen);
