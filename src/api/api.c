@@ -303,6 +303,13 @@ void api_refresh_before_forwarding(struct api_call *call)
     }
 }
 
+void api_refresh_before_reading(struct api_call *call)
+{
+    if (call->action == API_READ) {
+        call->action = refresh(call);
+    }
+}
+
 void api_authorize_late(struct api_call *call, struct api_access *access,
                         const struct node_view *node)
 {

@@ -110,6 +110,8 @@ enum api_action api_begin_as(struct api_call *call, struct api_access *access,
 /* After api_begin() on a node that cannot know yet whether ACLs are enforced: a request that would go to the
  * leader becomes an API_READ with wants_refresh. */
 void api_refresh_before_forwarding(struct api_call *call);
+/* The same for a read, after api_begin_as(). */
+void api_refresh_before_reading(struct api_call *call);
 
 /* Authorizes a read that api_begin() admitted before ACLs were enforced. api_finish_read() reports a refusal. */
 void api_authorize_late(struct api_call *call, struct api_access *access,

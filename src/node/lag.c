@@ -68,6 +68,9 @@ void lag_turn(struct node_status *status, const struct node_context *context, co
 {
     struct node_numbers *numbers = &status->numbers;
 
+    if (is_caught_up(status, context)) {
+        atomic_store(&numbers->has_applied_committed, true);
+    }
     if (is_differing || context->standing == STANDING_REMOVED) {
         /* What is there is wrong, or grows old for ever (pitfall 86). */
         atomic_store(&numbers->has_caught_up, false);

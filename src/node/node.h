@@ -67,6 +67,9 @@ void node_view_refresh(struct node *node, struct node_view *view, uint64_t *vers
  * that its state is that of no moment in the cluster's life: it is not even stale. */
 bool node_has_caught_up(const struct node *node);
 
+/* The same, but also true on a diverged or removed node, which serves no reads. */
+bool node_has_applied_committed(const struct node *node);
+
 /* Whether the snapshot or the log on disk showed at the start that ACL tokens are in use. This is known before
  * the entries are applied, which takes a quorum. */
 bool node_started_with_tokens(const struct node *node);

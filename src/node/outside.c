@@ -53,6 +53,11 @@ uint64_t node_state_bytes(const struct node *node)
     return atomic_load(&node->status.numbers.state_bytes);
 }
 
+bool node_has_applied_committed(const struct node *node)
+{
+    return atomic_load(&node->status.numbers.has_applied_committed);
+}
+
 bool node_started_with_tokens(const struct node *node)
 {
     return node->status.started_with_tokens;

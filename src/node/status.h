@@ -28,7 +28,8 @@ struct node_numbers {
     _Atomic uint64_t behind_since_ms; /* lag.c; UINT64_MAX: it is not */
     _Atomic bool is_listed;           /* the catalog has had this node, or will not have it */
     _Atomic bool has_caught_up;       /* since the start */
-    _Atomic uint64_t version;         /* of the view */
+    _Atomic bool has_applied_committed;
+    _Atomic uint64_t version; /* of the view */
 };
 
 /* How far this node is behind what it knows to be committed: lag.c. */

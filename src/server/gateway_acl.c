@@ -59,18 +59,23 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
         return api_begin(&call->api, options, request, view, response);
     }
     const bool has_caught_up = call->is_fresh || node_has_caught_up(gateway->node);
+    const bool knows_tokens = has_caught_up || node_has_applied_committed(gateway->node);
     const struct sm_root *root = root_acquire(gateway->board, loop->slots_first);
     const bool is_enforced = enforces(gateway, has_caught_up, root);
     note_enforced(loop, is_enforced);
     if (is_enforced) {
         (void)api_begin_as(&call->api, access_of(call, root), options, request, view, response);
         call->access->root = NULL;
+        /* The disk only suggests tokens. If there are none, the result must not be filtered. */
+        if (!enforces(gateway, true, root)) {
+            api_refresh_before_reading(&call->api);
+        }
     } else {
         (void)api_begin(&call->api, options, request, view, response);
     }
     root_release(gateway->board, loop->slots_first);
     /* A new or wiped member knows nothing of the cluster's tokens yet, and the leader trusts what it forwards. */
-    if (!is_enforced && !has_caught_up) {
+    if (!is_enforced && !knows_tokens) {
         api_refresh_before_forwarding(&call->api);
     }
     return call->api.action;

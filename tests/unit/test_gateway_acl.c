@@ -15,6 +15,7 @@ static struct http_response response;
 static struct sm_root root;
 static struct sm *empty;
 static bool has_caught_up;
+static bool has_diverged;
 static bool started_with_tokens;
 static int roots_held;
 
@@ -22,6 +23,12 @@ bool node_has_caught_up(const struct node *node)
 {
     (void)node;
     return has_caught_up;
+}
+
+bool node_has_applied_committed(const struct node *node)
+{
+    (void)node;
+    return has_caught_up || has_diverged;
 }
 
 bool node_started_with_tokens(const struct node *node)
@@ -51,6 +58,8 @@ static void setup(void)
     empty = sm_new();
     call = (struct call){.loop = &loop};
     has_caught_up = true;
+    has_diverged = false;
+    started_with_tokens = false;
 }
 
 static void call_end(void)
@@ -142,6 +151,30 @@ START_TEST(enforcement_follows_the_setting_and_the_known_tokens)
 }
 END_TEST
 
+/* Its log may hold a write or a restore that suggests tokens, in a cluster that has none. */
+START_TEST(listing_is_not_filtered_for_tokens_that_turn_out_not_to_exist)
+{
+    has_caught_up = false;
+    started_with_tokens = true;
+    start(OPTIONS_ACL_AUTO, false);
+    ck_assert_int_eq(begin(HTTP_GET, "/v1/kv/?recurse"), API_READ);
+    ck_assert(call.api.wants_refresh);
+    call.is_fresh = true;
+    ck_assert_int_eq(begin(HTTP_GET, "/v1/kv/?recurse"), API_READ);
+    ck_assert(!call.api.wants_refresh && call.api.access == NULL);
+}
+END_TEST
+
+/* Such a member fails every read, so a refresh would keep it from requesting its own repair. */
+START_TEST(diverged_member_without_tokens_forwards_member_requests)
+{
+    has_caught_up = false;
+    has_diverged = true;
+    start(OPTIONS_ACL_AUTO, false);
+    ck_assert_int_eq(begin(HTTP_DELETE, "/v1/cluster/members/n2"), API_ADMIN);
+}
+END_TEST
+
 START_TEST(upload_is_accepted_only_with_a_valid_token)
 {
     start(OPTIONS_ACL_ON, true);
@@ -185,6 +218,8 @@ TEST_SUITE(gateway_acl)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, enforcement_follows_the_setting_and_the_known_tokens, 0,
                         sizeof(states) / sizeof(states[0]));
+    tcase_add_test(tcase, listing_is_not_filtered_for_tokens_that_turn_out_not_to_exist);
+    tcase_add_test(tcase, diverged_member_without_tokens_forwards_member_requests);
     tcase_add_test(tcase, upload_is_accepted_only_with_a_valid_token);
     tcase_add_test(tcase, default_policy_allow_is_applied_and_not_announced);
     tcase_add_loop_test(tcase, waiting_read_is_authorized_once_tokens_appear, 0, 3);
