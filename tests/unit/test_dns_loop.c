@@ -202,6 +202,30 @@ START_TEST(batch_responds_to_each_sender_and_skips_invalid_messages)
 }
 END_TEST
 
+/* The route back may use another interface. The socket has a wildcard address, but only on loopback. */
+START_TEST(response_keeps_the_local_address_but_not_the_interface)
+{
+    static struct dns_resolver resolver = {.catalog = &catalog};
+    static struct dns_datagrams datagrams;
+    struct sockaddr_in name = {.sin_family = AF_INET};
+    socklen_t size = sizeof(name);
+    const int udp = socket(AF_INET, SOCK_DGRAM, 0);
+    struct in_pktinfo info;
+
+    ck_assert_int_ge(udp, 0);
+    ck_assert_int_eq(setsockopt(udp, SOL_SOCKET, SO_BINDTODEVICE, "lo", sizeof("lo")), 0);
+    ck_assert_int_eq(bind(udp, (const struct sockaddr *)&name, size), 0);
+    ck_assert_int_eq(getsockname(udp, (struct sockaddr *)&name, &size), 0);
+    ck_assert(dns_datagrams_init(&datagrams, udp, &resolver));
+    send_query(connect_to(ntohs(name.sin_port), SOCK_DGRAM), "consul");
+    await_delivery();
+    ck_assert(!dns_datagrams_run(&datagrams));
+    const struct cmsghdr *control = datagrams.out[0].msg_hdr.msg_control;
+    memcpy(&info, control + 1, sizeof(info));
+    ck_assert(info.ipi_ifindex == 0 && info.ipi_spec_dst.s_addr == htonl(INADDR_LOOPBACK));
+}
+END_TEST
+
 START_TEST(records_have_the_configured_ttl)
 {
     struct dns_server *server = start();
@@ -318,6 +342,7 @@ TEST_SUITE(dns_loop)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, batch_responds_to_each_sender_and_skips_invalid_messages);
+    tcase_add_test(tcase, response_keeps_the_local_address_but_not_the_interface);
     tcase_add_test(tcase, records_have_the_configured_ttl);
     tcase_add_test(tcase, servers_shuffle_instances_differently);
     tcase_add_test(tcase, cache_is_cleared_once_a_second);

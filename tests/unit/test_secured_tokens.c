@@ -3,16 +3,15 @@
 #include <string.h>
 
 #include "base/frame.h"
+#include "registry/check.h"
+#include "statemachine/image.h"
 #include "statemachine/judge.h"
+#include "statemachine/restore.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/secured_api.h"
 
 #define READ_A "key a {policy=read}"
-
-static struct rk_bytes text(const char *string)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)string, .size = (uint32_t)strlen(string)};
-}
 
 static void header_set(const char *name, const char *value)
 {
@@ -125,10 +124,10 @@ START_TEST(follower_of_a_token_loses_its_rights_when_it_expires)
     struct api_access access = {.guard = &secured.guard, .secret = secret.text};
 
     access_follow(&access, &root);
-    ck_assert(access.token.exists && access_shows(&access, ACL_NODE, text("n")));
+    ck_assert(access.token.exists && access_shows(&access, ACL_NODE, bytes_of("n")));
     secured.wall_ms += 1000;
     access_follow(&access, &root);
-    ck_assert(!access.token.exists && !access_shows(&access, ACL_NODE, text("n")));
+    ck_assert(!access.token.exists && !access_shows(&access, ACL_NODE, bytes_of("n")));
 }
 END_TEST
 
@@ -146,20 +145,73 @@ START_TEST(wait_is_cut_short_at_the_expiry_of_the_token)
 }
 END_TEST
 
-START_TEST(copy_of_the_rows_has_all_tokens_and_nothing_else)
+/* Appends the records of a backup, each after its type and size. Returns the command that announces them. */
+static struct sm_command backup_take(struct sm *sm, struct rk_buf *records)
 {
-    const struct omap_node *rows = sm_publish(harness.sm).registry.rows;
-    const uint64_t count = omap_total(rows).count;
-    struct omap_heap heap;
-    struct omap copy;
+    const struct sm_root root = sm_publish(sm);
+    struct sm_command begin = {.type = SM_COMMAND_RESTORE_BEGIN_REGISTRY, .restore = {.id = 1}};
+    struct sm_image_writer writer;
+    struct rk_buf body;
+    uint8_t type = 0;
 
+    sm_image_writer_init(&writer, &root);
+    rk_buf_init(&body, SM_IMAGE_RECORD_SIZE_MAX);
+    for (; sm_image_write(&writer, &body, &type); rk_buf_reset(&body)) {
+        if (sm_restore_takes(type)) {
+            begin.restore.number++;
+            begin.restore.digest =
+                sm_restore_digest(begin.restore.digest, type, rk_buf_bytes(&body));
+            rk_buf_append_byte(records, type);
+            registry_part_put(records, rk_buf_bytes(&body));
+        }
+    }
+    rk_buf_done(&body);
+    return begin;
+}
+
+static void backup_restore(const struct sm_command *begin, struct rk_bytes records)
+{
+    struct sm_command part = {.type = SM_COMMAND_RESTORE_RECORD, .restore = {.id = 1}};
+
+    (void)sm_do(harness.sm, ++harness.index, begin);
+    while (records.size > 0) {
+        part.restore.number++;
+        part.restore.record_type = *records.data++;
+        records.size--;
+        ck_assert(registry_part_take(&records, &part.restore.body));
+        (void)sm_do(harness.sm, ++harness.index, &part);
+    }
+    part = (struct sm_command){.type = SM_COMMAND_RESTORE_END, .restore = {.id = 1}};
+    ck_assert(sm_do(harness.sm, ++harness.index, &part).accepted);
+    struct sm *successor = sm_take_successor(harness.sm);
+    sm_continue(successor, sm_publish(harness.sm).version);
+    sm_free(harness.sm);
+    harness.sm = successor;
+}
+
+START_TEST(restore_replaces_tokens_unless_they_are_kept_or_the_backup_has_none)
+{
+    enum { REPLACED, KEPT, NONE_IN_BACKUP };
+    struct sm *empty = sm_new();
+    struct rk_buf records;
+
+    const struct uuid revoked = secured_token(READ_A);
+    const struct uuid accessor = secured_uuid("AccessorID");
+    rk_buf_init(&records, 1 << 20);
+    struct sm_command begin = backup_take(_i == NONE_IN_BACKUP ? empty : harness.sm, &records);
+    begin.type = _i == KEPT ? SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS : begin.type;
+    secured_do(formatted("DELETE acl/token/%s", accessor.text), "");
     secured_do("PUT agent/service/register?node=h", "{'Name':'web'}");
-    omap_heap_init(&heap, 1);
-    omap_init(&copy, &heap);
-    acl_copy(&copy, sm_publish(harness.sm).registry.rows);
-    ck_assert_uint_eq(omap_total(copy.root).count, count);
-    omap_clear(&copy);
-    omap_heap_done(&heap);
+    const struct uuid later = secured_token(READ_A);
+
+    backup_restore(&begin, rk_buf_bytes(&records));
+    ck_assert_uint_gt(sm_publish(harness.sm).acl_index, 0);
+    ck_assert_uint_eq(secured_send(revoked.text, "GET kv/a", ""), _i == REPLACED ? 404 : 403);
+    ck_assert_uint_eq(secured_send(later.text, "GET kv/a", ""), _i == REPLACED ? 403 : 404);
+    secured_do("GET catalog/nodes", "");
+    ck_assert_str_eq(secured.body, "[]"); /* only tokens are kept */
+    rk_buf_done(&records);
+    sm_free(empty);
 }
 END_TEST
 
@@ -251,7 +303,7 @@ START_TEST(idempotency_keys_are_separate_for_each_token)
     header_set("Idempotency-Key", "key");
     secured_expect(NULL, "PUT session/create", "", 200, "");
     const struct sm_command_once plain = last_once();
-    ck_assert_int_eq(omap_bytes_compare(plain.token, text("key")), 0);
+    ck_assert_int_eq(omap_bytes_compare(plain.token, bytes_of("key")), 0);
 
     secured_do("PUT session/create", "");
     const struct uuid first = secured_uuid("ID");
@@ -367,7 +419,8 @@ TEST_SUITE(secured_tokens)
     tcase_add_test(tcase, cache_holds_eight_colliding_secrets_and_no_unknown_one);
     tcase_add_test(tcase, follower_of_a_token_loses_its_rights_when_it_expires);
     tcase_add_test(tcase, wait_is_cut_short_at_the_expiry_of_the_token);
-    tcase_add_test(tcase, copy_of_the_rows_has_all_tokens_and_nothing_else);
+    tcase_add_loop_test(tcase, restore_replaces_tokens_unless_they_are_kept_or_the_backup_has_none,
+                        0, 3);
     tcase_add_test(tcase, version_of_the_rights_changes_only_with_the_token_and_its_policies);
     tcase_add_test(tcase, only_tokens_with_the_same_policies_share_responses);
     tcase_add_test(tcase, idempotency_keys_are_separate_for_each_token);
