@@ -12,7 +12,8 @@ from workspace import Workspace
 # A mutant must not reach the network, leave processes behind, or fill the disk.
 ISOLATE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child",
            "prlimit", "--core=0", f"--fsize={1 << 30}",
-           "sh", "-c", 'ip link set lo up && "$@"; exit $?', "sh"]
+           "sh", "-c", 'ip link set lo up && mount -t tmpfs -o size=2g tmpfs "$TMPDIR" && "$@"; exit $?',
+           "sh"]
 MEMORY_LIMIT = ["prlimit", f"--data={4 << 30}"]
 
 
@@ -48,8 +49,11 @@ def run_test(workspace: Workspace, test: Test, executable: Path, timeout_s: floa
     with tempfile.TemporaryDirectory() as directory, open(workspace.output / "test.log", "wb") as log:
         tap_log = Path(directory, "tap")
         tap_log.touch()
+        mount_point = Path(directory, "tmp")
+        mount_point.mkdir()
         environment = dict(os.environ, srcdir=str(workspace.root), RK_BUILD=str(workspace.build),
-                           TMPDIR=directory, RK_LOOPBACK_ONLY="1", CK_TAP_LOG_FILE_NAME=str(tap_log),
+                           TMPDIR=str(mount_point), RK_LOOPBACK_ONLY="1",
+                           CK_TAP_LOG_FILE_NAME=str(tap_log),
                            ASAN_OPTIONS="hard_rss_limit_mb=4096:symbolize=0")
         if test.is_script:
             environment["RAFTKVD"] = str(executable)
