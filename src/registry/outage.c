@@ -104,9 +104,11 @@ static void instance_count(struct outage_service *service, const struct registry
     const bool is_silent = verdict.health == HEALTH_SILENT;
 
     if (service->is_second_pass) {
+        const bool passes = verdict.health == HEALTH_PASSING;
+        const bool is_newer = instance->create_index > service->newest_silent;
         service->recent_count += is_silent && verdict.silent_index >= service->newest_silent;
-        service->replacements_count +=
-            verdict.health == HEALTH_PASSING && instance->create_index > service->newest_silent;
+        service->replacements_count += passes && is_newer;
+        service->has_survivor = service->has_survivor || (passes && !is_newer);
         return;
     }
     service->tally.checked += verdict.health != HEALTH_UNKNOWN;
@@ -134,6 +136,12 @@ static bool service_step(struct outage_survey *survey, const struct registry_roo
     return true;
 }
 
+static bool is_replaced(const struct outage_service *service)
+{
+    return service->replacements_count > 0 &&
+           (service->has_survivor ? 1 : 2) * service->replacements_count >= service->recent_count;
+}
+
 /* Returns false after the last service. */
 static bool pass_end(struct outage_survey *survey, const struct registry_root *root)
 {
@@ -146,8 +154,7 @@ static bool pass_end(struct outage_survey *survey, const struct registry_root *r
         service->id.size = 0;
         return true;
     }
-    if (service->replacements_count == 0 ||
-        2 * service->replacements_count < service->recent_count) {
+    if (!is_replaced(service)) {
         survey->tally.checked += service->tally.checked;
         survey->tally.critical += service->tally.critical;
     }

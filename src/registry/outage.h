@@ -5,8 +5,9 @@
  * response and a failure that a client reported all show that the network works.
  *
  * A service whose silent instances have been replaced is left out of the survey: those were stopped by a
- * deployment. Replacements are passing instances that registered after every silent one. There must be at least
- * half as many as there are instances that fell silent since the newest silent one registered.
+ * deployment. Replacements are passing instances that registered after every silent one. There must be one for
+ * each instance that fell silent since the newest silent one registered. Half as many are enough if no older
+ * instance passes, because that count can span two deployments.
  *
  * The survey depends on replicated state alone, so a new leader reaches the same result. It can be continued at a
  * later root.
@@ -31,6 +32,7 @@ struct outage_service {
     raft_index newest_silent; /* the highest create index among the silent instances */
     uint64_t recent_count;    /* those that fell silent after that index */
     uint64_t replacements_count;
+    bool has_survivor; /* a passing instance that is no replacement */
 };
 
 /* Zeroed: at the beginning. */

@@ -179,6 +179,18 @@ START_TEST(survivors_and_other_services_are_no_replacements)
 }
 END_TEST
 
+START_TEST(partition_that_spares_the_two_newest_of_six_halts_removals)
+{
+    instances_set("web", "i", 0, 6, "");
+    instances_set("web", "i", 1, 3, SILENT);
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 6);
+    instances_set("web", "i", 6, 1, "");
+    pass_ms(MINUTE_MS + 1000);
+    ck_assert_uint_eq(instances_count(), 4);
+}
+END_TEST
+
 static void host_report(enum registry_status status, const char *output)
 {
     const struct registry_root root = sm_registry(harness.sm);
@@ -269,6 +281,7 @@ TEST_SUITE(check_removal)
     tcase_add_loop_test(tcase, replaced_instances_do_not_halt_removals, 0, 2);
     tcase_add_test(tcase, replacements_end_a_halt_however_many_generations_are_left);
     tcase_add_test(tcase, survivors_and_other_services_are_no_replacements);
+    tcase_add_test(tcase, partition_that_spares_the_two_newest_of_six_halts_removals);
     tcase_add_test(tcase, expired_ttls_halt_removals_until_their_host_answers);
     tcase_add_test(tcase, dead_host_loses_the_instances_that_have_no_check);
     tcase_add_test(tcase, same_registration_again_begins_the_time_anew);
