@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/heap.h"
 #include "base/log.h"
@@ -88,9 +89,16 @@ static struct tls_credentials *load_next(struct tls_state *state, char *message,
     return tls_credentials_load(&settings, message, message_size);
 }
 
-static bool is_unused(const struct tls_credentials *credentials)
+static bool is_equal(gnutls_datum_t a, gnutls_datum_t b)
 {
-    return credentials->modes.expires_s == 0 && credentials->check_ca.pem.size == 0;
+    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
+}
+
+/* A node without certificates may still have CAs for its health checks, from SSL_CERT_FILE alone. */
+static bool changes_nothing(const struct tls_credentials *old, const struct tls_credentials *next)
+{
+    return old->modes.expires_s == 0 && next->modes.expires_s == 0 &&
+           is_equal(old->check_ca.pem, next->check_ca.pem);
 }
 
 enum rk_status tls_reload(struct tls_state *state, char *message, size_t message_size)
@@ -98,9 +106,9 @@ enum rk_status tls_reload(struct tls_state *state, char *message, size_t message
     (void)pthread_mutex_lock(&state->reloading);
     struct tls_credentials *next = load_next(state, message, message_size);
     if (next != NULL) {
-        const bool stays_off = is_unused(state->current) && is_unused(next);
+        const bool is_unchanged = changes_nothing(state->current, next);
         put_in_force(state, next);
-        if (stays_off) {
+        if (is_unchanged) {
             rk_log(RK_LOG_INFO, "node", "reload_has_nothing_to_change", RK_END);
         } else {
             tls_report_modes("reloaded", next->modes);

@@ -121,6 +121,7 @@ START_TEST(reload_reports_when_tls_stays_unused)
     ck_assert(reload(state) == RK_OK && logged("info reload_has_nothing_to_change\n"));
     path_set(tls.settings.check_ca, "ca.pem");
     ck_assert(reload(state) == RK_OK && logged("info reloaded"));
+    ck_assert(reload(state) == RK_OK && logged("info reload_has_nothing_to_change\n"));
     path_set(tls.settings.check_ca, "");
     ck_assert(reload(state) == RK_OK &&
               logged("info reloaded client_tls=off peer_tls=off client_certs=off expires=\n"));
