@@ -338,6 +338,8 @@ START_TEST(silence_is_the_sum_of_the_last_4096_earlier_terms)
     for (raft_term term = 2; term < CHECK_SILENCE_TERMS_MAX + 10; term++) {
         const uint64_t earlier = term - 2;
         note_applied(term, ++harness.index, bytes_of(""));
+        quick_assert(check_silence_ms(silence, &check, term) ==
+                     3 * sooner_ms(earlier, CHECK_SILENCE_TERMS_MAX));
         check_silence_elapsed(silence, 1);
         check_silence_elapsed(silence, 3);
         quick_assert(check_silence_ms(silence, &check, term + 1) == 0);

@@ -111,6 +111,19 @@ START_TEST(full_cache_makes_room)
 }
 END_TEST
 
+START_TEST(cache_is_not_cleared_before_it_is_full)
+{
+    char name[] = "0";
+
+    address = "a";
+    instances_count = DNS_SERVICE_INSTANCES_MAX;
+    for (uint32_t i = 1; i <= DNS_CACHE_ENDPOINTS / DNS_SERVICE_INSTANCES_MAX; i++, name[0]++) {
+        ck_assert_uint_eq(walk_of(name, ""), i);
+    }
+    ck_assert_uint_eq(walk_of("0", ""), 1);
+}
+END_TEST
+
 START_TEST(illegal_name_has_no_record)
 {
     address = "two..dots";
@@ -126,5 +139,6 @@ TEST_SUITE(dns_cache)
     tcase_add_test(tcase, cleared_cache_walks_again);
     tcase_add_loop_test(tcase, names_that_share_an_entry_are_told_apart, 0, 2);
     tcase_add_loop_test(tcase, full_cache_makes_room, 0, 2);
+    tcase_add_test(tcase, cache_is_not_cleared_before_it_is_full);
     tcase_add_test(tcase, illegal_name_has_no_record);
 }

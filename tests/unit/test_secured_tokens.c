@@ -310,7 +310,9 @@ START_TEST(idempotency_keys_are_separate_for_each_token)
     const struct sm_command_once confined = last_once();
     ck_assert(confined.token.size == 1 + ACL_DIGEST_SIZE && confined.token.data[0] == 0);
     /* The stored fingerprint must not allow guessing a secret in the target. */
-    ck_assert_mem_ne(confined.fingerprint, plain.fingerprint, sizeof(plain.fingerprint));
+    uint8_t digest[ACL_DIGEST_SIZE];
+    secured.guard.sha256((struct rk_bytes){plain.fingerprint, sizeof(plain.fingerprint)}, digest);
+    ck_assert_mem_eq(confined.fingerprint, digest, sizeof(confined.fingerprint));
     secured_expect(ROOT_SECRET, "PUT session/create", "", 200, first.text);
     ck_assert_uint_ne(secured_send(ROOT_SECRET, "PUT session/create", "{}"), 200);
     secured_expect(other.text, "PUT session/create", "", 200, "");

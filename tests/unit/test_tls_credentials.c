@@ -392,6 +392,19 @@ START_TEST(bundle_is_used_from_memory_if_it_cannot_be_published)
 }
 END_TEST
 
+START_TEST(released_certificates_are_an_empty_list)
+{
+    struct tls_certs certs;
+    gnutls_datum_t text;
+
+    ck_assert(tls_pem_read_file("ca.pem", &text) == NULL && tls_pem_parse_certs(&text, &certs));
+    tls_certs_done(&certs);
+    ck_assert(certs.count == 0 && certs.at == NULL);
+    tls_pem_free(&text);
+    ck_assert(text.size == 0 && text.data == NULL);
+}
+END_TEST
+
 START_TEST(health_checks_trust_their_setting_or_else_the_environment)
 {
     tls.settings.modes = (struct rk_tls_modes){.expires_s = 0};
@@ -488,6 +501,7 @@ TEST_SUITE(tls_credentials)
     tcase_add_test(tcase, trial_names_the_failure_of_either_end);
     tcase_add_test(tcase, trial_ignores_a_proxy_in_the_environment);
     tcase_add_loop_test(tcase, bundle_is_used_from_memory_if_it_cannot_be_published, 0, 2);
+    tcase_add_test(tcase, released_certificates_are_an_empty_list);
     tcase_add_test(tcase, health_checks_trust_their_setting_or_else_the_environment);
     tcase_add_test(tcase, file_has_at_most_1_mib_and_is_made_canonical);
     tcase_add_loop_test(tcase, descriptor_0_is_an_ordinary_descriptor, 0, 2);
