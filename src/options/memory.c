@@ -49,7 +49,7 @@ static uint64_t stack_size(void)
     return size;
 }
 
-static uint64_t resource_limit(int resource)
+static uint64_t resource_limit(unsigned resource)
 {
     struct rlimit limit;
 

@@ -223,7 +223,8 @@ def test_hidden_name_is_answered_like_a_missing_one():
     done(ROOT, "DELETE", "kv/cellar/b")
     done(ROOT, "PUT", "kv/later")
     reads = ["kv/NAME?keys", "kv/NAME/?recurse", "kv/NAME/b?recurse", "kv/NAME/a", "watch/NAME?since=0",
-             "catalog/service/NAME", "health/service/NAME", "health/checks/NAME", "watch-service/NAME?since=0",
+             "catalog/service/NAME", "health/service/NAME", "health/checks/NAME",
+             "watch-service/NAME?since=0",
              "catalog/node/NAME", "catalog/node-services/NAME", "health/node/NAME", "coordinate/node/NAME",
              "session/node/NAME", "agent/services?node=NAME", "agent/checks?node=NAME",
              "agent/service/NAME-1?node=h", "agent/health/service/id/NAME-1?node=h",

@@ -37,7 +37,7 @@ END_TEST
 START_TEST(resource_limits_lower_the_usable_memory)
 {
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-    const int resource = _i == 0 ? RLIMIT_AS : RLIMIT_DATA;
+    const unsigned resource = _i == 0 ? RLIMIT_AS : RLIMIT_DATA;
     struct rlimit saved;
 
     const uint64_t before = options_memory_usable(1);
