@@ -65,7 +65,8 @@ static inline struct rk_bytes registry_key_bytes(const struct registry_key *key)
 
 static inline bool registry_begins_with(struct rk_bytes text, struct rk_bytes beginning)
 {
-    return text.size >= beginning.size && memcmp(text.data, beginning.data, beginning.size) == 0;
+    return text.size >= beginning.size &&
+           (beginning.size == 0 || memcmp(text.data, beginning.data, beginning.size) == 0);
 }
 
 /* A key begins with what it is of; each name is put behind it. Names are within their bounds (asserted). */
