@@ -9,9 +9,9 @@ export RK_LOOPBACK_ONLY=1
 MANY=18
 AT=1 # the node that is asked
 
-# registers ID CHECK [QUERY]
+# registers ID CHECK [QUERY PORT]: without a port by default, so that no instance displaces a critical one.
 registers() {
-    http PUT "$(url "$AT")/v1/agent/service/register${3:-}" -d "{\"Name\": \"$1\", \"Port\": $OPEN, \"Check\": {$2}}"
+    http PUT "$(url "$AT")/v1/agent/service/register${3:-}" -d "{\"Name\": \"$1\", \"Port\": ${4:-0}, \"Check\": {$2}}"
     expect_status 200
 }
 
@@ -62,7 +62,7 @@ OFTEN='"Interval": "1s"'
 
 registers web "\"HTTP\": \"$TARGET/web\", $OFTEN"
 registers twin '"AliasService": "web"'
-registers open "\"TCP\": \"127.0.0.1:$OPEN\", $OFTEN" '?node=box'
+registers open "\"TCP\": \"127.0.0.1:$OPEN\", $OFTEN" '?node=box' "$OPEN"
 registers closed "\"TCP\": \"127.0.0.1:$CLOSED\", $OFTEN, \"Status\": \"passing\""
 registers unlisted "\"TCP\": \"127.0.0.2:$OPEN\", $OFTEN"
 registers writer "\"HTTP\": \"$(url 2)/v1/kv/key\", \"Method\": \"PUT\", $OFTEN"
