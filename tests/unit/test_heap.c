@@ -1,18 +1,10 @@
 /* The allocator under a limit on the address space. */
 #include "base/heap.h"
 
-#include <stdbool.h>
 #include <sys/resource.h>
 
 #include "base/thread.h"
 #include "support/run.h"
-
-/* A sanitizer has its own allocator, and cannot run under such a limit. */
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-static const bool is_sanitized = true;
-#else
-static const bool is_sanitized = false;
-#endif
 
 enum { LIMIT_BYTES = 64 << 20, BLOCKS_COUNT = 50000 };
 
@@ -34,9 +26,6 @@ START_TEST(small_blocks_share_pages_when_no_second_arena_fits)
 {
     pthread_t thread;
 
-    if (is_sanitized) {
-        return;
-    }
     ck_assert_int_eq(setrlimit(RLIMIT_AS, &(struct rlimit){LIMIT_BYTES, LIMIT_BYTES}), 0);
     rk_heap_tune();
     ck_assert_int_eq(rk_thread_start(&thread, "test", allocate_small_blocks, NULL), RK_OK);
@@ -46,5 +35,8 @@ END_TEST
 
 TEST_SUITE(heap)
 {
-    tcase_add_test(tcase, small_blocks_share_pages_when_no_second_arena_fits);
+    /* A sanitizer has its own allocator, and cannot run under such a limit. */
+    if (!TEST_IS_SANITIZED) {
+        tcase_add_test(tcase, small_blocks_share_pages_when_no_second_arena_fits);
+    }
 }

@@ -33,10 +33,8 @@ START_TEST(state_size_defaults_to_a_third_of_the_spare_memory)
 }
 END_TEST
 
-/* A sanitizer cannot allocate under such a limit: its mappings already exceed it. */
 START_TEST(resource_limits_lower_the_usable_memory)
 {
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
     const unsigned resource = _i == 0 ? RLIMIT_AS : RLIMIT_DATA;
     struct rlimit saved;
 
@@ -46,12 +44,14 @@ START_TEST(resource_limits_lower_the_usable_memory)
     const uint64_t after = options_memory_usable(1);
     ck_assert_int_eq(setrlimit(resource, &saved) | failed, 0);
     ck_assert_uint_lt(after, before);
-#endif
 }
 END_TEST
 
 TEST_SUITE(options_memory)
 {
     tcase_add_test(tcase, state_size_defaults_to_a_third_of_the_spare_memory);
-    tcase_add_loop_test(tcase, resource_limits_lower_the_usable_memory, 0, 2);
+    /* A sanitizer cannot allocate under such a limit: its mappings already exceed it. */
+    if (!TEST_IS_SANITIZED) {
+        tcase_add_loop_test(tcase, resource_limits_lower_the_usable_memory, 0, 2);
+    }
 }
