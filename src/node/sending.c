@@ -131,6 +131,11 @@ void sending_read(const struct node_context *context, const struct snap_job *job
         pump(peer, context, node);
         return;
     }
+    /* A transfer can begin just after a newer snapshot has been chosen to replace this one. */
+    if (node_snapshot_find(node, sending->ref.id) == NULL) {
+        fail(sending);
+        return;
+    }
     if (job->status != RK_OK || job->bytes.size == 0) {
         rk_log(RK_LOG_ERROR, "snapshot", "unreadable", RK_U64("index", job->info.ref.id.index),
                RK_TEXT("status", rk_status_text(job->status)), RK_END);

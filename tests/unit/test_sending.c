@@ -3,6 +3,7 @@
 
 #include <check.h>
 
+#include "base/log.h"
 #include "node/peers.h"
 #include "node/snapshot_messages.h"
 #include "node/snapshots.h"
@@ -268,6 +269,18 @@ START_TEST(file_that_cannot_be_read_ends_the_transfer)
 }
 END_TEST
 
+START_TEST(unreadable_file_is_an_error_unless_a_newer_snapshot_replaced_it)
+{
+    offer(1);
+    say(0);
+    is_held = _i == 1;
+    const uint64_t errors = rk_log_count(RK_LOG_ERROR);
+    read_piece(RK_NOT_FOUND, 0);
+    expect_failure();
+    ck_assert_uint_eq(rk_log_count(RK_LOG_ERROR) - errors, is_held ? 1 : 0);
+}
+END_TEST
+
 START_TEST(offer_of_one_that_is_gone_fails)
 {
     is_held = false;
@@ -351,6 +364,8 @@ TEST_SUITE(sending)
     tcase_add_test(tcase, piece_without_an_answer_ends_the_transfer);
     tcase_add_test(tcase, piece_that_cannot_be_sent_ends_the_transfer);
     tcase_add_test(tcase, file_that_cannot_be_read_ends_the_transfer);
+    tcase_add_loop_test(tcase, unreadable_file_is_an_error_unless_a_newer_snapshot_replaced_it, 0,
+                        2);
     tcase_add_test(tcase, offer_of_one_that_is_gone_fails);
     tcase_add_test(tcase, peer_that_says_more_than_there_is_ends_the_transfer);
     tcase_add_test(tcase, pitfall_71_transfer_that_holds_much_of_the_log_back_is_given_up);
