@@ -17,7 +17,7 @@ info:
     **Tokens**: with `acl = on` a request may be answered 403 `ACL not found` or `Permission denied: ...`, and
     lists leave out what the token may not read (`X-Consul-Results-Filtered-By-Acls: true` if its rules could hide
     anything that was requested), and
-    `X-Raftkv-Readable` says whether its rules cover `all`, `some` or `none` of a list. See docs/acl.md.
+    `X-Raftkv-Readable` says whether its rules cover `all`, `some` or `none` of a list. See docs/reference/acl.md.
 
     **Reads** are linearizable unless `stale` is given, on every node.
 
@@ -815,7 +815,7 @@ paths:
       description: |
         The whole replicated state at one moment, from any node: keys, locks, sessions, remembered
         requests. By default that moment is linearizable; with `stale` it is what this node has, and
-        no leader is needed. The body is gzip round RaftKV's own format (docs/on-disk-format.md); it
+        no leader is needed. The body is gzip round RaftKV's own format (docs/internals/on-disk-format.md); it
         is made while it is sent, and checked by `raftkv snapshot verify`. A body that ends before its
         time is not whole, and is not taken for a backup by anything here.
 
@@ -3183,7 +3183,7 @@ paths:
       tags: [status]
       operationId: metrics
       summary: This node's metrics, for Prometheus
-      description: Our own. Answered from memory, with or without a leader. docs/monitoring.md lists them.
+      description: Our own. Answered from memory, with or without a leader. docs/operations/monitoring.md lists them.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"

@@ -24,7 +24,7 @@ bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind
 command -v npm >/dev/null || clients="$clients nodejs npm"
 
 command -v dpkg-query >/dev/null || {
-    echo "bootstrap.sh: not Debian; docs/installing.md lists the packages to install" >&2
+    echo "bootstrap.sh: not Debian; docs/operations/installing.md lists the packages to install" >&2
     exit 0
 }
 # shellcheck disable=SC2086 # lists of words

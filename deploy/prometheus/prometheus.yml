@@ -1,4 +1,4 @@
-# Watches one cluster. The rules need the job's name, raftkv. See docs/monitoring.md.
+# Watches one cluster. The rules need the job's name, raftkv. See docs/operations/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

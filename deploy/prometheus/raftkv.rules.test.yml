@@ -17,7 +17,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: a does not answer scrapes
-              runbook: docs/operating.md#exit-status
+              runbook: docs/operations/deploying.md#exit-status
       - {eval_time: 60m, alertname: RaftKVNodeDown}
 
   - name: RaftKVNodeStuck
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: The loop or the disk of a is stuck
-              runbook: docs/operating.md#health
+              runbook: docs/operations/deploying.md#health
       - {eval_time: 60m, alertname: RaftKVNodeStuck}
 
   - name: RaftKVNoLeader
@@ -49,7 +49,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: a knows no leader
-              runbook: docs/operating.md#health
+              runbook: docs/operations/deploying.md#health
       - {eval_time: 60m, alertname: RaftKVNoLeader}
 
   - name: RaftKVNotReady
@@ -65,7 +65,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: a is not ready; its /readyz says why
-              runbook: docs/operating.md#health
+              runbook: docs/operations/deploying.md#health
       - {eval_time: 60m, alertname: RaftKVNotReady}
 
   - name: RaftKVDiskNearlyFull
@@ -81,7 +81,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: The disk of a is nearly full
-              runbook: docs/operating.md#a-full-disk
+              runbook: docs/operations/deploying.md#a-full-disk
       - {eval_time: 60m, alertname: RaftKVDiskNearlyFull}
 
   - name: RaftKVStateFull
@@ -99,7 +99,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: The state of a has reached max-state-size
-              runbook: docs/operating.md#a-full-state
+              runbook: docs/operations/deploying.md#a-full-state
       - {eval_time: 60m, alertname: RaftKVStateFull}
 
   - name: RaftKVStateDiffers
@@ -115,7 +115,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: The state of a differs from that of the others
-              runbook: docs/operating.md#a-replica-that-differs
+              runbook: docs/operations/deploying.md#a-replica-that-differs
       - {eval_time: 60m, alertname: RaftKVStateDiffers}
 
   - name: RaftKVErrorLogged
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical, level: error}
             exp_annotations:
               summary: a has logged an error
-              runbook: docs/operating.md#errors
+              runbook: docs/operations/deploying.md#errors
       - {eval_time: 60m, alertname: RaftKVErrorLogged}
 
   - name: an error before the first scrape
@@ -150,7 +150,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical, level: error}
             exp_annotations:
               summary: a has logged an error
-              runbook: docs/operating.md#errors
+              runbook: docs/operations/deploying.md#errors
       - {eval_time: 6m, alertname: RaftKVErrorLogged}
 
   - name: RaftKVCertificateExpiring
@@ -166,7 +166,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: The certificate chain of a has less than a day left
-              runbook: docs/operating.md#a-certificate-that-expires
+              runbook: docs/operations/deploying.md#a-certificate-that-expires
       - {eval_time: 60m, alertname: RaftKVCertificateExpiring}
 
   - name: RaftKVRestarted
@@ -182,7 +182,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a was restarted
-              runbook: docs/operating.md#exit-status
+              runbook: docs/operations/deploying.md#exit-status
       - {eval_time: 60m, alertname: RaftKVRestarted}
 
   - name: RaftKVPeerUnreachable
@@ -198,7 +198,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning, peer: n2}
             exp_annotations:
               summary: n2 does not answer its leader
-              runbook: docs/operating.md#warnings
+              runbook: docs/operations/deploying.md#warnings
       - {eval_time: 60m, alertname: RaftKVPeerUnreachable}
 
   - name: RaftKVNoFailureTolerance
@@ -216,7 +216,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: One more failure stops the cluster of a
-              runbook: docs/operating.md#changing-the-members
+              runbook: docs/operations/deploying.md#changing-the-members
       - {eval_time: 60m, alertname: RaftKVNoFailureTolerance}
 
   - name: RaftKVPeerLagging
@@ -236,7 +236,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning, peer: n2}
             exp_annotations:
               summary: n2 is more than 30 s behind its leader
-              runbook: docs/operating.md#health
+              runbook: docs/operations/deploying.md#health
       - {eval_time: 60m, alertname: RaftKVPeerLagging}
 
   - name: RaftKVFrequentElections
@@ -252,7 +252,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a sees leaders change often
-              runbook: docs/operating.md#settings
+              runbook: docs/operations/deploying.md#settings
       - {eval_time: 60m, alertname: RaftKVFrequentElections}
 
   - name: RaftKVDiskFillingUp
@@ -270,7 +270,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: The disk of a will be full within four hours
-              runbook: docs/operating.md#a-full-disk
+              runbook: docs/operations/deploying.md#a-full-disk
       - {eval_time: 60m, alertname: RaftKVDiskFillingUp}
 
   - name: RaftKVStateNearLimit
@@ -288,7 +288,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: The state of a is above 80 % of max-state-size
-              runbook: docs/operating.md#a-full-state
+              runbook: docs/operations/deploying.md#a-full-state
       - {eval_time: 60m, alertname: RaftKVStateNearLimit}
 
   - name: RaftKVSlowDisk
@@ -306,7 +306,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning, stage: disk_sync}
             exp_annotations:
               summary: An fsync on a takes more than 5 ms
-              runbook: docs/operating.md#where-the-time-goes
+              runbook: docs/operations/deploying.md#where-the-time-goes
       - {eval_time: 60m, alertname: RaftKVSlowDisk}
 
   - name: RaftKVThreadBusy
@@ -322,7 +322,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning, thread: node}
             exp_annotations:
               summary: Thread node of a is near its limit
-              runbook: docs/operating.md#where-the-time-goes
+              runbook: docs/operations/deploying.md#where-the-time-goes
       - {eval_time: 60m, alertname: RaftKVThreadBusy}
 
   - name: RaftKVWritesPilingUp
@@ -342,7 +342,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a is about to refuse writes with 429
-              runbook: docs/operating.md#where-the-time-goes
+              runbook: docs/operations/deploying.md#where-the-time-goes
       - {eval_time: 60m, alertname: RaftKVWritesPilingUp}
 
   - name: RaftKVRequestsFailing
@@ -360,7 +360,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a fails or refuses more than 5 % of its requests
-              runbook: docs/operating.md#health
+              runbook: docs/operations/deploying.md#health
       - {eval_time: 60m, alertname: RaftKVRequestsFailing}
 
   - name: RaftKVConnectionsNearLimit
@@ -378,7 +378,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a is near max-connections
-              runbook: docs/operating.md#warnings
+              runbook: docs/operations/deploying.md#warnings
       - {eval_time: 60m, alertname: RaftKVConnectionsNearLimit}
 
   - name: RaftKVLogLinesLost
@@ -394,7 +394,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: a has lost lines of its log
-              runbook: docs/operating.md#the-log
+              runbook: docs/operations/deploying.md#the-log
       - {eval_time: 60m, alertname: RaftKVLogLinesLost}
 
   - name: RaftKVCertificateNeedsRenewal
@@ -410,5 +410,5 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
               summary: The certificate chain of a has less than 14 days left
-              runbook: docs/operating.md#a-certificate-that-expires
+              runbook: docs/operations/deploying.md#a-certificate-that-expires
       - {eval_time: 60m, alertname: RaftKVCertificateNeedsRenewal}

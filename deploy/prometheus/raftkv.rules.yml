@@ -8,7 +8,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer scrapes"
-          runbook: docs/operating.md#exit-status
+          runbook: docs/operations/deploying.md#exit-status
 
       - alert: RaftKVNodeStuck
         expr: raftkv_alive == 0
@@ -16,7 +16,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The loop or the disk of {{ $labels.instance }} is stuck"
-          runbook: docs/operating.md#health
+          runbook: docs/operations/deploying.md#health
 
       - alert: RaftKVNoLeader
         expr: raftkv_raft_has_leader == 0
@@ -24,7 +24,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows no leader"
-          runbook: docs/operating.md#health
+          runbook: docs/operations/deploying.md#health
 
       - alert: RaftKVNotReady
         expr: raftkv_ready == 0
@@ -32,28 +32,28 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not ready; its /readyz says why"
-          runbook: docs/operating.md#health
+          runbook: docs/operations/deploying.md#health
 
       - alert: RaftKVDiskNearlyFull
         expr: raftkv_disk_nearly_full == 1
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
-          runbook: docs/operating.md#a-full-disk
+          runbook: docs/operations/deploying.md#a-full-disk
 
       - alert: RaftKVStateFull
         expr: raftkv_state_quota_used_bytes >= raftkv_state_quota_bytes
         labels: {severity: critical}
         annotations:
           summary: "The state of {{ $labels.instance }} has reached max-state-size"
-          runbook: docs/operating.md#a-full-state
+          runbook: docs/operations/deploying.md#a-full-state
 
       - alert: RaftKVStateDiffers
         expr: raftkv_state_differs == 1
         labels: {severity: critical}
         annotations:
           summary: "The state of {{ $labels.instance }} differs from that of the others"
-          runbook: docs/operating.md#a-replica-that-differs
+          runbook: docs/operations/deploying.md#a-replica-that-differs
 
       # An error at start comes before the first scrape, so it is no increase.
       - alert: RaftKVErrorLogged
@@ -64,21 +64,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has logged an error"
-          runbook: docs/operating.md#errors
+          runbook: docs/operations/deploying.md#errors
 
       - alert: RaftKVCertificateExpiring
         expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
           summary: "The certificate chain of {{ $labels.instance }} has less than a day left"
-          runbook: docs/operating.md#a-certificate-that-expires
+          runbook: docs/operations/deploying.md#a-certificate-that-expires
 
       - alert: RaftKVRestarted
         expr: changes(process_start_time_seconds{job="raftkv"}[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} was restarted"
-          runbook: docs/operating.md#exit-status
+          runbook: docs/operations/deploying.md#exit-status
 
       - alert: RaftKVPeerUnreachable
         expr: raftkv_peer_up == 0
@@ -86,7 +86,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.peer }} does not answer its leader"
-          runbook: docs/operating.md#warnings
+          runbook: docs/operations/deploying.md#warnings
 
       - alert: RaftKVNoFailureTolerance
         expr: raftkv_raft_failure_tolerance == 0 and raftkv_raft_voters > 1
@@ -94,7 +94,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "One more failure stops the cluster of {{ $labels.instance }}"
-          runbook: docs/operating.md#changing-the-members
+          runbook: docs/operations/deploying.md#changing-the-members
 
       # In time, not in entries: a healthy peer is many entries behind under load.
       - alert: RaftKVPeerLagging
@@ -105,14 +105,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.peer }} is more than 30 s behind its leader"
-          runbook: docs/operating.md#health
+          runbook: docs/operations/deploying.md#health
 
       - alert: RaftKVFrequentElections
         expr: increase(raftkv_raft_leader_changes_total[15m]) > 4
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} sees leaders change often"
-          runbook: docs/operating.md#settings
+          runbook: docs/operations/deploying.md#settings
 
       - alert: RaftKVDiskFillingUp
         expr: predict_linear(raftkv_disk_free_bytes[30m], 4 * 3600) < raftkv_disk_soft_limit_bytes
@@ -120,7 +120,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within four hours"
-          runbook: docs/operating.md#a-full-disk
+          runbook: docs/operations/deploying.md#a-full-disk
 
       - alert: RaftKVStateNearLimit
         expr: raftkv_state_quota_used_bytes / raftkv_state_quota_bytes >= 0.8
@@ -128,7 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The state of {{ $labels.instance }} is above 80 % of max-state-size"
-          runbook: docs/operating.md#a-full-state
+          runbook: docs/operations/deploying.md#a-full-state
 
       - alert: RaftKVSlowDisk
         expr: |
@@ -138,7 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An fsync on {{ $labels.instance }} takes more than 5 ms"
-          runbook: docs/operating.md#where-the-time-goes
+          runbook: docs/operations/deploying.md#where-the-time-goes
 
       - alert: RaftKVThreadBusy
         expr: rate(raftkv_thread_busy_seconds_total[5m]) > 0.9
@@ -146,7 +146,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Thread {{ $labels.thread }} of {{ $labels.instance }} is near its limit"
-          runbook: docs/operating.md#where-the-time-goes
+          runbook: docs/operations/deploying.md#where-the-time-goes
 
       - alert: RaftKVWritesPilingUp
         expr: |
@@ -156,7 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is about to refuse writes with 429"
-          runbook: docs/operating.md#where-the-time-goes
+          runbook: docs/operations/deploying.md#where-the-time-goes
 
       # The routes left out use 429 to say that something else is unwell.
       - alert: RaftKVRequestsFailing
@@ -168,7 +168,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} fails or refuses more than 5 % of its requests"
-          runbook: docs/operating.md#health
+          runbook: docs/operations/deploying.md#health
 
       - alert: RaftKVConnectionsNearLimit
         expr: raftkv_http_connections > 0.9 * raftkv_http_max_connections
@@ -176,18 +176,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is near max-connections"
-          runbook: docs/operating.md#warnings
+          runbook: docs/operations/deploying.md#warnings
 
       - alert: RaftKVLogLinesLost
         expr: increase(raftkv_log_lost_lines_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost lines of its log"
-          runbook: docs/operating.md#the-log
+          runbook: docs/operations/deploying.md#the-log
 
       - alert: RaftKVCertificateNeedsRenewal
         expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The certificate chain of {{ $labels.instance }} has less than 14 days left"
-          runbook: docs/operating.md#a-certificate-that-expires
+          runbook: docs/operations/deploying.md#a-certificate-that-expires

@@ -173,7 +173,7 @@ enum cli_exit cmd_acl_token_delete(struct cli *cli, const struct args *args)
 
     if (result == CLI_DONE && is_own) {
         fputs("raftkv: acl token delete: that was the token in use; if you have no other, see "
-              "\"The last management token is lost\" in docs/acl.md\n",
+              "\"The last management token is lost\" in docs/reference/acl.md\n",
               cli->err);
     }
     return result;

@@ -1,5 +1,5 @@
 /* wire.h -- peer messages as bytes: a JSON line, and for appends and forwarded writes records
- * after it. Layouts: docs/wire-format.md.
+ * after it. Layouts: docs/internals/wire-format.md.
  *
  * Everything that comes in is hostile until decoded: sizes, counts, ranges, CRCs, contiguity and
  * terms of entries (pitfall 43) are checked here, before any state is touched. Fuzzed.

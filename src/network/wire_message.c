@@ -1,4 +1,4 @@
-/* What one line and its frames look like: docs/wire-format.md. */
+/* What one line and its frames look like: docs/internals/wire-format.md. */
 #include <string.h>
 
 #include "base/assert.h"

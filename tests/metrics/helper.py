@@ -12,7 +12,7 @@ import urllib.parse
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RULES = "deploy/prometheus/raftkv.rules.yml"
 DASHBOARD = "deploy/grafana/raftkv.json"
-MANUAL = "docs/monitoring.md"
+MANUAL = "docs/operations/monitoring.md"
 
 
 def read(name):
@@ -40,7 +40,7 @@ def names(address):
     text = connect(address)("/metrics")
     families = set(re.findall(r"^# TYPE (\w+)", text, re.M))
     known = families | set(re.findall(r"^\w+", text, re.M))
-    for name in RULES, DASHBOARD, MANUAL, "docs/operating.md":
+    for name in RULES, DASHBOARD, MANUAL, "docs/operations/deploying.md":
         assert metrics_in(name) <= known, (name, metrics_in(name) - known)
     assert families <= metrics_in(MANUAL), families - metrics_in(MANUAL)
 

@@ -1,6 +1,6 @@
 /* acl_model.h -- shared state and helpers of the model-based ACL test (test_acl_model.c).
  *
- * An operation declares the permissions that docs/acl.md requires with need(), and calls request(). That sends the
+ * An operation declares the permissions that docs/reference/acl.md requires with need(), and calls request(). That sends the
  * request through the real API and state machine, and fails the test unless the response is 403 exactly when the
  * reference authorizer denies it. The operation then updates its model of the data, or compares a listing with it.
  */

@@ -1,4 +1,4 @@
-/* acl_reference.h -- a reference authorizer, written from docs/acl.md. It shares no code with src/ and prefers
+/* acl_reference.h -- a reference authorizer, written from docs/reference/acl.md. It shares no code with src/ and prefers
  * the obvious algorithm to the fast one. */
 #ifndef RK_TESTS_ACL_REFERENCE_H
 #define RK_TESTS_ACL_REFERENCE_H

@@ -228,7 +228,7 @@ START_TEST(deleting_the_token_in_use_names_the_way_back)
     struct http_stub *node = node_start(ANSWER("200") "{\"AccessorID\":\"a\",\"SecretID\":\"t\"}");
 
     ck_assert_int_eq(RUN("acl", "token", "delete", "a", "--token=t"), CLI_DONE);
-    ck_assert_contains(err_text, "docs/acl.md");
+    ck_assert_contains(err_text, "docs/reference/acl.md");
     ck_assert_int_eq(RUN("acl", "token", "delete", "b", "--token=t"), CLI_DONE);
     ck_assert_str_eq(err_text, "");
     http_stub_stop(node);

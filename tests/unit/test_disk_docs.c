@@ -1,4 +1,4 @@
-/* The example of docs/on-disk-format.md is a row of the log: its bytes are read as the page says. */
+/* The example of docs/internals/on-disk-format.md is a row of the log: its bytes are read as the page says. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,8 @@ static void read_page(struct rk_buf *row)
     const char *srcdir = getenv("srcdir");
     char line[LINE_SIZE_MAX];
 
-    (void)snprintf(line, sizeof(line), "%s/docs/on-disk-format.md", srcdir == NULL ? "." : srcdir);
+    (void)snprintf(line, sizeof(line), "%s/docs/internals/on-disk-format.md",
+                   srcdir == NULL ? "." : srcdir);
     FILE *page = fopen(line, "r");
     ck_assert_msg(page != NULL, "%s", line);
     while (fgets(line, sizeof(line), page) != NULL) {

@@ -1,5 +1,5 @@
 /* Sentences of the dissertation that the other files do not hold: Figure 3.1 and the sections 3.10,
- * 4.1 to 4.3 and 9.6. docs/raft.md lists where each sentence is held. Node 1 is real. */
+ * 4.1 to 4.3 and 9.6. docs/internals/raft.md lists where each sentence is held. Node 1 is real. */
 #include "support/raft_puppet.h"
 #include "support/run.h"
 

@@ -1,4 +1,4 @@
-/* The examples of docs/wire-format.md are messages: every line that looks like one is decoded. */
+/* The examples of docs/internals/wire-format.md are messages: every line that looks like one is decoded. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,7 +80,8 @@ START_TEST(every_example_is_a_message)
     char line[EXAMPLE_SIZE_MAX];
     int count = 0;
 
-    (void)snprintf(line, sizeof(line), "%s/docs/wire-format.md", srcdir == NULL ? "." : srcdir);
+    (void)snprintf(line, sizeof(line), "%s/docs/internals/wire-format.md",
+                   srcdir == NULL ? "." : srcdir);
     FILE *page = fopen(line, "r");
     ck_assert_msg(page != NULL, "%s", line);
     while (fgets(line, sizeof(line), page) != NULL) {
