@@ -22,6 +22,7 @@ include src/base/module.am
 include src/tls/module.am
 include src/raft/module.am
 include src/statemachine/module.am
+include src/omap/module.am
 include src/registry/module.am
 include src/acl/module.am
 include src/filter/module.am

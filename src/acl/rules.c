@@ -6,7 +6,7 @@
 #include "acl/rules.h"
 
 #include "base/le.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 
 enum { HEAD_SIZE = 3 };
 

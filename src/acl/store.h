@@ -13,8 +13,8 @@
 #define RK_ACL_STORE_H
 
 #include "acl/rules.h"
+#include "omap/omap.h"
 #include "raft/types.h"
-#include "statemachine/omap.h"
 #include "statemachine/session.h"
 
 enum {

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
+#include "omap/omap.h"
 #include "statemachine/image.h"
-#include "statemachine/omap.h"
 #include "statemachine/restore.h"
 
 static const char not_legal[] = "its records are not those of any state, or its digest is wrong";

@@ -8,9 +8,9 @@
 
 #include <sys/queue.h>
 
+#include "base/deadlines.h"
 #include "checks/roster.h"
 #include "checks/rules.h"
-#include "node/deadlines.h"
 
 enum { JOBS_BUCKETS = 1 << 14 };
 

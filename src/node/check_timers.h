@@ -3,7 +3,7 @@
 #ifndef RK_NODE_CHECK_TIMERS_H
 #define RK_NODE_CHECK_TIMERS_H
 
-#include "node/deadlines.h"
+#include "base/deadlines.h"
 #include "registry/read.h"
 
 /* Times are on the clocks of check_clock.h. */

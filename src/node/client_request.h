@@ -12,9 +12,9 @@
 
 #include "api/api.h"
 #include "base/buf.h"
+#include "base/deadlines.h"
 #include "base/meter.h"
 #include "base/status.h"
-#include "node/deadlines.h"
 #include "statemachine/result.h"
 #include "statemachine/watch.h"
 

@@ -8,7 +8,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "node/internal.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 
 static void flip_a_bit(struct node *node)
 {

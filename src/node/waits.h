@@ -10,10 +10,10 @@
 #ifndef RK_NODE_WAITS_H
 #define RK_NODE_WAITS_H
 
+#include "base/deadlines.h"
 #include "node/client_request.h"
 #include "node/completions.h"
 #include "node/context.h"
-#include "node/deadlines.h"
 
 struct waits {
     struct completions *completions; /* borrowed */

@@ -11,10 +11,10 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "omap/omap.h"
 #include "raft/types.h"
 #include "registry/key.h"
 #include "registry/record.h"
-#include "statemachine/omap.h"
 
 struct registry_root {
     const struct omap_node *rows; /* see key.h */

@@ -13,10 +13,10 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "omap/omap.h"
 #include "raft/types.h"
 #include "registry/read.h"
 #include "registry/record.h"
-#include "statemachine/omap.h"
 
 enum {
     REGISTRY_SERVICES_MAX = 1 << 20, /* instances */

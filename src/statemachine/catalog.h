@@ -17,8 +17,8 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/status.h"
+#include "omap/omap.h"
 #include "raft/types.h"
-#include "statemachine/omap.h"
 #include "statemachine/query.h"
 
 enum {

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 #include "statemachine/query.h"
 
 enum {

@@ -22,8 +22,8 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/status.h"
+#include "omap/omap.h"
 #include "statemachine/history_image.h"
-#include "statemachine/omap.h"
 #include "statemachine/query.h"
 #include "statemachine/sm.h"
 

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "omap/omap.h"
 #include "statemachine/feature.h"
 #include "statemachine/image.h"
-#include "statemachine/omap.h"
 #include "statemachine/query.h"
 #include "statemachine/tombstones.h"
 

@@ -1,6 +1,6 @@
 #include "statemachine/scrub.h"
 
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 #include "statemachine/sm_internal.h"
 
 void sm_scrub_init(struct sm_scrub *scrub)

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 #include "statemachine/query.h"
 
 /* Tombstones count only beyond this size, which keys of up to 176 bytes cannot reach. Otherwise

@@ -4,10 +4,10 @@
 
 #include <stdbool.h>
 
+#include "omap/omap.h"
 #include "registry/registry.h"
 #include "statemachine/command.h"
 #include "statemachine/history.h"
-#include "statemachine/omap.h"
 #include "statemachine/sm.h"
 #include "statemachine/tombstones.h"
 

@@ -16,8 +16,8 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
+#include "omap/omap.h"
 #include "raft/types.h"
-#include "statemachine/omap.h"
 
 /* An item's modify_index is the greatest index of both kinds at this key, its lock_index that of
  * the deletion of this whole prefix, 0 if there was none. */

@@ -6,7 +6,7 @@
 #include "acl/rights.h"
 #include "base/assert.h"
 #include "base/heap.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 #include "statemachine/watch_tree.h"
 
 /* With more changes in one root, or more groups touched, than this, looking at every group once is

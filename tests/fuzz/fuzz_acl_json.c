@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/json_write.h"
 #include "fuzz/fuzz.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 
 static void hcl_write(struct acl_rule rule, struct rk_buf *hcl)
 {

@@ -1,5 +1,5 @@
 /* checks_world.c -- see checks_world.h: time, probes and reports. */
-#include "checks_world.h"
+#include "unit/checks_world.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* checks_world_state.c -- see checks_world.h: what is replicated. */
 #include <stdio.h>
 
-#include "checks_world.h"
 #include "registry/report.h"
 #include "statemachine/catalog.h"
+#include "unit/checks_world.h"
 
 enum { NAME_SIZE = 32, NS_PER_MS = 1000000 };
 

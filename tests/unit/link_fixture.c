@@ -1,4 +1,4 @@
-#include "link_fixture.h"
+#include "unit/link_fixture.h"
 
 #include <check.h>
 #include <poll.h>

@@ -6,8 +6,8 @@
 #include <stdatomic.h>
 
 #include "base/clock.h"
-#include "link_server.h"
 #include "network/link.h"
+#include "unit/link_server.h"
 
 enum {
     RESULTS_MAX = 512,

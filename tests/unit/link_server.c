@@ -1,4 +1,4 @@
-#include "link_server.h"
+#include "unit/link_server.h"
 
 #include <arpa/inet.h>
 #include <check.h>

@@ -1,4 +1,4 @@
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "storage_support.h"
+#include "unit/storage_support.h"
 
 #include "base/assert.h"
 #include "base/frame.h"

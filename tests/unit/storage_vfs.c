@@ -1,4 +1,4 @@
-#include "storage_vfs.h"
+#include "unit/storage_vfs.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>

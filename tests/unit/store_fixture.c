@@ -1,4 +1,4 @@
-#include "store_fixture.h"
+#include "unit/store_fixture.h"
 
 #include <sqlite3.h>
 #include <stdio.h>

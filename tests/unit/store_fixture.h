@@ -4,8 +4,8 @@
 #define RK_TESTS_STORE_FIXTURE_H
 
 #include "storage/log_store.h"
-#include "storage_support.h"
-#include "storage_vfs.h"
+#include "unit/storage_support.h"
+#include "unit/storage_vfs.h"
 
 extern char dir[TEST_DIR_SIZE];
 extern char db_path[2 * TEST_DIR_SIZE];

@@ -7,7 +7,7 @@
 
 #include "backup/backup_file.h"
 #include "backup/gzip.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 #include "support/quick.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

@@ -1,7 +1,7 @@
 /* Checks that follow other checks. */
-#include "checks_world.h"
 #include "registry/maintenance.h"
 #include "support/run.h"
+#include "unit/checks_world.h"
 
 #define OF_SERVICE(id) .tag = REGISTRY_CHECK_ALIAS_SERVICE, .text = REGISTRY_BYTES(id)
 #define OF_NODE(name)  .tag = REGISTRY_CHECK_ALIAS_NODE, .text = REGISTRY_BYTES(name)

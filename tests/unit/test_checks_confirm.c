@@ -1,6 +1,6 @@
 /* A failure to connect counts only when a second member confirms it. */
-#include "checks_world.h"
 #include "support/run.h"
+#include "unit/checks_world.h"
 
 /* The member that has probed the target; there must be only one. */
 static uint32_t owner_of(uint32_t number)

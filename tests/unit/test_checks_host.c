@@ -1,6 +1,6 @@
 /* The serfHealth of a host that is no member. */
-#include "checks_world.h"
 #include "support/run.h"
+#include "unit/checks_world.h"
 
 #define ALIVE  "passing: Agent alive and reachable: last answer on port "
 #define SILENT "critical: Agent not live or unreachable: last answer on port "

@@ -1,6 +1,6 @@
 /* Which results count, and what is replicated of them. */
-#include "checks_world.h"
 #include "support/run.h"
+#include "unit/checks_world.h"
 
 /* Each letter of `results` is a run of check 0; after it the check has the status with that letter of `statuses`. */
 static void expect(const char *results, const char *statuses)

@@ -1,6 +1,6 @@
 /* Which member runs which check, and which checks nobody runs. */
-#include "checks_world.h"
 #include "support/run.h"
+#include "unit/checks_world.h"
 
 START_TEST(each_check_is_run_by_one_member_and_all_have_a_share)
 {

@@ -1,6 +1,6 @@
 /* When checks are run, and how many at once. */
-#include "checks_world.h"
 #include "support/run.h"
+#include "unit/checks_world.h"
 
 START_TEST(first_runs_are_spread_over_half_a_second)
 {

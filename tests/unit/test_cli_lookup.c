@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "cli/lookup.h"
-#include "link_fixture.h"
 #include "support/run.h"
+#include "unit/link_fixture.h"
 
 /* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker prescribes the name */
 uint32_t __wrap_resolver_system(const char *name, struct target_address *ret, uint32_t max);

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "storage/data_dir.h"
-#include "storage_support.h"
 #include "support/run.h"
+#include "unit/storage_support.h"
 
 /* The linker puts these in place of fstatvfs() (--wrap): with fake_free_mib >= 0 the file system
  * has 1,600 MiB, of which that many are free. */

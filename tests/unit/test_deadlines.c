@@ -1,5 +1,5 @@
 /* Deadlines in any order: the soonest first, none lost, none twice. */
-#include "node/deadlines.h"
+#include "base/deadlines.h"
 
 #include <check.h>
 #include <stdlib.h>

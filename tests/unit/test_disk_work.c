@@ -5,8 +5,8 @@
 
 #include "node/disk_work.h"
 #include "storage/log_store_mem.h"
-#include "storage_support.h"
 #include "support/run.h"
+#include "unit/storage_support.h"
 
 static struct disk_work work;
 static struct log_store_ops ops;

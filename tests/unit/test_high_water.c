@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "storage/high_water.h"
-#include "storage_support.h"
 #include "support/run.h"
+#include "unit/storage_support.h"
 
 enum { FILE_SIZE_MAX = 16384, COPY_SIZE = 68, SECOND_COPY = 4096 };
 

@@ -6,8 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "link_fixture.h"
 #include "support/run.h"
+#include "unit/link_fixture.h"
 
 START_TEST(a_post_comes_back_with_the_answer)
 {

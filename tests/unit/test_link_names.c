@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/name_cache.h"
-#include "link_fixture.h"
 #include "support/run.h"
+#include "unit/link_fixture.h"
 
 static const char *server_at(const char *host)
 {

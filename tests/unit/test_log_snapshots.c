@@ -8,8 +8,8 @@
 
 #include "base/frame.h"
 #include "storage/log_store_mem.h"
-#include "store_fixture.h"
 #include "support/run.h"
+#include "unit/store_fixture.h"
 
 enum { KIND_MEM, KIND_SQLITE, KIND_COUNT, OPERATIONS_MAX = 1000 };
 

@@ -11,8 +11,8 @@
 #include "storage/log_store.h"
 #include "storage/log_store_mem.h"
 #include "storage/log_store_sqlite.h"
-#include "storage_support.h"
 #include "support/run.h"
+#include "unit/storage_support.h"
 
 enum { KIND_MEM, KIND_SQLITE, KIND_COUNT };
 

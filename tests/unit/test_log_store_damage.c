@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "store_fixture.h"
 #include "support/run.h"
+#include "unit/store_fixture.h"
 
 /* ---- damage ---- */
 

@@ -7,8 +7,8 @@
 
 #include "base/frame.h"
 #include "base/prng.h"
-#include "store_fixture.h"
 #include "support/run.h"
+#include "unit/store_fixture.h"
 
 /* ---- a disk that fails ---- */
 

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "storage/log_store_sqlite.h"
-#include "store_fixture.h"
 #include "support/run.h"
+#include "unit/store_fixture.h"
 
 /* ---- opening ---- */
 

@@ -5,8 +5,8 @@
 
 #include "base/prng.h"
 #include "storage/log_vfs.h"
-#include "store_fixture.h"
 #include "support/run.h"
+#include "unit/store_fixture.h"
 
 enum { FRAME_SIZE = 4120, MODEL_SIZE = 1 << 20, PIECE_SIZE_MAX = 65536, STEPS_COUNT = 400 };
 

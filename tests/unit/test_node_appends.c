@@ -1,5 +1,5 @@
 /* Large entries on their way to the others: one after the other, once, and in order. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "support/run.h"
 

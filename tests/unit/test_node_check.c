@@ -1,5 +1,5 @@
 /* Replicas compare the digests of their states, and the one that differs is told, and believes it. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

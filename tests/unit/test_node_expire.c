@@ -1,5 +1,5 @@
 /* What is over in cluster time: proposed by the leader alone, one entry at a time. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

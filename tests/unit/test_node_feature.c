@@ -1,6 +1,6 @@
 /* Nothing enters the log that a member cannot read (pitfall 141). What needs the second level is played
  * by a client that asks for a raise, which no client can. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

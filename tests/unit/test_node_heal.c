@@ -9,10 +9,10 @@
 
 #include "base/frame.h"
 #include "base/heap.h"
-#include "node_fixture.h"
 #include "storage/log_store_sqlite.h"
-#include "storage_support.h"
 #include "support/run.h"
+#include "unit/node_fixture.h"
+#include "unit/storage_support.h"
 
 enum { LAST = 50, OLDER = 20, NEWEST = 40, FILLING = 300, PAGE_SIZE = 4096 };
 

@@ -1,6 +1,6 @@
 /* Who is well: written down by the leader, from the membership and from whom it hears, and only when
  * it changes. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Forming a cluster and claiming a place in one (design: identity), seen from one node. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Peer messages that come in: each one is answered exactly once, whatever it says. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "base/frame.h"
 #include "base/heap.h"

@@ -1,5 +1,5 @@
 /* A node is ready when a read would be answered, and soon. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Large writes: a bounded part of them is on its way, the rest waits, is refused past a bound, and is in
  * nobody's way. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "base/heap.h"
 #include "support/run.h"

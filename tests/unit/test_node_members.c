@@ -1,6 +1,6 @@
 /* What an administrator asks for, on its way between two nodes: each request is answered exactly
  * once, what was not done is not called done, and nobody waits past their time. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

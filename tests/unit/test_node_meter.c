@@ -1,5 +1,5 @@
 /* The stages of a request, by a clock that the test moves: each microsecond is in one of them. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "base/clock.h"
 #include "support/run.h"

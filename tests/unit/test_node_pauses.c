@@ -1,6 +1,6 @@
 /* What a node does beside the writes leaves the disk to them: reads for a peer that lags, and slices of
  * compaction, with a pause after each by the time that it took. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "support/run.h"
 

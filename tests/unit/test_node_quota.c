@@ -1,5 +1,5 @@
 /* The leader's admission of writes under max-state-size. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "base/frame.h"
 #include "support/run.h"

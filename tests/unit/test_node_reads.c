@@ -1,5 +1,5 @@
 /* Linearizable reads of a node: nobody waits for ever, nobody is answered twice (diss. 6.4). */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "support/run.h"
 

@@ -1,5 +1,5 @@
 /* A member that was removed: how it learns of it, and what it then leaves alone (pitfalls 85, 86). */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "support/run.h"
 

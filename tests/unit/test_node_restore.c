@@ -1,5 +1,5 @@
 /* A restore of a backup beside a node's other work. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include <string.h>
 

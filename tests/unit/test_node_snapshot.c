@@ -1,6 +1,6 @@
 /* A snapshot that somebody asks for; and one that a leader sent and that came too late to be installed: it
  * is noted down, the one before it may be gone, and the core knows only of that. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "support/run.h"
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "node_fixture.h"
 #include "support/run.h"
+#include "unit/node_fixture.h"
 
 enum { BODY_MAX = 4 << 20, FILE_SIZE = 3000, SNAPSHOT_INDEX = 50 };
 

@@ -2,9 +2,9 @@
 #include <check.h>
 #include <string.h>
 
-#include "node_fixture.h"
 #include "storage/log_store_mem.h"
 #include "support/run.h"
+#include "unit/node_fixture.h"
 
 enum { LOST_INDEX = 50, TIME_MS = 70000 };
 

@@ -1,5 +1,5 @@
 /* What a client learns of its write when the entry is not its own any more. */
-#include "node_fixture.h"
+#include "unit/node_fixture.h"
 
 #include "base/frame.h"
 #include "support/run.h"

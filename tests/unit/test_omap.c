@@ -6,8 +6,8 @@
 
 #include "base/heap.h"
 #include "base/prng.h"
-#include "statemachine/omap.h"
-#include "statemachine/omap_node.h"
+#include "omap/omap.h"
+#include "omap/omap_node.h"
 #include "support/quick.h"
 #include "support/run.h"
 

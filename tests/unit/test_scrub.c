@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 #include "statemachine/scrub.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

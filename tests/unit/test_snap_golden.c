@@ -10,9 +10,9 @@
 
 #include "snapshots/work.h"
 #include "statemachine/query.h"
-#include "storage_support.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
+#include "unit/storage_support.h"
 
 enum { GOLDEN_INDEX = 24, GOLDEN_SIZE = 1463, SERVICES_INDEX = 16, SERVICES_SIZE = 2196 };
 

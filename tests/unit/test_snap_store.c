@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "storage/snap_store.h"
-#include "storage_support.h"
 #include "support/quick.h"
 #include "support/run.h"
+#include "unit/storage_support.h"
 
 enum { KIND_MEM, KIND_FILE, KIND_COUNT, STEPS_MAX = 200, EXIT_CRASH = 9, RECORD_SIZE = 100 };
 

@@ -1,4 +1,4 @@
-#include "statemachine/omap_node.h"
+#include "omap/omap_node.h"
 
 #include <stddef.h>
 #include <string.h>

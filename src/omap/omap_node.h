@@ -8,14 +8,14 @@
  * To compare without leaving the node, it keeps 8 bytes of each key as a big-endian number, taken
  * behind the `skip` bytes that all its keys have in common.
  */
-#ifndef RK_STATEMACHINE_OMAP_NODE_H
-#define RK_STATEMACHINE_OMAP_NODE_H
+#ifndef RK_OMAP_OMAP_NODE_H
+#define RK_OMAP_OMAP_NODE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 
 enum {
     OMAP_FANOUT = 32,

@@ -11,8 +11,8 @@
  *
  * Thread: readers any, each on a root that somebody holds; the rest one owner.
  */
-#ifndef RK_STATEMACHINE_OMAP_H
-#define RK_STATEMACHINE_OMAP_H
+#ifndef RK_OMAP_OMAP_H
+#define RK_OMAP_OMAP_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "node/deadlines.h"
+#include "base/deadlines.h"
 
 #include <stddef.h>
 

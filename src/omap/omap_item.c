@@ -5,7 +5,7 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/limits.h"
-#include "statemachine/omap_node.h"
+#include "omap/omap_node.h"
 
 _Static_assert(OMAP_KEY_SIZE_MAX <= UINT16_MAX, "omap_item.key_size holds a key's size");
 

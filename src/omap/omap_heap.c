@@ -1,8 +1,8 @@
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 
 #include "base/assert.h"
 #include "base/heap.h"
-#include "statemachine/omap_node.h"
+#include "omap/omap_node.h"
 
 enum { RETIRED_CHUNK_COUNT = 240 };
 

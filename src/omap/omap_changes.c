@@ -1,7 +1,7 @@
 #include <stddef.h>
 
-#include "statemachine/omap.h"
-#include "statemachine/omap_node.h"
+#include "omap/omap.h"
+#include "omap/omap_node.h"
 
 static bool visit_leaf(const struct omap_node *leaf, struct omap_changes *changes)
 {

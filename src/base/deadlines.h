@@ -6,8 +6,8 @@
  *
  * Thread: the owner's. Memory: a deadline is embedded in what has one.
  */
-#ifndef RK_NODE_DEADLINES_H
-#define RK_NODE_DEADLINES_H
+#ifndef RK_BASE_DEADLINES_H
+#define RK_BASE_DEADLINES_H
 
 #include <stdint.h>
 

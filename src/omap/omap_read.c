@@ -1,8 +1,8 @@
 #include <stddef.h>
 
 #include "base/assert.h"
-#include "statemachine/omap.h"
-#include "statemachine/omap_node.h"
+#include "omap/omap.h"
+#include "omap/omap_node.h"
 
 const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes key)
 {

@@ -1,9 +1,9 @@
-#include "statemachine/omap.h"
+#include "omap/omap.h"
 
 #include <stddef.h>
 
 #include "base/assert.h"
-#include "statemachine/omap_node.h"
+#include "omap/omap_node.h"
 
 struct omap_step {
     struct omap_node *node; /* changed only after path_own() */
