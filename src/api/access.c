@@ -8,7 +8,7 @@
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/le.h"
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 
 enum { SECRET_SIZE = SESSION_ID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
 

@@ -11,7 +11,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 #include "statemachine/txn.h"
 
 enum {

@@ -4,8 +4,8 @@
 
 #include "backup/backup_file.h"
 #include "omap/omap.h"
-#include "statemachine/image.h"
-#include "statemachine/restore.h"
+#include "statemachine/image/image.h"
+#include "statemachine/image/restore.h"
 
 static const char not_legal[] = "its records are not those of any state, or its digest is wrong";
 

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/json_write.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 
 enum {
     ABOUT_SIZE_MAX = 1024,

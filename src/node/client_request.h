@@ -16,7 +16,7 @@
 #include "base/meter.h"
 #include "base/status.h"
 #include "statemachine/result.h"
-#include "statemachine/watch.h"
+#include "statemachine/watch/watch.h"
 
 struct api_token; /* api/access.h */
 struct http_server;

@@ -6,7 +6,7 @@
 #include "node/acl_reset.h"
 #include "node/propose.h"
 #include "node/requests.h"
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 
 struct renewal {
     struct renewal *next;

@@ -14,7 +14,7 @@
 #include "network/wire.h"
 #include "node/context.h"
 #include "node/digests.h"
-#include "statemachine/scrub.h"
+#include "statemachine/image/scrub.h"
 #include "storage/differs.h"
 
 struct node;

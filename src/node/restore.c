@@ -5,7 +5,7 @@
  * to the leader like any other write. So nothing new moves bytes between nodes, and a backup may be of
  * any size.
  *
- * The parts count only one behind the other (statemachine/restore.h). For that the leader, from the
+ * The parts count only one behind the other (statemachine/image/restore.h). For that the leader, from the
  * beginning that it proposes to the end, takes no other write: the gate. It opens by itself when
  * nobody has gone on for a while. A new leader's first entry ends the restore everywhere. */
 #include "node/restore.h"
@@ -15,7 +15,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "node/internal.h"
-#include "statemachine/restore.h"
+#include "statemachine/image/restore.h"
 
 /* ---- the state that is replaced ---- */
 

@@ -1,5 +1,5 @@
 /* restore_gate.h -- on the leader: from the beginning of a restore that it has proposed to its end nothing
- * else is proposed, since the parts count only one behind the other (statemachine/restore.h).
+ * else is proposed, since the parts count only one behind the other (statemachine/image/restore.h).
  * Thread: the node thread. */
 #ifndef RK_NODE_RESTORE_GATE_H
 #define RK_NODE_RESTORE_GATE_H

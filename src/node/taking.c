@@ -7,7 +7,7 @@
 #include "node/identity.h"
 #include "node/replica_check.h"
 #include "node/snapshots.h"
-#include "statemachine/restore.h"
+#include "statemachine/image/restore.h"
 
 void taking_ask(struct taking *taking)
 {

@@ -3,8 +3,8 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/le.h"
-#include "statemachine/image.h"
-#include "statemachine/restore.h"
+#include "statemachine/image/image.h"
+#include "statemachine/image/restore.h"
 
 enum { RECORD_HEAD_SIZE = 5 };
 

@@ -13,7 +13,7 @@
 #include "base/status.h"
 #include "raft/types.h"
 #include "snapshots/restore_source.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/membership.h"
 #include "statemachine/sm.h"
 #include "storage/log_store.h"

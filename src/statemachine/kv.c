@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "omap/omap.h"
 #include "statemachine/feature.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/query.h"
 #include "statemachine/tombstones.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "statemachine/command.h"
-#include "statemachine/image_tables.h"
+#include "statemachine/image/image_tables.h"
 
 enum {
     /* Every table but that of the keys has indexes, of about its own size. */

@@ -3,7 +3,7 @@
 #include "registry/check.h"
 #include "registry/endpoint.h"
 #include "registry/sidecar.h"
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 #include "statemachine/sm_internal.h"
 
 enum {

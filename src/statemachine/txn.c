@@ -16,7 +16,7 @@
 
 #include "base/assert.h"
 #include "base/le.h"
-#include "statemachine/txn_internal.h"
+#include "statemachine/command/txn_internal.h"
 
 enum {
     OPTION_LOCKED = 1,

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/le.h"
 #include "fuzz/fuzz.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 
 enum { HEAD_SIZE = 3 };
 

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/le.h"
 #include "sim/sim.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 
 enum { RECORD_HEAD = 5, IMAGE_SIZE_MAX = 1 << 16, INSTALL_FAILS = 150000 };
 

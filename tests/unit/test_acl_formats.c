@@ -4,7 +4,7 @@
 #include "acl/store.h"
 #include "base/heap.h"
 #include "statemachine/command.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "support/run.h"
 
 #define BYTES(text)                                               \

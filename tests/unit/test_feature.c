@@ -5,7 +5,7 @@
 
 #include "base/heap.h"
 #include "statemachine/feature.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/membership.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

@@ -6,7 +6,7 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/prng.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 #include "support/quick.h"
 #include "support/registry_maker.h"

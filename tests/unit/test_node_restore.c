@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/frame.h"
-#include "statemachine/restore.h"
+#include "statemachine/image/restore.h"
 #include "support/run.h"
 
 enum { WRITES_MAX = 16, ID = 7 };

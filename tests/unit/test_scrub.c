@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "omap/omap.h"
-#include "statemachine/scrub.h"
+#include "statemachine/image/scrub.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 

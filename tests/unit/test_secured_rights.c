@@ -5,7 +5,7 @@
 
 #include "base/frame.h"
 #include "base/log.h"
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/secured_api.h"

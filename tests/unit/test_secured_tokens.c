@@ -4,9 +4,9 @@
 
 #include "base/frame.h"
 #include "registry/check.h"
-#include "statemachine/image.h"
-#include "statemachine/judge.h"
-#include "statemachine/restore.h"
+#include "statemachine/command/judge.h"
+#include "statemachine/image/image.h"
+#include "statemachine/image/restore.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/secured_api.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/frame.h"
-#include "statemachine/watch.h"
+#include "statemachine/watch/watch.h"
 #include "support/run.h"
 #include "unit/secured_api.h"
 

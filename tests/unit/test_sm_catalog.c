@@ -6,7 +6,7 @@
 
 #include "base/heap.h"
 #include "statemachine/sm.h"
-#include "statemachine/watch.h"
+#include "statemachine/watch/watch.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 

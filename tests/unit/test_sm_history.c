@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "support/quick.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "statemachine/image.h"
-#include "statemachine/restore.h"
-#include "statemachine/watch.h"
+#include "statemachine/image/image.h"
+#include "statemachine/image/restore.h"
+#include "statemachine/watch/watch.h"
 #include "support/quick.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

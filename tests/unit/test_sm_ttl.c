@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/sm.h"
 #include "support/run.h"
 #include "support/sm_commands.h"

@@ -5,7 +5,7 @@
 
 #include "registry/key.h"
 #include "registry/registry.h"
-#include "statemachine/txn_registry.h"
+#include "statemachine/command/txn_registry.h"
 #include "support/run.h"
 
 static struct omap_heap heap;

@@ -1,5 +1,5 @@
 /* Who is woken by what: the rules of blocking queries (contract 1.7, pitfalls 132, 133, 137). */
-#include "statemachine/watch.h"
+#include "statemachine/watch/watch.h"
 
 #include <check.h>
 #include <stdio.h>

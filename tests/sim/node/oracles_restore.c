@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "sim/node/oracles.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 
 /* -- a backup -- */
 

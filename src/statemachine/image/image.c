@@ -21,7 +21,7 @@
  */
 #include "base/le.h"
 #include "statemachine/feature.h"
-#include "statemachine/image_tables.h"
+#include "statemachine/image/image_tables.h"
 
 static void append_u32(struct rk_buf *buf, uint32_t value)
 {

@@ -1,10 +1,10 @@
-#include "statemachine/restore.h"
+#include "statemachine/image/restore.h"
 
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
 #include "statemachine/catalog.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
 struct sm_restore {

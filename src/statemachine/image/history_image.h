@@ -3,8 +3,8 @@
  *
  * It follows from the log, so it is in no digest. Thread: as image.h.
  */
-#ifndef RK_STATEMACHINE_HISTORY_IMAGE_H
-#define RK_STATEMACHINE_HISTORY_IMAGE_H
+#ifndef RK_STATEMACHINE_IMAGE_HISTORY_IMAGE_H
+#define RK_STATEMACHINE_IMAGE_HISTORY_IMAGE_H
 
 #include <stdbool.h>
 

@@ -11,13 +11,13 @@
  * A record ends with the event that makes it SM_HISTORY_RECORD_SIZE bytes or more, or with the last one; the first
  * is there even without one. A history begins where a segment began, so what is read back stands in the
  * same segments again: its end comes at the same time on every node. */
-#include "statemachine/history_image.h"
+#include "statemachine/image/history_image.h"
 
 #include <stddef.h>
 
 #include "base/le.h"
 #include "statemachine/command.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 
 enum { HEAD_SIZE = 8, EVENT_FIXED_SIZE = 44 };
 

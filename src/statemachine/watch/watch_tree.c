@@ -1,4 +1,4 @@
-#include "statemachine/watch_tree.h"
+#include "statemachine/watch/watch_tree.h"
 
 #include <stddef.h>
 #include <string.h>

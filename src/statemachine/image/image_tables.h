@@ -1,12 +1,12 @@
 /* image_tables.h -- which tables an image has, and what stands in each; for image*.c and size.c. Byte
  * layout: head of image.c.
  */
-#ifndef RK_STATEMACHINE_IMAGE_TABLES_H
-#define RK_STATEMACHINE_IMAGE_TABLES_H
+#ifndef RK_STATEMACHINE_IMAGE_IMAGE_TABLES_H
+#define RK_STATEMACHINE_IMAGE_IMAGE_TABLES_H
 
 #include <stddef.h>
 
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "statemachine/scrub.h"
+#include "statemachine/image/scrub.h"
 
 #include "omap/omap.h"
 #include "statemachine/sm_internal.h"

@@ -1,4 +1,4 @@
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 
 #include "registry/extra.h"
 #include "statemachine/txn.h"

@@ -1,6 +1,6 @@
 /* txn_internal.h -- a transaction's evaluation and execution, shared by txn*.c and sm*.c alone. */
-#ifndef RK_STATEMACHINE_TXN_INTERNAL_H
-#define RK_STATEMACHINE_TXN_INTERNAL_H
+#ifndef RK_STATEMACHINE_COMMAND_TXN_INTERNAL_H
+#define RK_STATEMACHINE_COMMAND_TXN_INTERNAL_H
 
 #include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"

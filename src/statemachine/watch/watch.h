@@ -12,8 +12,8 @@
  * Knows no sockets, requests or deadlines. Watchers of one topic share a group; what a root
  * touches is judged and woken in slices (pitfall 137). Thread: the node thread.
  */
-#ifndef RK_STATEMACHINE_WATCH_H
-#define RK_STATEMACHINE_WATCH_H
+#ifndef RK_STATEMACHINE_WATCH_WATCH_H
+#define RK_STATEMACHINE_WATCH_WATCH_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,8 +5,8 @@
  *    4 accessor          20 the other command
  */
 #include "base/heap.h"
+#include "statemachine/command/judge.h"
 #include "statemachine/command_kind.h"
-#include "statemachine/judge.h"
 #include "statemachine/sm_internal.h"
 
 enum { OPTION_ALLOWS = 1, KNOWN_COUNT = 256, PLACES_TRIED = 8 };

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/le.h"
-#include "statemachine/image_tables.h"
+#include "statemachine/image/image_tables.h"
 #include "statemachine/size.h"
 
 _Static_assert(SM_IMAGE_ENTRY_SIZE_MAX ==

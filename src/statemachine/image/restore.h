@@ -15,8 +15,8 @@
  *
  * Thread: the node thread.
  */
-#ifndef RK_STATEMACHINE_RESTORE_H
-#define RK_STATEMACHINE_RESTORE_H
+#ifndef RK_STATEMACHINE_IMAGE_RESTORE_H
+#define RK_STATEMACHINE_IMAGE_RESTORE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,8 +6,8 @@
  *
  * Thread: the owner's of the state machine, between two commands.
  */
-#ifndef RK_STATEMACHINE_SCRUB_H
-#define RK_STATEMACHINE_SCRUB_H
+#ifndef RK_STATEMACHINE_IMAGE_SCRUB_H
+#define RK_STATEMACHINE_IMAGE_SCRUB_H
 
 #include <stdbool.h>
 

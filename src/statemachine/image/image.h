@@ -12,8 +12,8 @@
  *
  * Byte layout: head of image.c. Thread: any; the root must be held, a reader is one owner's.
  */
-#ifndef RK_STATEMACHINE_IMAGE_H
-#define RK_STATEMACHINE_IMAGE_H
+#ifndef RK_STATEMACHINE_IMAGE_IMAGE_H
+#define RK_STATEMACHINE_IMAGE_IMAGE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,7 +23,7 @@
 #include "base/limits.h"
 #include "base/status.h"
 #include "omap/omap.h"
-#include "statemachine/history_image.h"
+#include "statemachine/image/history_image.h"
 #include "statemachine/query.h"
 #include "statemachine/sm.h"
 

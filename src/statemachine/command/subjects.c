@@ -1,4 +1,4 @@
-#include "statemachine/subjects.h"
+#include "statemachine/command/subjects.h"
 
 #include "statemachine/command_kind.h"
 #include "statemachine/txn.h"

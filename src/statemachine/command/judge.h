@@ -5,8 +5,8 @@
  *
  * Thread: any, on a root that somebody holds; sm_admits() the node thread.
  */
-#ifndef RK_STATEMACHINE_JUDGE_H
-#define RK_STATEMACHINE_JUDGE_H
+#ifndef RK_STATEMACHINE_COMMAND_JUDGE_H
+#define RK_STATEMACHINE_COMMAND_JUDGE_H
 
 #include "acl/rights.h"
 #include "statemachine/command.h"

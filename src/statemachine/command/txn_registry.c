@@ -1,10 +1,10 @@
-#include "statemachine/txn_registry.h"
+#include "statemachine/command/txn_registry.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "statemachine/catalog.h"
-#include "statemachine/txn_internal.h"
+#include "statemachine/command/txn_internal.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 

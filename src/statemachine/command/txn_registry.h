@@ -2,8 +2,8 @@
  *
  * The key of such an operation is that of the row that it is about (registry/key.h), its value the record.
  */
-#ifndef RK_STATEMACHINE_TXN_REGISTRY_H
-#define RK_STATEMACHINE_TXN_REGISTRY_H
+#ifndef RK_STATEMACHINE_COMMAND_TXN_REGISTRY_H
+#define RK_STATEMACHINE_COMMAND_TXN_REGISTRY_H
 
 #include "statemachine/sm_internal.h"
 

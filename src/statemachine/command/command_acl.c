@@ -5,7 +5,7 @@
  */
 #include "registry/check.h"
 #include "statemachine/command_kind.h"
-#include "statemachine/image.h"
+#include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 29 };

@@ -3,7 +3,7 @@
 #include "registry/check.h"
 #include "registry/sidecar.h"
 #include "statemachine/catalog.h"
-#include "statemachine/judge.h"
+#include "statemachine/command/judge.h"
 
 static bool service_judge(const struct sm_judge *judge, struct rk_bytes asked,
                           const struct registry_record *service, enum acl_level level)

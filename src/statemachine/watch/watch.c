@@ -1,4 +1,4 @@
-#include "statemachine/watch.h"
+#include "statemachine/watch/watch.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "omap/omap.h"
-#include "statemachine/watch_tree.h"
+#include "statemachine/watch/watch_tree.h"
 
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
  * the cheaper way. */

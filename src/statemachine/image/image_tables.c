@@ -1,4 +1,4 @@
-#include "statemachine/image_tables.h"
+#include "statemachine/image/image_tables.h"
 
 #include "base/le.h"
 #include "statemachine/catalog.h"

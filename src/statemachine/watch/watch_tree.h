@@ -10,8 +10,8 @@
  *
  * Thread: the owner's. Memory: leaves are embedded in what has a string.
  */
-#ifndef RK_STATEMACHINE_WATCH_TREE_H
-#define RK_STATEMACHINE_WATCH_TREE_H
+#ifndef RK_STATEMACHINE_WATCH_WATCH_TREE_H
+#define RK_STATEMACHINE_WATCH_WATCH_TREE_H
 
 #include <stdbool.h>
 #include <stdint.h>

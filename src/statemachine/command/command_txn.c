@@ -3,9 +3,9 @@
  *    4 u32 count
  *    8 the operations: kv_op.c
  */
+#include "statemachine/command/txn_internal.h"
+#include "statemachine/command/txn_registry.h"
 #include "statemachine/command_kind.h"
-#include "statemachine/txn_internal.h"
-#include "statemachine/txn_registry.h"
 
 enum { FIXED_SIZE = 8 };
 
