@@ -58,7 +58,7 @@ struct api_options { /* limits and settings that answers depend on; see etc/raft
 
 struct api_access; /* api/access.h */
 struct api_route;  /* api/router.h */
-struct api_events; /* api/api_watch.h */
+struct api_events; /* api/kv/api_watch.h */
 
 enum { API_KEY_ROOM_SIZE = 128, API_QUERY_ROOM_SIZE = 64 };
 

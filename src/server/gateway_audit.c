@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
-#include "api/host.h"
+#include "api/catalog/host.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/frame.h"

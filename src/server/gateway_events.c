@@ -6,8 +6,8 @@
  * costs nothing but the slice under way, until it falls behind the history and is cut off.
  *
  * A reader of a service has a list of its instances instead of a place; all these lists share one budget. */
-#include "api/api_watch.h"
 #include "api/error.h"
+#include "api/kv/api_watch.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "server/gateway_internal.h"

@@ -1,6 +1,6 @@
 /* gateway_restore.c -- PUT /v1/snapshot: the body goes into a file without a name, beside the data, until
  * it is there whole; then the node works on it. */
-#include "api/api_snapshot.h"
+#include "api/cluster/api_snapshot.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "server/gateway_internal.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/catalog_checks.h"
+#include "api/catalog/catalog_checks.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/api_watch.h"
+#include "api/kv/api_watch.h"
 #include "unit/acl_model.h"
 
 enum { STREAMS = 4, WAIT_MS_MAX = 15000 };

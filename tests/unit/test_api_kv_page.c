@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/api_kv.h"
+#include "api/kv/api_kv.h"
 #include "base/heap.h"
 #include "base/prng.h"
 #include "support/run.h"

@@ -1,5 +1,5 @@
 /* The event stream as its reader sees it: nothing missing, nothing twice (pitfalls 134 to 136). */
-#include "api/api_watch.h"
+#include "api/kv/api_watch.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/api_watch.h"
+#include "api/kv/api_watch.h"
 #include "base/prng.h"
 #include "support/run.h"
 #include "unit/api_harness.h"

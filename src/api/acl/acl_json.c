@@ -1,0 +1,136 @@
+#include "api/acl/acl_json.h"
+
+#include "api/answer.h"
+#include "api/body.h"
+#include "api/extra.h"
+
+enum { BODY_SIZE_MAX = 256 * 1024 };
+
+void acl_form_init(struct acl_form *form, struct api_call *call, enum acl_table table,
+                   struct http_response *response)
+{
+    *form = (struct acl_form){
+        .call = call, .response = response, .item = {.table = table}, .secret = ACL_HIDDEN};
+    for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
+        rk_buf_init(&form->fields[i], BODY_SIZE_MAX);
+    }
+}
+
+void acl_form_done(struct acl_form *form)
+{
+    for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
+        rk_buf_done(&form->fields[i]);
+    }
+}
+
+void acl_form_write(struct acl_form *form, struct rk_buf *record)
+{
+    for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
+        form->item.fields[i] = rk_buf_bytes(&form->fields[i]);
+    }
+    acl_record_write(&form->item, record);
+}
+
+bool acl_form_fault(struct acl_form *form, const char *text)
+{
+    answer_text_begin(form->response, 500);
+    rk_buf_append_text(&form->response->body, text);
+    return false;
+}
+
+bool acl_form_body(struct acl_form *form)
+{
+    const uint32_t size = form->call->request->body.size;
+
+    if (size > BODY_SIZE_MAX) {
+        answer_text(form->response, 413, "Request body too large: at most 262144 bytes");
+        return false;
+    }
+    return size == 0 || (body_read(form->call, form->response, &form->body) &&
+                         (form->body.kind == RK_JSON_OBJECT || form->body.kind == RK_JSON_NULL ||
+                          record_fault(form->response, "the body", "must be an object")));
+}
+
+bool acl_form_text(struct acl_form *form, const char *member, enum acl_field field,
+                   uint32_t size_max)
+{
+    const struct rk_json_value value = record_pick(&form->body, member, NULL);
+
+    if (!record_text_take(&value, member, &form->fields[field], form->response)) {
+        return false;
+    }
+    if (form->fields[field].size > size_max) {
+        (void)record_fault(form->response, member, "has more bytes than ");
+        rk_buf_append_u64(&form->response->body, size_max);
+        return false;
+    }
+    return true;
+}
+
+bool acl_value_is_empty(const struct rk_json_value *value)
+{
+    struct rk_json_walk walk;
+    struct rk_json_value first;
+
+    if (value->kind == RK_JSON_ARRAY) {
+        rk_json_walk_begin(&walk, value);
+        return !rk_json_walk_element(&walk, &first);
+    }
+    return value->kind == RK_JSON_NULL || (value->kind == RK_JSON_TEXT && value->text.size == 2);
+}
+
+bool acl_id_parse(struct rk_bytes text, struct session_id *ret)
+{
+    char whole[SESSION_ID_TEXT_SIZE] = "";
+
+    if (text.size == sizeof(whole) - 1) {
+        rk_bytes_copy(whole, text);
+    }
+    return session_id_parse(whole, ret) == RK_OK;
+}
+
+struct session_id acl_id_draw(void)
+{
+    char text[SESSION_ID_TEXT_SIZE];
+    struct session_id id;
+
+    (void)acl_id_parse(extra_id_draw(text), &id);
+    return id;
+}
+
+bool acl_form_uuid(struct acl_form *form, const char *member, struct session_id *id)
+{
+    const struct rk_json_value value = record_pick(&form->body, member, NULL);
+
+    return acl_value_is_empty(&value) ||
+           (value.kind == RK_JSON_TEXT &&
+            acl_id_parse(
+                (struct rk_bytes){.data = value.text.data + 1, .size = value.text.size - 2}, id)) ||
+           record_fault(form->response, member, "is not a valid UUID in lower case");
+}
+
+bool acl_form_common(struct acl_form *form, const char *id_member)
+{
+    const bool is_new = form->item.create_index == 0;
+    struct session_id id = is_new ? acl_id_draw() : form->item.id;
+
+    if (!acl_form_uuid(form, id_member, &id)) {
+        return false;
+    }
+    if (is_new && memcmp(id.bytes, acl_anonymous_id.bytes, SESSION_ID_SIZE - 1) == 0) {
+        return record_fault(form->response, id_member, "is reserved");
+    }
+    if (!is_new && !session_id_equal(&id, &form->item.id)) {
+        return record_fault(form->response, id_member, "in URL and payload do not match");
+    }
+    form->item.id = id;
+    return acl_form_text(form, "Description", ACL_DESCRIPTION, ACL_DESCRIPTION_SIZE_MAX);
+}
+
+void acl_id_render(struct rk_json *json, const char *member, const struct session_id *id)
+{
+    char text[SESSION_ID_TEXT_SIZE];
+
+    session_id_format(id, text);
+    rk_json_member_text(json, member, text);
+}

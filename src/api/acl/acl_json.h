@@ -1,0 +1,59 @@
+/* acl_json.h -- tokens and policies as clients write and read them.
+ *
+ * Thread: the HTTP loop that has the request, whose call has an access.
+ */
+#ifndef RK_API_ACL_ACL_JSON_H
+#define RK_API_ACL_ACL_JSON_H
+
+#include "api/access.h"
+#include "base/json_read.h"
+
+/* What stands for a secret in every answer but the first. */
+#define ACL_HIDDEN "<hidden>"
+
+#define ACL_MANAGEMENT_NAME "global-management"
+
+/* A token or policy that is being made of a request. */
+struct acl_form {
+    struct api_call *call;
+    struct http_response *response;
+    struct rk_json_value body;
+    struct acl_item item; /* as it is stored; create_index 0: it is new */
+    struct rk_buf fields[ACL_FIELDS_COUNT];
+    char secret[SESSION_ID_TEXT_SIZE]; /* of a new token; else ACL_HIDDEN */
+};
+
+void acl_form_init(struct acl_form *form, struct api_call *call, enum acl_table table,
+                   struct http_response *response);
+void acl_form_done(struct acl_form *form);
+/* Makes form->item of the fields, and appends its record. */
+void acl_form_write(struct acl_form *form, struct rk_buf *record);
+
+/* False, for all that fill a form: its response says what is wrong. */
+bool acl_form_body(struct acl_form *form);
+bool acl_form_token(struct acl_form *form);
+bool acl_form_first_token(struct acl_form *form);
+bool acl_form_policy(struct acl_form *form);
+void acl_form_management(struct acl_form *form);
+
+/* What these share. A fault is a 500, as Consul's. */
+bool acl_form_fault(struct acl_form *form, const char *text);
+bool acl_form_text(struct acl_form *form, const char *member, enum acl_field field,
+                   uint32_t size_max);
+/* A member that is a UUID; *id stays as it is where the member is absent or empty. */
+bool acl_form_uuid(struct acl_form *form, const char *member, struct session_id *id);
+/* The description, and the ID: that of a new item is given or drawn, another's cannot change. */
+bool acl_form_common(struct acl_form *form, const char *id_member);
+/* Absent, null, "" or []. */
+bool acl_value_is_empty(const struct rk_json_value *value);
+bool acl_id_parse(struct rk_bytes text, struct session_id *ret);
+struct session_id acl_id_draw(void);
+
+/* Members of an open object: all but the indexes. */
+void acl_token_render(struct rk_json *json, const struct api_guard *guard,
+                      const struct omap_node *rows, const struct acl_item *token,
+                      const char *secret);
+void acl_policy_render(struct rk_json *json, const struct acl_item *policy, bool with_rules);
+void acl_id_render(struct rk_json *json, const char *member, const struct session_id *id);
+
+#endif

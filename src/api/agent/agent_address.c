@@ -1,0 +1,111 @@
+#include "api/agent/agent_address.h"
+
+#include <string.h>
+
+#include "api/answer.h"
+#include "base/assert.h"
+#include "base/le.h"
+#include "base/network.h"
+
+enum { PORT_SIZE = 2 };
+
+/* In the order of their bytes, as they stand in the record. */
+static const struct tag {
+    const char *name;
+    bool is_v4;
+} tags[] = {{"lan_ipv4", true}, {"lan_ipv6", false}, {"wan_ipv4", true}, {"wan_ipv6", false}};
+enum { TAGS_COUNT = sizeof(tags) / sizeof(tags[0]) };
+
+static struct rk_bytes text_bytes(const char *text)
+{
+    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
+}
+
+static bool is_ip(struct rk_bytes text, bool is_v4)
+{
+    uint8_t address[RK_IP_SIZE];
+
+    return (text.size == 0 || memchr(text.data, ':', text.size) == NULL) == is_v4 &&
+           rk_ip_parse((const char *)text.data, text.size, address);
+}
+
+static bool given_check(struct rk_bytes map, struct http_response *response)
+{
+    for (int i = 0; i < TAGS_COUNT; i++) {
+        struct rk_bytes value;
+        if (!registry_map_get(map, text_bytes(tags[i].name), &value)) {
+            continue;
+        }
+        value.data += PORT_SIZE;
+        value.size -= PORT_SIZE;
+        if (!is_ip(value, tags[i].is_v4)) {
+            answer_text_begin(response, 500);
+            rk_buf_append_text(&response->body, "Service tagged address \"");
+            rk_buf_append_text(&response->body, tags[i].name);
+            rk_buf_append_text(&response->body, "\" must be a valid ");
+            rk_buf_append_text(&response->body, tags[i].is_v4 ? "ipv4 address" : "ipv6 address");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Those of `map` and, in their places, the tags that are missing. */
+static void map_join(struct rk_bytes map, const struct registry_record *service, bool is_v4,
+                     struct rk_buf *ret)
+{
+    const struct rk_bytes address = registry_text(service, REGISTRY_SERVICE_ADDRESS);
+    struct rk_bytes rest = map;
+    struct rk_bytes key = {.data = NULL, .size = 0};
+    struct rk_bytes value;
+    struct rk_buf own;
+
+    rk_buf_init(&own, PORT_SIZE + REGISTRY_NAME_SIZE_MAX);
+    rk_le_put_u16(rk_buf_extend(&own, PORT_SIZE),
+                  (uint16_t)registry_number(service, REGISTRY_SERVICE_PORT));
+    rk_buf_append(&own, address.data, address.size);
+    bool has_key = registry_list_next(&rest, &key) && registry_list_next(&rest, &value);
+    for (int i = 0; i <= TAGS_COUNT; i++) {
+        const struct rk_bytes tag = i < TAGS_COUNT ? text_bytes(tags[i].name) : key;
+        while (has_key && (i == TAGS_COUNT || omap_bytes_compare(key, tag) < 0)) {
+            registry_list_put(ret, key);
+            registry_list_put(ret, value);
+            has_key = registry_list_next(&rest, &key) && registry_list_next(&rest, &value);
+        }
+        if (i < TAGS_COUNT && tags[i].is_v4 == is_v4 &&
+            !(has_key && omap_bytes_compare(key, tag) == 0)) {
+            registry_list_put(ret, tag);
+            registry_list_put(ret, rk_buf_bytes(&own));
+        }
+    }
+    rk_buf_done(&own);
+}
+
+bool agent_addresses_take(struct registration *registration)
+{
+    struct registry_record service;
+    struct rk_buf record;
+    struct rk_buf map;
+    const bool is_legal = registry_record_read(
+        REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record), &service);
+
+    RK_ASSERT(is_legal); /* it was taken */
+    const struct rk_bytes given = registry_text(&service, REGISTRY_SERVICE_TAGGED_ADDRESSES);
+    const struct rk_bytes address = registry_text(&service, REGISTRY_SERVICE_ADDRESS);
+    if (!given_check(given, registration->response)) {
+        return false;
+    }
+    if (address.size == 0 || (!is_ip(address, true) && !is_ip(address, false))) {
+        return true;
+    }
+    rk_buf_init(&map, REGISTRY_RECORD_SIZE_MAX);
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    map_join(given, &service, is_ip(address, true), &map);
+    service.fields[REGISTRY_SERVICE_TAGGED_ADDRESSES] = rk_buf_bytes(&map);
+    registry_record_write(&service, &record);
+    rk_buf_done(&map);
+    rk_buf_done(&registration->service_record);
+    registration->service_record = record;
+    return registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&record), &service) ||
+           record_fault(registration->response, "TaggedAddresses", "is too long");
+}

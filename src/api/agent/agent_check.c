@@ -1,0 +1,124 @@
+#include "api/agent/agent_check.h"
+
+#include <string.h>
+
+#include "api/answer.h"
+#include "base/assert.h"
+#include "registry/check.h"
+
+static bool has(const struct registry_record *check, uint8_t tag)
+{
+    return registry_text(check, tag).data != NULL;
+}
+
+static bool invalid(struct http_response *response, const char *why)
+{
+    answer_text_begin(response, 400);
+    rk_buf_append_text(&response->body, "Invalid check: ");
+    rk_buf_append_text(&response->body, why);
+    return false;
+}
+
+static bool script_admit(const struct registration *registration, struct registry_record *check)
+{
+    if (!registration->options->keeps_script_checks) {
+        answer_text(registration->response, 500,
+                    "Scripts are disabled on this agent from remote calls; to enable, configure "
+                    "'enable_script_checks' to true");
+        return false;
+    }
+    check->fields[REGISTRY_CHECK_STATUS] = (struct rk_bytes){.data = NULL};
+    check->fields[REGISTRY_CHECK_OUTPUT] = REGISTRY_BYTES("Script and Docker checks are never run");
+    return true;
+}
+
+static bool is_spoken_here(const struct registry_record *check, struct http_response *response)
+{
+    if (has(check, REGISTRY_CHECK_UDP) || has(check, REGISTRY_CHECK_H2PING) ||
+        has(check, REGISTRY_CHECK_OS_SERVICE)) {
+        return invalid(response, "there are TTL, HTTP, TCP, GRPC and alias checks only");
+    }
+    return true;
+}
+
+static bool times_are_good(const struct registry_record *check, struct http_response *response)
+{
+    const bool has_interval = has(check, REGISTRY_CHECK_INTERVAL);
+    const bool has_ttl = has(check, REGISTRY_CHECK_TTL);
+    const bool is_alias =
+        has(check, REGISTRY_CHECK_ALIAS_NODE) || has(check, REGISTRY_CHECK_ALIAS_SERVICE);
+    const bool is_run = registry_check_connects(check) || registry_check_is_script(check) ||
+                        has(check, REGISTRY_CHECK_UDP) || has(check, REGISTRY_CHECK_H2PING) ||
+                        has(check, REGISTRY_CHECK_OS_SERVICE);
+
+    if (has_interval && has_ttl) {
+        return invalid(response, "Interval and TTL cannot both be specified");
+    }
+    if (is_run && !has_interval) {
+        return invalid(response, "Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or "
+                                 "OSService checks");
+    }
+    if (is_run && is_alias) {
+        return invalid(response, "Interval cannot be set for Alias checks");
+    }
+    if (is_alias && has_ttl) {
+        return invalid(response, "TTL must be not be set for Alias checks");
+    }
+    return is_run || is_alias || has_ttl || invalid(response, "TTL must be > 0 for TTL checks");
+}
+
+bool agent_check_admit(const struct registration *registration, struct registry_record *check)
+{
+    struct http_response *response = registration->response;
+
+    if (!times_are_good(check, response)) {
+        return false;
+    }
+    if (registry_number(check, REGISTRY_CHECK_FAILURES_BEFORE_WARNING) >
+        registry_number(check, REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL)) {
+        return invalid(response,
+                       "FailuresBeforeWarning can't be higher than FailuresBeforeCritical");
+    }
+    return registry_check_is_script(check) ? script_admit(registration, check)
+                                           : is_spoken_here(check, response);
+}
+
+/* --- the host --- */
+
+void agent_host_take(struct registration *registration, const struct host *host)
+{
+    const struct rk_bytes address = {.data = (const uint8_t *)host->address,
+                                     .size = (uint32_t)strlen(host->address)};
+    struct registry_writer writer = {.kind = REGISTRY_NODE, .buf = &registration->node_record};
+
+    rk_buf_append_text(&registration->node, host->name);
+    const bool fits = registry_put_text(&writer, REGISTRY_NODE_ADDRESS, address) &&
+                      registry_put_number(&writer, REGISTRY_NODE_IS_HOST, 1);
+    RK_ASSERT(fits);
+}
+
+static void unknown(const struct api_call *call, const char *what, struct http_response *response)
+{
+    const struct rk_bytes id = request_key(call);
+
+    answer_text_begin(response, 404);
+    rk_buf_append_text(&response->body, "Unknown ");
+    rk_buf_append_text(&response->body, what);
+    rk_buf_append_text(&response->body, " ID \"");
+    rk_buf_append(&response->body, id.data, id.size);
+    rk_buf_append_text(&response->body, "\". Ensure that the ");
+    rk_buf_append_text(&response->body, what);
+    rk_buf_append_text(&response->body, " ID is passed, not the ");
+    rk_buf_append_text(&response->body, what);
+    rk_buf_append_text(&response->body, " name.");
+}
+
+void agent_service_unknown(const struct api_call *call, struct http_response *response)
+{
+    unknown(call, "service", response);
+}
+
+void agent_check_unknown(const struct api_call *call, struct http_response *response)
+{
+    unknown(call, "check", response);
+}

@@ -1,0 +1,31 @@
+/* agent_check.h -- checks as an agent takes them: with the definition beside their names.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_AGENT_AGENT_CHECK_H
+#define RK_API_AGENT_AGENT_CHECK_H
+
+#include "api/catalog/host.h"
+#include "api/catalog/registration.h"
+
+/* Whether a check says one thing to look at, and how often; a script that is kept is made critical. False: the
+ * response says what is wrong. */
+bool agent_check_admit(const struct registration *registration, struct registry_record *check);
+
+/* The checks in a service's registration; without any, that of check-by-default. */
+bool agent_service_checks_take(struct registration *registration, const struct rk_json_value *body);
+
+/* The registration is that of the host. */
+void agent_host_take(struct registration *registration, const struct host *host);
+
+/* What is answered to a registration; to one that is about a service there, which may be unknown. */
+void agent_registered_finish(struct api_call *call, const struct sm_result *result,
+                             struct http_response *response);
+void agent_service_finish(struct api_call *call, const struct sm_result *result,
+                          struct http_response *response);
+
+/* 404 `Unknown service ID "x". ...`, `Unknown check ID "x". ...` */
+void agent_service_unknown(const struct api_call *call, struct http_response *response);
+void agent_check_unknown(const struct api_call *call, struct http_response *response);
+
+#endif

@@ -1,0 +1,324 @@
+/* The agent's calls about checks. */
+#include <string.h>
+
+#include "api/agent/agent_check.h"
+#include "api/answer.h"
+#include "api/body.h"
+#include "api/catalog/catalog_list.h"
+#include "api/catalog/filter_shapes.h"
+#include "api/propose.h"
+#include "api/request.h"
+#include "api/router.h"
+#include "base/assert.h"
+#include "registry/check.h"
+
+enum { BODY_SIZE_MAX = 64 * 1024, NAME_SIZE_MAX = 1024 };
+
+static bool body_take(const struct api_call *call, struct http_response *response,
+                      struct rk_json_value *ret)
+{
+    if (call->request->body.size > BODY_SIZE_MAX) {
+        answer_text(response, 413, "Request body too large");
+        return false;
+    }
+    return body_read(call, response, ret) &&
+           (ret->kind == RK_JSON_OBJECT || record_fault(response, "the body", "must be an object"));
+}
+
+/* Of the word for a status; 0: it is none. */
+static uint32_t status_of(struct rk_bytes word)
+{
+    for (uint32_t status = REGISTRY_PASSING; status <= REGISTRY_CRITICAL; status++) {
+        const char *text = catalog_status_text(status);
+        if (word.size == strlen(text) && memcmp(word.data, text, word.size) == 0) {
+            return status;
+        }
+    }
+    return 0;
+}
+
+/* --- register --- */
+
+static bool head_check(const struct rk_json_value *body, struct http_response *response)
+{
+    const struct rk_json_value name = record_pick(body, "Name", NULL);
+    const struct rk_json_value status = record_pick(body, "Status", NULL);
+    struct rk_buf word;
+
+    if (name.kind == RK_JSON_NULL || name.text.size <= sizeof("\"\"") - 1) {
+        answer_text(response, 400, "Missing check name");
+        return false;
+    }
+    rk_buf_init(&word, NAME_SIZE_MAX);
+    bool is_good = record_text_take(&status, "Status", &word, response);
+    if (is_good && word.size > 0 && status_of(rk_buf_bytes(&word)) == 0) {
+        answer_text(response, 400, "Bad check status");
+        is_good = false;
+    }
+    rk_buf_done(&word);
+    return is_good;
+}
+
+static enum api_action check_register_begin(struct api_call *call, const struct node_view *node,
+                                            struct http_response *response)
+{
+    const struct registry_registration options = {.has_node = true, .keeps_status = true};
+    struct registration registration;
+    struct rk_json_value body;
+    struct host host;
+    enum api_action action = API_RESPOND;
+
+    if (!host_find(call, node, response, &host) || !body_take(call, response, &body) ||
+        !head_check(&body, response)) {
+        return API_RESPOND;
+    }
+    const struct registration_check with = {.definition = &body, .admit = agent_check_admit};
+    registration_init(&registration, response);
+    registration_set_caller(&registration, call, node);
+    agent_host_take(&registration, &host);
+    if (registration_take_check(&registration, &body, &with)) {
+        action = registration_propose(call, &registration, &options);
+    }
+    registration_done(&registration);
+    return action;
+}
+
+static void check_register_finish(struct api_call *call, const struct sm_result *result,
+                                  struct http_response *response)
+{
+    (void)call;
+    if (result->accepted) {
+        http_response_header_u64(response, "X-Consul-Index", result->index);
+        return;
+    }
+    if (result->reason != SM_SERVICE_UNKNOWN) {
+        registration_refused(result, response);
+        return;
+    }
+    answer_text_begin(response, 404);
+    rk_buf_append_text(&response->body, "ServiceID \"");
+    rk_buf_append(&response->body, result->body.data,
+                  strnlen((const char *)result->body.data, result->body.size));
+    rk_buf_append_text(&response->body, "\" does not exist");
+}
+
+/* --- what is said of one that is there --- */
+
+static bool id_check(const struct api_call *call, struct http_response *response)
+{
+    /* A host's serfHealth is the cluster's, not the agent's. */
+    if (registry_id_is_legal(REGISTRY_CHECK, request_key(call)) &&
+        catalog_bytes_compare(request_key(call), REGISTRY_BYTES(REGISTRY_HOST_CHECK)) != 0) {
+        return true;
+    }
+    agent_check_unknown(call, response);
+    return false;
+}
+
+static enum api_action check_deregister_begin(struct api_call *call, const struct node_view *node,
+                                              struct http_response *response)
+{
+    struct host host;
+
+    if (!host_find(call, node, response, &host) || !id_check(call, response)) {
+        return API_RESPOND;
+    }
+    const struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
+                                       .deregister = {.kind = REGISTRY_CHECK,
+                                                      .must_exist = true,
+                                                      .node = host_name(&host),
+                                                      .id = request_key(call)}};
+    return propose(call, &command, sizeof(host.name) + request_key(call).size);
+}
+
+static enum api_action set_begin(struct api_call *call, const struct node_view *node,
+                                 struct http_response *response, enum registry_status status,
+                                 struct rk_bytes output)
+{
+    struct host host;
+
+    if (!host_find(call, node, response, &host) || !id_check(call, response)) {
+        return API_RESPOND;
+    }
+    if (output.size > REGISTRY_TEXT_SIZE_MAX) {
+        output.size = REGISTRY_TEXT_SIZE_MAX;
+    }
+    call->token = NULL; /* a heartbeat that is sent again is one more sign of life */
+    const struct sm_command command = {
+        .type = SM_COMMAND_CHECK_SET,
+        .check = {
+            .status = status, .node = host_name(&host), .id = request_key(call), .output = output}};
+    return propose(call, &command, sizeof(host.name) + request_key(call).size + output.size);
+}
+
+static enum api_action note_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response, enum registry_status status)
+{
+    const char *note = call->parameters.note != NULL ? call->parameters.note : "";
+
+    return set_begin(
+        call, node, response, status,
+        (struct rk_bytes){.data = (const uint8_t *)note, .size = (uint32_t)strlen(note)});
+}
+
+static enum api_action pass_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
+{
+    return note_begin(call, node, response, REGISTRY_PASSING);
+}
+
+static enum api_action warn_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
+{
+    return note_begin(call, node, response, REGISTRY_WARNING);
+}
+
+static enum api_action fail_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
+{
+    return note_begin(call, node, response, REGISTRY_CRITICAL);
+}
+
+static enum api_action update_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    struct rk_json_value body;
+    struct rk_buf word;
+    struct rk_buf output;
+    enum api_action action = API_RESPOND;
+
+    if (!body_take(call, response, &body)) {
+        return API_RESPOND;
+    }
+    const struct rk_json_value status = record_pick(&body, "Status", NULL);
+    const struct rk_json_value text = record_pick(&body, "Output", NULL);
+    rk_buf_init(&word, NAME_SIZE_MAX);
+    rk_buf_init(&output, BODY_SIZE_MAX);
+    if (record_text_take(&status, "Status", &word, response) &&
+        record_text_take(&text, "Output", &output, response)) {
+        const uint32_t known = status_of(rk_buf_bytes(&word));
+        if (known != 0) {
+            action =
+                set_begin(call, node, response, (enum registry_status)known, rk_buf_bytes(&output));
+        } else {
+            answer_text_begin(response, 400);
+            rk_buf_append_text(&response->body, "Invalid check status: '");
+            rk_buf_append(&response->body, word.data, word.size);
+            rk_buf_append_text(&response->body, "'");
+        }
+    }
+    rk_buf_done(&word);
+    rk_buf_done(&output);
+    return action;
+}
+
+static void known_finish(struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    const struct rk_bytes id = request_key(call);
+
+    if (result->accepted) {
+        http_response_header_u64(response, "X-Consul-Index", result->index);
+    } else if (result->reason == SM_CHECK_UNKNOWN) {
+        agent_check_unknown(call, response);
+    } else {
+        RK_ASSERT(result->reason == SM_CHECK_HAS_NO_TTL);
+        answer_text_begin(response, 500);
+        rk_buf_append_text(&response->body, "CheckID \"");
+        rk_buf_append(&response->body, id.data, id.size);
+        rk_buf_append_text(&response->body, "\" does not have associated TTL");
+    }
+}
+
+static void set_finish(struct api_call *call, const struct sm_result *result,
+                       struct http_response *response)
+{
+    known_finish(call, result, response);
+    if (result->accepted) {
+        host_source_header(call, response);
+    }
+}
+
+/* --- what the host registered --- */
+
+/* Indexes are the catalog's: an agent shows none. */
+static void check_render(const struct catalog_list *list, struct rk_json *json,
+                         struct registry_item *check)
+{
+    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    struct registry_item service;
+
+    check->create_index = 0;
+    check->modify_index = 0;
+    const bool has_service =
+        registry_get(&list->root.registry, REGISTRY_SERVICE, check->node, id, &service);
+    catalog_check_render(json, check, has_service ? &service : NULL);
+}
+
+static bool checks_step(struct answer_list *base)
+{
+    struct catalog_list *list = (struct catalog_list *)base;
+    struct registry_item check;
+
+    if (!registry_walk_next(&list->walk, &check)) {
+        rk_json_object_end(&base->json);
+        return false;
+    }
+    if (registry_check_is_of_host(&check)) {
+        return true; /* the cluster's, not the agent's */
+    }
+    if (!access_shows_check(list->wants.access, &list->root, &check)) {
+        return true;
+    }
+    catalog_item_begin(list);
+    rk_json_name_bytes(&base->json, check.id);
+    check_render(list, &base->json, &check);
+    catalog_item_end(list);
+    return true;
+}
+
+static void checks_finish(struct api_call *call, const struct sm_root *root,
+                          const struct node_view *node, struct http_response *response,
+                          bool *ret_streams)
+{
+    struct catalog_list *list = catalog_list_new(call, root, response, checks_step);
+    struct host host;
+
+    host_of(call, node, &host);
+    answer_standing_headers(response, node);
+    registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, host_name(&host));
+    rk_json_object_begin(&list->list.json);
+    answer_list_finish(&list->list, response, ret_streams);
+}
+
+#define PARAMETERS_WRITE \
+    (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(host))
+#define CHECK_ROUTE(path_, takes_get_, parameters_, begin_, finish_)                        \
+    {                                                                                       \
+        .method = HTTP_PUT, .takes_get = (takes_get_), .path = (path_),                     \
+        .needs = NEEDS_TO_WRITE(SERVICE), .rest = "check", .rest_is_name = true,            \
+        .rest_missing = "Missing check ID", .parameters = PARAMETERS_WRITE | (parameters_), \
+        .begin = (begin_), .finish_write = (finish_)                                        \
+    }
+
+const struct api_route agent_check_routes[] = {
+    {.method = HTTP_PUT,
+     .path = "/v1/agent/check/register",
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .parameters = PARAMETERS_WRITE,
+     .begin = check_register_begin,
+     .finish_write = check_register_finish},
+    CHECK_ROUTE("/v1/agent/check/deregister/", true, 0, check_deregister_begin, known_finish),
+    CHECK_ROUTE("/v1/agent/check/pass/", true, PARAMETER(note), pass_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/warn/", true, PARAMETER(note), warn_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/fail/", true, PARAMETER(note), fail_begin, set_finish),
+    CHECK_ROUTE("/v1/agent/check/update/", false, 0, update_begin, set_finish),
+    {.method = HTTP_GET,
+     .path = "/v1/agent/checks",
+     .needs = NEEDS_FOR_EACH_AND(SERVICE, NODE),
+     .parameters = PARAMETERS_FRESHNESS | PARAMETERS_WRITE | PARAMETER(filter),
+     .filter = FILTER_SHAPE_CHECK,
+     .begin = host_read_begin,
+     .finish_read = checks_finish},
+    {.path = NULL},
+};

@@ -1,0 +1,232 @@
+/* The agent's calls about maintenance: while it lasts, an instance, a host or each instance of a service has a critical check. */
+#include <string.h>
+
+#include "api/agent/agent_check.h"
+#include "api/answer.h"
+#include "api/propose.h"
+#include "api/request.h"
+#include "api/router.h"
+#include "registry/check.h"
+
+#define DEFAULT_REASON(of)                     \
+    "Maintenance mode is enabled for this " of \
+    ", but no reason was provided. This is a default message."
+#define OF_SERVICE .name = "Service Maintenance Mode", .default_reason = DEFAULT_REASON("service")
+
+static struct rk_bytes text_bytes(const char *text)
+{
+    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
+}
+
+/* As Go reads a truth value. False: the response says what is wrong. */
+static bool enable_take(const struct api_call *call, struct http_response *response, bool *ret)
+{
+    static const char *const words[] = {"1", "t", "T", "true",  "TRUE",  "True",
+                                        "0", "f", "F", "false", "FALSE", "False"};
+    enum { WORDS_COUNT = sizeof(words) / sizeof(words[0]) };
+    const char *given = call->parameters.enable;
+    uint32_t at = 0;
+
+    if (given == NULL || *given == '\0') {
+        answer_text(response, 400, "Missing value for enable");
+        return false;
+    }
+    while (at < WORDS_COUNT && strcmp(given, words[at]) != 0) {
+        at++;
+    }
+    if (at == WORDS_COUNT) {
+        answer_text_begin(response, 400);
+        rk_buf_append_text(&response->body, "Invalid value for enable: ");
+        answer_append_quoted(&response->body, given);
+        return false;
+    }
+    *ret = at < WORDS_COUNT / 2;
+    return true;
+}
+
+struct maintenance {
+    struct rk_bytes service; /* empty: of the host */
+    struct rk_buf check_id;
+    const char *name;
+    const char *default_reason;
+};
+
+static enum api_action maintenance_end(struct api_call *call, const struct host *host,
+                                       const struct maintenance *maintenance)
+{
+    const struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
+                                       .deregister = {.kind = REGISTRY_CHECK,
+                                                      .node = host_name(host),
+                                                      .id = rk_buf_bytes(&maintenance->check_id),
+                                                      .service = maintenance->service}};
+
+    return propose(call, &command,
+                   sizeof(host->name) + maintenance->check_id.size + maintenance->service.size);
+}
+
+/* False: the response says what is wrong. */
+static bool check_write(const struct api_call *call, const struct maintenance *maintenance,
+                        struct rk_buf *record, struct http_response *response)
+{
+    const char *given = call->parameters.reason;
+    const char *reason = given != NULL && *given != '\0' ? given : maintenance->default_reason;
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = record};
+
+    return (registry_put_text(&writer, REGISTRY_CHECK_NAME, text_bytes(maintenance->name)) &&
+            registry_put_text(&writer, REGISTRY_CHECK_NOTES, text_bytes(reason)) &&
+            registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, maintenance->service) &&
+            registry_put_number(&writer, REGISTRY_CHECK_LASTS,
+                                (uint64_t)call->parameters.for_ns)) ||
+           record_fault(response, "reason", "is too long");
+}
+
+static enum api_action maintenance_start(struct api_call *call, const struct host *host,
+                                         const struct maintenance *maintenance,
+                                         struct http_response *response)
+{
+    const struct registry_registration options = {.has_node = true,
+                                                  .adds_only = call->parameters.for_ns == 0};
+    struct registration registration;
+    struct rk_buf record;
+    enum api_action action = API_RESPOND;
+
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    registration_init(&registration, response);
+    agent_host_take(&registration, host);
+    if (check_write(call, maintenance, &record, response)) {
+        registry_check_put(&registration.checks, rk_buf_bytes(&maintenance->check_id),
+                           rk_buf_bytes(&record));
+        action = registration_propose(call, &registration, &options);
+    }
+    registration_done(&registration);
+    rk_buf_done(&record);
+    return action;
+}
+
+static enum api_action maintenance_begin(struct api_call *call, const struct node_view *node,
+                                         const struct maintenance *maintenance,
+                                         struct http_response *response)
+{
+    struct host host;
+    bool is_on = false;
+
+    if (!host_find(call, node, response, &host) || !enable_take(call, response, &is_on)) {
+        return API_RESPOND;
+    }
+    return is_on ? maintenance_start(call, &host, maintenance, response)
+                 : maintenance_end(call, &host, maintenance);
+}
+
+static enum api_action service_maintenance_begin(struct api_call *call,
+                                                 const struct node_view *node,
+                                                 struct http_response *response)
+{
+    struct maintenance maintenance = {
+        .service = request_key(call),
+        OF_SERVICE,
+    };
+
+    if (!registry_name_is_legal(request_key(call))) {
+        agent_service_unknown(call, response);
+        return API_RESPOND;
+    }
+    rk_buf_init(&maintenance.check_id, REGISTRY_CHECK_ID_SIZE_MAX);
+    rk_buf_append_text(&maintenance.check_id, REGISTRY_SERVICE_MAINTENANCE ":");
+    rk_buf_append(&maintenance.check_id, maintenance.service.data, maintenance.service.size);
+    const enum api_action action = maintenance_begin(call, node, &maintenance, response);
+    rk_buf_done(&maintenance.check_id);
+    return action;
+}
+
+static enum api_action node_maintenance_begin(struct api_call *call, const struct node_view *node,
+                                              struct http_response *response)
+{
+    struct maintenance maintenance = {
+        .name = "Node Maintenance Mode",
+        .default_reason = DEFAULT_REASON("node"),
+    };
+
+    rk_buf_init(&maintenance.check_id, REGISTRY_CHECK_ID_SIZE_MAX);
+    rk_buf_append_text(&maintenance.check_id, REGISTRY_NODE_MAINTENANCE);
+    const enum api_action action = maintenance_begin(call, node, &maintenance, response);
+    rk_buf_done(&maintenance.check_id);
+    return action;
+}
+
+/* --- of a whole service --- */
+
+static enum api_action name_unknown(const struct api_call *call, struct http_response *response)
+{
+    answer_text_begin(response, 404);
+    rk_buf_append_text(&response->body, "No instance of service \"");
+    rk_buf_append(&response->body, request_key(call).data, request_key(call).size);
+    rk_buf_append_text(&response->body, "\" is registered");
+    return API_RESPOND;
+}
+
+static enum api_action catalog_maintenance_begin(struct api_call *call,
+                                                 const struct node_view *node,
+                                                 struct http_response *response)
+{
+    const struct maintenance maintenance = {OF_SERVICE};
+    struct sm_command command = {.type = SM_COMMAND_MAINTENANCE};
+    enum api_action action = API_RESPOND;
+    struct rk_buf record;
+    bool is_on = false;
+
+    (void)node;
+    if (!registry_name_is_legal(request_key(call))) {
+        return name_unknown(call, response);
+    }
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    if (enable_take(call, response, &is_on) &&
+        (!is_on || check_write(call, &maintenance, &record, response))) {
+        command.maintenance.service = request_key(call);
+        command.maintenance.record = rk_buf_bytes(&record);
+        action = propose(call, &command, request_key(call).size + record.size);
+    }
+    rk_buf_done(&record);
+    return action;
+}
+
+static void catalog_maintenance_finish(struct api_call *call, const struct sm_result *result,
+                                       struct http_response *response)
+{
+    if (result->reason == SM_SERVICE_UNKNOWN) {
+        (void)name_unknown(call, response);
+    } else {
+        agent_registered_finish(call, result, response);
+    }
+}
+
+#define PARAMETERS_MAINTENANCE                                                         \
+    (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(for_ns) | \
+     PARAMETER(enable) | PARAMETER(reason))
+
+const struct api_route agent_maintenance_routes[] = {
+    {.method = HTTP_PUT,
+     .path = "/v1/agent/service/maintenance/",
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .rest = "service",
+     .rest_is_name = true,
+     .rest_missing = "Missing service ID",
+     .parameters = PARAMETERS_MAINTENANCE | PARAMETER(host),
+     .begin = service_maintenance_begin,
+     .finish_write = agent_service_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/agent/maintenance",
+     .needs = NEEDS_TO_WRITE(NODE),
+     .parameters = PARAMETERS_MAINTENANCE | PARAMETER(host),
+     .begin = node_maintenance_begin,
+     .finish_write = agent_registered_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/catalog/maintenance/",
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .rest = "service",
+     .rest_is_name = true,
+     .rest_missing = "Missing service name",
+     .parameters = PARAMETERS_MAINTENANCE,
+     .begin = catalog_maintenance_begin,
+     .finish_write = catalog_maintenance_finish},
+    {.path = NULL},
+};

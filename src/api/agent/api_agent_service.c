@@ -1,0 +1,279 @@
+/* The agent's calls about services: the cluster is the agent of every host that speaks to it (host.h). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "api/agent/agent_address.h"
+#include "api/agent/agent_check.h"
+#include "api/agent/agent_render.h"
+#include "api/agent/agent_sidecar.h"
+#include "api/answer.h"
+#include "api/body.h"
+#include "api/catalog/catalog_list.h"
+#include "api/catalog/filter_shapes.h"
+#include "api/propose.h"
+#include "api/read_options.h"
+#include "api/request.h"
+#include "api/router.h"
+
+enum { BODY_SIZE_MAX = 512 * 1024, HASH_TEXT_SIZE = 17 };
+
+/* --- register --- */
+
+static bool body_take(const struct api_call *call, struct http_response *response,
+                      struct rk_json_value *ret)
+{
+    if (call->request->body.size > BODY_SIZE_MAX) {
+        answer_text(response, 413, "Request body too large");
+        return false;
+    }
+    return body_read(call, response, ret) &&
+           (ret->kind == RK_JSON_OBJECT || record_fault(response, "the body", "must be an object"));
+}
+
+static bool name_check(const struct rk_json_value *body, struct http_response *response)
+{
+    const struct rk_json_value name = record_pick(body, "Name", NULL);
+
+    if (name.kind != RK_JSON_NULL && name.text.size > sizeof("\"\"") - 1) {
+        return true;
+    }
+    answer_text(response, 400, "Missing service name");
+    return false;
+}
+
+static enum api_action service_register_begin(struct api_call *call, const struct node_view *node,
+                                              struct http_response *response)
+{
+    const struct registry_registration options = {
+        .has_node = true,
+        .keeps_status = true,
+        .replaces_checks = call->parameters.replace_existing_checks,
+    };
+    struct registration registration;
+    struct rk_json_value body;
+    struct host host;
+    enum api_action action = API_RESPOND;
+
+    if (!host_find(call, node, response, &host) || !body_take(call, response, &body) ||
+        !name_check(&body, response)) {
+        return API_RESPOND;
+    }
+    registration_init(&registration, response);
+    registration_set_caller(&registration, call, node);
+    agent_host_take(&registration, &host);
+    if (registration_take_service(&registration, &body, "Name") &&
+        agent_addresses_take(&registration) && agent_service_checks_take(&registration, &body)) {
+        action = agent_sidecar_propose(call, &registration, &body, &options);
+    }
+    registration_done(&registration);
+    return action;
+}
+
+void agent_registered_finish(struct api_call *call, const struct sm_result *result,
+                             struct http_response *response)
+{
+    (void)call;
+    if (result->accepted) {
+        registration_log(result);
+        http_response_header_u64(response, "X-Consul-Index", result->index);
+    } else {
+        registration_refused(result, response);
+    }
+}
+
+/* --- deregister --- */
+
+static bool id_is_legal(const struct api_call *call)
+{
+    return registry_name_is_legal(request_key(call));
+}
+
+static void service_register_finish(struct api_call *call, const struct sm_result *result,
+                                    struct http_response *response)
+{
+    agent_registered_finish(call, result, response);
+    if (result->accepted) {
+        host_source_header(call, response);
+    }
+}
+
+static enum api_action service_deregister_begin(struct api_call *call, const struct node_view *node,
+                                                struct http_response *response)
+{
+    struct host host;
+
+    if (!host_find(call, node, response, &host)) {
+        return API_RESPOND;
+    }
+    if (!id_is_legal(call)) {
+        agent_service_unknown(call, response);
+        return API_RESPOND;
+    }
+    struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
+                                 .deregister = {.kind = REGISTRY_SERVICE,
+                                                .must_exist = true,
+                                                .node = host_name(&host),
+                                                .id = request_key(call)}};
+    const char *notes = call->parameters.check_notes;
+    const size_t notes_size = notes != NULL ? strlen(notes) : 0;
+    if (notes != NULL) {
+        if (notes_size == 0 || notes_size > REGISTRY_TEXT_SIZE_MAX) {
+            return answer_text(response, 400,
+                               "Invalid value for ?check-notes: must have 1 to 4096 bytes");
+        }
+        command.type = SM_COMMAND_DEREGISTER_IF;
+        command.deregister.notes =
+            (struct rk_bytes){.data = (const uint8_t *)notes, .size = (uint32_t)notes_size};
+    }
+    return propose(call, &command, sizeof(host.name) + request_key(call).size + notes_size);
+}
+
+void agent_service_finish(struct api_call *call, const struct sm_result *result,
+                          struct http_response *response)
+{
+    if (result->reason == SM_SERVICE_UNKNOWN) {
+        agent_service_unknown(call, response);
+    } else if (result->reason == SM_STALE_INDEX) {
+        answer_text(response, 409, "Not deregistered: no check of the instance has these notes");
+    } else {
+        agent_registered_finish(call, result, response);
+    }
+}
+
+/* --- what the host registered --- */
+
+static bool services_step(struct answer_list *base)
+{
+    struct catalog_list *list = (struct catalog_list *)base;
+    struct registry_item service;
+
+    if (!registry_walk_next(&list->walk, &service)) {
+        rk_json_object_end(&base->json);
+        return false;
+    }
+    if (!access_shows_service(list->wants.access, &service)) {
+        return true;
+    }
+    catalog_item_begin(list);
+    rk_json_name_bytes(&base->json, service.id);
+    agent_service_render(&base->json, list->datacenter, &service, false);
+    catalog_item_end(list);
+    return true;
+}
+
+static void services_finish(struct api_call *call, const struct sm_root *root,
+                            const struct node_view *node, struct http_response *response,
+                            bool *ret_streams)
+{
+    struct catalog_list *list = catalog_list_new(call, root, response, services_step);
+    struct host host;
+
+    host_of(call, node, &host);
+    answer_standing_headers(response, node);
+    registry_walk_all(&list->walk, &list->root.registry, REGISTRY_SERVICE, host_name(&host));
+    rk_json_object_begin(&list->list.json);
+    answer_list_finish(&list->list, response, ret_streams);
+}
+
+static const char *hash_text(const struct registry_item *service, char text[HASH_TEXT_SIZE])
+{
+    (void)snprintf(text, HASH_TEXT_SIZE, "%016" PRIx64, agent_service_hash(service));
+    return text;
+}
+
+static enum api_action service_begin(struct api_call *call, const struct node_view *node,
+                                     struct http_response *response)
+{
+    if (call->parameters.hash != NULL) {
+        read_options_watch_content(call, SM_TOPIC_CATALOG, (struct rk_bytes){.size = 0});
+    }
+    return host_read_begin(call, node, response);
+}
+
+/* Only here is the instance's service known, whose changes are enough to wait for. */
+static bool service_is_unchanged(struct api_call *call, const struct sm_root *root,
+                                 const struct node_view *node)
+{
+    struct registry_item service;
+    char hash[HASH_TEXT_SIZE];
+    struct host host;
+
+    host_of(call, node, &host);
+    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
+                      &service) ||
+        !access_shows_service(call->access, &service)) {
+        return false;
+    }
+    read_options_watch_content(call, SM_TOPIC_SERVICE,
+                               registry_text(&service.record, REGISTRY_SERVICE_NAME));
+    return strcmp(hash_text(&service, hash), call->parameters.hash) == 0;
+}
+
+static void service_finish(struct api_call *call, const struct sm_root *root,
+                           const struct node_view *node, struct http_response *response,
+                           bool *ret_streams)
+{
+    const struct rk_bytes id = request_key(call);
+    struct registry_item service;
+    struct rk_json json;
+    char hash[HASH_TEXT_SIZE];
+    struct host host;
+
+    (void)ret_streams;
+    host_of(call, node, &host);
+    answer_standing_headers(response, node);
+    if (!access_may_look_up(call->access, ACL_SERVICE, id)) {
+        return;
+    }
+    if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), id, &service) ||
+        !access_shows_service(call->access, &service)) {
+        answer_text_begin(response, 404);
+        rk_buf_append_text(&response->body, "unknown service ID: ");
+        rk_buf_append(&response->body, id.data, id.size);
+        return;
+    }
+    http_response_header(response, "X-Consul-Contenthash", hash_text(&service, hash));
+    answer_json_begin(call, response, &json);
+    agent_service_render(&json, call->options->datacenter, &service, true);
+}
+
+#define PARAMETERS_WRITE \
+    (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(host))
+
+const struct api_route agent_service_routes[] = {
+    {.method = HTTP_PUT,
+     .path = "/v1/agent/service/register",
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .parameters = PARAMETERS_WRITE | PARAMETER(replace_existing_checks),
+     .begin = service_register_begin,
+     .finish_write = service_register_finish},
+    {.method = HTTP_PUT,
+     .takes_get = true,
+     .path = "/v1/agent/service/deregister/",
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .rest = "service",
+     .rest_is_name = true,
+     .rest_missing = "Missing service ID",
+     .parameters = PARAMETERS_WRITE | PARAMETER(check_notes),
+     .begin = service_deregister_begin,
+     .finish_write = agent_service_finish},
+    {.method = HTTP_GET,
+     .path = "/v1/agent/services",
+     .needs = NEEDS_FOR_EACH(SERVICE),
+     .parameters = PARAMETERS_FRESHNESS | PARAMETERS_WRITE | PARAMETER(filter),
+     .filter = FILTER_SHAPE_SERVICE,
+     .begin = host_read_begin,
+     .finish_read = services_finish},
+    {.method = HTTP_GET,
+     .path = "/v1/agent/service/",
+     .needs = NEEDS_FOR_FOUND(SERVICE),
+     .rest = "service",
+     .rest_is_name = true,
+     .rest_missing = "Missing service ID",
+     .parameters = PARAMETERS_FRESHNESS | PARAMETERS_WRITE | PARAMETER(hash) | PARAMETER(wait_ns),
+     .begin = service_begin,
+     .is_unchanged = service_is_unchanged,
+     .finish_read = service_finish},
+    {.path = NULL},
+};

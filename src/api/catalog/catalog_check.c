@@ -1,0 +1,160 @@
+/* catalog_check.c -- a check as JSON. */
+#include <string.h>
+
+#include "api/catalog/catalog_render.h"
+#include "base/parse.h"
+#include "registry/check.h"
+
+enum { NS_PER_MS = 1000000, DURATION_SIZE = 32 };
+
+/* What says of which kind a check is: the first that it has. */
+static const struct {
+    uint8_t tag;
+    const char *type;
+} types[] = {
+    {REGISTRY_CHECK_GRPC, "grpc"},
+    {REGISTRY_CHECK_HTTP, "http"},
+    {REGISTRY_CHECK_TTL, "ttl"},
+    {REGISTRY_CHECK_TCP, "tcp"},
+    {REGISTRY_CHECK_UDP, "udp"},
+    {REGISTRY_CHECK_ALIAS_NODE, "alias"},
+    {REGISTRY_CHECK_ALIAS_SERVICE, "alias"},
+    {REGISTRY_CHECK_DOCKER, "docker"},
+    {REGISTRY_CHECK_SCRIPT_ARGS, "script"},
+    {REGISTRY_CHECK_H2PING, "h2ping"},
+    {REGISTRY_CHECK_OS_SERVICE, "os_service"},
+};
+
+static const char *type_of(const struct registry_item *check)
+{
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        if (registry_text(&check->record, types[i].tag).data != NULL) {
+            return types[i].type;
+        }
+    }
+    return registry_check_is_maintenance(check) ? "maintenance" : "";
+}
+
+/* Empty where none was given. */
+static void duration_render(struct rk_json *json, const char *name, uint64_t duration_ns)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, DURATION_SIZE);
+    if (duration_ns > 0) {
+        rk_duration_append((duration_ns + NS_PER_MS - 1) / NS_PER_MS, &text);
+    }
+    catalog_member_bytes(json, name, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+}
+
+/* A field that has several values stands there as often. */
+static void header_render(struct rk_json *json, struct rk_bytes list)
+{
+    struct rk_bytes before = {.data = NULL, .size = 0};
+    struct rk_bytes name;
+    struct rk_bytes value;
+
+    rk_json_name(json, "Header");
+    rk_json_object_begin(json);
+    while (registry_list_next(&list, &name) && registry_list_next(&list, &value)) {
+        const bool goes_on = before.data != NULL && before.size == name.size &&
+                             memcmp(before.data, name.data, name.size) == 0;
+        if (!goes_on && before.data != NULL) {
+            rk_json_array_end(json);
+        }
+        if (!goes_on) {
+            rk_json_name_bytes(json, name);
+            rk_json_array_begin(json);
+        }
+        (void)rk_json_bytes(json, value);
+        before = name;
+    }
+    if (before.data != NULL) {
+        rk_json_array_end(json);
+    }
+    rk_json_object_end(json);
+}
+
+static const struct shown {
+    uint8_t tag;
+    const char *name;
+    enum { SHOWN_TEXT, SHOWN_FLAG, SHOWN_DURATION } as;
+} shown[] = {
+    {REGISTRY_CHECK_HTTP, "HTTP", SHOWN_TEXT},
+    {REGISTRY_CHECK_TLS_SERVER_NAME, "TLSServerName", SHOWN_TEXT},
+    {REGISTRY_CHECK_TLS_SKIP_VERIFY, "TLSSkipVerify", SHOWN_FLAG},
+    {REGISTRY_CHECK_METHOD, "Method", SHOWN_TEXT},
+    {REGISTRY_CHECK_BODY, "Body", SHOWN_TEXT},
+    {REGISTRY_CHECK_DISABLE_REDIRECTS, "DisableRedirects", SHOWN_FLAG},
+    {REGISTRY_CHECK_TCP, "TCP", SHOWN_TEXT},
+    {REGISTRY_CHECK_TCP_USE_TLS, "TCPUseTLS", SHOWN_FLAG},
+    {REGISTRY_CHECK_UDP, "UDP", SHOWN_TEXT},
+    {REGISTRY_CHECK_GRPC, "GRPC", SHOWN_TEXT},
+    {REGISTRY_CHECK_GRPC_USE_TLS, "GRPCUseTLS", SHOWN_FLAG},
+    {REGISTRY_CHECK_H2PING, "H2PING", SHOWN_TEXT},
+    {REGISTRY_CHECK_OS_SERVICE, "OSService", SHOWN_TEXT},
+    {REGISTRY_CHECK_INTERVAL, "Interval", SHOWN_DURATION},
+    {REGISTRY_CHECK_TIMEOUT, "Timeout", SHOWN_DURATION},
+    {REGISTRY_CHECK_DEREGISTER_AFTER, "DeregisterCriticalServiceAfter", SHOWN_DURATION},
+};
+
+static void shown_render(struct rk_json *json, const struct registry_record *record,
+                         const struct shown *one)
+{
+    if (one->as == SHOWN_TEXT) {
+        catalog_member_bytes(json, one->name, registry_text(record, one->tag));
+    } else if (one->as == SHOWN_FLAG) {
+        rk_json_member_bool(json, one->name, registry_number(record, one->tag) != 0);
+    } else {
+        duration_render(json, one->name, registry_number(record, one->tag));
+    }
+}
+
+/* Only what was registered to be shown: a check of an agent may hold a password. */
+static void definition_render(struct rk_json *json, const struct registry_record *record)
+{
+    const bool is_shown = registry_number(record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0;
+
+    rk_json_name(json, "Definition");
+    rk_json_object_begin(json);
+    for (size_t i = 0; is_shown && i < sizeof(shown) / sizeof(shown[0]); i++) {
+        if (registry_text(record, shown[i].tag).data != NULL) {
+            shown_render(json, record, &shown[i]);
+        }
+    }
+    if (is_shown && registry_text(record, REGISTRY_CHECK_HEADER).size > 0) {
+        header_render(json, registry_text(record, REGISTRY_CHECK_HEADER));
+    }
+    rk_json_object_end(json);
+}
+
+void catalog_check_render(struct rk_json *json, const struct registry_item *check,
+                          const struct registry_item *service)
+{
+    static const struct rk_bytes none = {.data = NULL, .size = 0};
+    const struct registry_record *record = &check->record;
+
+    rk_json_object_begin(json);
+    catalog_member_bytes(json, "Node", check->node);
+    catalog_member_bytes(json, "CheckID", check->id);
+    catalog_member_bytes(json, "Name", registry_text(record, REGISTRY_CHECK_NAME));
+    rk_json_member_text(json, "Status", catalog_status_text(catalog_check_status(check)));
+    catalog_member_bytes(json, "Notes", registry_text(record, REGISTRY_CHECK_NOTES));
+    catalog_member_bytes(json, "Output", registry_text(record, REGISTRY_CHECK_OUTPUT));
+    catalog_member_bytes(json, "ServiceID", registry_text(record, REGISTRY_CHECK_SERVICE_ID));
+    catalog_member_bytes(json, "ServiceName",
+                         service == NULL ? none
+                                         : registry_text(&service->record, REGISTRY_SERVICE_NAME));
+    rk_json_name(json, "ServiceTags");
+    catalog_list_render(
+        json, service == NULL ? none : registry_text(&service->record, REGISTRY_SERVICE_TAGS));
+    rk_json_member_text(json, "Type", type_of(check));
+    duration_render(json, "Interval", registry_number(record, REGISTRY_CHECK_INTERVAL));
+    duration_render(json, "Timeout", registry_number(record, REGISTRY_CHECK_TIMEOUT));
+    rk_json_member_u64(json, "ExposedPort", 0);
+    definition_render(json, record);
+    rk_json_member_u64(json, "CreateIndex", check->create_index);
+    rk_json_member_u64(json, "ModifyIndex", check->modify_index);
+    rk_json_object_end(json);
+}

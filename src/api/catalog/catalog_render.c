@@ -1,0 +1,232 @@
+#include "api/catalog/catalog_render.h"
+
+#include "api/catalog/catalog_checks.h"
+#include "base/le.h"
+
+const char *catalog_status_text(uint64_t status)
+{
+    return status == REGISTRY_PASSING   ? "passing"
+           : status == REGISTRY_WARNING ? "warning"
+                                        : "critical";
+}
+
+uint64_t catalog_check_status(const struct registry_item *check)
+{
+    return registry_number(&check->record, REGISTRY_CHECK_STATUS);
+}
+
+void catalog_member_bytes(struct rk_json *json, const char *name, struct rk_bytes text)
+{
+    rk_json_name(json, name);
+    (void)rk_json_bytes(json, text);
+}
+
+static void member_object(struct rk_json *json, const char *name)
+{
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+    rk_json_object_end(json);
+}
+
+void catalog_list_render(struct rk_json *json, struct rk_bytes list)
+{
+    struct rk_bytes text;
+
+    rk_json_array_begin(json);
+    while (registry_list_next(&list, &text)) {
+        (void)rk_json_bytes(json, text);
+    }
+    rk_json_array_end(json);
+}
+
+void catalog_map_render(struct rk_json *json, const char *name, struct rk_bytes map)
+{
+    struct rk_bytes key;
+    struct rk_bytes value;
+
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+    while (registry_list_next(&map, &key) && registry_list_next(&map, &value)) {
+        rk_json_name_bytes(json, key);
+        (void)rk_json_bytes(json, value);
+    }
+    rk_json_object_end(json);
+}
+
+static void indexes_render(struct rk_json *json, const struct registry_item *item)
+{
+    rk_json_member_u64(json, "CreateIndex", item->create_index);
+    rk_json_member_u64(json, "ModifyIndex", item->modify_index);
+}
+
+/* --- nodes --- */
+
+/* Where the node is, as both the node and an instance on it say it. */
+static void place_render(struct rk_json *json, const char *datacenter,
+                         const struct registry_item *node)
+{
+    const struct rk_bytes address = registry_text(&node->record, REGISTRY_NODE_ADDRESS);
+    const struct rk_bytes tagged = registry_text(&node->record, REGISTRY_NODE_TAGGED_ADDRESSES);
+
+    catalog_member_bytes(json, "ID", registry_text(&node->record, REGISTRY_NODE_ID));
+    catalog_member_bytes(json, "Node", node->node);
+    catalog_member_bytes(json, "Address", address);
+    rk_json_member_text(json, "Datacenter", datacenter);
+    if (tagged.size > 0) {
+        catalog_map_render(json, "TaggedAddresses", tagged);
+        return;
+    }
+    rk_json_name(json, "TaggedAddresses");
+    rk_json_object_begin(json);
+    catalog_member_bytes(json, "lan", address);
+    catalog_member_bytes(json, "wan", address);
+    rk_json_object_end(json);
+}
+
+void catalog_node_render(struct rk_json *json, const char *datacenter,
+                         const struct catalog_node *node)
+{
+    rk_json_object_begin(json);
+    place_render(json, datacenter, &node->item);
+    catalog_map_render(json, "Meta", registry_text(&node->item.record, REGISTRY_NODE_META));
+    indexes_render(json, &node->item);
+    rk_json_object_end(json);
+}
+
+/* --- services --- */
+
+void catalog_addresses_render(struct rk_json *json, const char *name, struct rk_bytes map)
+{
+    struct rk_bytes key;
+    struct rk_bytes value;
+
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+    while (registry_list_next(&map, &key) && registry_list_next(&map, &value) && value.size >= 2) {
+        rk_json_name_bytes(json, key);
+        rk_json_object_begin(json);
+        catalog_member_bytes(json, "Address",
+                             (struct rk_bytes){.data = value.data + 2, .size = value.size - 2});
+        rk_json_member_u64(json, "Port", rk_le_u16(value.data));
+        rk_json_object_end(json);
+    }
+    rk_json_object_end(json);
+}
+
+void catalog_weights_render(struct rk_json *json, const char *name,
+                            const struct registry_record *record)
+{
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+    rk_json_member_u64(json, "Passing", registry_number(record, REGISTRY_SERVICE_WEIGHT_PASSING));
+    rk_json_member_u64(json, "Warning", registry_number(record, REGISTRY_SERVICE_WEIGHT_WARNING));
+    rk_json_object_end(json);
+}
+
+static void proxy_render(struct rk_json *json, const char *name)
+{
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "Mode", "");
+    member_object(json, "MeshGateway");
+    member_object(json, "Expose");
+    rk_json_object_end(json);
+}
+
+void catalog_connect_render(struct rk_json *json, const char *name,
+                            const struct registry_record *record)
+{
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+    if (registry_number(record, REGISTRY_SERVICE_IS_NATIVE) != 0) {
+        rk_json_member_bool(json, "Native", true);
+    }
+    rk_json_object_end(json);
+}
+
+void catalog_optional_render(struct rk_json *json, const char *name, struct rk_bytes text)
+{
+    if (text.size > 0) {
+        catalog_member_bytes(json, name, text);
+    }
+}
+
+void catalog_service_render(struct rk_json *json, const struct registry_item *service)
+{
+    const struct registry_record *record = &service->record;
+
+    rk_json_object_begin(json);
+    catalog_optional_render(json, "Kind", registry_text(record, REGISTRY_SERVICE_KIND));
+    catalog_member_bytes(json, "ID", service->id);
+    catalog_member_bytes(json, "Service", registry_text(record, REGISTRY_SERVICE_NAME));
+    rk_json_name(json, "Tags");
+    catalog_list_render(json, registry_text(record, REGISTRY_SERVICE_TAGS));
+    catalog_member_bytes(json, "Address", registry_text(record, REGISTRY_SERVICE_ADDRESS));
+    catalog_addresses_render(json, "TaggedAddresses",
+                             registry_text(record, REGISTRY_SERVICE_TAGGED_ADDRESSES));
+    catalog_map_render(json, "Meta", registry_text(record, REGISTRY_SERVICE_META));
+    rk_json_member_u64(json, "Port", registry_number(record, REGISTRY_SERVICE_PORT));
+    catalog_optional_render(json, "SocketPath",
+                            registry_text(record, REGISTRY_SERVICE_SOCKET_PATH));
+    catalog_weights_render(json, "Weights", record);
+    rk_json_member_bool(json, "EnableTagOverride",
+                        registry_number(record, REGISTRY_SERVICE_TAG_OVERRIDE) != 0);
+    proxy_render(json, "Proxy");
+    catalog_connect_render(json, "Connect", record);
+    rk_json_member_text(json, "PeerName", "");
+    indexes_render(json, service);
+    rk_json_object_end(json);
+}
+
+void catalog_instance_render(struct rk_json *json, const char *datacenter,
+                             const struct catalog_instance *instance)
+{
+    const struct registry_item *service = &instance->service;
+    const struct registry_record *record = &service->record;
+
+    rk_json_object_begin(json);
+    place_render(json, datacenter, &instance->node.item);
+    catalog_map_render(json, "NodeMeta",
+                       registry_text(&instance->node.item.record, REGISTRY_NODE_META));
+    catalog_member_bytes(json, "ServiceKind", registry_text(record, REGISTRY_SERVICE_KIND));
+    catalog_member_bytes(json, "ServiceID", service->id);
+    catalog_member_bytes(json, "ServiceName", registry_text(record, REGISTRY_SERVICE_NAME));
+    rk_json_name(json, "ServiceTags");
+    catalog_list_render(json, registry_text(record, REGISTRY_SERVICE_TAGS));
+    catalog_member_bytes(json, "ServiceAddress", registry_text(record, REGISTRY_SERVICE_ADDRESS));
+    catalog_addresses_render(json, "ServiceTaggedAddresses",
+                             registry_text(record, REGISTRY_SERVICE_TAGGED_ADDRESSES));
+    catalog_weights_render(json, "ServiceWeights", record);
+    catalog_map_render(json, "ServiceMeta", registry_text(record, REGISTRY_SERVICE_META));
+    rk_json_member_u64(json, "ServicePort", registry_number(record, REGISTRY_SERVICE_PORT));
+    catalog_member_bytes(json, "ServiceSocketPath",
+                         registry_text(record, REGISTRY_SERVICE_SOCKET_PATH));
+    rk_json_member_bool(json, "ServiceEnableTagOverride",
+                        registry_number(record, REGISTRY_SERVICE_TAG_OVERRIDE) != 0);
+    proxy_render(json, "ServiceProxy");
+    catalog_connect_render(json, "ServiceConnect", record);
+    rk_json_name(json, "ServiceLocality");
+    rk_json_null(json);
+    indexes_render(json, service);
+    rk_json_object_end(json);
+}
+
+void catalog_health_render(struct rk_json *json, const char *datacenter, const struct sm_root *root,
+                           const struct catalog_instance *instance)
+{
+    const struct registry_item *service = NULL;
+    struct registry_item check;
+    struct catalog_checks checks;
+
+    rk_json_name(json, "Node");
+    catalog_node_render(json, datacenter, &instance->node);
+    rk_json_name(json, "Service");
+    catalog_service_render(json, &instance->service);
+    rk_json_name(json, "Checks");
+    rk_json_array_begin(json);
+    catalog_checks_begin(&checks, root, instance);
+    while (catalog_checks_next(&checks, &check, &service)) {
+        catalog_check_render(json, &check, service);
+    }
+    rk_json_array_end(json);
+}

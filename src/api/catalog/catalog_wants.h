@@ -1,0 +1,29 @@
+/* catalog_wants.h -- which nodes and instances a request asks for: ?tag, ?node-meta, ?passing.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_CATALOG_CATALOG_WANTS_H
+#define RK_API_CATALOG_CATALOG_WANTS_H
+
+#include "api/access.h"
+#include "api/catalog/catalog_view.h"
+
+struct catalog_wants {
+    struct rk_buf tags;      /* a list (registry/record.h) */
+    struct rk_buf node_meta; /* the same: "key:value" */
+    bool is_passing;
+    struct api_access *access; /* the call's: what it may not see is not wanted */
+};
+
+/* Copies what it needs of the call. */
+void catalog_wants_init(struct catalog_wants *wants, const struct api_call *call);
+void catalog_wants_done(struct catalog_wants *wants);
+
+bool catalog_wants_node(const struct catalog_wants *wants, const struct catalog_node *node);
+bool catalog_wants_instance(const struct catalog_wants *wants, const struct sm_root *root,
+                            const struct catalog_instance *instance);
+
+/* Whether the list has the tag, in any letter case. */
+bool catalog_has_tag(struct rk_bytes tags, struct rk_bytes wanted);
+
+#endif

@@ -1,0 +1,256 @@
+#include "api/catalog/host.h"
+
+#include <string.h>
+
+#include "api/answer.h"
+#include "api/name.h"
+#include "base/assert.h"
+
+static bool is_loopback(const uint8_t address[RK_IP_SIZE])
+{
+    static const struct rk_networks own = {
+        .count = 3,
+        .network = {{.address = {[10] = 0xff, [11] = 0xff, [12] = 127}, .bits = 104},
+                    {.address = {[15] = 1}, .bits = 128},
+                    {.address = {0}, .bits = 128}}}; /* the last: not known */
+
+    return rk_networks_have(&own, address);
+}
+
+/* --- behind proxies --- */
+
+static bool is_forwarded_for(const char *name)
+{
+    static const char wanted[] = "x-forwarded-for";
+    size_t i = 0;
+
+    while (name[i] != '\0' && wanted[i] != '\0' && (name[i] | 0x20) == (wanted[i] | 0x20)) {
+        i++;
+    }
+    return name[i] == '\0' && wanted[i] == '\0';
+}
+
+/* Takes the last element off the first *size bytes of a list; blanks around it are left out. */
+static struct rk_bytes last_take(const char *list, size_t *size)
+{
+    size_t end = *size;
+    size_t begin = end;
+
+    while (begin > 0 && list[begin - 1] != ',') {
+        begin--;
+    }
+    *size = begin > 0 ? begin - 1 : 0;
+    while (begin < end && list[begin] == ' ') {
+        begin++;
+    }
+    while (end > begin && list[end - 1] == ' ') {
+        end--;
+    }
+    return (struct rk_bytes){.data = (const uint8_t *)list + begin,
+                             .size = (uint32_t)(end - begin)};
+}
+
+/* Goes back from proxy to proxy; `address` is where it came to. False: nothing that stands before it is to be
+ * believed: it is no proxy's, or the one before it is no address. */
+static bool go_back(const struct rk_networks *proxies, const char *list,
+                    uint8_t address[RK_IP_SIZE])
+{
+    size_t size = strlen(list);
+
+    while (size > 0 && rk_networks_have(proxies, address)) {
+        const struct rk_bytes last = last_take(list, &size);
+        uint8_t found[RK_IP_SIZE];
+        if (!rk_ip_parse((const char *)last.data, last.size, found)) {
+            return false;
+        }
+        memcpy(address, found, sizeof(found));
+    }
+    return rk_networks_have(proxies, address);
+}
+
+/* Who speaks: the other side of the connection or, if that is a proxy, whom it speaks for. */
+static void caller_of(const struct api_call *call, uint8_t address[RK_IP_SIZE])
+{
+    const struct rk_networks *proxies = &call->options->trusted_proxies;
+    const struct http_request *request = call->request;
+
+    memcpy(address, request->peer, RK_IP_SIZE);
+    bool goes_on = rk_networks_have(proxies, address);
+    for (uint32_t i = request->headers_count; i > 0 && goes_on; i--) {
+        const struct http_field *field = &request->headers[i - 1];
+        goes_on = !is_forwarded_for(field->name) || go_back(proxies, field->value, address);
+    }
+}
+
+/* --- members --- */
+
+/* Whether "host:port" or "[host]:port" is at this host. */
+static bool is_at(const char *address, const char *host, size_t host_size)
+{
+    const bool has_brackets = *address == '[';
+
+    return strncmp(address + has_brackets, host, host_size) == 0 &&
+           address[has_brackets + host_size] == (has_brackets ? ']' : ':');
+}
+
+/* The first by name of those that are there; NULL: none is. */
+static const struct node_view_member *member_at(const struct node_view *node, const char *host,
+                                                size_t host_size)
+{
+    const struct node_view_member *first = NULL;
+
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        const struct node_view_member *member = &node->members[i];
+        if ((is_at(member->peer_address, host, host_size) ||
+             is_at(member->client_address, host, host_size)) &&
+            (first == NULL || strcmp(member->name, first->name) < 0)) {
+            first = member;
+        }
+    }
+    return first;
+}
+
+/* Where the member that was asked is, for others: its peer address without the port. */
+static void own_address(const struct api_call *call, const struct node_view *node,
+                        char ret[RK_ADDRESS_SIZE_MAX + 1])
+{
+    const char *address = call->options->peer_advertise; /* until the cluster has formed */
+
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        address = node->members[i].id == node->node_id ? node->members[i].peer_address : address;
+    }
+    const char *colon = strrchr(address, ':');
+    const bool has_brackets = *address == '[';
+    const size_t size = colon != NULL ? (size_t)(colon - address) - (has_brackets ? 2 : 0) : 0;
+    memcpy(ret, address + has_brackets, size);
+    ret[size] = '\0';
+}
+
+static bool is_member(const struct node_view *node, const char *name)
+{
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        if (strcmp(node->members[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void name_set(struct host *host, const char *name)
+{
+    const size_t size = strlen(name);
+
+    RK_ASSERT(size <= REGISTRY_NAME_SIZE_MAX);
+    memcpy(host->name, name, size + 1);
+}
+
+/* The caller is on the machine of the member that was asked: the first by name of those there, or a name of its
+ * own at the same address. */
+static void neighbour_set(struct host *host, const struct node_view *node, const char *named)
+{
+    const struct node_view_member *first =
+        *host->address != '\0' ? member_at(node, host->address, strlen(host->address)) : NULL;
+
+    name_set(host, named != NULL ? named : first != NULL ? first->name : node->node_name);
+    /* Another member says itself where it is. This one's address goes along: right after the first start the
+     * catalog does not have it yet. */
+    if (named != NULL && strcmp(named, node->node_name) != 0 && is_member(node, named)) {
+        host->address[0] = '\0';
+    }
+}
+
+void host_of(const struct api_call *call, const struct node_view *node, struct host *ret)
+{
+    const char *named = call->parameters.host;
+    uint8_t caller[RK_IP_SIZE];
+
+    *ret = (struct host){.address = ""};
+    caller_of(call, caller);
+    if (is_loopback(caller)) {
+        own_address(call, node, ret->address);
+        neighbour_set(ret, node, named);
+        return;
+    }
+    rk_ip_write(caller, ret->address);
+    const struct node_view_member *member = member_at(node, ret->address, strlen(ret->address));
+    if (named == NULL && member != NULL) {
+        ret->address[0] = '\0';
+    }
+    name_set(ret, named != NULL ? named : member != NULL ? member->name : ret->address);
+}
+
+void host_origin(const struct api_call *call, const struct node_view *node,
+                 char ret[RK_ADDRESS_SIZE_MAX + 1])
+{
+    uint8_t caller[RK_IP_SIZE];
+
+    caller_of(call, caller);
+    if (is_loopback(caller)) {
+        own_address(call, node, ret);
+    } else {
+        rk_ip_write(caller, ret);
+    }
+}
+
+bool host_is_remote(const struct api_call *call, const struct node_view *node)
+{
+    char origin[RK_ADDRESS_SIZE_MAX + 1];
+
+    host_origin(call, node, origin);
+    const size_t size = strlen(origin);
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        const struct node_view_member *member = &node->members[i];
+        if (member->id == node->node_id) {
+            return !is_at(member->peer_address, origin, size) &&
+                   !is_at(member->client_address, origin, size);
+        }
+    }
+    return !is_at(call->options->peer_advertise, origin, size);
+}
+
+static struct rk_bytes text_bytes(const char *text)
+{
+    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
+}
+
+bool host_find(const struct api_call *call, const struct node_view *node,
+               struct http_response *response, struct host *ret)
+{
+    const char *named = call->parameters.host;
+    const char *fault = named != NULL ? name_fault(REGISTRY_NODE, text_bytes(named)) : NULL;
+
+    if (fault != NULL) {
+        answer_text_begin(response, 400);
+        rk_buf_append_text(&response->body, "Invalid value for ?node: a name ");
+        rk_buf_append_text(&response->body, fault);
+        return false;
+    }
+    host_of(call, node, ret);
+    return true;
+}
+
+enum api_action host_read_begin(struct api_call *call, const struct node_view *node,
+                                struct http_response *response)
+{
+    struct host host;
+
+    return host_find(call, node, response, &host) ? API_READ : API_RESPOND;
+}
+
+void host_caller(const struct api_call *call, char ret[RK_IP_TEXT_SIZE])
+{
+    uint8_t address[RK_IP_SIZE];
+
+    caller_of(call, address);
+    rk_ip_write(address, ret);
+}
+
+void host_source_header(const struct api_call *call, struct http_response *response)
+{
+    char address[RK_IP_TEXT_SIZE];
+
+    if (call->parameters.host != NULL) {
+        host_caller(call, address);
+        http_response_header(response, "X-Raftkv-Source", address);
+    }
+}

@@ -1,0 +1,19 @@
+/* query_json.h -- a prepared query, from JSON and as JSON.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_CATALOG_QUERY_JSON_H
+#define RK_API_CATALOG_QUERY_JSON_H
+
+#include "api/extra.h"
+
+/* Fills the empty `record`. False: the query is wrong, or would do more than list the instances of one service;
+ * the response says which. */
+bool query_take(const struct rk_json_value *body, struct rk_buf *record,
+                struct http_response *response);
+
+void query_render(struct rk_json *json, const struct registry_extra *query);
+/* Its member `DNS` alone. */
+void query_dns_render(struct rk_json *json, const struct registry_record *query);
+
+#endif

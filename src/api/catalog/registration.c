@@ -1,0 +1,393 @@
+#include "api/catalog/registration.h"
+
+#include <string.h>
+
+#include "api/answer.h"
+#include "api/catalog/host.h"
+#include "api/propose.h"
+#include "base/assert.h"
+#include "base/log.h"
+#include "registry/check.h"
+
+enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512 };
+
+static const struct record_member service_members[] = {
+    {REGISTRY_SERVICE_ADDRESS, RECORD_ADDRESS, "Address", NULL, NULL},
+    {REGISTRY_SERVICE_PORT, RECORD_NUMBER, "Port", NULL, NULL},
+    {REGISTRY_SERVICE_TAGS, RECORD_TEXTS, "Tags", NULL, NULL},
+    {REGISTRY_SERVICE_META, RECORD_META, "Meta", NULL, NULL},
+    {REGISTRY_SERVICE_TAGGED_ADDRESSES, RECORD_ADDRESSES, "TaggedAddresses", "tagged_addresses",
+     NULL},
+    {REGISTRY_SERVICE_WEIGHT_PASSING, RECORD_NUMBER, "Passing", NULL, "Weights"},
+    {REGISTRY_SERVICE_WEIGHT_WARNING, RECORD_NUMBER, "Warning", NULL, "Weights"},
+    {REGISTRY_SERVICE_KIND, RECORD_TEXT, "Kind", NULL, NULL},
+    {REGISTRY_SERVICE_SOCKET_PATH, RECORD_TEXT, "SocketPath", "socket_path", NULL},
+    {REGISTRY_SERVICE_TAG_OVERRIDE, RECORD_FLAG, "EnableTagOverride", "enable_tag_override", NULL},
+    {REGISTRY_SERVICE_IS_NATIVE, RECORD_FLAG, "Native", NULL, "Connect"},
+};
+
+static const struct record_member check_members[] = {
+    {REGISTRY_CHECK_STATUS, RECORD_STATUS, "Status", NULL, NULL},
+    {REGISTRY_CHECK_NOTES, RECORD_TEXT, "Notes", NULL, NULL},
+    {REGISTRY_CHECK_OUTPUT, RECORD_TEXT, "Output", NULL, NULL},
+};
+
+static const struct record_member definition_members[] = {
+    {REGISTRY_CHECK_TTL, RECORD_DURATION, "TTL", NULL, NULL},
+    {REGISTRY_CHECK_INTERVAL, RECORD_INTERVAL, "Interval", NULL, NULL},
+    {REGISTRY_CHECK_TIMEOUT, RECORD_DURATION, "Timeout", NULL, NULL},
+    {REGISTRY_CHECK_DEREGISTER_AFTER, RECORD_DURATION, "DeregisterCriticalServiceAfter",
+     "deregister_critical_service_after", NULL},
+    {REGISTRY_CHECK_HTTP, RECORD_TEXT, "HTTP", NULL, NULL},
+    {REGISTRY_CHECK_METHOD, RECORD_TEXT, "Method", NULL, NULL},
+    {REGISTRY_CHECK_HEADER, RECORD_FIELDS, "Header", NULL, NULL},
+    {REGISTRY_CHECK_BODY, RECORD_TEXT, "Body", NULL, NULL},
+    {REGISTRY_CHECK_DISABLE_REDIRECTS, RECORD_FLAG, "DisableRedirects", "disable_redirects", NULL},
+    {REGISTRY_CHECK_TCP, RECORD_TEXT, "TCP", NULL, NULL},
+    {REGISTRY_CHECK_TCP_USE_TLS, RECORD_FLAG, "TCPUseTLS", "tcp_use_tls", NULL},
+    {REGISTRY_CHECK_UDP, RECORD_TEXT, "UDP", NULL, NULL},
+    {REGISTRY_CHECK_GRPC, RECORD_TEXT, "GRPC", NULL, NULL},
+    {REGISTRY_CHECK_GRPC_USE_TLS, RECORD_FLAG, "GRPCUseTLS", "grpc_use_tls", NULL},
+    {REGISTRY_CHECK_H2PING, RECORD_TEXT, "H2PING", NULL, NULL},
+    {REGISTRY_CHECK_H2PING_USE_TLS, RECORD_FLAG, "H2PingUseTLS", "h2ping_use_tls", NULL},
+    {REGISTRY_CHECK_OS_SERVICE, RECORD_TEXT, "OSService", "os_service", NULL},
+    {REGISTRY_CHECK_SCRIPT_ARGS, RECORD_TEXTS, "ScriptArgs", "script_args", NULL},
+    {REGISTRY_CHECK_SCRIPT_ARGS, RECORD_TEXTS, "Args", NULL, NULL},
+    {REGISTRY_CHECK_DOCKER, RECORD_TEXT, "DockerContainerID", "docker_container_id", NULL},
+    {REGISTRY_CHECK_SHELL, RECORD_TEXT, "Shell", NULL, NULL},
+    {REGISTRY_CHECK_ALIAS_NODE, RECORD_TEXT, "AliasNode", "alias_node", NULL},
+    {REGISTRY_CHECK_ALIAS_SERVICE, RECORD_TEXT, "AliasService", "alias_service", NULL},
+    {REGISTRY_CHECK_TLS_SERVER_NAME, RECORD_TEXT, "TLSServerName", "tls_server_name", NULL},
+    {REGISTRY_CHECK_TLS_SKIP_VERIFY, RECORD_FLAG, "TLSSkipVerify", "tls_skip_verify", NULL},
+    {REGISTRY_CHECK_SUCCESS_BEFORE_PASSING, RECORD_NUMBER, "SuccessBeforePassing",
+     "success_before_passing", NULL},
+    {REGISTRY_CHECK_FAILURES_BEFORE_WARNING, RECORD_NUMBER, "FailuresBeforeWarning",
+     "failures_before_warning", NULL},
+    {REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL, RECORD_NUMBER, "FailuresBeforeCritical",
+     "failures_before_critical", NULL},
+    {REGISTRY_CHECK_OUTPUT_SIZE_MAX, RECORD_NUMBER, "OutputMaxSize", "output_max_size", NULL},
+};
+
+#define COUNT_OF(members) ((uint32_t)(sizeof(members) / sizeof((members)[0])))
+
+void registration_init(struct registration *registration, struct http_response *response)
+{
+    *registration = (struct registration){.response = response};
+    rk_buf_init(&registration->node, PART_SIZE_MAX);
+    rk_buf_init(&registration->node_record, REGISTRY_RECORD_SIZE_MAX);
+    rk_buf_init(&registration->service_id, PART_SIZE_MAX);
+    rk_buf_init(&registration->service_record, REGISTRY_RECORD_SIZE_MAX);
+    rk_buf_init(&registration->checks, RK_COMMAND_SIZE_MAX);
+    rk_buf_init(&registration->check_id, PART_SIZE_MAX);
+}
+
+void registration_done(struct registration *registration)
+{
+    rk_buf_done(&registration->node);
+    rk_buf_done(&registration->node_record);
+    rk_buf_done(&registration->service_id);
+    rk_buf_done(&registration->service_record);
+    rk_buf_done(&registration->checks);
+    rk_buf_done(&registration->check_id);
+}
+
+void registration_set_caller(struct registration *registration, const struct api_call *call,
+                             const struct node_view *node)
+{
+    registration->options = call->options;
+    host_origin(call, node, registration->origin);
+}
+
+/* --- a node --- */
+
+static const struct record_member node_members[] = {
+    {REGISTRY_NODE_ADDRESS, RECORD_ADDRESS, "Address", NULL, NULL},
+    {REGISTRY_NODE_ID, RECORD_TEXT, "ID", NULL, NULL},
+    {REGISTRY_NODE_TAGGED_ADDRESSES, RECORD_PLACES, "TaggedAddresses", NULL, NULL},
+    {REGISTRY_NODE_META, RECORD_META, "NodeMeta", "Meta", NULL},
+};
+
+static bool is_hex(uint8_t byte)
+{
+    return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'f') ||
+           (byte >= 'A' && byte <= 'F');
+}
+
+/* 8-4-4-4-12 digits. */
+static bool is_uuid(struct rk_bytes text)
+{
+    enum { SIZE = 36 };
+
+    for (uint32_t i = 0; i < text.size && text.size == SIZE; i++) {
+        const bool is_dash = i == 8 || i == 13 || i == 18 || i == 23;
+        if (is_dash ? text.data[i] != '-' : !is_hex(text.data[i])) {
+            return false;
+        }
+    }
+    return text.size == SIZE;
+}
+
+bool registration_take_node(struct registration *registration, const struct rk_json_value *node,
+                            bool is_skipped)
+{
+    struct registry_writer writer = {.kind = REGISTRY_NODE, .buf = &registration->node_record};
+    struct http_response *response = registration->response;
+    struct registry_record record;
+
+    if (!record_take(node, node_members, COUNT_OF(node_members), &writer, response)) {
+        return false;
+    }
+    if (!registry_record_read(REGISTRY_NODE, rk_buf_bytes(&registration->node_record), &record)) {
+        return record_fault(response, "the node", "is too long");
+    }
+    const struct rk_bytes id = registry_text(&record, REGISTRY_NODE_ID);
+    if (id.size > 0 && !is_uuid(id)) {
+        answer_text_begin(response, 500);
+        rk_buf_append_text(&response->body, "Bad node ID: ");
+        rk_buf_append(&response->body, id.data, id.size);
+        return false;
+    }
+    if (!is_skipped && registry_text(&record, REGISTRY_NODE_ADDRESS).size == 0) {
+        answer_text(response, 500, "Must provide address if SkipNodeUpdate is not set");
+        return false;
+    }
+    return true;
+}
+
+/* --- a service --- */
+
+/* Where nobody listens. */
+static bool is_no_address(struct rk_bytes address)
+{
+    static const char *const none[] = {"0.0.0.0", "::", "[::]"};
+
+    for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++) {
+        if (address.size == strlen(none[i]) && memcmp(address.data, none[i], address.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool service_check(const struct registration *registration)
+{
+    const struct rk_bytes bytes = rk_buf_bytes(&registration->service_record);
+    struct registry_record record;
+
+    if (!registry_record_read(REGISTRY_SERVICE, bytes, &record)) {
+        return record_fault(registration->response, "Service", "is too long");
+    }
+    if (!record_name_check(REGISTRY_SERVICE, "the service's name",
+                           registry_text(&record, REGISTRY_SERVICE_NAME), registration->response)) {
+        return false;
+    }
+    if (is_no_address(registry_text(&record, REGISTRY_SERVICE_ADDRESS))) {
+        answer_text(registration->response, 400, "Invalid service address");
+        return false;
+    }
+    if (registry_number(&record, REGISTRY_SERVICE_WEIGHT_PASSING) == 0) {
+        answer_text(registration->response, 400, "Invalid Weights: Passing must be greater than 0");
+        return false;
+    }
+    return true;
+}
+
+bool registration_take_service(struct registration *registration,
+                               const struct rk_json_value *service, const char *name)
+{
+    const struct record_member name_member = {REGISTRY_SERVICE_NAME, RECORD_TEXT, name, NULL, NULL};
+    const struct rk_json_value id = record_pick(service, "ID", NULL);
+    struct registry_writer writer = {.kind = REGISTRY_SERVICE,
+                                     .buf = &registration->service_record};
+    struct rk_json_value id_or_name = id;
+
+    if (id.kind == RK_JSON_NULL || id.text.size == sizeof("\"\"") - 1) {
+        id_or_name = record_pick(service, name, NULL);
+    }
+    if (!record_take(service, &name_member, 1, &writer, registration->response) ||
+        !record_text_take(&id_or_name, "ID", &registration->service_id, registration->response)) {
+        return false;
+    }
+    return record_name_check(REGISTRY_SERVICE, "ID", rk_buf_bytes(&registration->service_id),
+                             registration->response) &&
+           record_take(service, service_members, COUNT_OF(service_members), &writer,
+                       registration->response) &&
+           service_check(registration);
+}
+
+/* --- a check --- */
+
+static bool check_id_take(struct registration *registration, const struct rk_json_value *check,
+                          const struct registration_check *with)
+{
+    static const char *const names[] = {"CheckID", "ID", "Name"};
+    struct rk_buf *id = &registration->check_id;
+
+    rk_buf_reset(id);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && id->size == 0; i++) {
+        const struct rk_json_value value = record_pick(check, names[i], i == 0 ? "check_id" : NULL);
+        if (i == 2 && with->default_id.size > 0) {
+            rk_buf_append(id, with->default_id.data, with->default_id.size);
+        } else if (!record_text_take(&value, names[i], id, registration->response)) {
+            return false;
+        }
+    }
+    return record_name_check(REGISTRY_CHECK, "CheckID", rk_buf_bytes(id), registration->response);
+}
+
+/* The member's text, or where it has none the other one. */
+static bool text_or(const struct rk_json_value *check, const struct record_member *member,
+                    struct rk_bytes other, struct registry_writer *writer,
+                    struct http_response *response)
+{
+    const size_t begin = writer->buf->size;
+
+    return record_take(check, member, 1, writer, response) &&
+           (writer->buf->size > begin || registry_put_text(writer, member->tag, other) ||
+            record_fault(response, member->name, "is too long"));
+}
+
+static bool check_write(const struct rk_json_value *check, const struct registration_check *with,
+                        struct registry_writer *writer, struct http_response *response)
+{
+    static const struct record_member name = {REGISTRY_CHECK_NAME, RECORD_TEXT, "Name", NULL, NULL};
+    static const struct record_member service = {REGISTRY_CHECK_SERVICE_ID, RECORD_TEXT,
+                                                 "ServiceID", "service_id", NULL};
+    const struct rk_json_value nothing = {.kind = RK_JSON_NULL};
+
+    return text_or(check, &name, with->default_name, writer, response) &&
+           record_take(check, check_members, COUNT_OF(check_members), writer, response) &&
+           text_or(with->service_id.size > 0 ? &nothing : check, &service, with->service_id, writer,
+                   response) &&
+           registry_put_number(writer, REGISTRY_CHECK_SHOWS_DEFINITION, with->shows_definition) &&
+           record_take(with->definition, definition_members, COUNT_OF(definition_members), writer,
+                       response);
+}
+
+void registration_add_check(struct registration *registration, struct rk_bytes id,
+                            const struct registry_record *check)
+{
+    const size_t origin_size = strlen(registration->origin);
+    struct registry_record whole = *check;
+    struct rk_buf record;
+
+    if (registry_check_connects(check) && origin_size > 0 &&
+        origin_size <= REGISTRY_NAME_SIZE_MAX) {
+        whole.fields[REGISTRY_CHECK_ORIGIN] = (struct rk_bytes){
+            .data = (const uint8_t *)registration->origin, .size = (uint32_t)origin_size};
+    }
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    registry_record_write(&whole, &record);
+    registry_check_put(&registration->checks, id, rk_buf_bytes(&record));
+    rk_buf_done(&record);
+}
+
+bool registration_take_check(struct registration *registration, const struct rk_json_value *check,
+                             const struct registration_check *with)
+{
+    struct http_response *response = registration->response;
+    struct registry_record legal;
+    struct rk_buf record;
+
+    if (!check_id_take(registration, check, with)) {
+        return false;
+    }
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
+    bool is_good = check_write(check, with, &writer, response);
+    if (is_good && !registry_record_read(REGISTRY_CHECK, rk_buf_bytes(&record), &legal)) {
+        is_good = record_fault(response, "Check", "is too long");
+    }
+    if (is_good && (with->admit == NULL || with->admit(registration, &legal))) {
+        registration_add_check(registration, rk_buf_bytes(&registration->check_id), &legal);
+    } else {
+        is_good = false;
+    }
+    rk_buf_done(&record);
+    return is_good;
+}
+
+/* --- the command --- */
+
+enum api_action registration_propose(struct api_call *call, const struct registration *registration,
+                                     const struct registry_registration *options)
+{
+    struct sm_command command = {.type = SM_COMMAND_REGISTER, .registration = *options};
+    const size_t size = registration->node.size + registration->node_record.size +
+                        registration->service_id.size + registration->service_record.size +
+                        registration->checks.size + options->sidecar.id.size +
+                        options->sidecar.record.size + options->sidecar.checks.size + COMMAND_ROOM;
+
+    if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
+        return answer_text(registration->response, 413, "Request body too large");
+    }
+    if (registration->service_id.size > 0) {
+        command.type = SM_COMMAND_REGISTER_DISPLACING;
+    }
+    command.registration.node = rk_buf_bytes(&registration->node);
+    command.registration.node_record = rk_buf_bytes(&registration->node_record);
+    command.registration.service_id = rk_buf_bytes(&registration->service_id);
+    command.registration.service_record = rk_buf_bytes(&registration->service_record);
+    command.registration.checks = rk_buf_bytes(&registration->checks);
+    return propose(call, &command, size);
+}
+
+/* Takes a NUL-terminated string off the front. Returns NULL at the end. */
+static const char *string_take(struct rk_bytes *rest)
+{
+    const uint8_t *begin = rest->data;
+    const uint8_t *end = rest->size > 0 ? memchr(begin, 0, rest->size) : NULL;
+
+    if (end == NULL) {
+        return NULL;
+    }
+    rest->size -= (uint32_t)(end + 1 - begin);
+    rest->data = end + 1;
+    return (const char *)begin;
+}
+
+void registration_log(const struct sm_result *result)
+{
+    struct rk_bytes rest = rk_buf_bytes(&result->body);
+    const char *node = string_take(&rest);
+    const char *id = string_take(&rest);
+    const char *from = string_take(&rest);
+    const char *to = string_take(&rest);
+
+    /* Two machines behind one address would take one another's instances out. */
+    if (to != NULL && *to != '\0') {
+        rk_log(RK_LOG_WARN, "registry", "address_replaced", RK_TEXT("node", node),
+               RK_TEXT("service", id), RK_TEXT("from", from), RK_TEXT("to", to), RK_END);
+    }
+    while ((node = string_take(&rest)) != NULL && (id = string_take(&rest)) != NULL) {
+        rk_log(RK_LOG_INFO, "registry", "instance_displaced", RK_TEXT("node", node),
+               RK_TEXT("service", id), RK_END);
+    }
+}
+
+static void service_unknown(const struct sm_result *result, struct http_response *response)
+{
+    const struct rk_bytes body = rk_buf_bytes(&result->body);
+    const uint8_t *end = body.size == 0 ? NULL : memchr(body.data, 0, body.size);
+
+    RK_ASSERT(end != NULL);
+    const size_t size = (size_t)(end - body.data);
+    answer_text_begin(response, 500);
+    rk_buf_append_text(&response->body, "Unknown service ID '");
+    rk_buf_append(&response->body, body.data, size);
+    rk_buf_append_text(&response->body, "' for check ID '");
+    rk_buf_append(&response->body, end + 1, body.size - size - 1);
+    rk_buf_append_text(&response->body, "'");
+}
+
+void registration_refused(const struct sm_result *result, struct http_response *response)
+{
+    if (result->reason == SM_SERVICE_UNKNOWN) {
+        service_unknown(result, response);
+    } else if (result->reason == SM_NODE_UNKNOWN) {
+        answer_text(response, 500, "Missing node registration");
+    } else {
+        RK_ASSERT(result->reason == SM_TOO_MANY_SERVICES);
+        answer_text(response, 429, "Too many services or checks");
+    }
+}

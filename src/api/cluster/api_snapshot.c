@@ -1,0 +1,99 @@
+#include "api/cluster/api_snapshot.h"
+
+#include <string.h>
+
+#include "api/answer.h"
+#include "api/error.h"
+#include "api/router.h"
+
+/* Makes the head of the answer; the server makes the backup. */
+static void snapshot_get_finish(struct api_call *call, const struct sm_root *root,
+                                const struct node_view *node, struct http_response *response,
+                                bool *ret_streams)
+{
+    *ret_streams = false;
+    response->status = 200;
+    http_response_header_static(response, "Content-Type", "application/x-gzip");
+    answer_read_headers(response, node, root->last_applied);
+    call->is_backup = true;
+}
+
+static bool has_path(const char *target, const char *path)
+{
+    const size_t size = strlen(path);
+
+    return strncmp(target, path, size) == 0 && (target[size] == '\0' || target[size] == '?');
+}
+
+bool snapshot_takes_body(const struct http_request *request)
+{
+    return request->method == HTTP_PUT && (has_path(request->target, "/v1/snapshot") ||
+                                           has_path(request->target, "/v1/snapshot/restore"));
+}
+
+static enum api_action snapshot_put_begin(struct api_call *call, const struct node_view *node,
+                                          struct http_response *response)
+{
+    (void)node;
+    if (call->request->sink == NULL) {
+        return answer_text(response, 400,
+                           "The body must be a backup, as GET /v1/snapshot gives it");
+    }
+    return API_RESTORE;
+}
+
+static void refuse(enum rk_status status, const char *why, struct http_response *response)
+{
+    if (why != NULL) { /* the contract knows one status for an archive that is none */
+        answer_text_begin(response, status == RK_TOO_LARGE ? 413 : 500);
+        rk_buf_append_text(&response->body, "The backup was not restored: ");
+        rk_buf_append_text(&response->body, why);
+        return;
+    }
+    if (status == RK_CONFLICT) {
+        answer_text(response, 500,
+                    "The restore was interrupted, by a new leader or a pause: nothing was changed");
+    } else if (status == RK_IO) {
+        answer_text(response, 500,
+                    "The backup could not be kept or read here: nothing was changed");
+    } else {
+        answer_text(response, error_http_status(status), error_write_text(status));
+    }
+    if (status == RK_BUSY || status == RK_RESTORING) {
+        http_response_header_static(response, "Retry-After", "1");
+    }
+}
+
+void snapshot_put_finish(enum rk_status status, const char *why, raft_index index,
+                         struct http_response *response)
+{
+    if (status == RK_OK) {
+        response->status = 200;
+        http_response_header_u64(response, "X-Consul-Index", index);
+        return;
+    }
+    http_response_header_static(response, "X-Raftkv-Outcome",
+                                status == RK_UNKNOWN ? "unknown" : "not-done");
+    refuse(status, why, response);
+}
+
+const struct api_route snapshot_routes[] = {
+    {.method = HTTP_GET,
+     .path = "/v1/snapshot",
+     .needs = NEEDS(ACL, WRITE),
+     .is_rescue = true,
+     .parameters = PARAMETERS_LOCAL | PARAMETERS_FRESHNESS,
+     .finish_read = snapshot_get_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/snapshot",
+     .needs = NEEDS(ACL, WRITE),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
+     .begin = snapshot_put_begin},
+    /* Older versions ignore a parameter that they do not know, but they reject this path. */
+    {.method = HTTP_PUT,
+     .path = "/v1/snapshot/restore",
+     .needs = NEEDS(ACL, WRITE),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
+     .begin = snapshot_put_begin},
+    {.path = NULL},
+};

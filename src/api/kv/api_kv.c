@@ -1,0 +1,341 @@
+#include "api/kv/api_kv.h"
+
+#include <string.h>
+
+#include "api/access.h"
+#include "api/answer.h"
+#include "api/propose.h"
+#include "api/read_options.h"
+#include "api/readable.h"
+#include "api/request.h"
+#include "api/reserve.h"
+#include "api/router.h"
+#include "base/assert.h"
+#include "base/parse.h"
+#include "statemachine/command.h"
+
+/* Of a rendered entry: names, five numbers; more is legal, but slow. */
+enum { ENTRY_FIXED_SIZE = 224, NS_PER_MS = 1000000 };
+
+static const char key_missing[] = "Missing key name";
+
+static bool lists(const struct api_call *call)
+{
+    return call->parameters.keys || call->parameters.recurse;
+}
+
+static enum api_action get_begin(struct api_call *call, const struct node_view *node,
+                                 struct http_response *response)
+{
+    (void)node;
+    if (!lists(call) && request_key(call).size == 0) {
+        return answer_text(response, 400, key_missing);
+    }
+    read_options_watch(call, lists(call) ? SM_TOPIC_PREFIX : SM_TOPIC_KEY, request_key(call));
+    return API_READ;
+}
+
+/* Both old and new wording: one client looks for `too large`, another for `Value exceeds`. */
+static bool value_check(const struct api_call *call, struct http_response *response)
+{
+    const uint32_t size_max = call->options->value_size_max;
+
+    if (call->request->body.size <= size_max) {
+        return true;
+    }
+    answer_text_begin(response, 413);
+    rk_buf_append_text(&response->body, "Request body(");
+    rk_buf_append_u64(&response->body, call->request->body.size);
+    rk_buf_append_text(&response->body, " bytes) too large, max size: ");
+    rk_buf_append_u64(&response->body, size_max);
+    rk_buf_append_text(&response->body, " bytes. Value exceeds ");
+    rk_buf_append_u64(&response->body, size_max);
+    rk_buf_append_text(&response->body, " byte limit");
+    return false;
+}
+
+/* acquire or release: the command is another one. False: the response is made. */
+static bool lock_take(const struct api_call *call, struct sm_command *command,
+                      struct http_response *response)
+{
+    const bool acquires = call->parameters.acquire != NULL;
+    const char *session = acquires ? call->parameters.acquire : call->parameters.release;
+
+    if (session == NULL) {
+        return true;
+    }
+    if (*session == '\0') {
+        answer_text(response, 500, "missing session");
+        return false;
+    }
+    const struct sm_command_put put = command->put;
+    *command = (struct sm_command){.type = SM_COMMAND_KV_OP};
+    command->op = (struct sm_kv_op){.verb = acquires ? SM_KV_LOCK : SM_KV_UNLOCK,
+                                    .key = put.key,
+                                    .value = put.value,
+                                    .flags = put.flags,
+                                    .has_session = true};
+    request_session_id(
+        (struct rk_bytes){.data = (const uint8_t *)session, .size = (uint32_t)strlen(session)},
+        &command->op.session);
+    return true;
+}
+
+/* A value would be another write, and so would its flags: the key keeps what it has. */
+static enum api_action rename_begin(struct api_call *call, struct http_response *response)
+{
+    const struct api_parameters *given = &call->parameters;
+    const struct sm_command command = {.type = SM_COMMAND_KV_RENAME,
+                                       .rename = {.key = request_key(call),
+                                                  .new_key = given->rename,
+                                                  .has_cas = (given->given & PARAMETER(cas)) != 0,
+                                                  .cas = given->cas}};
+    const uint64_t others =
+        PARAMETER(flags) | PARAMETER(acquire) | PARAMETER(release) | PARAMETER(ttl_ns);
+
+    if ((given->given & others) != 0 || call->request->body.size > 0) {
+        return answer_text(response, 400, "rename goes with cas alone, and without a value");
+    }
+    return propose(call, &command, (size_t)command.rename.key.size + given->rename.size);
+}
+
+static enum api_action put_begin(struct api_call *call, const struct node_view *node,
+                                 struct http_response *response)
+{
+    const struct api_parameters *given = &call->parameters;
+    struct sm_command command = {.type = SM_COMMAND_KV_PUT};
+
+    (void)node;
+    if (given->rename.size > 0) {
+        return rename_begin(call, response);
+    }
+    if (!value_check(call, response)) {
+        return API_RESPOND;
+    }
+    command.put = (struct sm_command_put){
+        .key = request_key(call),
+        .value = call->request->body,
+        .flags = given->flags,
+        .has_cas = (given->given & PARAMETER(cas)) != 0,
+        .cas = given->cas,
+        /* Of a part of a millisecond a whole one is made: a key may end late, not early. */
+        .ttl_ms = ((uint64_t)given->ttl_ns + NS_PER_MS - 1) / NS_PER_MS,
+    };
+    if (given->ttl_ns > 0) {
+        command.type = SM_COMMAND_KV_PUT_TTL;
+    }
+    const size_t bytes_size = (size_t)command.put.key.size + command.put.value.size;
+    return lock_take(call, &command, response) ? propose(call, &command, bytes_size) : API_RESPOND;
+}
+
+static enum api_action prefix_delete_begin(struct api_call *call, struct http_response *response)
+{
+    const struct sm_command command = {.type = SM_COMMAND_KV_DELETE_PREFIX,
+                                       .delete_prefix = {.prefix = request_key(call)}};
+
+    if (call->key.size > 0 && request_key(call).size == 0) { /* it is not said that all are meant */
+        return answer_text(response, 400, "No key begins with a slash; all keys have no prefix");
+    }
+    return propose(call, &command, command.delete_prefix.prefix.size);
+}
+
+static enum api_action delete_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    const struct sm_command command = {
+        .type = SM_COMMAND_KV_DELETE,
+        .delete = {.key = request_key(call),
+                   .has_cas = (call->parameters.given & PARAMETER(cas)) != 0,
+                   .cas = call->parameters.cas}};
+
+    (void)node;
+    if (call->parameters.recurse) {
+        return prefix_delete_begin(call, response);
+    }
+    if (command.delete.key.size == 0) {
+        return answer_text(response, 400, key_missing);
+    }
+    return propose(call, &command, command.delete.key.size);
+}
+
+/* What a client has to tell apart from a lock that somebody else holds. True: it is answered. */
+static bool lock_fault(const struct api_call *call, const struct sm_result *result,
+                       struct http_response *response)
+{
+    if (result->reason == SM_SESSION_UNKNOWN) {
+        answer_text_begin(response, 500);
+        rk_buf_append_text(&response->body, "invalid session ");
+        answer_append_quoted(&response->body, call->parameters.acquire);
+        return true;
+    }
+    if (result->reason == SM_TOO_MANY_LOCKS) {
+        answer_text(response, 500, "the session holds too many keys");
+        return true;
+    }
+    return false;
+}
+
+/* Why a key keeps its name, but for a cas that did not hold. True: it is answered. */
+static bool rename_fault(const struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    if (call->parameters.rename.size == 0 || result->accepted || result->reason == SM_STALE_INDEX) {
+        return false;
+    }
+    answer_text(response, 409,
+                result->reason == SM_KEY_MISSING ? "there is no such key"
+                : result->reason == SM_LOCK_HELD ? "the key is locked"
+                                                 : "the new key exists");
+    return true;
+}
+
+/* `true` or `false`, and in X-Consul-Index the key's modify index: what the next cas needs. */
+static void write_finish(struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    struct rk_json json;
+
+    RK_ASSERT(result->index > 0);
+    if (lock_fault(call, result, response) || rename_fault(call, result, response)) {
+        return;
+    }
+    if (result->fence > 0) {
+        http_response_header_u64(response, "X-Raftkv-Fence", result->fence);
+    }
+    http_response_header_u64(response, "X-Consul-Index",
+                             result->modify_index > 0 ? result->modify_index : result->index);
+    answer_json_begin(call, response, &json);
+    rk_json_bool(&json, result->accepted);
+}
+
+static void ttl_render(struct rk_json *json, uint64_t ttl_ms)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, 32);
+    rk_duration_append(ttl_ms, &text);
+    rk_json_name(json, "TTL");
+    rk_json_bytes(json, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+}
+
+void kv_key_render(struct rk_json *json, struct rk_bytes key)
+{
+    rk_json_name(json, "Key");
+    const bool is_exact = rk_json_bytes(json, key);
+    if (!is_exact || (key.size > 0 && *key.data == '/')) {
+        rk_json_name(json, "KeyBytes");
+        rk_json_base64(json, key);
+    }
+}
+
+void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry)
+{
+    rk_json_object_begin(json);
+    rk_json_name(json, "LockIndex");
+    rk_json_u64(json, entry->lock_index);
+    kv_key_render(json, entry->key);
+    rk_json_name(json, "Flags");
+    rk_json_u64(json, entry->flags);
+    rk_json_name(json, "Value");
+    rk_json_base64(json, entry->value);
+    if (entry->is_locked) {
+        char session[SESSION_ID_TEXT_SIZE];
+        session_id_format(&entry->session, session);
+        rk_json_name(json, "Session");
+        rk_json_text(json, session);
+    }
+    if (entry->ttl_ms > 0) {
+        ttl_render(json, entry->ttl_ms);
+    }
+    rk_json_name(json, "CreateIndex");
+    rk_json_u64(json, entry->create_index);
+    rk_json_name(json, "ModifyIndex");
+    rk_json_u64(json, entry->modify_index);
+    rk_json_object_end(json);
+}
+
+/* A value is whatever a client stored: the browser must neither guess its type nor run it. */
+static void raw_render(const struct sm_kv_entry *entry, struct http_response *response)
+{
+    http_response_header_static(response, "Content-Type", "text/plain");
+    http_response_header_static(response, "X-Content-Type-Options", "nosniff");
+    http_response_header_static(response, "Content-Security-Policy", "sandbox");
+    rk_buf_append(&response->body, entry->value.data, entry->value.size);
+}
+
+static raft_index entry_finish(const struct api_call *call, const struct sm_root *root,
+                               struct http_response *response)
+{
+    struct sm_kv_entry entry;
+    struct rk_json json;
+
+    if (!sm_kv_get(root, request_key(call), &entry)) {
+        response->status = 404;
+        return sm_kv_index_of_key(root, request_key(call));
+    }
+    if (call->parameters.raw) {
+        raw_render(&entry, response);
+        return entry.modify_index;
+    }
+    buf_reserve(&response->body, entry.key.size + entry.value.size / 3 * 4 + ENTRY_FIXED_SIZE);
+    answer_json_begin(call, response, &json);
+    rk_json_array_begin(&json);
+    kv_entry_render(&json, &entry);
+    rk_json_array_end(&json);
+    return entry.modify_index;
+}
+
+/* One entry, its raw value, a listing, or an empty 404; the headers are there in each case. */
+static void get_finish(struct api_call *call, const struct sm_root *root,
+                       const struct node_view *node, struct http_response *response,
+                       bool *ret_streams)
+{
+    raft_index index = 0;
+
+    if (lists(call)) {
+        index = access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call));
+        if (!kv_list_finish(call, root, response, ret_streams)) {
+            response->status = 404;
+        }
+        readable_header_listing(call, ACL_KEY, response);
+    } else {
+        index = entry_finish(call, root, response);
+    }
+    answer_read_headers(response, node, index);
+    if (call->parameters.cached) {
+        http_response_header_static(response, "X-Cache", "MISS");
+    }
+}
+
+const struct api_route kv_routes[] = {
+    {.method = HTTP_GET,
+     .path = "/v1/kv/",
+     .needs = NEEDS_TO_READ(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
+                   PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
+                   PARAMETER(start_after),
+     .begin = get_begin,
+     .finish_read = get_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/kv/",
+     .needs = NEEDS_TO_WRITE(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .rest_missing = key_missing,
+     .parameters = PARAMETERS_READ | PARAMETER(flags) | PARAMETER(cas) | PARAMETER(acquire) |
+                   PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename),
+     .begin = put_begin,
+     .finish_write = write_finish},
+    {.method = HTTP_DELETE,
+     .path = "/v1/kv/",
+     .needs = NEEDS_TO_WRITE(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .parameters = PARAMETERS_READ | PARAMETER(recurse) | PARAMETER(cas),
+     .begin = delete_begin,
+     .finish_write = write_finish},
+    {.path = NULL},
+};

@@ -1,0 +1,26 @@
+/* api_kv.h -- /v1/kv/{key}: put, get, delete, and the listings below a prefix.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_KV_API_KV_H
+#define RK_API_KV_API_KV_H
+
+#include <stdbool.h>
+
+#include "api/api.h"
+#include "base/json_write.h"
+
+/* The listing of a GET with `keys` or `recurse` (api_kv_list.c). True: entries, or an empty list at the root;
+ * false: nothing below the prefix, the response is untouched. A listing that does not fit
+ * KV_LIST_SLICE_SIZE goes on as a stream over `root`. With `limit` it ends after so many elements, and
+ * if more follow, X-Raftkv-Continue-After says which `start-after` goes on there. */
+enum { KV_LIST_SLICE_SIZE = 64 * 1024, KV_LIST_LIMIT_MAX = 10000 };
+bool kv_list_finish(struct api_call *call, const struct sm_root *root,
+                    struct http_response *response, bool *ret_streams);
+
+/* The members that say which key it is: `Key`, and where that would not name it, `KeyBytes` too. */
+void kv_key_render(struct rk_json *json, struct rk_bytes key);
+/* One element of an answer, as the contract spells it. */
+void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry);
+
+#endif

@@ -1,0 +1,63 @@
+/* service_diff.h -- compares the instances of a service with what one reader was told of them.
+ *
+ * The registry keeps no history, so a reader has a sorted list of names and versions. A pass merges that list
+ * with the instances and writes the next list. It may stop after any step and go on at a later root: no root
+ * is held in between, and each instance is then seen as it was at the start of the pass, or later.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_KV_SERVICE_DIFF_H
+#define RK_API_KV_SERVICE_DIFF_H
+
+#include "api/catalog/catalog_view.h"
+
+enum { SERVICE_DIFF_SIZE_MAX = 32 << 20 }; /* of a list: 20 bytes and two names an instance */
+
+/* Differs whenever the instance's entry in health/service does. All zero: there is no instance. */
+struct service_version {
+    raft_index modify_index; /* the greatest of the instance, its node and its checks */
+    uint32_t digest; /* of which instance and checks these are: one that goes leaves no index */
+    bool is_shown;   /* the reader has it; for the caller to set */
+};
+/* The digest leaves out checks that were created after `until`. */
+struct service_version service_version_of(const struct sm_root *root,
+                                          const struct catalog_instance *instance,
+                                          raft_index until);
+
+struct service_diff {
+    struct rk_buf before; /* the list of the last pass */
+    uint32_t before_read; /* bytes of it that this pass has merged */
+    struct rk_buf after;  /* the list that this pass writes */
+    struct rk_buf last;   /* the names of the last step; empty: there was none */
+};
+
+void service_diff_init(struct service_diff *diff);
+void service_diff_done(struct service_diff *diff);
+/* Bytes allocated. */
+size_t service_diff_memory(const struct service_diff *diff);
+
+/* Goes through a pass at one root, which stays held meanwhile. Points into itself: not to be copied. */
+struct service_cursor {
+    struct service_diff *diff;
+    const struct sm_root *root;
+    struct catalog_instances instances;
+    bool has_instance;
+    uint8_t from[REGISTRY_KEY_SIZE_MAX]; /* the names where it began, which `instances` borrows */
+
+    /* The step, lent until the next one. */
+    struct rk_bytes node;
+    struct rk_bytes id;         /* empty: a member's own `consul` */
+    struct service_version was; /* in the last pass */
+    bool exists;
+    struct catalog_instance instance; /* if it exists */
+};
+
+/* Goes to where the pass stopped. */
+void service_cursor_begin(struct service_cursor *cursor, struct service_diff *diff,
+                          const struct sm_root *root, struct rk_bytes service);
+/* The next instance that exists or was in the list. False: the pass is over, and what it kept is the list. */
+bool service_cursor_next(struct service_cursor *cursor);
+/* The step's instance goes into the next list. False: that would pass SERVICE_DIFF_SIZE_MAX. */
+RK_MUST_USE bool service_cursor_keep(struct service_cursor *cursor, struct service_version version);
+
+#endif

@@ -1,0 +1,259 @@
+#include "api/txn/api_txn_registry.h"
+
+#include <string.h>
+
+#include "api/answer.h"
+#include "api/catalog/catalog_render.h"
+#include "api/catalog/registration.h"
+#include "base/assert.h"
+
+static const char *const kinds[REGISTRY_KINDS_COUNT] = {
+    [REGISTRY_NODE] = "Node", [REGISTRY_SERVICE] = "Service", [REGISTRY_CHECK] = "Check"};
+
+static enum registry_kind kind_of(const char *name)
+{
+    return strcmp(name, kinds[REGISTRY_NODE]) == 0      ? REGISTRY_NODE
+           : strcmp(name, kinds[REGISTRY_SERVICE]) == 0 ? REGISTRY_SERVICE
+                                                        : REGISTRY_CHECK;
+}
+
+/* What Go's client says of the other kinds is null. */
+const char *txn_registered_kind(const struct rk_json_value *element, struct rk_json_value *ret)
+{
+    const char *found = NULL;
+    struct rk_json_walk walk;
+    struct rk_json_value value;
+    struct rk_bytes name;
+
+    rk_json_walk_begin(&walk, element);
+    while (rk_json_walk_member(&walk, &name, &value)) {
+        const char *kind = NULL;
+        for (int i = 0; i < REGISTRY_KINDS_COUNT; i++) {
+            kind = rk_json_name_is(name, kinds[i]) ? kinds[i] : kind;
+        }
+        if (value.kind == RK_JSON_NULL) {
+            continue;
+        }
+        if (kind == NULL || found != NULL || value.kind != RK_JSON_OBJECT) {
+            return NULL;
+        }
+        found = kind;
+        *ret = value;
+    }
+    return found;
+}
+
+/* --- an operation --- */
+
+static void verb_find(struct txn_op *op)
+{
+    static const struct {
+        const char *name;
+        enum sm_kv_verb verb;
+    } verbs[] = {
+        {"get", SM_REGISTRY_GET},
+        {"set", SM_REGISTRY_SET},
+        {"cas", SM_REGISTRY_CAS},
+        {"delete", SM_REGISTRY_DELETE},
+        {"delete-cas", SM_REGISTRY_DELETE_CAS},
+    };
+
+    op->op.verb = SM_KV_SET;
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        if (op->verb.size == strlen(verbs[i].name) &&
+            memcmp(op->verb.data, verbs[i].name, op->verb.size) == 0) {
+            op->op.verb = verbs[i].verb;
+        }
+    }
+}
+
+static bool sets(enum sm_kv_verb verb)
+{
+    return verb == SM_REGISTRY_SET || verb == SM_REGISTRY_CAS;
+}
+
+static bool text_take(const struct rk_json_value *object, const char *name, struct rk_buf *texts,
+                      struct rk_bytes *ret, struct http_response *response)
+{
+    const struct rk_json_value value = record_pick(object, name, NULL);
+    const size_t begin = texts->size;
+
+    if (!record_text_take(&value, name, texts, response)) {
+        return false;
+    }
+    *ret = (struct rk_bytes){.data = texts->data + begin, .size = (uint32_t)(texts->size - begin)};
+    return true;
+}
+
+/* The record that is set goes to the parser's value, the ID that follows from it to *ret_id. */
+static bool record_make(enum registry_kind kind, const struct rk_json_value *object,
+                        struct txn_parser *parser, struct rk_buf *ret_id,
+                        struct http_response *response)
+{
+    const struct rk_json_value definition = record_pick(object, "Definition", NULL);
+    const struct registration_check with = {.definition = &definition, .shows_definition = true};
+    struct registration registration;
+    struct rk_bytes record = {.data = NULL, .size = 0};
+    struct rk_bytes id = {.data = NULL, .size = 0};
+    bool is_good = false;
+
+    registration_init(&registration, response);
+    memcpy(registration.origin, parser->origin, sizeof(registration.origin));
+    if (kind == REGISTRY_NODE) {
+        is_good = registration_take_node(&registration, object, false);
+        record = rk_buf_bytes(&registration.node_record);
+    } else if (kind == REGISTRY_SERVICE) {
+        is_good = registration_take_service(&registration, object, "Service");
+        record = rk_buf_bytes(&registration.service_record);
+        id = rk_buf_bytes(&registration.service_id);
+    } else if (registration_take_check(&registration, object, &with)) {
+        struct rk_bytes rest = rk_buf_bytes(&registration.checks);
+        is_good = registry_check_next(&rest, &id, &record);
+    }
+    if (is_good) {
+        rk_buf_append(&parser->value, record.data, record.size);
+        rk_buf_append(ret_id, id.data, id.size);
+    }
+    registration_done(&registration);
+    return is_good;
+}
+
+/* Of one that is not set, it is said by its name. */
+static bool id_take(enum registry_kind kind, const struct rk_json_value *object, struct rk_buf *id,
+                    struct http_response *response)
+{
+    const struct rk_json_value given = kind == REGISTRY_CHECK ? record_pick(object, "CheckID", "ID")
+                                                              : record_pick(object, "ID", NULL);
+    const struct rk_json_value name =
+        record_pick(object, kind == REGISTRY_CHECK ? "Name" : "Service", NULL);
+
+    if (kind == REGISTRY_NODE) {
+        return true;
+    }
+    return record_text_take(&given, "ID", id, response) &&
+           (id->size > 0 || record_text_take(&name, "Name", id, response));
+}
+
+static bool index_take(const struct rk_json_value *object, uint64_t *ret,
+                       struct http_response *response)
+{
+    const struct rk_json_value index = record_pick(object, "ModifyIndex", NULL);
+
+    return index.kind == RK_JSON_NULL || rk_json_read_u64(&index, ret) == RK_OK ||
+           record_fault(response, "ModifyIndex", "is not an unsigned integer");
+}
+
+/* The key of the row, in `texts`. */
+static bool key_make(enum registry_kind kind, struct rk_bytes node, struct rk_bytes id,
+                     struct rk_buf *texts, struct txn_op *ret, struct http_response *response)
+{
+    const size_t begin = texts->size;
+    struct registry_key key;
+
+    if (!record_name_check(REGISTRY_NODE, "Node", node, response)) {
+        return false;
+    }
+    if (kind != REGISTRY_NODE && !registry_id_is_legal(kind, id)) {
+        return record_fault(response, "ID", "is missing, or too long");
+    }
+    registry_key_of(&key, kind, node, id);
+    rk_buf_append(texts, key.bytes, key.size);
+    ret->op.key = (struct rk_bytes){.data = texts->data + begin, .size = key.size};
+    return !texts->overflowed || record_fault(response, "the operation", "is too long");
+}
+
+bool txn_registered_take(const char *kind_name, const struct rk_json_value *operation,
+                         struct txn_parser *parser, struct txn_op *ret,
+                         struct http_response *response)
+{
+    enum { ID_SIZE_MAX = 1024 };
+    const enum registry_kind kind = kind_of(kind_name);
+    const struct rk_json_value object = record_pick(operation, kind_name, NULL);
+    struct rk_buf *texts = &parser->texts;
+    struct rk_bytes node;
+    struct rk_buf id;
+
+    ret->kind = kind_name;
+    /* Of a service the node stands beside it. */
+    if (!text_take(operation, "Verb", texts, &ret->verb, response) ||
+        !text_take(kind == REGISTRY_SERVICE ? operation : &object, "Node", texts, &node,
+                   response)) {
+        return false;
+    }
+    verb_find(ret);
+    if (ret->op.verb == SM_KV_SET) {
+        return true;
+    }
+    rk_buf_init(&id, ID_SIZE_MAX);
+    const bool is_good = index_take(&object, &ret->op.index, response) &&
+                         (sets(ret->op.verb) ? record_make(kind, &object, parser, &id, response)
+                                             : id_take(kind, &object, &id, response)) &&
+                         key_make(kind, node, rk_buf_bytes(&id), texts, ret, response);
+    rk_buf_done(&id);
+    ret->op.value = rk_buf_bytes(&parser->value);
+    return is_good;
+}
+
+/* --- the answer --- */
+
+/* `node "n"`, `service "id" on node "n"` */
+static void name_append(struct rk_buf *what, const struct txn_op *op)
+{
+    struct rk_bytes rest = {.data = op->op.key.data + 1, .size = op->op.key.size - 1};
+    const struct rk_bytes node = registry_key_take(&rest);
+
+    if (kind_of(op->kind) != REGISTRY_NODE) {
+        rk_buf_append_text(what, kind_of(op->kind) == REGISTRY_CHECK ? "check \"" : "service \"");
+        rk_buf_append(what, rest.data, rest.size);
+        rk_buf_append_text(what, "\" on ");
+    }
+    rk_buf_append_text(what, "node \"");
+    rk_buf_append(what, node.data, node.size);
+    rk_buf_append_text(what, "\"");
+}
+
+void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
+                         const struct sm_txn_error *error)
+{
+    if (error->reason == SM_KEY_MISSING) {
+        name_append(what, op);
+        rk_buf_append_text(what, " doesn't exist");
+    } else if (error->reason == SM_STALE_INDEX) {
+        rk_buf_append_text(what, sets(op->op.verb) ? "failed to set " : "failed to delete ");
+        name_append(what, op);
+        rk_buf_append_text(what, ", index is stale");
+    } else if (error->reason == SM_TOO_MANY_SERVICES) {
+        rk_buf_append_text(what, "Too many services or checks");
+    } else if (error->reason == SM_RESULT_TOO_LARGE) {
+        rk_buf_append_text(what, "the answer would be too large");
+    } else {
+        rk_buf_append_text(what, error->reason == SM_SERVICE_UNKNOWN
+                                     ? "Missing service registration"
+                                     : "Missing node registration");
+    }
+}
+
+void txn_registered_render(struct rk_json *json, const char *datacenter,
+                           const struct sm_kv_entry *entry)
+{
+    const struct omap_entry row = {.key = entry->key,
+                                   .value = entry->value,
+                                   .create_index = entry->create_index,
+                                   .modify_index = entry->modify_index};
+    struct catalog_node node = {.is_member = false};
+
+    if (!registry_item_read(&row, &node.item)) {
+        return; /* said by a node of another version */
+    }
+    const enum registry_kind kind = node.item.record.kind;
+    rk_json_object_begin(json);
+    rk_json_name(json, kinds[kind]);
+    if (kind == REGISTRY_NODE) {
+        catalog_node_render(json, datacenter, &node);
+    } else if (kind == REGISTRY_SERVICE) {
+        catalog_service_render(json, &node.item);
+    } else {
+        catalog_check_render(json, &node.item, NULL);
+    }
+    rk_json_object_end(json);
+}
