@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/cli.h"
-#include "cli/kv_file.h"
+#include "cli/kv/kv_file.h"
 #include "support/http_stub.h"
 #include "unit/cli_run.h"
 

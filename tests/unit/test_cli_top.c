@@ -1,7 +1,7 @@
 /* What raftkv top finds wrong, and the line of progress. */
 #include <string.h>
 
-#include "cli/overview.h"
+#include "cli/cluster/overview.h"
 #include "cli/progress.h"
 #include "unit/cli_process.h"
 

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/guard.h"
-#include "cli/lock.h"
+#include "cli/kv/lock.h"
+#include "cli/process/guard.h"
 #include "support/http_stub.h"
 #include "support/run.h"
 #include "unit/cli_run.h"

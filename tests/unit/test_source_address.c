@@ -1,5 +1,5 @@
 /* When a new source address makes `raftkv service run` register again. No address here is connected to. */
-#include "cli/source_address.h"
+#include "cli/service/source_address.h"
 #include "support/run.h"
 
 /* Multicast addresses, because no interface of the test machine can have one. */

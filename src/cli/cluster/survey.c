@@ -1,0 +1,250 @@
+#include "cli/cluster/survey.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/reply.h"
+
+enum { STATUS_FORBIDDEN = 403 };
+
+static void members_take(const json_t *members, const char *scheme, struct survey *survey)
+{
+    for (size_t i = 0; i < json_array_size(members) && survey->rows_count < SURVEY_ROWS_MAX; i++) {
+        const json_t *member = json_array_get(members, i);
+        struct survey_row *row = &survey->rows[survey->rows_count++];
+        row->scheme = scheme;
+        row->id = reply_take_number(member, "id");
+        reply_take_text(member, "name", row->name, sizeof(row->name));
+        reply_take_text(member, "peer_address", row->peer_address, sizeof(row->peer_address));
+        reply_take_text(member, "client_address", row->client_address, sizeof(row->client_address));
+        reply_take_text(member, "role", row->membership, sizeof(row->membership));
+    }
+}
+
+/* The server's order is that of random ids, which says nothing to a reader. */
+static int row_compare(const void *left, const void *right)
+{
+    const struct survey_row *left_row = left;
+    const struct survey_row *right_row = right;
+
+    return strcmp(left_row->name, right_row->name);
+}
+
+static void row_fail(struct survey_row *row, const char *role, const char *why)
+{
+    snprintf(row->role, sizeof(row->role), "%s", role);
+    snprintf(row->why, sizeof(row->why), "%s", why);
+}
+
+static void tls_take(struct survey_tls *tls, const json_t *said)
+{
+    struct tm parts = {.tm_sec = 0};
+
+    reply_take_text(said, "client", tls->client, sizeof(tls->client));
+    reply_take_text(said, "client_certs", tls->client_certs, sizeof(tls->client_certs));
+    reply_take_text(said, "peer", tls->peer, sizeof(tls->peer));
+    reply_take_text(said, "expires", tls->expires, sizeof(tls->expires));
+    tls->expires_s =
+        strptime(tls->expires, "%Y-%m-%dT%H:%M:%S", &parts) != NULL ? (uint64_t)timegm(&parts) : 0;
+}
+
+static enum survey_acl acl_of(const json_t *said)
+{
+    char policy[16];
+
+    if (!json_is_true(json_object_get(said, "enabled"))) {
+        return SURVEY_ACL_OFF;
+    }
+    reply_take_text(said, "default_policy", policy, sizeof(policy));
+    return strcmp(policy, "deny") == 0 ? SURVEY_ACL_DENY : SURVEY_ACL_ALLOW;
+}
+
+static void facts_take(struct survey_row *row, const json_t *status)
+{
+    row->why[0] = '\0';
+    reply_take_text(status, "role", row->role, sizeof(row->role));
+    row->term = reply_take_number(status, "term");
+    row->commit_index = reply_take_number(status, "commit_index");
+    row->applied_index = reply_take_number(status, "last_applied");
+    row->differs_at = reply_take_number(status, "differs_at");
+    reply_take_text(status, "not_ready_reason", row->not_ready, sizeof(row->not_ready));
+    reply_take_text(status, "not_alive_reason", row->not_alive, sizeof(row->not_alive));
+    row->is_disk_nearly_full = json_is_true(json_object_get(status, "disk_nearly_full"));
+    row->state_size = reply_take_number(status, "state_size");
+    row->max_state_size = reply_take_number(status, "max_state_size");
+    reply_take_text(status, "max_state_size_member", row->max_state_size_member,
+                    sizeof(row->max_state_size_member));
+    row->acl = acl_of(json_object_get(status, "acl"));
+    tls_take(&row->tls, json_object_get(status, "tls"));
+}
+
+/* What a node said of itself, into its row. An address that leads to another node is a mistake in
+ * somebody's client-advertise, and showing that node twice would hide it. */
+static void status_take(struct survey_row *row, const struct client_response *response)
+{
+    char name[RK_NODE_NAME_SIZE_MAX + 1];
+    json_t *status = reply_parse(response);
+
+    if (row->client_address[0] == '\0') {
+        row_fail(row, "unknown", "its client address is not known");
+    } else if (response->advice != NULL) {
+        row_fail(row, "unreachable", response->advice);
+    } else if (status == NULL) {
+        row_fail(row, "unreachable",
+                 response->status == 0 ? response->error : "its answer is no status");
+    } else {
+        reply_take_text(status, "node", name, sizeof(name));
+        if (row->name[0] == '\0') {
+            snprintf(row->name, sizeof(row->name), "%s", name);
+        }
+        facts_take(row, status);
+        if (strcmp(row->name, name) != 0) {
+            row_fail(row, "unknown", "another node answers there");
+        }
+    }
+    json_decref(status);
+}
+
+static void lags_compute(struct survey *survey)
+{
+    uint64_t commit_index = 0;
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        if (row->why[0] == '\0' && row->commit_index > commit_index) {
+            commit_index = row->commit_index;
+        }
+    }
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        struct survey_row *row = &survey->rows[i];
+        row->lag = commit_index > row->applied_index ? commit_index - row->applied_index : 0;
+    }
+}
+
+static void row_url(const struct survey_row *row, const char *path, char ret[SURVEY_URL_SIZE])
+{
+    (void)snprintf(ret, SURVEY_URL_SIZE, "%s%s%s", row != NULL ? row->scheme : "",
+                   row != NULL ? row->client_address : "", path);
+}
+
+static void nodes_ask(struct survey *survey, const int *interrupts)
+{
+    static struct client_response responses[SURVEY_ROWS_MAX];
+    static char urls[SURVEY_ROWS_MAX][SURVEY_URL_SIZE];
+    const char *wanted[SURVEY_ROWS_MAX] = {NULL};
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        client_response_init(&responses[i]);
+        row_url(&survey->rows[i], "/v1/status/node", urls[i]);
+        wanted[i] = survey->rows[i].client_address[0] != '\0' ? urls[i] : "";
+    }
+    survey->taken_ms = rk_monotonic_ms();
+    client_fetch(wanted, survey->rows_count, CLIENT_STATUS_TIMEOUT_MS, interrupts, responses);
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        status_take(&survey->rows[i], &responses[i]);
+        client_response_done(&responses[i]);
+    }
+    qsort(survey->rows, survey->rows_count, sizeof(survey->rows[0]), row_compare);
+    lags_compute(survey);
+}
+
+/* A deposed leader may still call itself one, in an older term. */
+static uint64_t rank(const struct survey_row *row)
+{
+    return strcmp(row->role, "leader") == 0 ? row->term + 2 : row->not_ready[0] == '\0';
+}
+
+void survey_url(const struct survey *survey, const char *path, char ret[SURVEY_URL_SIZE])
+{
+    const struct survey_row *best = NULL;
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        if (row->why[0] == '\0' && (best == NULL || rank(row) > rank(best))) {
+            best = row;
+        }
+    }
+    row_url(best, path, ret);
+}
+
+static void addresses_take(const struct nodes *nodes, struct survey *survey)
+{
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        struct survey_row *row = &survey->rows[survey->rows_count++];
+        row->scheme = nodes_scheme(nodes->urls[i]);
+        (void)snprintf(row->client_address, sizeof(row->client_address), "%s",
+                       nodes->urls[i] + strlen(row->scheme));
+    }
+}
+
+/* False: the answer says nothing of who is to be asked, and the rows stay. */
+static bool rows_take(const struct cli *cli, const struct client_response *response,
+                      struct survey *survey)
+{
+    json_t *members = reply_parse(response);
+    const bool is_denied = response->status == STATUS_FORBIDDEN && response->advice != NULL;
+    const bool is_taken = json_is_array(members) || is_denied;
+
+    if (is_taken) {
+        memset(survey, 0, sizeof(*survey));
+        survey->denial = response->advice;
+        members_take(members, nodes_scheme(response->node), survey);
+    }
+    if (is_taken && survey->rows_count == 0) {
+        addresses_take(&cli->nodes, survey);
+    }
+    json_decref(members);
+    return is_taken;
+}
+
+bool survey_begin_from(const struct cli *cli, const struct client_response *members,
+                       struct survey *ret)
+{
+    if (!rows_take(cli, members, ret)) {
+        return false;
+    }
+    nodes_ask(ret, client_no_interrupts);
+    return true;
+}
+
+enum cli_exit survey_begin(const struct cli *cli, const char *what, struct survey *ret)
+{
+    struct client_response response;
+
+    client_response_init(&response);
+    client_call(&(struct client_request){.method = "GET",
+                                         .url = "/v1/cluster/members",
+                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
+                &response);
+    const enum cli_exit result =
+        survey_begin_from(cli, &response, ret) ? CLI_DONE : cli_refused(cli, what, &response);
+    client_response_done(&response);
+    return result;
+}
+
+bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPTS_MAX],
+                    struct survey *survey)
+{
+    static struct survey next;
+    char url[SURVEY_URL_SIZE];
+    const struct client_request request = {.method = "GET",
+                                           .url = url,
+                                           .timeout_ms = CLIENT_STATUS_TIMEOUT_MS,
+                                           .interrupts = {interrupts[0], interrupts[1]}};
+    struct client_response response;
+
+    next = *survey;
+    survey_url(survey, "/v1/cluster/members", url);
+    client_response_init(&response);
+    client_call(&request, &response);
+    (void)rows_take(cli, &response, &next);
+    client_response_done(&response);
+    nodes_ask(&next, interrupts);
+    if (!client_rest(interrupts, 0)) {
+        return false;
+    }
+    *survey = next;
+    return true;
+}

@@ -1,0 +1,108 @@
+/* raftkv kv get: one value as it is, or all below a prefix, a line each. */
+#include <jansson.h>
+#include <unistd.h>
+
+#include "cli/entry.h"
+#include "cli/kv/kv_file.h"
+#include "cli/kv/kv_request.h"
+#include "cli/output.h"
+#include "cli/readable.h"
+
+enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
+
+/* The prompt of a shell would stand behind the value. What is no terminal gets the bare bytes. */
+static bool lacks_line_end(const struct cli *cli, struct rk_bytes value)
+{
+    return isatty(fileno(cli->out)) != 0 && (value.size == 0 || value.data[value.size - 1] != '\n');
+}
+
+static bool entry_print(void *context, struct rk_bytes element)
+{
+    const struct cli *cli = context;
+    struct rk_buf line;
+    /* As reals: no number is looked at, and flags may be past what an integer of jansson's holds. */
+    json_t *object = json_loadb((const char *)element.data, element.size,
+                                JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+
+    if (!json_is_object(object)) {
+        json_decref(object);
+        return false;
+    }
+    rk_buf_init(&line, ENTRY_LINE_SIZE_MAX);
+    entry_append_text(&line, object, "Key");
+    entry_append_value(&line, object);
+    rk_buf_append_byte(&line, '\n');
+    output_bytes(cli->out,
+                 (struct rk_bytes){.data = line.data + 1, .size = (uint32_t)line.size - 1});
+    rk_buf_done(&line);
+    json_decref(object);
+    return true;
+}
+
+/* Key and value of each, with a tab between. */
+static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
+{
+    struct kv_split split;
+
+    kv_split_init(&split);
+    split.on_element = entry_print;
+    split.context = (void *)(uintptr_t)cli; /* entry_print() changes nothing */
+    const bool is_whole = kv_split_take(&split, listing) && split.is_closed;
+    kv_split_done(&split);
+    if (!is_whole) {
+        fputs("raftkv: kv get: the answer is not a list of entries\n", cli->err);
+        return CLI_REFUSED;
+    }
+    return CLI_DONE;
+}
+
+static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
+                                const struct client_response *response)
+{
+    if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
+        if ((args->given & ARGS_RECURSE) != 0) {
+            fputs(args->json ? "[]\n" : "", cli->out); /* nothing below it is an answer too */
+            return CLI_DONE;
+        }
+        fprintf(cli->err, "raftkv: kv get: no such key: %s\n", kv_operand(args, 0));
+        return CLI_REFUSED;
+    }
+    if (response->status != STATUS_OK) {
+        return cli_refused(cli, "kv get", response);
+    }
+    if ((args->given & ARGS_RECURSE) != 0 && !args->json) {
+        return tree_print(cli, rk_buf_bytes(&response->body));
+    }
+    output_bytes(cli->out, rk_buf_bytes(&response->body));
+    if (args->json || lacks_line_end(cli, rk_buf_bytes(&response->body))) {
+        fputc('\n', cli->out);
+    }
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
+{
+    struct client_response response;
+    struct rk_buf url;
+    enum cli_exit result = CLI_REFUSED;
+
+    if (kv_operand(args, 0)[0] == '\0' && (args->given & ARGS_RECURSE) == 0) {
+        fputs("raftkv: kv get: the key is empty\n", cli->err);
+        return CLI_USAGE;
+    }
+    client_response_init(&response);
+    kv_url_begin(&url, kv_operand(args, 0));
+    kv_url_flags(&url, args);
+    if (!args->json && (args->given & ARGS_RECURSE) == 0) {
+        kv_url_flag(&url, "raw");
+    }
+    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
+        (void)readable_require(cli, kv_operand(args, 0), &response);
+        result = get_answer(cli, args, &response);
+    }
+    if (result == CLI_DONE && (args->given & ARGS_RECURSE) != 0) {
+        cli_omission_tell(cli, "kv get", &response);
+    }
+    client_response_done(&response);
+    return result;
+}

@@ -1,0 +1,235 @@
+/* raftkv lock: waits for a lock and runs a command while it holds it. */
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/limits.h"
+#include "cli/cli.h"
+#include "cli/kv/lock.h"
+#include "cli/kv/lock_hold.h"
+#include "cli/signals.h"
+
+enum {
+    TTL_DEFAULT_MS = 15000,
+    RETRY_MS = 500,  /* between two requests of which the first was in vain */
+    BY_SIGNAL = 128, /* added to its number: a shell's status of who ended so */
+    FENCE_SIZE = 24,
+};
+
+struct waiting {
+    const struct cli *cli;
+    struct lock lock;
+    struct signals signals;
+    const char *ttl; /* for people */
+    bool is_try;
+    uint64_t until_ms; /* UINT64_MAX: as long as it takes */
+    int signal;        /* that came meanwhile; 0: none */
+    bool is_unguarded; /* something may run on: the lock ends with its session */
+};
+
+static uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* While nothing runs yet, a signal ends it all. */
+static bool is_signalled(struct waiting *waiting)
+{
+    bool is_typed = false;
+    const int signal = signals_next(&waiting->signals, &is_typed);
+
+    waiting->signal = signal != 0 ? signal : waiting->signal;
+    return waiting->signal != 0;
+}
+
+/* A node names the TTL in nanoseconds, and its bounds, of which the least is a setting of the cluster. */
+static int session_refused(const struct waiting *waiting)
+{
+    const struct client_response *answer = &waiting->lock.answer;
+    char words[128];
+    char least[32];
+    char most[32];
+
+    (void)snprintf(words, sizeof(words), "%.*s", (int)answer->body.size,
+                   answer->body.size > 0 ? (const char *)answer->body.data : "");
+    if (sscanf(words, "Invalid Session TTL '%*[0-9]', must be between [%31[0-9a-z.]=%31[0-9a-z.]]",
+               least, most) != 2) {
+        return (int)cli_refused(waiting->cli, "lock", answer);
+    }
+    fprintf(waiting->cli->err, "raftkv: lock: --ttl %s: must be from %s to %s\n", waiting->ttl,
+            least, most);
+    return CLI_REFUSED;
+}
+
+static int session_open(struct waiting *waiting)
+{
+    struct lock *lock = &waiting->lock;
+    const uint64_t until_ms = min_u64(rk_boottime_ms() + lock->ttl_ms, waiting->until_ms);
+    enum lock_answer answer = lock_open(lock);
+
+    while (answer == LOCK_UNCLEAR && rk_boottime_ms() < until_ms && !is_signalled(waiting)) {
+        (void)lock_rest(lock, RETRY_MS);
+        answer = lock_open(lock);
+    }
+    if (answer == LOCK_YES) {
+        return CLI_DONE;
+    }
+    return is_signalled(waiting) ? BY_SIGNAL + waiting->signal : session_refused(waiting);
+}
+
+/* Somebody else holds it, or nobody can say. Returns when it is worth to ask again. */
+static void turn_await(const struct waiting *waiting, struct lock *lock, enum lock_answer answer)
+{
+    const uint64_t until_ms = min_u64(lock_renewal_due_ms(lock), waiting->until_ms);
+
+    lock->index = 0;
+    const bool is_held = answer == LOCK_NO && lock_look(lock, 0) == LOCK_NO && !lock->is_free;
+    const uint64_t now_ms = rk_boottime_ms();
+    const uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+    if (!is_held || lock_look(lock, left_ms) == LOCK_UNCLEAR) {
+        (void)lock_rest(lock, min_u64(RETRY_MS, left_ms));
+    }
+}
+
+/* Renews the session when that is due. While it waits nothing is at stake: it goes on for as long as
+ * the cluster may know the session. */
+static enum lock_answer session_keep(struct lock *lock)
+{
+    if (rk_boottime_ms() < lock_renewal_due_ms(lock)) {
+        return LOCK_YES;
+    }
+    const enum lock_answer answer = lock_renew(lock);
+    const bool is_over = rk_boottime_ms() >= lock->renewed_ms + 2 * lock->ttl_ms;
+    return answer == LOCK_UNCLEAR && is_over ? LOCK_NO : answer;
+}
+
+/* Until it is held, by a session that was renewed just before. */
+static int lock_await(struct waiting *waiting)
+{
+    struct lock *lock = &waiting->lock;
+    uint64_t denied_since_ms = 0;
+    bool has_waited = false;
+
+    for (;;) {
+        const enum lock_answer alive = session_keep(lock);
+        const enum lock_answer answer = alive == LOCK_YES ? lock_take(lock) : LOCK_UNCLEAR;
+        const bool is_late = rk_boottime_ms() >= waiting->until_ms;
+        if (is_signalled(waiting)) {
+            return BY_SIGNAL + waiting->signal;
+        }
+        if (answer == LOCK_YES) {
+            return CLI_DONE;
+        }
+        if (alive == LOCK_NO) {
+            return (int)cli_refused(waiting->cli, "lock: the session ended while it waited",
+                                    &lock->answer);
+        }
+        if (answer == LOCK_NO && (waiting->is_try || is_late)) {
+            fprintf(waiting->cli->err, "raftkv: lock: somebody else holds %s\n", lock->name);
+            return CLI_BUSY;
+        }
+        const bool is_denied = lock->answer.is_denied;
+        const bool is_rotating =
+            is_denied && has_waited &&
+            credentials_may_be_rotating(&waiting->cli->credentials, &denied_since_ms);
+        if (((answer == LOCK_REFUSED || is_denied) && !is_rotating) || is_late) {
+            return (int)cli_refused(waiting->cli, "lock", &lock->answer);
+        }
+        denied_since_ms = is_denied ? denied_since_ms : 0;
+        has_waited = true;
+        turn_await(waiting, lock, answer);
+    }
+}
+
+/* The command's status, unless the lock was lost. */
+static int command_run(struct waiting *waiting, const char *variable, char **argv)
+{
+    const struct cli *cli = waiting->cli;
+    struct lock_held held = {.signal = 0};
+    char fence[FENCE_SIZE];
+
+    (void)snprintf(fence, sizeof(fence), "%llu", (unsigned long long)waiting->lock.fence);
+    (void)setenv(variable, fence, 1);
+    (void)fflush(cli->out);
+    const enum rk_status status = lock_hold(&waiting->lock, &waiting->signals, argv, &held);
+    waiting->signal = held.signal;
+    waiting->is_unguarded = status == RK_UNKNOWN;
+    if (status == RK_OK && !held.report.was_cut) {
+        return held.report.status;
+    }
+    if (status == RK_OK) {
+        fprintf(cli->err, "raftkv: lock: %s was lost; the command was stopped%s%s\n",
+                waiting->lock.name, held.advice != NULL ? "; " : "",
+                held.advice != NULL ? held.advice : "");
+    } else {
+        fprintf(cli->err, "raftkv: lock: the command cannot be watched over: %s\n",
+                status == RK_IO ? strerror(errno) : "its guard was killed");
+    }
+    return CLI_REFUSED;
+}
+
+static int lock_run(struct waiting *waiting, const char *variable, char **argv)
+{
+    int result = session_open(waiting);
+
+    if (result == CLI_DONE) {
+        result = lock_await(waiting);
+        result = result == CLI_DONE ? command_run(waiting, variable, argv) : result;
+        if (!waiting->is_unguarded && !lock_give_back(&waiting->lock)) {
+            fprintf(waiting->cli->err,
+                    "raftkv: lock: no node took %s back; it is free when its session ends\n",
+                    waiting->lock.name);
+        }
+    }
+    return result;
+}
+
+/* `lock -- reboot now` lacks the name, and must not run `now`. */
+static bool is_usable(const struct args *args)
+{
+    const char *name = args->words[1];
+    const bool is_command = args->words_behind + 1 == args->words_count && name[0] != '-';
+
+    return !is_command && name[0] != '\0' && strlen(name) <= RK_KEY_SIZE_MAX &&
+           args->words_count > 2;
+}
+
+static uint64_t wait_until(const struct args *args)
+{
+    return (args->given & ARGS_WAIT) != 0 ? rk_boottime_ms() + args->wait_ms : UINT64_MAX;
+}
+
+enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
+{
+    char *argv[ARGS_WORDS_MAX + 1] = {NULL};
+    struct waiting waiting = {.cli = cli,
+                              .ttl = args->ttl != NULL ? args->ttl : "15s (the default)",
+                              .is_try = (args->given & ARGS_TRY) != 0,
+                              .until_ms = wait_until(args)};
+    const char *variable = (args->given & ARGS_FENCE_ENV) != 0 ? args->fence_env : "RAFTKV_FENCE";
+
+    if (!is_usable(args)) {
+        fputs("raftkv: lock: usage: lock NAME [--try | --wait TIME] -- COMMAND [ARGUMENT]...\n",
+              cli->err);
+        return CLI_USAGE;
+    }
+    for (uint32_t i = 2; i < args->words_count; i++) {
+        argv[i - 2] = (char *)(uintptr_t)args->words[i]; /* execvp() changes nothing */
+    }
+    if (signals_take(&waiting.signals) != RK_OK) {
+        fprintf(cli->err, "raftkv: lock: %s\n", strerror(errno));
+        return CLI_REFUSED;
+    }
+    lock_init(&waiting.lock, args->words[1],
+              (args->given & ARGS_TTL) != 0 ? args->ttl_ms : TTL_DEFAULT_MS);
+    waiting.lock.interrupts[0] = waiting.signals.fd;
+    const int result = lock_run(&waiting, variable, argv);
+    lock_done(&waiting.lock);
+    signals_give_back(&waiting.signals);
+    if (waiting.signal != SIGQUIT && result == BY_SIGNAL + waiting.signal) { /* no core of ours */
+        cli->signal = waiting.signal;
+    }
+    return (enum cli_exit)result;
+}

@@ -1,0 +1,27 @@
+/* raftkv kv watch: every change below a prefix, a line each, until it is interrupted. */
+#include "cli/entry.h"
+#include "cli/event_stream.h"
+#include "cli/kv/watch_handler.h"
+
+static void key_cells_append(struct rk_buf *line, const json_t *object)
+{
+    entry_append_text(line, object, "Key");
+    entry_append_text(line, object, "Prefix");
+    entry_append_text(line, object, "Reason");
+    entry_append_value(line, object);
+}
+
+/* In `kv watch -- WORD` the word is a prefix, which may begin with a dash. */
+enum cli_exit cmd_kv_watch(struct cli *cli, const struct args *args)
+{
+    static const struct event_stream keys = {.what = "kv watch",
+                                             .operand = "prefix",
+                                             .path = "/v1/watch/",
+                                             .query = "",
+                                             .cells_append = key_cells_append};
+
+    if (args->words_count > 3 || (args->given & ARGS_OF_KEY_WATCH) != 0) {
+        return watch_handler_run(cli, args);
+    }
+    return event_stream_print(cli, args, &keys);
+}

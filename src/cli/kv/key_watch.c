@@ -1,0 +1,259 @@
+#include "cli/kv/key_watch.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/parse.h"
+#include "cli/kv/kv_request.h"
+#include "cli/readable.h"
+
+enum {
+    DEBOUNCE_DEFAULT_MS = 500,
+    DEBOUNCES_MAX = 10,  /* keys that never rest must arrive too */
+    WAIT_MS = 20 * 1000, /* of a blocking read: a node that hangs is noticed after it */
+    ANSWER_MS = 10 * 1000,
+    TURN_MS = 50, /* between two blocking reads, should they return at once */
+    RETRY_MS = 500,
+    LISTING_SIZE_MAX = 64 << 20,
+    STATUS_OK = 200,
+    STATUS_NOT_FOUND = 404,
+};
+
+void key_watch_init(struct key_watch *watch, struct child *child, const struct args *args,
+                    const char *prefix)
+{
+    *watch = (struct key_watch){.child = child, .prefix = prefix, .timeout_ms = args->timeout_ms};
+    watch->debounce_ms = args->debounce_ms != 0 ? args->debounce_ms : DEBOUNCE_DEFAULT_MS;
+    rk_buf_init(&watch->listing, LISTING_SIZE_MAX);
+    rk_buf_init(&watch->answer.body, LISTING_SIZE_MAX);
+}
+
+void key_watch_done(struct key_watch *watch)
+{
+    json_decref(watch->entries);
+    rk_buf_done(&watch->listing);
+    client_response_done(&watch->answer);
+}
+
+static void url_make(const struct key_watch *watch, bool is_blocking, struct rk_buf *url)
+{
+    kv_url_begin(url, watch->prefix);
+    kv_url_flag(url, "recurse");
+    if (is_blocking) {
+        kv_url_flag(url, "index=");
+        rk_buf_append_u64(url, watch->index);
+        kv_url_flag(url, "wait=");
+        rk_duration_append(WAIT_MS, url);
+    }
+    rk_buf_append_byte(url, '\0');
+    RK_ASSERT(rk_buf_status(url) == RK_OK);
+}
+
+static void ask(struct key_watch *watch, bool is_blocking)
+{
+    struct client_request request = {.method = "GET",
+                                     .timeout_ms = ANSWER_MS + (is_blocking ? WAIT_MS : 0),
+                                     .is_blocking = is_blocking};
+    struct rk_buf url;
+
+    url_make(watch, is_blocking, &url);
+    request.url = (const char *)url.data;
+    memcpy(request.interrupts, watch->child->interrupts, sizeof(request.interrupts));
+    client_call(&request, &watch->answer);
+    rk_buf_done(&url);
+}
+
+/* The keys of `entries`, as the names of an object. */
+static json_t *names_of(const json_t *entries)
+{
+    json_t *names = json_object();
+    struct rk_buf name;
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        readable_name_take(&name, json_array_get(entries, i), "Key");
+        (void)json_object_set_new(names, (const char *)name.data, json_true());
+        rk_buf_done(&name);
+    }
+    return names;
+}
+
+/* Whether a key that the new listing lacks could be hidden. Without the header a node is of an older version. */
+static bool may_hide_more(const struct key_watch *watch)
+{
+    const struct client_readable *now = &watch->answer.readable;
+
+    if (now->extent == CLIENT_READS_UNKNOWN) {
+        return watch->answer.omission != NULL;
+    }
+    return now->extent == CLIENT_READS_SOME && strcmp(now->rules, watch->readable.rules) != 0;
+}
+
+/* Requests each key that `entries` no longer has. False: one is hidden, exists again, or could not be requested;
+ * watch->answer is then the response for that key. */
+static bool missing_are_deleted(struct key_watch *watch, const json_t *entries)
+{
+    json_t *before = names_of(watch->entries);
+    json_t *now = names_of(entries);
+    struct client_response probe;
+    bool are_deleted = true;
+
+    client_response_init(&probe);
+    for (void *at = json_object_iter(before); at != NULL && are_deleted;
+         at = json_object_iter_next(before, at)) {
+        const char *name = json_object_iter_key(at);
+        are_deleted =
+            json_object_get(now, name) != NULL ||
+            (readable_probe(watch->child->cli, false, name, watch->child->interrupts, &probe) &&
+             probe.status == STATUS_NOT_FOUND);
+    }
+    if (!are_deleted) {
+        struct rk_buf body = watch->answer.body; /* it has the listing's size limit */
+        rk_buf_reset(&body);
+        rk_buf_append(&body, probe.body.data, probe.status == STATUS_OK ? 0 : probe.body.size);
+        watch->answer = probe;
+        watch->answer.body = body;
+    }
+    client_response_done(&probe);
+    json_decref(before);
+    json_decref(now);
+    return are_deleted;
+}
+
+enum update { UPDATE_TAKEN, UPDATE_OUTDATED, UPDATE_FAILED };
+
+/* Numbers as reals: flags may be past what an integer of jansson's holds. */
+static enum update listing_replace(struct key_watch *watch, struct rk_bytes text)
+{
+    json_t *entries = json_loadb((const char *)text.data, text.size,
+                                 JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+
+    if (!json_is_array(entries)) {
+        json_decref(entries);
+        return UPDATE_FAILED;
+    }
+    if (may_hide_more(watch) && !missing_are_deleted(watch, entries)) {
+        json_decref(entries);
+        return watch->answer.status == STATUS_OK ? UPDATE_OUTDATED : UPDATE_FAILED;
+    }
+    json_decref(watch->entries);
+    watch->entries = entries;
+    rk_buf_reset(&watch->listing);
+    rk_buf_append(&watch->listing, text.data, text.size);
+    watch->changes++;
+    return UPDATE_TAKEN;
+}
+
+/* A 404 without an index is a proxy's, and does not say that the keys are gone. */
+static struct rk_bytes listing_of(const struct client_response *answer)
+{
+    if (answer->status == STATUS_NOT_FOUND && answer->index != 0) {
+        return (struct rk_bytes){.data = (const uint8_t *)"[]", .size = 2};
+    }
+    return answer->status == STATUS_OK ? rk_buf_bytes(&answer->body) : (struct rk_bytes){.size = 0};
+}
+
+static bool listing_read(struct key_watch *watch, bool is_blocking)
+{
+    ask(watch, is_blocking);
+    if (!readable_require(watch->child->cli, watch->prefix, &watch->answer)) {
+        return false;
+    }
+    const struct rk_bytes text = listing_of(&watch->answer);
+    const bool is_same = text.size > 0 && text.size == watch->listing.size &&
+                         memcmp(text.data, watch->listing.data, text.size) == 0;
+    const enum update update = is_same ? UPDATE_TAKEN : listing_replace(watch, text);
+
+    if (update == UPDATE_TAKEN) {
+        watch->index = watch->answer.index;
+        watch->readable = watch->answer.readable;
+    }
+    return update != UPDATE_FAILED;
+}
+
+/* An outage is said when it begins and when it is over. A request that was interrupted is none. */
+static void outage_note(struct key_watch *watch, bool is_read)
+{
+    const struct child *child = watch->child;
+    const bool is_news = watch->answer.is_denied ? !watch->is_denied : !watch->is_failing;
+    char what[80];
+
+    if (is_read && watch->is_failing) {
+        fprintf(child->cli->err, "raftkv: %s: the keys can be read again\n", child->command.what);
+        watch->is_failing = false;
+        watch->is_denied = false;
+    } else if (!is_read && is_news && client_rest(child->interrupts, 0)) {
+        (void)snprintf(what, sizeof(what), "%s: the keys cannot be read, trying on",
+                       child->command.what);
+        (void)cli_refused(child->cli, what, &watch->answer);
+        watch->is_failing = true;
+        watch->is_denied = watch->answer.is_denied;
+    }
+}
+
+static bool first_read(struct key_watch *watch)
+{
+    const uint64_t until_ms = rk_boottime_ms() + watch->timeout_ms;
+
+    while (!listing_read(watch, false)) {
+        if (!client_may_pass(&watch->answer) || rk_boottime_ms() >= until_ms) {
+            return false;
+        }
+        outage_note(watch, false);
+        if (!client_rest(watch->child->interrupts, RETRY_MS)) {
+            return false;
+        }
+    }
+    outage_note(watch, true);
+    cli_omission_tell(watch->child->cli, watch->child->command.what, &watch->answer);
+    return true;
+}
+
+int key_watch_begin(struct key_watch *watch)
+{
+    struct child *child = watch->child;
+    const bool is_read = first_read(watch);
+
+    watch->changes = 0;
+    if (child_signal_take(child)) {
+        return child_signal_status(child);
+    }
+    return is_read ? CLI_DONE : (int)cli_refused(child->cli, child->command.what, &watch->answer);
+}
+
+static uint64_t rest_ms(const struct key_watch *watch)
+{
+    if (watch->is_failing) {
+        return RETRY_MS;
+    }
+    return watch->changes > 0 ? watch->debounce_ms : TURN_MS;
+}
+
+/* After an outage no index is named: a cluster that was made anew counts from the start. */
+bool key_watch_next(struct key_watch *watch)
+{
+    const uint32_t before = watch->changes;
+
+    if (!client_rest(watch->child->interrupts, rest_ms(watch))) {
+        return false;
+    }
+    const bool is_read = listing_read(watch, before == 0 && !watch->is_failing);
+    const bool is_due =
+        is_read && before > 0 && (watch->changes == before || before >= DEBOUNCES_MAX);
+    if (is_read) {
+        watch->denied_since_ms = 0;
+    } else if (watch->ends_at_denial && watch->answer.is_denied && !watch->answer.lacks_right &&
+               !credentials_may_be_rotating(&watch->child->cli->credentials,
+                                            &watch->denied_since_ms)) {
+        watch->has_ended = true;
+        return false;
+    }
+    outage_note(watch, is_read);
+    watch->changes = is_due ? 0 : watch->changes;
+    return is_due;
+}
+
+void key_watch_refresh(struct key_watch *watch)
+{
+    outage_note(watch, listing_read(watch, false));
+}

@@ -1,0 +1,319 @@
+#include "cli/kv/lock.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/json_write.h"
+#include "base/limits.h"
+#include "cli/kv/kv_file.h"
+#include "cli/reply.h"
+
+enum {
+    RENEWALS = 3,     /* in one TTL */
+    ANSWER_MS = 1000, /* at least, however short the TTL is: the guard keeps the time */
+    RETRY_MS = 200,
+    STATUS_OK = 200,
+    STATUS_NOT_FOUND = 404,
+    STATUS_CONFLICT = 409,
+    OUTRUN_MAX = 10,                       /* by others that write the key */
+    BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* in base64, and the rest */
+};
+
+/* That of the stock clients' locks, so that they know it for one. */
+static const uint64_t LOCK_FLAGS = 3304740253564472344;
+
+void lock_init(struct lock *lock, const char *name, uint64_t ttl_ms)
+{
+    *lock = (struct lock){.name = name, .ttl_ms = ttl_ms};
+    (void)snprintf(lock->token, sizeof(lock->token), "raftkv-lock-%016llx%016llx",
+                   (unsigned long long)rk_random_u64(), (unsigned long long)rk_random_u64());
+    client_response_init(&lock->answer);
+}
+
+void lock_done(struct lock *lock)
+{
+    client_response_done(&lock->answer);
+}
+
+static void url_begin(struct rk_buf *url, const char *path, const char *rest)
+{
+    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
+    rk_buf_append_text(url, path);
+    client_append_key(url, rest);
+}
+
+/* Asks, and frees `url`; the answer is in the lock. Whatever is asked may be asked twice: who holds the key
+ * takes it again to no effect, and who does not lets nobody's go. */
+static void call(struct lock *lock, struct client_request request, struct rk_buf *url)
+{
+    client_response_done(&lock->answer);
+    client_response_init(&lock->answer);
+    rk_buf_append_byte(url, '\0');
+    RK_ASSERT(rk_buf_status(url) == RK_OK);
+    request.url = (const char *)url->data;
+    request.timeout_ms += !request.is_blocking && lock->ttl_ms / RENEWALS > ANSWER_MS
+                              ? (uint32_t)(lock->ttl_ms / RENEWALS)
+                              : ANSWER_MS;
+    request.is_repeatable = true;
+    memcpy(request.interrupts, lock->interrupts, sizeof(request.interrupts));
+    client_call(&request, &lock->answer);
+    rk_buf_done(url);
+}
+
+/* Of an answer that is no 200. */
+static enum lock_answer answer_of(const struct client_response *answer)
+{
+    return client_may_pass(answer) ? LOCK_UNCLEAR : LOCK_REFUSED;
+}
+
+enum lock_answer lock_open(struct lock *lock)
+{
+    struct rk_buf url;
+    char body[256];
+    const uint64_t sent_ms = rk_boottime_ms();
+    const int size = snprintf(body, sizeof(body),
+                              "{\"Name\":\"raftkv lock\",\"TTL\":\"%llums\",\"LockDelay\":\"1s\","
+                              "\"Checks\":[]}",
+                              (unsigned long long)lock->ttl_ms);
+
+    url_begin(&url, "/v1/session/create", "");
+    call(lock,
+         (struct client_request){
+             .method = "PUT",
+             .body = {.data = (const uint8_t *)body, .size = (uint32_t)size},
+             .token = lock->token,
+         },
+         &url);
+    json_t *answer = reply_parse(&lock->answer);
+    reply_take_text(answer, "ID", lock->session, sizeof(lock->session));
+    json_decref(answer);
+    if (lock->session[0] == '\0') {
+        return lock->answer.outcome == CLIENT_OUTCOME_NOT_DONE && lock->answer.status == 0
+                   ? LOCK_REFUSED /* nobody is there */
+                   : answer_of(&lock->answer);
+    }
+    lock->renewed_ms = sent_ms;
+    return LOCK_YES;
+}
+
+uint64_t lock_renewal_due_ms(const struct lock *lock)
+{
+    return lock->renewed_ms + lock->ttl_ms / RENEWALS;
+}
+
+enum lock_answer lock_renew(struct lock *lock)
+{
+    struct rk_buf url;
+    const uint64_t sent_ms = rk_boottime_ms();
+
+    url_begin(&url, "/v1/session/renew/", lock->session);
+    call(lock, (struct client_request){.method = "PUT"}, &url);
+    if (lock->answer.status == STATUS_OK) {
+        lock->renewed_ms = sent_ms;
+        return LOCK_YES;
+    }
+    return lock->answer.status == STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
+}
+
+/* What the key holds beside the lock. */
+struct content {
+    struct rk_buf value;
+    uint64_t flags;
+    uint64_t index; /* 0: there is no key */
+};
+
+static enum lock_answer content_read(struct lock *lock, struct content *ret)
+{
+    const struct client_response *answer = &lock->answer;
+    struct kv_file file;
+    struct kv_file_entry entry;
+    struct rk_buf url;
+    bool has = false;
+
+    url_begin(&url, "/v1/kv/", lock->name);
+    call(lock, (struct client_request){.method = "GET"}, &url);
+    if (answer->status == STATUS_NOT_FOUND && answer->body.size == 0) {
+        return LOCK_YES;
+    }
+    json_t *entries = reply_parse(answer);
+    ret->index = reply_take_number(json_array_get(entries, 0), "ModifyIndex");
+    json_decref(entries);
+    if (ret->index == 0) {
+        return answer->status == STATUS_OK ? LOCK_UNCLEAR : answer_of(answer);
+    }
+    const bool is_read = kv_file_begin(&file, rk_buf_bytes(&answer->body)) == RK_OK &&
+                         kv_file_next(&file, &entry, &has) == RK_OK && has;
+    if (is_read && entry.value.size > 0) {
+        rk_buf_append(&ret->value, entry.value.data, entry.value.size);
+        ret->flags = entry.flags;
+    }
+    kv_file_done(&file);
+    return is_read ? LOCK_YES : LOCK_UNCLEAR;
+}
+
+static void op_begin(struct rk_json *json, const struct lock *lock, const char *verb)
+{
+    const char *key = lock->name + strspn(lock->name, "/"); /* as in a path */
+
+    rk_json_object_begin(json);
+    rk_json_name(json, "KV");
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "Verb", verb);
+    rk_json_member_bytes(
+        json, "Key", "KeyBytes",
+        (struct rk_bytes){.data = (const uint8_t *)key, .size = (uint32_t)strlen(key)});
+}
+
+static void op_end(struct rk_json *json)
+{
+    rk_json_object_end(json);
+    rk_json_object_end(json);
+}
+
+/* The lock and what the key holds, if nobody has written that meanwhile. */
+static void ops_make(const struct lock *lock, const char *verb, const struct content *content,
+                     struct rk_buf *body)
+{
+    struct rk_json json;
+
+    rk_json_init(&json, body, false);
+    rk_json_array_begin(&json);
+    op_begin(&json, lock, content->index > 0 ? "check-index" : "check-not-exists");
+    rk_json_member_u64(&json, "Index", content->index);
+    op_end(&json);
+    op_begin(&json, lock, verb);
+    rk_json_member_u64(&json, "Flags", content->flags);
+    rk_json_name(&json, "Value");
+    rk_json_base64(&json, rk_buf_bytes(&content->value));
+    rk_json_member_text(&json, "Session", lock->session);
+    op_end(&json);
+    rk_json_array_end(&json);
+}
+
+/* Of the two operations the second is refused where somebody else has the lock. */
+static enum lock_answer ops_answer(const struct client_response *answer)
+{
+    static const char refused[] = "\"OpIndex\":1";
+
+    if (answer->status == STATUS_CONFLICT) {
+        return memmem(answer->body.data, answer->body.size, refused, strlen(refused)) != NULL
+                   ? LOCK_NO
+                   : LOCK_UNCLEAR;
+    }
+    return answer->status == STATUS_OK ? LOCK_YES : answer_of(answer);
+}
+
+static enum lock_answer key_write_once(struct lock *lock, const char *verb)
+{
+    struct content content = {.flags = LOCK_FLAGS};
+    struct rk_buf url;
+    struct rk_buf body;
+
+    rk_buf_init(&content.value, RK_VALUE_SIZE_MAX);
+    rk_buf_init(&body, BODY_SIZE_MAX);
+    enum lock_answer answer = content_read(lock, &content);
+    if (answer == LOCK_YES) {
+        ops_make(lock, verb, &content, &body);
+        url_begin(&url, "/v1/txn", "");
+        call(lock, (struct client_request){.method = "PUT", .body = rk_buf_bytes(&body)}, &url);
+        answer = ops_answer(&lock->answer);
+    }
+    rk_buf_done(&body);
+    rk_buf_done(&content.value);
+    return answer;
+}
+
+/* Takes the lock or gives it back, and leaves the key what it holds: who wrote it meanwhile is not undone. */
+static enum lock_answer key_write(struct lock *lock, const char *verb)
+{
+    enum lock_answer answer = key_write_once(lock, verb);
+
+    for (uint32_t i = 0;
+         i < OUTRUN_MAX && answer == LOCK_UNCLEAR && lock->answer.status == STATUS_CONFLICT; i++) {
+        answer = key_write_once(lock, verb);
+    }
+    return answer;
+}
+
+/* The index at which the lock was taken rises from holder to holder. */
+enum lock_answer lock_take(struct lock *lock)
+{
+    const enum lock_answer answer = key_write(lock, "lock");
+    json_t *done = reply_parse(&lock->answer);
+    const json_t *results = json_object_get(done, "Results");
+    const json_t *last = json_array_get(results, json_array_size(results) - 1);
+
+    lock->fence = reply_take_number(json_object_get(last, "KV"), "ModifyIndex");
+    json_decref(done);
+    return answer;
+}
+
+static enum lock_answer look_read(struct lock *lock)
+{
+    char holder[LOCK_ID_SIZE];
+    json_t *entries = reply_parse(&lock->answer);
+    const json_t *entry = json_array_get(entries, 0);
+    const bool is_there = json_is_object(entry);
+
+    reply_take_text(entry, "Session", holder, sizeof(holder));
+    lock->index = reply_take_number(entry, "ModifyIndex");
+    lock->is_free = holder[0] == '\0';
+    json_decref(entries);
+    if (!is_there) {
+        return LOCK_UNCLEAR;
+    }
+    return strcmp(holder, lock->session) == 0 ? LOCK_YES : LOCK_NO;
+}
+
+enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
+{
+    struct rk_buf url;
+
+    url_begin(&url, "/v1/kv/", lock->name);
+    rk_buf_append_text(&url, "?index=");
+    rk_buf_append_u64(&url, lock->index);
+    rk_buf_append_text(&url, "&wait=");
+    rk_buf_append_u64(&url, wait_ms);
+    rk_buf_append_text(&url, "ms");
+    call(lock,
+         (struct client_request){
+             .method = "GET", .timeout_ms = (uint32_t)wait_ms, .is_blocking = true},
+         &url);
+    if (lock->answer.status == STATUS_NOT_FOUND && lock->answer.body.size == 0) {
+        lock->index = 0;
+        lock->is_free = true;
+        return LOCK_NO;
+    }
+    return look_read(lock);
+}
+
+bool lock_rest(const struct lock *lock, uint64_t rest_ms)
+{
+    return client_rest(lock->interrupts, rest_ms);
+}
+
+static enum lock_answer session_end(struct lock *lock)
+{
+    struct rk_buf url;
+
+    url_begin(&url, "/v1/session/destroy/", lock->session);
+    call(lock, (struct client_request){.method = "PUT"}, &url);
+    return lock->answer.status == STATUS_OK ? LOCK_YES : answer_of(&lock->answer);
+}
+
+/* First the key: what a session's end lets go of is nobody's for its lock-delay. */
+bool lock_give_back(struct lock *lock)
+{
+    const uint64_t until_ms = rk_boottime_ms() + lock->ttl_ms;
+    bool is_released = false;
+
+    do {
+        is_released = is_released || key_write(lock, "unlock") != LOCK_UNCLEAR;
+        if (is_released && session_end(lock) != LOCK_UNCLEAR) {
+            return true;
+        }
+    } while (lock_rest(lock, RETRY_MS) && rk_boottime_ms() < until_ms);
+    return false;
+}

@@ -1,0 +1,117 @@
+#include "cli/kv/lock_hold.h"
+
+#include "base/clock.h"
+
+enum {
+    REST_MS = 500,      /* between two requests of which the first was in vain */
+    TURN_MS = 50,       /* between two looks at a key that others write */
+    KILL_MS = 5000,     /* from SIGTERM to SIGKILL, at most */
+    GONE_KILL_MS = 800, /* the same when others may have the lock after its lock-delay, a second */
+};
+
+struct holding {
+    struct lock *lock;
+    const struct signals *signals;
+    struct guard guard;
+    int signal;
+    uint64_t stop_until_ms; /* then who was told to end is killed; UINT64_MAX: nobody was */
+    bool is_lost;
+    const char *advice;
+};
+
+static uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct guard_order order_make(const struct holding *holding, int signal, bool is_typed)
+{
+    const uint64_t ttl_ms = holding->lock->ttl_ms;
+    const uint64_t term_ms = holding->lock->renewed_ms + ttl_ms;
+    const uint64_t kill_ms = term_ms + min_u64(KILL_MS, ttl_ms / 2);
+
+    return (struct guard_order){.signal = signal,
+                                .is_typed = is_typed,
+                                .term_ms = term_ms,
+                                .kill_ms = min_u64(kill_ms, holding->stop_until_ms)};
+}
+
+static void tell(const struct holding *holding, int signal, bool is_typed)
+{
+    const struct guard_order order = order_make(holding, signal, is_typed);
+
+    guard_tell(&holding->guard, &order);
+}
+
+/* Only SIGTERM means that the command must end: others it may take as it likes. */
+static void signals_pass(struct holding *holding)
+{
+    bool is_typed = false;
+
+    for (int signal = signals_next(holding->signals, &is_typed); signal != 0;
+         signal = signals_next(holding->signals, &is_typed)) {
+        holding->signal = signal;
+        if (signal == SIGTERM && holding->stop_until_ms == UINT64_MAX) {
+            holding->stop_until_ms = rk_boottime_ms() + holding->lock->ttl_ms;
+        }
+        tell(holding, signal, is_typed);
+    }
+}
+
+static void lose(struct holding *holding)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+
+    holding->is_lost = true;
+    guard_tell(&holding->guard,
+               &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + GONE_KILL_MS});
+}
+
+/* Renews the session when that is due; until then it watches whether the key is still its own. */
+static void keep(struct holding *holding)
+{
+    struct lock *lock = holding->lock;
+    const uint64_t now_ms = rk_boottime_ms();
+    const uint64_t due_ms = lock_renewal_due_ms(lock);
+    const enum lock_answer answer =
+        now_ms >= due_ms ? lock_renew(lock) : lock_look(lock, due_ms - now_ms);
+
+    if (answer == LOCK_YES || lock->answer.advice != NULL) {
+        holding->advice = lock->answer.advice;
+    }
+    if (answer == LOCK_NO) {
+        lose(holding);
+    } else if (answer == LOCK_YES) {
+        tell(holding, 0, false);
+    }
+    (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : REST_MS);
+}
+
+enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,
+                         struct lock_held *ret)
+{
+    struct holding holding = {.lock = lock, .signals = signals, .stop_until_ms = UINT64_MAX};
+    const struct guard_order order = order_make(&holding, 0, false);
+    const struct guard_command command = {.what = "lock", .argv = argv, .leftovers = GUARD_AWAIT};
+    enum rk_status status = guard_start(&holding.guard, &command, &signals->before, &order);
+
+    if (status != RK_OK) {
+        return status;
+    }
+    lock->interrupts[0] = signals->fd;
+    lock->interrupts[1] = holding.guard.line;
+    lock->index = 0;
+    while (!guard_has_ended(&holding.guard)) {
+        signals_pass(&holding);
+        if (holding.is_lost) {
+            (void)lock_rest(lock, REST_MS);
+        } else {
+            keep(&holding);
+        }
+    }
+    signals_pass(&holding);
+    lock->interrupts[1] = 0;
+    ret->advice = holding.advice;
+    ret->signal = holding.signal;
+    return guard_end(&holding.guard, &ret->report);
+}

@@ -1,0 +1,15 @@
+/* watch_handler.h -- `raftkv kv watch PREFIX -- COMMAND`: runs the command at once and after changes, one run at a
+ * time, with the keys as JSON on its standard input and their index in RAFTKV_INDEX.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_KV_WATCH_HANDLER_H
+#define RK_CLI_KV_WATCH_HANDLER_H
+
+#include "cli/cli.h"
+
+/* Returns after a signal, with its status; with CLI_USAGE or CLI_REFUSED, and the reason said; or with 126 or
+ * 127 when the command cannot be run the first time. */
+enum cli_exit watch_handler_run(struct cli *cli, const struct args *args);
+
+#endif

@@ -1,0 +1,123 @@
+#include "cli/process/child.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/clock.h"
+
+enum { KILL_TIMEOUT_DEFAULT_MS = 30 * 1000, BY_SIGNAL = 128 };
+
+static void failure_say(const struct child *child, const char *why)
+{
+    fprintf(child->cli->err, "raftkv: %s: the command cannot be watched over: %s\n",
+            child->command.what, why);
+}
+
+bool child_open(struct child *child, struct cli *cli, const struct args *args,
+                struct guard_command command)
+{
+    *child = (struct child){.cli = cli, .command = command};
+    child->kill_timeout_ms =
+        args->kill_timeout_ms != 0 ? args->kill_timeout_ms : KILL_TIMEOUT_DEFAULT_MS;
+    if (signals_take_with_user(&child->signals) != RK_OK) {
+        failure_say(child, strerror(errno));
+        return false;
+    }
+    child->interrupts[0] = child->signals.fd;
+    return true;
+}
+
+enum cli_exit child_close(struct child *child, int status)
+{
+    while (child_signal_take(child)) { /* one that came late must not replace the status */
+    }
+    signals_give_back(&child->signals);
+    if (status == child_signal_status(child) &&
+        status != BY_SIGNAL + SIGQUIT) { /* no core of ours */
+        child->cli->signal = status - BY_SIGNAL;
+    }
+    return (enum cli_exit)status;
+}
+
+bool child_start(struct child *child)
+{
+    const struct guard_order order = {.term_ms = UINT64_MAX, .kill_ms = UINT64_MAX};
+
+    if (guard_start(&child->guard, &child->command, &child->signals.before, &order) != RK_OK) {
+        failure_say(child, strerror(errno));
+        return false;
+    }
+    child->kill_ms = UINT64_MAX;
+    child->interrupts[1] = child->guard.line;
+    return true;
+}
+
+bool child_has_ended(const struct child *child)
+{
+    return guard_has_ended(&child->guard);
+}
+
+int child_wait(struct child *child)
+{
+    struct guard_report report;
+
+    do {
+        (void)client_rest(child->interrupts, UINT64_MAX);
+        child_signals_pass(child);
+    } while (!child_has_ended(child));
+    child->interrupts[1] = 0;
+    if (guard_end(&child->guard, &report) != RK_OK) {
+        failure_say(child, "its guard was killed");
+        return CLI_REFUSED;
+    }
+    return report.status;
+}
+
+static bool is_stop(int signal)
+{
+    return signal == SIGINT || signal == SIGQUIT || signal == SIGTERM;
+}
+
+/* What makes a server reload would end its workers, which do not expect it. */
+static void tell(struct child *child, int signal, bool is_typed)
+{
+    if (signal == SIGTERM && child->kill_ms == UINT64_MAX) {
+        child->kill_ms = rk_boottime_ms() + child->kill_timeout_ms;
+    }
+    guard_tell(&child->guard, &(struct guard_order){.signal = signal,
+                                                    .is_typed = is_typed,
+                                                    .is_for_command = !is_stop(signal),
+                                                    .term_ms = UINT64_MAX,
+                                                    .kill_ms = child->kill_ms});
+}
+
+bool child_signal_take(struct child *child)
+{
+    const int signal = signals_next(&child->signals, &child->is_typed);
+
+    child->signal = signal != 0 ? signal : child->signal;
+    child->stop_signal = is_stop(signal) ? signal : child->stop_signal;
+    return signal != 0;
+}
+
+void child_signal_pass(struct child *child)
+{
+    tell(child, child->signal, child->is_typed);
+}
+
+void child_signals_pass(struct child *child)
+{
+    while (child_signal_take(child)) {
+        child_signal_pass(child);
+    }
+}
+
+int child_signal_status(const struct child *child)
+{
+    return BY_SIGNAL + (child->stop_signal != 0 ? child->stop_signal : child->signal);
+}
+
+void child_send(struct child *child, int signal)
+{
+    tell(child, signal, false);
+}

@@ -1,0 +1,117 @@
+#include "cli/process/descendants.h"
+
+#include <dirent.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { STAT_SIZE = 512, CLIMBS_MAX = 16 };
+
+/* False: there is no such process, or none that may be looked at. */
+static bool parent_read(pid_t pid, pid_t *ret_parent)
+{
+    char path[64];
+    char text[STAT_SIZE];
+    int parent = 0;
+
+    (void)snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
+    (void)fclose(file);
+    /* The name stands in parentheses and may hold anything, those too. */
+    const char *rest = strrchr(text, ')');
+    if (rest == NULL || sscanf(rest, ") %*c %d", &parent) != 1) {
+        return false;
+    }
+    *ret_parent = parent;
+    return true;
+}
+
+/* The child of the caller that `pid` is or descends from; 0: there is none. A parent that ends while
+ * it is looked for leaves its children to others, so the climb begins anew. */
+static pid_t branch_of(pid_t pid)
+{
+    const pid_t root = getpid();
+
+    for (uint32_t climbs = 0; climbs < CLIMBS_MAX; climbs++) {
+        pid_t parent = 0;
+        for (pid_t at = pid; parent_read(at, &parent); at = parent) {
+            if (parent == root || parent <= 1) {
+                return parent == root ? at : 0;
+            }
+        }
+    }
+    return 0;
+}
+
+/* The next process of the listing; 0: that was all. */
+static pid_t pid_next(DIR *processes)
+{
+    for (const struct dirent *entry = processes != NULL ? readdir(processes) : NULL; entry != NULL;
+         entry = readdir(processes)) {
+        const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (pid > 0) {
+            return pid;
+        }
+    }
+    return 0;
+}
+
+static bool is_daemon(const struct descendants *descendants, pid_t branch)
+{
+    if (!descendants->is_closed) {
+        return branch != descendants->first && getsid(branch) != getsid(0);
+    }
+    for (uint32_t i = 0; i < descendants->daemons_count; i++) {
+        if (descendants->daemons[i] == branch) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool counts(const struct descendants *descendants, pid_t pid)
+{
+    const pid_t branch = branch_of(pid);
+    return branch != 0 && !is_daemon(descendants, branch);
+}
+
+void descendants_close(struct descendants *descendants)
+{
+    DIR *processes = opendir("/proc");
+
+    for (pid_t pid = pid_next(processes);
+         pid != 0 && descendants->daemons_count < DESCENDANTS_DAEMONS_MAX;
+         pid = pid_next(processes)) {
+        if (branch_of(pid) == pid && is_daemon(descendants, pid)) {
+            descendants->daemons[descendants->daemons_count++] = pid;
+        }
+    }
+    descendants->is_closed = true;
+    if (processes != NULL) {
+        (void)closedir(processes);
+    }
+}
+
+uint32_t descendants_signal(const struct descendants *descendants, int signal)
+{
+    DIR *processes = opendir("/proc");
+    uint32_t count = 0;
+
+    if (processes == NULL) { /* nobody but the first can be found */
+        return kill(descendants->first, signal) == 0;
+    }
+    for (pid_t pid = pid_next(processes); pid != 0; pid = pid_next(processes)) {
+        if (counts(descendants, pid)) {
+            (void)kill(pid, signal);
+            count++;
+        }
+    }
+    (void)closedir(processes);
+    return count;
+}

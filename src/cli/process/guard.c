@@ -1,0 +1,301 @@
+#include "cli/process/guard.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/process/descendants.h"
+
+enum {
+    WAIT_MS = 1000,     /* at most: no timer goes on while the machine is suspended */
+    LOOK_MIN_MS = 10,   /* until the next look at who is left; twice as long each time */
+    ORPHAN_MS = 5000,   /* from SIGTERM to SIGKILL when this program was killed */
+    LEFTOVER_MS = 1000, /* for a filter to write the last output, or a daemon to detach */
+    NOT_EXECUTABLE = 126,
+    NOT_FOUND = 127,
+};
+
+/* --- the guard's own process --- */
+
+struct watch {
+    int line; /* -1: who gave the orders is gone */
+    int ends; /* a signalfd of SIGCHLD, and of what would stop the guard */
+    struct guard_order order;
+    struct guard_report report;
+    struct descendants descendants;
+    uint64_t look_ms;
+    bool has_ended; /* the command; not yet all that it started */
+    bool has_said;  /* that it waits for those */
+    const struct guard_command *command;
+};
+
+static uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* In the command's process. It dies with the guard, that nothing runs on unguarded. */
+static _Noreturn void command_exec(pid_t guard, const struct guard_command *command,
+                                   const sigset_t *mask)
+{
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != guard) {
+        _exit(NOT_EXECUTABLE);
+    }
+    (void)sigprocmask(SIG_SETMASK, mask, NULL);
+    (void)dup2(command->input, STDIN_FILENO);
+    (void)execvpe(command->argv[0], command->argv,
+                  command->environment != NULL ? command->environment : environ);
+    const int error = errno;
+    (void)fprintf(stderr, "raftkv: %s: %s: %s\n", command->what, command->argv[0], strerror(error));
+    _exit(error == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
+}
+
+static int status_of(int status)
+{
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+static void ended_take(struct watch *watch)
+{
+    struct signalfd_siginfo info;
+    int status = 0;
+
+    watch->look_ms = 0;
+    (void)!read(watch->ends, &info, sizeof(info));
+    for (pid_t pid = waitpid(-1, &status, WNOHANG); pid > 0; pid = waitpid(-1, &status, WNOHANG)) {
+        if (pid == watch->descendants.first) {
+            watch->has_ended = true;
+            watch->report.status = status_of(status);
+        }
+    }
+}
+
+static void tell_all(struct watch *watch, int signal)
+{
+    if (signal == SIGTERM && !watch->descendants.is_closed) {
+        descendants_close(&watch->descendants);
+    }
+    (void)descendants_signal(&watch->descendants, signal);
+    if (signal == SIGTERM) { /* who is stopped hears nothing else */
+        (void)descendants_signal(&watch->descendants, SIGCONT);
+    }
+}
+
+static void order_take(struct watch *watch, const struct guard_order *order)
+{
+    if (order->signal != 0 && watch->has_ended) {
+        tell_all(watch, SIGTERM); /* who is left in the background may hear no other */
+    } else if (order->signal != 0 && !order->is_typed && order->is_for_command) {
+        (void)kill(watch->descendants.first, order->signal);
+    } else if (order->signal != 0 && !order->is_typed) {
+        tell_all(watch, order->signal);
+    }
+    if (!watch->report.was_cut) {
+        watch->order = *order;
+    } else if (order->kill_ms < watch->order.kill_ms) {
+        watch->order.kill_ms = order->kill_ms;
+    }
+}
+
+/* Without the program that gives the orders nobody renews the lock. */
+static void orders_end(struct watch *watch)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+
+    (void)close(watch->line);
+    watch->line = -1;
+    order_take(watch,
+               &(struct guard_order){.term_ms = now_ms,
+                                     .kill_ms = min_u64(watch->order.kill_ms, now_ms + ORPHAN_MS)});
+}
+
+static void orders_read(struct watch *watch)
+{
+    struct guard_order order;
+    const ssize_t size = recv(watch->line, &order, sizeof(order), MSG_DONTWAIT);
+
+    if (size == (ssize_t)sizeof(order)) {
+        order_take(watch, &order);
+    } else if (size == 0 || errno != EAGAIN) {
+        orders_end(watch);
+    }
+}
+
+static void deadlines_keep(struct watch *watch)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+    const bool is_late = now_ms >= watch->order.term_ms;
+
+    if (now_ms >= watch->order.kill_ms) {
+        watch->report.was_cut = watch->report.was_cut || is_late;
+        (void)descendants_signal(&watch->descendants, SIGKILL);
+    } else if (is_late && !watch->report.was_cut) {
+        watch->report.was_cut = true;
+        tell_all(watch, SIGTERM);
+    }
+}
+
+/* Until when nothing has to be done, unless something comes. Who is left may become a daemon, and who
+ * is being killed may have had a child just now: neither is told. */
+static uint64_t due_ms(struct watch *watch)
+{
+    const struct guard_order *order = &watch->order;
+    const uint64_t now_ms = rk_boottime_ms();
+    const bool is_killing = now_ms >= order->kill_ms;
+    const uint64_t due_ms =
+        watch->report.was_cut ? order->kill_ms : min_u64(order->term_ms, order->kill_ms);
+
+    if (!watch->has_ended && !is_killing) {
+        return due_ms;
+    }
+    watch->look_ms = min_u64(watch->look_ms == 0 ? LOOK_MIN_MS : 2 * watch->look_ms, WAIT_MS);
+    return is_killing ? now_ms + watch->look_ms : min_u64(due_ms, now_ms + watch->look_ms);
+}
+
+/* Nobody should wonder what it waits for. */
+static void rest_say(struct watch *watch)
+{
+    if (watch->command->leftovers == GUARD_AWAIT && watch->has_ended && !watch->has_said &&
+        watch->look_ms == WAIT_MS) {
+        watch->has_said = true;
+        (void)fprintf(stderr,
+                      "raftkv: lock: %s has ended; the lock is held until all that it left running "
+                      "has, too\n",
+                      watch->command->argv[0]);
+    }
+}
+
+static void news_await(struct watch *watch)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+    const uint64_t until_ms = due_ms(watch);
+    const uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+    struct pollfd news[] = {{.fd = watch->ends, .events = POLLIN},
+                            {.fd = watch->line, .events = POLLIN}};
+
+    (void)poll(news, 2, left_ms > WAIT_MS ? WAIT_MS : (int)left_ms);
+    if (news[0].revents != 0) {
+        ended_take(watch);
+    }
+    if (news[1].revents != 0) {
+        orders_read(watch);
+    }
+}
+
+/* Those that were told to end already keep the time that they were given. */
+static void leftovers_limit(struct watch *watch)
+{
+    if (watch->has_ended && watch->command->leftovers == GUARD_END &&
+        watch->order.kill_ms == UINT64_MAX) {
+        watch->order.term_ms = rk_boottime_ms() + LEFTOVER_MS;
+        watch->order.kill_ms = watch->order.term_ms + ORPHAN_MS;
+    }
+}
+
+static bool awaits_leftovers(const struct watch *watch)
+{
+    const bool may_stay =
+        watch->command->leftovers == GUARD_LEAVE && watch->order.kill_ms == UINT64_MAX;
+
+    return !may_stay && descendants_signal(&watch->descendants, 0) > 0;
+}
+
+static _Noreturn void guard_run(struct watch *watch)
+{
+    while (!watch->has_ended || awaits_leftovers(watch)) {
+        leftovers_limit(watch);
+        deadlines_keep(watch);
+        news_await(watch);
+        rest_say(watch);
+    }
+    (void)send(watch->line, &watch->report, sizeof(watch->report), MSG_NOSIGNAL);
+    _exit(0);
+}
+
+/* Signals are for the program that gives the orders: here they stay blocked. So do those of a terminal
+ * that stop who is in its process group: the guard keeps the time for who is not. */
+static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
+{
+    const struct sigaction by_default = {.sa_handler = SIG_DFL};
+    static const int taken[] = {SIGCHLD, SIGTSTP, SIGTTIN, SIGTTOU};
+    const pid_t guard = getpid();
+    sigset_t ends;
+
+    (void)prctl(PR_SET_NAME, "raftkv-guard");
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
+    (void)sigaction(SIGCHLD, &by_default, NULL);
+    (void)sigemptyset(&ends);
+    for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
+        (void)sigaddset(&ends, taken[i]);
+    }
+    (void)sigprocmask(SIG_BLOCK, &ends, NULL);
+    watch->ends = signalfd(-1, &ends, SFD_CLOEXEC | SFD_NONBLOCK);
+    watch->descendants.first = watch->ends >= 0 ? fork() : -1;
+    if (watch->descendants.first == 0) {
+        command_exec(guard, watch->command, mask);
+    }
+    if (watch->descendants.first < 0) {
+        (void)fprintf(stderr, "raftkv: %s: no process for %s: %s\n", watch->command->what,
+                      watch->command->argv[0], strerror(errno));
+        watch->has_ended = true;
+        watch->report.status = NOT_EXECUTABLE;
+    }
+    guard_run(watch);
+}
+
+/* --- the program's side --- */
+
+enum rk_status guard_start(struct guard *guard, const struct guard_command *command,
+                           const sigset_t *mask, const struct guard_order *order)
+{
+    int line[2];
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, line) != 0) {
+        return RK_IO;
+    }
+    *guard = (struct guard){.pid = fork(), .line = line[0]};
+    if (guard->pid == 0) {
+        struct watch watch = {.line = line[1], .order = *order, .command = command};
+        (void)close(line[0]);
+        guard_begin(&watch, mask);
+    }
+    (void)close(line[1]);
+    if (guard->pid < 0) {
+        (void)close(line[0]);
+        return RK_IO;
+    }
+    return RK_OK;
+}
+
+void guard_tell(const struct guard *guard, const struct guard_order *order)
+{
+    (void)send(guard->line, order, sizeof(*order), MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+bool guard_has_ended(const struct guard *guard)
+{
+    struct pollfd news = {.fd = guard->line, .events = POLLIN};
+
+    return poll(&news, 1, 0) > 0;
+}
+
+enum rk_status guard_end(struct guard *guard, struct guard_report *ret)
+{
+    ssize_t size = 0;
+
+    do { /* that it left orders unread is told before its report */
+        size = recv(guard->line, ret, sizeof(*ret), 0);
+    } while (size < 0 && errno == ECONNRESET);
+    (void)close(guard->line);
+    (void)waitpid(guard->pid, NULL, 0);
+    return size == (ssize_t)sizeof(*ret) ? RK_OK : RK_UNKNOWN;
+}

@@ -1,0 +1,67 @@
+/* certificate.h -- makes keys (P-256) and X.509 certificates with GnuTLS: of a CA, of nodes, of clients.
+ *
+ * Functions that return a text return NULL when they succeeded, else a static reason for people.
+ * Thread: the main one. Memory: GnuTLS's; certificate_done() frees, also after a failure.
+ */
+#ifndef RK_CLI_SECURITY_CERTIFICATE_H
+#define RK_CLI_SECURITY_CERTIFICATE_H
+
+#include <gnutls/x509.h>
+
+#include "base/buf.h"
+#include "tls/pem.h"
+
+enum { CERTIFICATE_HOSTS_MAX = 32, CERTIFICATE_PEM_SIZE_MAX = 1 << 20 };
+
+enum certificate_kind {
+    CERTIFICATE_CA,
+    CERTIFICATE_NODE,   /* has the role server.raftkv, its name, loopback and `hosts` */
+    CERTIFICATE_CLIENT, /* is valid for no host and has no such role, whatever its name */
+};
+
+struct certificate_request {
+    enum certificate_kind kind;
+    const char *name;
+    const char *hosts[CERTIFICATE_HOSTS_MAX]; /* names and addresses */
+    uint32_t hosts_count;
+    uint64_t days; /* it ends with its CA at the latest */
+};
+
+struct certificate {
+    gnutls_x509_crt_t crt;
+    gnutls_x509_privkey_t key; /* NULL in a renewed one */
+};
+
+struct certificate_ca {
+    struct tls_certs file; /* all certificates of its PEM file */
+    gnutls_x509_crt_t crt; /* the one of them that `key` belongs to */
+    gnutls_x509_privkey_t key;
+    gnutls_datum_t intermediates; /* PEM: `crt` and its issuers, without the root */
+    int64_t expires_s;            /* the earliest of those and the root */
+};
+
+/* A new key and its certificate, signed by `ca`; NULL: by itself. */
+const char *certificate_make(const struct certificate_request *request,
+                             const struct certificate_ca *ca, struct certificate *ret);
+
+/* The first certificate in `pem` with a new serial number and validity, signed by `ca`. */
+const char *certificate_renew(struct rk_bytes pem, uint64_t days, const struct certificate_ca *ca,
+                              struct certificate *ret);
+
+/* Reads a CA from PEM: of several certificates the one that `key` belongs to. Fails too when that is no CA's,
+ * or has expired. */
+const char *certificate_read_ca(struct rk_bytes certificates, struct rk_bytes key,
+                                struct certificate_ca *ret);
+void certificate_ca_done(struct certificate_ca *ca);
+
+/* Appends it as PEM, followed by the intermediates of `ca`, which may be NULL. */
+const char *certificate_export(const struct certificate *certificate,
+                               const struct certificate_ca *ca, struct rk_buf *pem);
+const char *certificate_export_key(const struct certificate *certificate, struct rk_buf *pem);
+
+void certificate_done(struct certificate *certificate);
+
+/* Whether a certificate can be valid for it: an IP address, or a name of DNS that may begin with "*.". */
+bool certificate_is_host(const char *text);
+
+#endif

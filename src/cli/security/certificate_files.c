@@ -1,0 +1,167 @@
+#include "cli/security/certificate_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/input.h"
+
+void certificate_files_name(const char *dir, const char *name, struct certificate_files *ret)
+{
+    const char *slash = dir != NULL && dir[strlen(dir) - 1] != '/' ? "/" : "";
+
+    dir = dir != NULL ? dir : "";
+    (void)snprintf(ret->crt, sizeof(ret->crt), "%s%s%s.pem", dir, slash, name);
+    (void)snprintf(ret->key, sizeof(ret->key), "%s%s%s-key.pem", dir, slash, name);
+}
+
+/* `fault` NULL: all is well. */
+static bool is_fine(const struct cli *cli, const char *path, const char *fault)
+{
+    if (fault != NULL) {
+        fprintf(cli->err, "raftkv: tls: %s: %s\n", path, fault);
+    }
+    return fault == NULL;
+}
+
+static bool is_free(const struct cli *cli, const char *path)
+{
+    struct stat found;
+
+    return lstat(path, &found) != 0 ||
+           is_fine(cli, path, "exists, and is not overwritten; move it away, or use another --dir");
+}
+
+bool certificate_files_are_free(const struct cli *cli, const struct certificate_files *files)
+{
+    return is_free(cli, files->crt) && is_free(cli, files->key);
+}
+
+/* Closes `fd`, and removes the file unless all was written. */
+static bool fill(const struct cli *cli, int fd, const char *path, const struct rk_buf *pem)
+{
+    if (fd < 0) {
+        return is_fine(cli, path, strerror(errno));
+    }
+    errno = ENOSPC; /* a short write sets none */
+    const bool is_written =
+        (write(fd, pem->data, pem->size) == (ssize_t)pem->size && fsync(fd) == 0) ||
+        is_fine(cli, path, strerror(errno));
+    (void)close(fd);
+    if (!is_written) {
+        (void)unlink(path);
+    }
+    return is_written;
+}
+
+static bool create(const struct cli *cli, const char *path, mode_t mode, const struct rk_buf *pem)
+{
+    return fill(cli, open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode), path, pem);
+}
+
+bool certificate_files_write(const struct cli *cli, const struct certificate_files *files,
+                             const struct certificate *certificate, const struct certificate_ca *ca)
+{
+    struct rk_buf crt;
+    struct rk_buf key;
+
+    rk_buf_init(&crt, CERTIFICATE_PEM_SIZE_MAX);
+    rk_buf_init(&key, CERTIFICATE_PEM_SIZE_MAX);
+    const bool has_key = is_fine(cli, files->crt, certificate_export(certificate, ca, &crt)) &&
+                         is_fine(cli, files->key, certificate_export_key(certificate, &key)) &&
+                         create(cli, files->key, 0600, &key);
+    const bool has_both = has_key && create(cli, files->crt, 0644, &crt);
+    if (has_key && !has_both) {
+        (void)unlink(files->key);
+    }
+    rk_buf_done(&crt);
+    rk_buf_done(&key);
+    return has_both;
+}
+
+bool certificate_files_renew(const struct cli *cli, const struct certificate_files *files,
+                             uint64_t days, const struct certificate_ca *ca,
+                             struct certificate *ret)
+{
+    gnutls_datum_t old;
+
+    *ret = (struct certificate){.crt = NULL};
+    const bool is_made =
+        is_fine(cli, files->crt, tls_pem_read_file(files->crt, &old)) &&
+        is_fine(cli, files->crt,
+                certificate_renew((struct rk_bytes){old.data, old.size}, days, ca, ret));
+    tls_pem_free(&old);
+    return is_made;
+}
+
+/* The owner matters when root renews a file that only the daemon's user may read. Others cannot give a file
+ * away, which is no reason to fail. */
+static bool replace(const struct cli *cli, const char *path, const struct rk_buf *pem)
+{
+    char temporary[CERTIFICATE_PATH_SIZE];
+    struct stat old;
+
+    if (stat(path, &old) != 0) {
+        return is_fine(cli, path, strerror(errno));
+    }
+    (void)snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
+    if (!fill(cli, mkostemp(temporary, O_CLOEXEC), temporary, pem)) {
+        return false;
+    }
+    const bool is_replaced =
+        ((chown(temporary, old.st_uid, old.st_gid) == 0 || errno == EPERM) &&
+         chmod(temporary, old.st_mode & ACCESSPERMS) == 0 && rename(temporary, path) == 0) ||
+        is_fine(cli, path, strerror(errno));
+    if (!is_replaced) {
+        (void)unlink(temporary);
+    }
+    return is_replaced;
+}
+
+bool certificate_files_replace(const struct cli *cli, const struct certificate_files *files,
+                               const struct certificate *certificate,
+                               const struct certificate_ca *ca)
+{
+    char path[PATH_MAX];
+    struct rk_buf pem;
+
+    if (realpath(files->crt, path) == NULL) {
+        return is_fine(cli, files->crt, strerror(errno));
+    }
+    rk_buf_init(&pem, CERTIFICATE_PEM_SIZE_MAX);
+    const bool is_replaced = is_fine(cli, files->crt, certificate_export(certificate, ca, &pem)) &&
+                             replace(cli, path, &pem);
+    rk_buf_done(&pem);
+    return is_replaced;
+}
+
+static bool ca_read(const struct cli *cli, const char *path, struct rk_buf *pem)
+{
+    if (access(path, F_OK) != 0 && errno == ENOENT) {
+        return is_fine(cli, path,
+                       "no such file; `raftkv tls init` makes a CA, --dir says where it is");
+    }
+    return input_read(cli, "tls", path, pem) == RK_OK;
+}
+
+bool certificate_files_read_ca(const struct cli *cli, const char *dir, struct certificate_ca *ret)
+{
+    struct certificate_files files;
+    struct rk_buf crt;
+    struct rk_buf key;
+
+    *ret = (struct certificate_ca){.crt = NULL};
+    certificate_files_name(dir, "ca", &files);
+    rk_buf_init(&crt, CERTIFICATE_PEM_SIZE_MAX);
+    rk_buf_init(&key, CERTIFICATE_PEM_SIZE_MAX);
+    const bool is_read =
+        ca_read(cli, files.crt, &crt) && ca_read(cli, files.key, &key) &&
+        is_fine(cli, files.crt, certificate_read_ca(rk_buf_bytes(&crt), rk_buf_bytes(&key), ret));
+    rk_buf_done(&crt);
+    rk_buf_done(&key);
+    return is_read;
+}

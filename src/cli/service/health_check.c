@@ -1,0 +1,121 @@
+#include "cli/service/health_check.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/assert.h"
+
+enum { INTERVAL_DEFAULT_MS = 5000 };
+
+static const struct kind {
+    const char *name;
+    const char *member;
+    const char *scheme;     /* in front of the target; "": it is a host and a port */
+    const char *tls_member; /* NULL: none */
+    bool has_path;
+} kinds[] = {
+    {"http", "HTTP", "http://", NULL, true}, {"https", "HTTP", "https://", NULL, true},
+    {"tcp", "TCP", "", NULL, false},         {"tls", "TCP", "", "TCPUseTLS", false},
+    {"grpc", "GRPC", "", NULL, true},        {"grpcs", "GRPC", "", "GRPCUseTLS", true},
+};
+
+struct check {
+    const struct kind *kind; /* NULL: none that is known */
+    bool is_url;
+    const char *rest; /* of a URL from its host on; else the path, or "" */
+};
+
+static struct check check_split(const char *text)
+{
+    const size_t size = strcspn(text, ":");
+    struct check check = {.is_url = strncmp(text + size, "://", 3) == 0};
+
+    check.rest = text + size + (check.is_url ? 3 : text[size] == ':');
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (strlen(kinds[i].name) == size && strncasecmp(text, kinds[i].name, size) == 0) {
+            check.kind = &kinds[i];
+        }
+    }
+    return check;
+}
+
+static const char *url_fault(const struct check *check)
+{
+    const size_t size = strcspn(check->rest, "/");
+    const char *colon = memrchr(check->rest, ':', size);
+    const size_t digits = colon != NULL ? strspn(colon + 1, "0123456789") : 0;
+    const bool has_port = digits > 0 && colon + 1 + digits == check->rest + size;
+
+    if (size == 0 || check->rest[0] == ':') {
+        return "the URL names no host";
+    }
+    return has_port || check->kind->scheme[0] != '\0' ? NULL : "the URL names no port";
+}
+
+const char *health_check_fault(const struct args *args, const char *text)
+{
+    const struct check check = check_split(text);
+
+    if (check.kind == NULL || (!check.is_url && check.rest[0] != '\0' && check.rest[0] != '/')) {
+        return "expected http:/PATH, tcp, grpc, or a URL such as tcp://localhost:9000";
+    }
+    if (!check.kind->has_path && strchr(check.rest, '/') != NULL) {
+        return "this kind of check has no path";
+    }
+    if (check.is_url) {
+        return url_fault(&check);
+    }
+    return args->port == 0 ? "it needs --port" : NULL;
+}
+
+/* In a check the cluster takes `localhost` for the host that registered it. */
+static void instance_append(const struct args *args, struct rk_buf *target)
+{
+    const char *host =
+        args->address != NULL && args->address[0] != '\0' ? args->address : "localhost";
+    const bool is_bare_ipv6 = host[0] != '[' && strchr(host, ':') != NULL;
+
+    rk_buf_append_text(target, is_bare_ipv6 ? "[" : "");
+    rk_buf_append_text(target, host);
+    rk_buf_append_text(target, is_bare_ipv6 ? "]:" : ":");
+    rk_buf_append_u64(target, args->port);
+}
+
+static void target_write(const struct args *args, const struct check *check, struct rk_json *json)
+{
+    struct rk_buf target;
+
+    rk_buf_init(&target, UINT32_MAX); /* two arguments, which the system bounds */
+    rk_buf_append_text(&target, check->kind->scheme);
+    if (!check->is_url) {
+        instance_append(args, &target);
+    }
+    rk_buf_append_text(&target, check->rest);
+    rk_json_name(json, check->kind->member);
+    (void)rk_json_bytes(json, rk_buf_bytes(&target));
+    rk_buf_done(&target);
+}
+
+void health_check_time_write(struct rk_json *json, const char *name, uint64_t time_ms)
+{
+    char text[RK_U64_DIGITS_MAX + sizeof("ms")];
+
+    (void)snprintf(text, sizeof(text), "%llums", (unsigned long long)time_ms);
+    rk_json_member_text(json, name, text);
+}
+
+void health_check_write(const struct args *args, const char *text, struct rk_json *json)
+{
+    const struct check check = check_split(text);
+
+    RK_ASSERT(check.kind != NULL);
+    rk_json_object_begin(json);
+    target_write(args, &check, json);
+    if (check.kind->tls_member != NULL) {
+        rk_json_member_bool(json, check.kind->tls_member, true);
+    }
+    health_check_time_write(json, "Interval",
+                            args->interval_ms != 0 ? args->interval_ms : INTERVAL_DEFAULT_MS);
+    rk_json_object_end(json);
+}

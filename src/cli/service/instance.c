@@ -1,0 +1,344 @@
+#include "cli/service/instance.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/json_write.h"
+#include "cli/reply.h"
+#include "cli/service/registration.h"
+
+enum {
+    TTL_DEFAULT_MS = 15 * 1000,
+    TTL_MIN_MS = 1000,
+    ANSWERS_IN_TTL = 5, /* a node that hangs leaves time to ask others */
+    ANSWER_MIN_MS = 1000,
+    ANSWER_MAX_MS = 3000,
+    DEREGISTER_MS = 3000,
+    RETRY_MS = 200,
+    HANDOVER_MS = 2000, /* only a successor that was killed takes this long */
+    HANDOVER_POLL_MS = 50,
+    STATUS_OK = 200,
+    STATUS_NOT_FOUND = 404,
+    STATUS_CONFLICT = 409,
+    STATUS_FAILED = 500,
+};
+
+enum owner { OWNER_UNKNOWN, OWNER_NONE, OWNER_SELF, OWNER_OTHER };
+
+/* The instance's checks, as the cluster has them. */
+struct observation {
+    enum owner owner;
+    bool is_passing;
+    bool has_expired;
+    bool has_successor;
+};
+
+/* The port is in the id, so that two on one host are two instances. False: it is too long. */
+static bool ids_make(struct instance *instance, const struct args *args)
+{
+    const int size = args->id != NULL ? snprintf(instance->id, sizeof(instance->id), "%s", args->id)
+                                      : snprintf(instance->id, sizeof(instance->id), "%s-%u",
+                                                 args->words[2], (unsigned)args->port);
+
+    (void)snprintf(instance->heartbeat_id, sizeof(instance->heartbeat_id), "service:%s:heartbeat",
+                   instance->id);
+    (void)snprintf(instance->successor_id, sizeof(instance->successor_id), "service:%s:successor",
+                   instance->id);
+    (void)snprintf(instance->notes, sizeof(instance->notes), "run-%016" PRIx64, rk_random_u64());
+    return size < INSTANCE_NAME_SIZE;
+}
+
+/* Returns what is wrong with them; NULL: nothing. */
+static const char *args_take(struct instance *instance, const struct args *args)
+{
+    instance->ttl_ms = args->ttl_ms != 0 ? args->ttl_ms : TTL_DEFAULT_MS;
+    if (args->words[2][0] == '\0') {
+        return "the service's name is empty";
+    }
+    if ((args->given & ARGS_PORT) == 0) {
+        return "--port is missing (0 for a command that listens nowhere)";
+    }
+    if (!ids_make(instance, args) ||
+        (args->node != NULL && strlen(args->node) >= INSTANCE_NAME_SIZE)) {
+        return "the id (NAME-PORT by default) and the node's name may have 255 bytes each";
+    }
+    return instance->ttl_ms < TTL_MIN_MS ? "--ttl must be 1s at least" : NULL;
+}
+
+bool instance_init(struct instance *instance, const struct cli *cli, const struct args *args)
+{
+    *instance = (struct instance){.args = args};
+    rk_buf_init(&instance->body, REGISTRATION_SIZE_MAX);
+    client_response_init(&instance->answer);
+    const char *fault = args_take(instance, args);
+    if (fault != NULL) {
+        fprintf(cli->err, "raftkv: service run: %s\n", fault);
+        return false;
+    }
+    const struct registration registration = {.what = "service run",
+                                              .id = instance->id,
+                                              .heartbeat_id = instance->heartbeat_id,
+                                              .notes = instance->notes,
+                                              .ttl_ms = instance->ttl_ms};
+    return registration_write(cli, args, &registration, &instance->body);
+}
+
+void instance_done(struct instance *instance)
+{
+    rk_buf_done(&instance->body);
+    client_response_done(&instance->answer);
+}
+
+static uint32_t timeout_ms(const struct instance *instance)
+{
+    const uint64_t share_ms = instance->ttl_ms / ANSWERS_IN_TTL;
+
+    if (share_ms < ANSWER_MIN_MS) {
+        return ANSWER_MIN_MS;
+    }
+    return share_ms < ANSWER_MAX_MS ? (uint32_t)share_ms : ANSWER_MAX_MS;
+}
+
+static void url_begin(const struct instance *instance, const char *path, const char *id,
+                      struct rk_buf *url)
+{
+    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
+    rk_buf_append_text(url, path);
+    client_append_key(url, id);
+    registration_node_append(instance->args, url);
+}
+
+/* Asks, and frees `url`. */
+static bool ask(struct instance *instance, const char *method, struct rk_buf *url,
+                struct rk_bytes body)
+{
+    struct client_request request = {
+        .method = method, .body = body, .timeout_ms = timeout_ms(instance), .is_repeatable = true};
+
+    rk_buf_append_byte(url, '\0');
+    RK_ASSERT(rk_buf_status(url) == RK_OK);
+    request.url = (const char *)url->data;
+    memcpy(request.interrupts, instance->interrupts, sizeof(request.interrupts));
+    client_call(&request, &instance->answer);
+    rk_buf_done(url);
+    return instance->answer.status == STATUS_OK;
+}
+
+static bool put_empty(struct instance *instance, const char *path, const char *id)
+{
+    struct rk_buf url;
+
+    url_begin(instance, path, id, &url);
+    return ask(instance, "PUT", &url, (struct rk_bytes){.size = 0});
+}
+
+static struct observation observe(struct instance *instance)
+{
+    struct observation seen = {.owner = OWNER_UNKNOWN};
+    char notes[sizeof(instance->notes)];
+    char status[16];
+    struct rk_buf url;
+
+    url_begin(instance, "/v1/agent/checks", "", &url);
+    if (strchr(instance->id, '`') == NULL) { /* a filter cannot quote it */
+        rk_buf_append_text(&url, "&filter=ServiceID%3D%3D%60");
+        client_append_key(&url, instance->id);
+        rk_buf_append_text(&url, "%60");
+    }
+    (void)ask(instance, "GET", &url, (struct rk_bytes){.size = 0});
+    json_t *checks = reply_parse(&instance->answer);
+    const json_t *heartbeat = json_object_get(checks, instance->heartbeat_id);
+    if (heartbeat != NULL) {
+        reply_take_text(heartbeat, "Notes", notes, sizeof(notes));
+        reply_take_text(heartbeat, "Status", status, sizeof(status));
+        seen.owner = strcmp(notes, instance->notes) == 0 ? OWNER_SELF : OWNER_OTHER;
+        seen.is_passing = strcmp(status, "passing") == 0;
+        /* Before its first heartbeat a check is critical too, but has no output. */
+        seen.has_expired = strcmp(status, "critical") == 0 &&
+                           json_string_length(json_object_get(heartbeat, "Output")) > 0;
+        seen.has_successor = json_object_get(checks, instance->successor_id) != NULL;
+    } else if (checks != NULL) {
+        seen.owner = OWNER_NONE;
+    }
+    json_decref(checks);
+    return seen;
+}
+
+bool instance_is_alive(struct instance *instance)
+{
+    return observe(instance).is_passing;
+}
+
+/* The check must never expire: if this run is killed, it stays on an instance that is healthy. */
+void instance_announce(struct instance *instance)
+{
+    struct rk_json json;
+    struct rk_buf body;
+    struct rk_buf url;
+
+    rk_buf_init(&body, REGISTRATION_SIZE_MAX);
+    rk_json_init(&json, &body, false);
+    rk_json_object_begin(&json);
+    rk_json_member_text(&json, "ID", instance->successor_id);
+    rk_json_member_text(&json, "Name", "raftkv service run: waiting to take over");
+    rk_json_member_text(&json, "ServiceID", instance->id);
+    rk_json_member_text(&json, "TTL", "87600h");
+    rk_json_member_text(&json, "Status", "passing");
+    rk_json_object_end(&json);
+    url_begin(instance, "/v1/agent/check/register", "", &url);
+    instance->is_announced = ask(instance, "PUT", &url, rk_buf_bytes(&body));
+    rk_buf_done(&body);
+}
+
+bool instance_is_released(struct instance *instance)
+{
+    const struct observation seen = observe(instance);
+
+    return seen.owner != OWNER_UNKNOWN &&
+           (!seen.is_passing || (instance->is_announced && !seen.has_successor));
+}
+
+/* Frees `url`. */
+static bool registration_send(struct instance *instance, struct rk_buf *url)
+{
+    const bool is_done = ask(instance, "PUT", url, rk_buf_bytes(&instance->body));
+
+    if (is_done) {
+        source_address_registered(&instance->source, instance->answer.source);
+    }
+    return is_done;
+}
+
+bool instance_move(struct instance *instance)
+{
+    struct rk_buf url;
+
+    url_begin(instance, REGISTRATION_PATH, "", &url);
+    return registration_send(instance, &url);
+}
+
+bool instance_register(struct instance *instance)
+{
+    const struct client_response *answer = &instance->answer;
+    struct rk_buf url;
+
+    url_begin(instance, REGISTRATION_PATH, "", &url);
+    rk_buf_append_text(&url, REGISTRATION_QUERY);
+    instance->is_registered = registration_send(instance, &url);
+    if (instance->is_registered) {
+        instance->has_owned = true;
+        instance->is_announced = false; /* the registration has removed the successor check */
+    }
+    if (instance->is_registered ||
+        (client_may_pass(answer) && answer->outcome != CLIENT_OUTCOME_NOT_DONE)) {
+        instance->may_be_registered = true;
+    }
+    return instance->is_registered;
+}
+
+/* Any refusal that lasts, not only 404, means that the check is no longer the one that was registered. */
+static bool pass(struct instance *instance)
+{
+    const bool has_passed = put_empty(instance, "/v1/agent/check/pass/", instance->heartbeat_id);
+
+    instance->is_registered = has_passed || client_may_pass(&instance->answer);
+    instance->was_lost = instance->was_lost || instance->answer.status == STATUS_NOT_FOUND;
+    return has_passed;
+}
+
+/* Returns false if the owner is unknown. A run whose heartbeats have stopped owns nothing: it was killed, or its
+ * registration came from a backup. */
+static bool owner_update(struct instance *instance)
+{
+    const struct observation seen = observe(instance);
+
+    if (seen.owner == OWNER_UNKNOWN) {
+        return false;
+    }
+    instance->is_replaced = seen.owner == OWNER_OTHER && !seen.has_expired;
+    if (seen.owner == OWNER_OTHER) {
+        instance->is_registered = false;
+    }
+    return true;
+}
+
+bool instance_heartbeat(struct instance *instance)
+{
+    /* If the owner is unknown, a heartbeat is harmless, but a registration could overwrite a successor's. */
+    const bool may_register =
+        !instance->has_owned || owner_update(instance) || !client_may_pass(&instance->answer);
+
+    if (instance->is_replaced) {
+        return may_register;
+    }
+    if (instance->is_registered && pass(instance)) {
+        return true;
+    }
+    return !instance->is_registered && may_register && instance_register(instance) &&
+           pass(instance);
+}
+
+static void successor_check_remove(struct instance *instance)
+{
+    (void)put_empty(instance, "/v1/agent/check/deregister/", instance->successor_id);
+}
+
+/* Returns the last observation. */
+static struct observation hand_over(struct instance *instance)
+{
+    struct observation seen = {.owner = OWNER_SELF};
+
+    successor_check_remove(instance);
+    const uint64_t until_ms = rk_boottime_ms() + HANDOVER_MS;
+    while (seen.owner == OWNER_SELF && rk_boottime_ms() < until_ms &&
+           client_rest(instance->interrupts, HANDOVER_POLL_MS)) {
+        seen = observe(instance);
+    }
+    return seen;
+}
+
+/* The condition closes the race with a successor that registers after the observation. Older servers ignore it,
+ * and a cluster rejects it while some members are too old. */
+static bool deregister_own(struct instance *instance)
+{
+    const struct client_response *answer = &instance->answer;
+    struct observation seen = observe(instance);
+    struct rk_buf url;
+
+    if (seen.owner == OWNER_SELF && seen.has_successor) {
+        seen = hand_over(instance);
+    }
+    if (seen.owner == OWNER_OTHER || (seen.owner == OWNER_UNKNOWN && client_may_pass(answer))) {
+        return seen.owner == OWNER_OTHER;
+    }
+    url_begin(instance, DEREGISTRATION_PATH, instance->id, &url);
+    rk_buf_append_text(&url, "&check-notes=");
+    rk_buf_append_text(&url, instance->notes);
+    (void)ask(instance, "PUT", &url, (struct rk_bytes){.size = 0});
+    if (seen.owner == OWNER_SELF && answer->status == STATUS_FAILED && !client_may_pass(answer)) {
+        (void)put_empty(instance, DEREGISTRATION_PATH, instance->id);
+    }
+    return answer->status == STATUS_OK || answer->status == STATUS_NOT_FOUND ||
+           answer->status == STATUS_CONFLICT;
+}
+
+bool instance_deregister(struct instance *instance)
+{
+    const uint64_t until_ms = rk_boottime_ms() + DEREGISTER_MS;
+
+    if (instance->is_announced) {
+        instance->is_announced = false;
+        successor_check_remove(instance);
+    }
+    while (instance->may_be_registered && !deregister_own(instance)) {
+        if (!client_may_pass(&instance->answer) || rk_boottime_ms() >= until_ms ||
+            !client_rest(instance->interrupts, RETRY_MS)) {
+            return false;
+        }
+    }
+    instance->is_registered = false;
+    instance->may_be_registered = false;
+    return true;
+}

@@ -1,0 +1,59 @@
+/* instance.h -- an instance that lives by heartbeats: the requests of `raftkv service run`.
+ *
+ * Two runs with the same ID overlap during a restart. The notes of the heartbeat check identify the run that owns
+ * the registration. A run that waits to take over adds a successor check to the instance. The owner removes that
+ * check when it stops, and the successor then registers at once, so the instance stays listed.
+ *
+ * Thread: the main one. Memory: instance_done() frees.
+ */
+#ifndef RK_CLI_SERVICE_INSTANCE_H
+#define RK_CLI_SERVICE_INSTANCE_H
+
+#include "cli/cli.h"
+#include "cli/service/source_address.h"
+
+enum { INSTANCE_NAME_SIZE = 256 }; /* of an id or a node that a cluster takes, with its NUL */
+
+struct instance {
+    const struct args *args;
+    const int *interrupts; /* as in client_request; borrowed, and set before the first request */
+    char id[INSTANCE_NAME_SIZE];
+    char heartbeat_id[INSTANCE_NAME_SIZE + 32];
+    char successor_id[INSTANCE_NAME_SIZE + 32];
+    char notes[32]; /* unique to this run */
+    uint64_t ttl_ms;
+    struct rk_buf body;
+    struct source_address source;
+    bool is_registered;     /* as far as is known */
+    bool may_be_registered; /* a registration may have arrived, and no deregistration since */
+    bool was_lost;          /* the cluster did not know it any more; the caller clears this */
+    bool has_owned;         /* a registration of this run has succeeded */
+    bool is_replaced;       /* another run has taken the registration over */
+    bool is_announced;      /* this run has added the successor check */
+    struct client_response answer; /* the last one */
+};
+
+/* False: the command line cannot be used, which is said. instance_done() follows in any case. */
+RK_MUST_USE bool instance_init(struct instance *instance, const struct cli *cli,
+                               const struct args *args);
+void instance_done(struct instance *instance);
+
+/* Whether heartbeats are known to arrive for this id on this node already. */
+bool instance_is_alive(struct instance *instance);
+
+/* Announces this run as the successor of the live one. A failure only costs the seamless handover. */
+void instance_announce(struct instance *instance);
+/* Whether the owner has handed the instance over, or is gone. */
+bool instance_is_released(struct instance *instance);
+
+/* Of these, false means that it is not known to be done; instance->answer says why. */
+bool instance_register(struct instance *instance);
+/* Registers it first where the cluster does not know it. Sends nothing while another run owns it. */
+bool instance_heartbeat(struct instance *instance);
+/* Registers it again, which moves its node to this host's current address. Checks that others have added stay,
+ * and after a failure heartbeats continue. */
+bool instance_move(struct instance *instance);
+/* Leaves another run's registration alone. Tries for about as long as an election takes, or until an interrupt. */
+bool instance_deregister(struct instance *instance);
+
+#endif

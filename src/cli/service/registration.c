@@ -1,0 +1,150 @@
+#include "cli/service/registration.h"
+
+#include <string.h>
+#include <sys/utsname.h>
+
+#include "base/json_write.h"
+#include "cli/service/health_check.h"
+
+enum { DNS_LABEL_SIZE = 63 };
+
+const char *registration_node(const struct args *args)
+{
+    static struct utsname host;
+
+    (void)uname(&host); /* fails only for a bad pointer */
+    return args->node != NULL ? args->node : host.nodename;
+}
+
+void registration_node_append(const struct args *args, struct rk_buf *url)
+{
+    rk_buf_append_text(url, "?node=");
+    client_append_key(url, registration_node(args));
+}
+
+bool registration_tag_next(const char **rest, struct rk_bytes *ret)
+{
+    const char *tag = *rest != NULL ? *rest + strspn(*rest, ", \t") : "";
+    size_t size = strcspn(tag, ",");
+
+    *rest = tag + size;
+    while (size > 0 && (tag[size - 1] == ' ' || tag[size - 1] == '\t')) {
+        size--;
+    }
+    *ret = (struct rk_bytes){.data = (const uint8_t *)tag, .size = (uint32_t)size};
+    return size > 0;
+}
+
+/* --tags a,b is two, --tag a,b one; what is empty is none. */
+static void tags_write(struct rk_json *json, const struct args *args)
+{
+    struct rk_bytes tag;
+
+    rk_json_name(json, "Tags");
+    rk_json_array_begin(json);
+    for (const char *rest = args->tags; registration_tag_next(&rest, &tag);) {
+        (void)rk_json_bytes(json, tag);
+    }
+    for (uint32_t i = 0; i < args->tag.count; i++) {
+        if (args->tag.values[i][0] != '\0') {
+            rk_json_text(json, args->tag.values[i]);
+        }
+    }
+    rk_json_array_end(json);
+}
+
+/* Critical until the first heartbeat. A minute is the least after which a cluster removes an instance. */
+static void heartbeat_write(struct rk_json *json, const struct registration *registration)
+{
+    rk_json_name(json, "Check");
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "CheckID", registration->heartbeat_id);
+    rk_json_member_text(json, "Name", "raftkv service run");
+    rk_json_member_text(json, "Notes", registration->notes);
+    health_check_time_write(json, "TTL", registration->ttl_ms);
+    rk_json_member_text(json, "DeregisterCriticalServiceAfter", "1m");
+    rk_json_object_end(json);
+}
+
+static void checks_write(struct rk_json *json, const struct args *args)
+{
+    rk_json_name(json, "Checks");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < args->checks.count; i++) {
+        health_check_write(args, args->checks.values[i], json);
+    }
+    rk_json_array_end(json);
+}
+
+static void service_write(struct rk_json *json, const struct args *args, const char *id)
+{
+    rk_json_member_text(json, "Name", args->words[2]);
+    if (id != NULL) {
+        rk_json_member_text(json, "ID", id);
+    }
+    if (args->address != NULL) {
+        rk_json_member_text(json, "Address", args->address);
+    }
+    rk_json_member_u64(json, "Port", args->port);
+    tags_write(json, args);
+}
+
+static void body_write(const struct args *args, const struct registration *registration,
+                       struct rk_buf *body)
+{
+    struct rk_json json;
+
+    rk_json_init(&json, body, false);
+    rk_json_object_begin(&json);
+    service_write(&json, args, registration->id);
+    if (registration->heartbeat_id != NULL) {
+        heartbeat_write(&json, registration);
+    }
+    if (args->checks.count > 0) {
+        checks_write(&json, args);
+    }
+    rk_json_object_end(&json);
+}
+
+static bool checks_are_usable(const struct cli *cli, const struct args *args, const char *what)
+{
+    for (uint32_t i = 0; i < args->checks.count; i++) {
+        const char *fault = health_check_fault(args, args->checks.values[i]);
+        if (fault != NULL) {
+            fprintf(cli->err, "raftkv: %s: --check %.100s: %s\n", what, args->checks.values[i],
+                    fault);
+            return false;
+        }
+    }
+    if (args->interval_ms != 0 && args->checks.count == 0) {
+        fprintf(cli->err, "raftkv: %s: --interval needs --check\n", what);
+        return false;
+    }
+    return true;
+}
+
+static void name_warn(const struct cli *cli, const char *what, const char *name)
+{
+    const bool has_dot = strchr(name, '.') != NULL;
+
+    if (has_dot || strlen(name) > DNS_LABEL_SIZE) {
+        fprintf(cli->err, "raftkv: %s: warning: DNS will not find %.100s: the name has %s\n", what,
+                name, has_dot ? "a dot" : "more than 63 bytes");
+    }
+}
+
+bool registration_write(const struct cli *cli, const struct args *args,
+                        const struct registration *registration, struct rk_buf *body)
+{
+    if (!checks_are_usable(cli, args, registration->what)) {
+        return false;
+    }
+    body_write(args, registration, body);
+    if (rk_buf_status(body) != RK_OK) {
+        fprintf(cli->err, "raftkv: %s: name, tags and checks are larger than %zu bytes\n",
+                registration->what, body->size_max);
+        return false;
+    }
+    name_warn(cli, registration->what, args->words[2]);
+    return true;
+}
