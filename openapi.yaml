@@ -1,6 +1,6 @@
 # The HTTP API of RaftKV, for readers and for generators.
 #
-# Layout: tests/unit/test_api_openapi.c reads this file line by line and holds it equal to the
+# Layout: tests/unit/api/test_api_openapi.c reads this file line by line and holds it equal to the
 # route tables (src/api/router.h). Hence two spaces an indent, one key a line, and parameters of
 # an operation only as references to components.
 openapi: 3.0.3

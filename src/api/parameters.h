@@ -3,7 +3,7 @@
  * A row of API_PARAMETERS is a member of struct api_parameters, the name in a query, and a type. With it
  * a parameter is parsed, checked, and given to the handlers of the routes that declare it; a name that
  * means one thing here and another there has two rows. Of two parameters at fault the answer tells the one
- * that stands first here. tests/unit/test_api_openapi.c holds openapi.yaml equal to this.
+ * that stands first here. tests/unit/api/test_api_openapi.c holds openapi.yaml equal to this.
  *
  * | type | member | legal |
  * |---|---|---|

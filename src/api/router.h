@@ -2,7 +2,7 @@
  *
  * Each resource has its rows in a table of its own, beside the functions that they name; router.c gathers
  * the tables. Lookup, 405 and Allow, the parameters that a request may have, and the test that holds
- * openapi.yaml equal to them (tests/unit/test_api_openapi.c) all read the rows.
+ * openapi.yaml equal to them (tests/unit/api/test_api_openapi.c) all read the rows.
  *
  * Thread: any; the tables are constant.
  */

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Writes from foreign web pages are rejected on both ports, unless allowed-origins, allowed-hosts or a token
-# admits them. tests/unit/test_api_browser.c covers the rules in detail.
+# admits them. tests/unit/api/test_api_browser.c covers the rules in detail.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # An idle stream is woken and ended when its token expires or is deleted, or when its policy is changed or
-# deleted. tests/unit/test_acl_model.c covers what streams deliver.
+# deleted. tests/unit/api/acl/test_acl_model.c covers what streams deliver.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -23,18 +23,19 @@ AREAS = [
     Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/*dns_token*.sh integration/*_by_dns.sh"),
     Area("tls", {"tls/*.c": WHOLE_FILE}, "integration/tls_*.sh"),
     Area("ttl", {
-        "statemachine/*_ttl*.c statemachine/sm_deadline.c statemachine/command/command_expire.c": WHOLE_FILE,
-        "node/check_*.c": WHOLE_FILE,
-        "node/expire.c node/host_liveness.c node/renewals.c": WHOLE_FILE,
-        "statemachine/command/command_put.c statemachine/command/command_rename.c statemachine/command/command_check.c": TTL,
+        "statemachine/**/*_ttl*.c statemachine/sm_deadline.c": WHOLE_FILE,
+        "statemachine/**/command_expire.c node/**/check_*.c": WHOLE_FILE,
+        "node/**/expire.c node/**/host_liveness.c node/**/renewals.c": WHOLE_FILE,
+        "statemachine/**/command_put.c statemachine/**/command_rename.c": TTL,
+        "statemachine/**/command_check.c statemachine/**/txn_check.c": TTL,
         "statemachine/kv.c statemachine/session.c statemachine/sm_session.c statemachine/sm_lock.c": TTL,
-        "statemachine/command/txn_check.c": TTL,
     }, "integration/keys_end_by_themselves.sh integration/heartbeats_*.sh"),
     Area("authorization", {
-        "api/access*.c api/acl_*.c api/api_acl*.c server/gateway_acl.c": WHOLE_FILE,
+        "api/access*.c api/acl/*.c server/gateway_acl.c": WHOLE_FILE,
         "api/browser.c api/readable.c statemachine/readable.c": WHOLE_FILE,
-        "statemachine/judge*.c statemachine/command/command_acl.c statemachine/command/command_guarded.c": WHOLE_FILE,
-        "api/*.c statemachine/*.c": AUTHORIZATION,
+        "statemachine/**/judge*.c statemachine/**/command_acl.c": WHOLE_FILE,
+        "statemachine/**/command_guarded.c": WHOLE_FILE,
+        "api/**/*.c statemachine/**/*.c": AUTHORIZATION,
     }, ACL_SCRIPTS),
 ]
 

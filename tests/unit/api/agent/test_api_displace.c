@@ -1,0 +1,228 @@
+/* A new instance displaces the failed instances at its address and port. */
+#include <stdio.h>
+#include <string.h>
+
+#include "registry/check.h"
+#include "registry/report.h"
+#include "support/run.h"
+#include "support/sm_commands.h"
+#include "unit/api/api_harness.h"
+
+#define REGISTER "/v1/agent/service/register"
+#define HOST     "192.0.2.1"
+#define TTL      ",\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}"
+#define TCP      ",\"Check\":{\"TCP\":\"localhost:80\",\"Interval\":\"1s\"}"
+
+static void put_ok(const char *target, const char *body)
+{
+    ck_assert_msg(put(target, body)->status == 200, "%s: %s", target, harness.answer.body);
+}
+
+static void register_at(const char *target, const char *name, uint32_t port, const char *fields)
+{
+    char body[512];
+
+    (void)snprintf(body, sizeof(body), "{\"Name\":\"%s\",\"Port\":%u%s}", name, port, fields);
+    put_ok(target, body);
+}
+
+static void add(const char *name, uint32_t port, const char *fields)
+{
+    register_at(REGISTER, name, port, fields);
+}
+
+static void add_failed(const char *name, uint32_t port, const char *fields)
+{
+    char target[64];
+
+    add(name, port, fields);
+    (void)snprintf(target, sizeof(target), "/v1/agent/check/fail/service:%s", name);
+    put_ok(target, "");
+}
+
+static bool is_listed(const char *name_and_query)
+{
+    char target[64];
+
+    (void)snprintf(target, sizeof(target), "/v1/health/service/%s", name_and_query);
+    return strcmp(get(target)->body, "[]") != 0;
+}
+
+/* As the member that runs the check does. */
+static void report_critical(const char *id)
+{
+    const struct registry_root root = sm_view(harness.sm).registry;
+    struct registry_item check;
+    struct rk_buf items;
+
+    ck_assert(registry_get(&root, REGISTRY_CHECK, bytes_of(HOST), bytes_of(id), &check));
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                          .node = check.node,
+                                                          .id = check.id,
+                                                          .modify_index = check.modify_index,
+                                                          .status = REGISTRY_CRITICAL,
+                                                          .output = bytes_of("timeout")});
+    const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT,
+                                       .reports = rk_buf_bytes(&items)};
+    ck_assert(sm_do(harness.sm, ++harness.index, &command).accepted);
+    rk_buf_done(&items);
+}
+
+static void setup(void)
+{
+    harness_open();
+    ck_assert(rk_ip_parse(HOST, strlen(HOST), harness.peer));
+}
+
+static const struct {
+    const char *old_fields;
+    const char *target;
+    const char *fields;
+    uint32_t port;
+    bool is_displaced;
+} endpoints[] = {
+    {TTL, REGISTER, "", 80, true},
+    {TTL, REGISTER, "", 81, false},
+    {TTL, REGISTER "?node=other", "", 80, true},
+    {TTL, REGISTER "?node=other", ",\"Address\":\"" HOST "\"", 80, true},
+    {TTL, REGISTER, ",\"Address\":\"192.0.2.10\"", 80, false},
+    {TTL ",\"Address\":\"" HOST "\"", REGISTER, "", 80, true},
+    {TTL ",\"Address\":\"192.0.2.10\"", REGISTER, "", 80, false},
+    {TTL ",\"Address\":\"Db.example\"", REGISTER, ",\"Address\":\"db.Example\"", 80, true},
+    {TTL ",\"Address\":\"127.0.0.1\"", REGISTER, ",\"Address\":\"127.0.0.1\"", 80, true},
+};
+
+START_TEST(failed_instance_is_displaced_only_at_the_same_address_and_port)
+{
+    add_failed("old", 80, endpoints[_i].old_fields);
+    register_at(endpoints[_i].target, "new", endpoints[_i].port, endpoints[_i].fields);
+    ck_assert(is_listed("old") != endpoints[_i].is_displaced);
+    ck_assert(is_listed("new?passing"));
+}
+END_TEST
+
+START_TEST(loopback_addresses_of_two_machines_are_different)
+{
+    add_failed("old", 80, TTL ",\"Address\":\"127.0.0.1\"");
+    harness.peer[15]++;
+    add("new", 80, ",\"Address\":\"127.0.0.1\"");
+    ck_assert(is_listed("old"));
+}
+END_TEST
+
+START_TEST(instances_without_a_port_are_never_displaced)
+{
+    add_failed("old", 0, TTL);
+    add("new", 0, "");
+    ck_assert(is_listed("old"));
+}
+END_TEST
+
+START_TEST(catalog_registration_displaces_too)
+{
+    put_ok("/v1/catalog/register", "{\"Node\":\"a\",\"Address\":\"10.0.0.1\",\"Service\":{"
+                                   "\"Service\":\"old\",\"Port\":80},\"Check\":{\"Name\":\"c\","
+                                   "\"ServiceID\":\"old\",\"Status\":\"critical\"}}");
+    put_ok("/v1/catalog/register", "{\"Node\":\"b\",\"Address\":\"10.0.0.1\",\"Service\":{"
+                                   "\"Service\":\"new\",\"Port\":80}}");
+    ck_assert(!is_listed("old"));
+}
+END_TEST
+
+START_TEST(instances_that_have_not_failed_stay)
+{
+    add("healthy", 80, TTL);
+    add("warning", 80, TTL);
+    put_ok("/v1/agent/check/warn/service:warning", "");
+    add("resting", 80, TTL);
+    put_ok("/v1/agent/service/maintenance/resting?enable=true&reason=r", "");
+    add("unprobed", 80, TCP);
+    add("starting", 80, ",\"Check\":{\"TTL\":\"1h\"}");
+    put_ok("/v1/agent/maintenance?enable=true&reason=r", "");
+    add("new", 80, "");
+    ck_assert(is_listed("healthy") && is_listed("warning") && is_listed("resting"));
+    ck_assert(is_listed("unprobed") && is_listed("starting"));
+    report_critical("service:unprobed");
+    add("newer", 80, "");
+    ck_assert(!is_listed("unprobed"));
+}
+END_TEST
+
+START_TEST(repeated_registration_displaces_nothing)
+{
+    add("sibling", 80, "");
+    add("mover", 81, "");
+    add_failed("old", 80, TTL);
+    add("sibling", 80, ",\"Tags\":[\"v2\"]");
+    ck_assert(is_listed("old"));
+    add("mover", 80, "");
+    ck_assert(!is_listed("old"));
+}
+END_TEST
+
+START_TEST(new_instance_on_a_dead_host_passes_at_once)
+{
+    add("old", 80, "");
+    report_critical(REGISTRY_HOST_CHECK);
+    add("new", 80, "");
+    ck_assert(!is_listed("old"));
+    ck_assert(is_listed("new?passing"));
+}
+END_TEST
+
+START_TEST(dead_host_stays_critical_until_its_last_instance_is_displaced)
+{
+    add("old", 80, "");
+    add("older", 81, "");
+    report_critical(REGISTRY_HOST_CHECK);
+    add("new", 80, "");
+    ck_assert(!is_listed("older?passing"));
+    add("sibling", 80, "");
+    add("newer", 81, "");
+    ck_assert(!is_listed("older") && is_listed("new") && is_listed("sibling"));
+}
+END_TEST
+
+START_TEST(displacement_ends_sessions_and_removes_the_sidecar)
+{
+    add("old", 80,
+        ",\"Connect\":{\"SidecarService\":{\"Port\":21000}},\"Checks\":["
+        "{\"TTL\":\"1h\",\"Status\":\"passing\"},{\"TTL\":\"1h\",\"Status\":\"passing\"}]");
+    put_ok("/v1/session/create", "{\"ServiceChecks\":[{\"ID\":\"service:old:1\"}]}");
+    put_ok("/v1/agent/check/fail/service:old:2", "");
+    ck_assert_str_ne(get("/v1/session/list")->body, "[]");
+    add("new", 80, "");
+    expect("GET", "/v1/session/list", "", 200, "[]");
+    ck_assert(!is_listed("old-sidecar-proxy"));
+}
+END_TEST
+
+START_TEST(index_follows_a_node_and_is_emptied)
+{
+    add_failed("old", 80, TTL);
+    harness.peer[15]++;
+    register_at(REGISTER "?node=" HOST, "mover", 81, "");
+    register_at(REGISTER "?node=other", "new", 80, "");
+    ck_assert(!is_listed("old"));
+    put_ok("/v1/catalog/deregister", "{\"Node\":\"" HOST "\"}");
+    put_ok("/v1/catalog/deregister", "{\"Node\":\"other\"}");
+    ck_assert_uint_eq(omap_total(sm_view(harness.sm).registry.orders).count, 0);
+}
+END_TEST
+
+TEST_SUITE(api_displace)
+{
+    tcase_add_checked_fixture(tcase, setup, harness_close);
+    tcase_add_loop_test(tcase, failed_instance_is_displaced_only_at_the_same_address_and_port, 0,
+                        sizeof(endpoints) / sizeof(endpoints[0]));
+    tcase_add_test(tcase, loopback_addresses_of_two_machines_are_different);
+    tcase_add_test(tcase, instances_without_a_port_are_never_displaced);
+    tcase_add_test(tcase, catalog_registration_displaces_too);
+    tcase_add_test(tcase, instances_that_have_not_failed_stay);
+    tcase_add_test(tcase, repeated_registration_displaces_nothing);
+    tcase_add_test(tcase, new_instance_on_a_dead_host_passes_at_once);
+    tcase_add_test(tcase, dead_host_stays_critical_until_its_last_instance_is_displaced);
+    tcase_add_test(tcase, displacement_ends_sessions_and_removes_the_sidecar);
+    tcase_add_test(tcase, index_follows_a_node_and_is_emptied);
+}

@@ -1,0 +1,423 @@
+/* Nodes, services and checks that clients register for others, and how the catalog lists them: the
+ * contract's cases 60, 61, 97 to 101, 109 and those beside them. */
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "statemachine/command.h"
+#include "support/run.h"
+#include "unit/api/api_harness.h"
+
+static void catalog(const char *call, const char *body)
+{
+    char target[64];
+
+    (void)snprintf(target, sizeof(target), "/v1/catalog/%s", call);
+    expect("PUT", target, body, 200, "true");
+}
+
+static void refused(const char *body, uint32_t status, const char *text)
+{
+    expect("PUT", "/v1/catalog/register", body, status, text);
+    expect("GET", "/v1/catalog/nodes", "", 200, "[]");
+}
+
+/* Whether the answer of a GET has the text. */
+static bool shows(const char *target, const char *text)
+{
+    return strstr(get(target)->body, text) != NULL;
+}
+
+static uint32_t count_of(const char *target, const char *part)
+{
+    uint32_t count = 0;
+
+    for (const char *at = strstr(get(target)->body, part); at != NULL; at = strstr(at + 1, part)) {
+        count++;
+    }
+    return count;
+}
+
+START_TEST(case_60_what_is_registered_is_listed)
+{
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"10.1.10.11\",\"Service\":{\"service\":\"s1\"},"
+            "\"Check\":{\"name\":\"c1\"}}");
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"10.1.10.11\",\"Service\":{\"service\":\"s2\"}}");
+    catalog("register",
+            "{\"Node\":\"n2\",\"Address\":\"10.1.10.12\",\"Service\":{\"service\":\"s1\","
+            "\"tags\":[\"master\"]}}");
+    expect("GET", "/v1/catalog/services", "", 200, "{\"s1\":[\"master\"],\"s2\":[]}");
+    ck_assert_uint_eq(count_of("/v1/catalog/service/s1", "\"ServiceID\""), 2);
+    ck_assert_uint_eq(count_of("/v1/catalog/service/s1?tag=master", "\"Node\":\"n2\""), 1);
+    ck_assert_uint_eq(count_of("/v1/catalog/service/s1?tag=master", "\"ServiceID\""), 1);
+    ck_assert(shows("/v1/catalog/node/n1", "\"Services\":{\"s1\":{\"ID\":\"s1\""));
+    ck_assert(shows("/v1/catalog/node/n1", ",\"s2\":{\"ID\":\"s2\""));
+    expect("GET", "/v1/catalog/node/n3", "", 200, "null");
+    catalog("deregister", "{\"Node\":\"n2\",\"service_id\":\"s1\"}");
+    ck_assert_uint_eq(count_of("/v1/catalog/nodes", "\"Node\":\"n2\""), 1);
+    catalog("deregister", "{\"Node\":\"n2\"}");
+    ck_assert_uint_eq(count_of("/v1/catalog/nodes", "\"Node\""), 1);
+    catalog("deregister", "{\"Node\":\"n2\"}");
+}
+END_TEST
+
+/* Traefik pairs the two lists by position. */
+START_TEST(case_61_both_lists_have_one_order)
+{
+    static const char *const lists[] = {"/v1/catalog/service/s", "/v1/health/service/s"};
+
+    catalog("register",
+            "{\"Node\":\"n2\",\"Address\":\"h\",\"Service\":{\"Service\":\"s\",\"ID\":\"x\"}}");
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"s\",\"ID\":\"y\"}}");
+    for (int i = 0; i < 2; i++) {
+        const char *body = get(lists[i])->body;
+        const char *first = strstr(body, "\"n1\"");
+        const char *second = strstr(body, "\"n2\"");
+        ck_assert_msg(first != NULL && second != NULL && first < second, "%s", body);
+    }
+}
+END_TEST
+
+START_TEST(instance_is_shown_with_all_members)
+{
+    char expected[1024];
+
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"10.0.0.1\",\"NodeMeta\":{\"os\":\"linux\"},"
+            "\"Service\":{\"Service\":\"web\",\"ID\":\"w1\",\"Port\":80,\"Tags\":[\"a\",\"b\"],"
+            "\"Meta\":{\"z\":\"1\",\"v\":\"2\"},\"Weights\":{\"Passing\":3,\"Warning\":0},"
+            "\"TaggedAddresses\":{\"lan\":{\"Address\":\"10.0.0.2\",\"Port\":81}}}}");
+    const unsigned long long index = harness.index;
+    (void)snprintf(
+        expected, sizeof(expected),
+        "[{\"ID\":\"\",\"Node\":\"n1\",\"Address\":\"10.0.0.1\",\"Datacenter\":\"dc1\","
+        "\"TaggedAddresses\":{\"lan\":\"10.0.0.1\",\"wan\":\"10.0.0.1\"},"
+        "\"NodeMeta\":{\"os\":\"linux\"},\"ServiceKind\":\"\",\"ServiceID\":\"w1\","
+        "\"ServiceName\":\"web\",\"ServiceTags\":[\"a\",\"b\"],\"ServiceAddress\":\"\","
+        "\"ServiceTaggedAddresses\":{\"lan\":{\"Address\":\"10.0.0.2\",\"Port\":81}},"
+        "\"ServiceWeights\":{\"Passing\":3,\"Warning\":0},\"ServiceMeta\":{\"v\":\"2\",\"z\":\"1\"}"
+        ","
+        "\"ServicePort\":80,\"ServiceSocketPath\":\"\",\"ServiceEnableTagOverride\":false,"
+        "\"ServiceProxy\":{\"Mode\":\"\",\"MeshGateway\":{},\"Expose\":{}},\"ServiceConnect\":{},"
+        "\"ServiceLocality\":null,\"CreateIndex\":%llu,\"ModifyIndex\":%llu}]",
+        index, index);
+    expect("GET", "/v1/catalog/service/web", "", 200, expected);
+    ck_assert_uint_eq(header_u64("X-Consul-Index"), index);
+}
+END_TEST
+
+START_TEST(case_100_check_is_called_by_its_name_and_critical)
+{
+    char expected[512];
+
+    catalog("register", "{\"Node\":\"n1\",\"Address\":\"h\",\"Check\":{\"name\":\"c1\"}}");
+    (void)snprintf(
+        expected, sizeof(expected),
+        "[{\"Node\":\"n1\",\"CheckID\":\"c1\",\"Name\":\"c1\",\"Status\":\"critical\","
+        "\"Notes\":\"\",\"Output\":\"\",\"ServiceID\":\"\",\"ServiceName\":\"\","
+        "\"ServiceTags\":[],\"Type\":\"\",\"Interval\":\"\",\"Timeout\":\"\","
+        "\"ExposedPort\":0,\"Definition\":{},\"CreateIndex\":%llu,\"ModifyIndex\":%llu}]",
+        (unsigned long long)harness.index, (unsigned long long)harness.index);
+    expect("GET", "/v1/health/node/n1", "", 200, expected);
+    expect("GET", "/v1/health/state/critical", "", 200, expected);
+    expect("GET", "/v1/health/state/any", "", 200, expected);
+    expect("GET", "/v1/health/state/passing", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(definition_is_stored_and_shown)
+{
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\"},\"Checks\":[{"
+            "\"CheckID\":\"c\",\"ServiceID\":\"web\",\"Status\":\"passing\",\"Definition\":{"
+            "\"HTTP\":\"http://h/\",\"Interval\":\"90s\",\"Timeout\":1500000000,"
+            "\"Header\":{\"A\":[\"1\",\"2\"]}}}]}");
+    ck_assert(
+        shows("/v1/health/checks/web",
+              "\"Type\":\"http\",\"Interval\":\"1m30s\",\"Timeout\":\"1.5s\",\"ExposedPort\":0,"
+              "\"Definition\":{\"HTTP\":\"http://h/\",\"Interval\":\"1m30s\","
+              "\"Timeout\":\"1.5s\",\"Header\":{\"A\":[\"1\",\"2\"]}}"));
+    ck_assert(shows("/v1/health/checks/web", "\"ServiceName\":\"web\""));
+}
+END_TEST
+
+/* ?passing: every check that is shown with it, the node's own too. */
+START_TEST(instance_passes_when_all_its_checks_do)
+{
+    catalog("register", "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\"},"
+                        "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"web\",\"Status\":\"passing\"}}");
+    ck_assert_uint_eq(count_of("/v1/health/service/web?passing", "\"CheckID\""), 1);
+    catalog(
+        "register",
+        "{\"Node\":\"n1\",\"Address\":\"h\",\"Check\":{\"Name\":\"disk\",\"Status\":\"warning\"}}");
+    expect("GET", "/v1/health/service/web?passing", "", 200, "[]");
+    ck_assert_uint_eq(count_of("/v1/health/service/web", "\"CheckID\""), 2);
+    ck_assert_uint_eq(count_of("/v1/health/checks/web", "\"CheckID\""), 1);
+    catalog("deregister", "{\"Node\":\"n1\",\"CheckID\":\"disk\"}");
+    ck_assert_uint_eq(count_of("/v1/health/service/web?passing", "\"CheckID\""), 1);
+}
+END_TEST
+
+/* A member that is restarted takes no service down that has a check of its own. */
+START_TEST(member_that_is_critical_fails_only_instances_without_a_check)
+{
+    const struct sm_command member = {.type = SM_COMMAND_NODE_SET,
+                                      .node = {.term = 1,
+                                               .name = {(const uint8_t *)"m1", 2},
+                                               .status = SM_CHECK_CRITICAL,
+                                               .id = 7,
+                                               .address = {(const uint8_t *)"10.0.0.7:8300", 13}}};
+    const struct sm_place place = {.term = 1, .index = ++harness.index};
+    struct sm_result result;
+    struct rk_buf buf;
+
+    rk_buf_init(&buf, 4096);
+    sm_command_encode(&member, &buf);
+    ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&buf), &result), RK_OK);
+    sm_result_done(&result);
+    rk_buf_done(&buf);
+    catalog("register",
+            "{\"Node\":\"m1\",\"SkipNodeUpdate\":true,\"Service\":{\"Service\":\"a\"}}");
+    catalog("register", "{\"Node\":\"m1\",\"SkipNodeUpdate\":true,\"Service\":{\"Service\":\"b\"},"
+                        "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"b\",\"Status\":\"passing\"}}");
+    expect("GET", "/v1/health/service/a?passing", "", 200, "[]");
+    ck_assert_uint_eq(count_of("/v1/health/service/b?passing", "\"CheckID\""), 2);
+    ck_assert_uint_eq(count_of("/v1/catalog/service/a", "\"Address\":\"10.0.0.7\""), 1);
+    expect("GET", "/v1/catalog/services", "", 200, "{\"consul\":[],\"a\":[],\"b\":[]}");
+}
+END_TEST
+
+START_TEST(case_101_node_keeps_what_is_not_updated)
+{
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"10.0.0.1\",\"TaggedAddresses\":{\"wan\":\"1.2.3.4\"},"
+            "\"ID\":\"40e4a748-2192-161a-0510-9bf59fe950b5\"}");
+    catalog("register",
+            "{\"Node\":\"n1\",\"SkipNodeUpdate\":true,\"Service\":{\"Service\":\"web\"}}");
+    ck_assert(shows("/v1/catalog/nodes", "\"TaggedAddresses\":{\"wan\":\"1.2.3.4\"}"));
+    ck_assert(shows("/v1/catalog/nodes", "\"ID\":\"40e4a748-2192-161a-0510-9bf59fe950b5\""));
+}
+END_TEST
+
+START_TEST(case_109_of_several_tags_an_instance_has_all)
+{
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"foo\",\"ID\":\"1\","
+            "\"Tags\":[\"bar\",\"V2\"]}}");
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"foo\",\"ID\":\"2\","
+            "\"Tags\":[\"bar\"]}}");
+    ck_assert_uint_eq(count_of("/v1/health/service/foo?tag=bar", "\"Service\":{"), 2);
+    ck_assert_uint_eq(count_of("/v1/health/service/foo?tag=bar&tag=v2", "\"Service\":{"), 1);
+}
+END_TEST
+
+START_TEST(case_140_nodes_are_chosen_by_their_metadata)
+{
+    catalog("register", "{\"Node\":\"n1\",\"Address\":\"h\",\"NodeMeta\":{\"os\":\"linux\"},"
+                        "\"Service\":{\"Service\":\"web\"}}");
+    catalog("register", "{\"Node\":\"n2\",\"Address\":\"h\",\"Service\":{\"Service\":\"api\"}}");
+    expect("GET", "/v1/catalog/services?node-meta=os:linux", "", 200, "{\"web\":[]}");
+    expect("GET", "/v1/catalog/services?node-meta=nope:nope", "", 200, "{}");
+    ck_assert_uint_ge(header_u64("X-Consul-Index"), 1);
+    ck_assert_uint_eq(count_of("/v1/catalog/nodes?node-meta=os:linux", "\"Node\""), 1);
+    expect("GET", "/v1/catalog/nodes?node-meta=os:linux&node-meta=a:b", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(what_is_missing_or_wrong_is_said_and_nothing_is_registered)
+{
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Datacenter\":\"dc2\"}", 500,
+            "No path to datacenter");
+    refused("{\"Address\":\"h\"}", 500, "Must provide node");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"ID\":\"x\"}", 500, "Bad node ID: x");
+    refused("{\"Node\":\"n\"}", 500, "Must provide address if SkipNodeUpdate is not set");
+    refused("{\"Node\":\"n\",\"SkipNodeUpdate\":true}", 500, "Missing node registration");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"ID\":\"x\"}}", 500,
+            "Must provide service name (Service.Service) when service ID is provided");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"x\",\"Address\":\"::\"}}",
+            400, "Invalid service address");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"c\",\"Node\":\"a\"}}", 500,
+            "Node 'a' for check 'c' doesn't match register request node 'n'");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"c\",\"ServiceID\":\"x\"}}",
+            500, "Unknown service ID 'x' for check ID 'c'");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"x\",\"Port\":\"80\"}}",
+            400, "Request decode failed: Port must be a whole number that is not negative");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"x\",\"Port\":65536}}",
+            400, "Request decode failed: Port is out of range");
+    refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"x\",\"Meta\":{\"a.b\":"
+            "\"v\"}}}",
+            400,
+            "Invalid Service Meta: Couldn't load metadata pair ('a.b', 'v'): Key contains invalid "
+            "characters");
+    refused("{\"Node\":\"n\\u0000\",\"Address\":\"h\"}", 400,
+            "Request decode failed: Node must be a text, and not too long");
+    refused("[]", 400, "Request decode failed: the body must be an object");
+    expect("PUT", "/v1/catalog/deregister", "{}", 500, "Must provide node");
+}
+END_TEST
+
+/* Case 123, 124: stock clients send these. */
+START_TEST(nulls_and_members_that_nobody_knows_say_nothing)
+{
+    catalog("register",
+            "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\",\"Tags\":null,"
+            "\"Meta\":null,\"Script\":\"x\",\"Weights\":null},\"Check\":null,"
+            "\"Checks\":null,\"WriteRequest\":{\"Token\":\"\"}}");
+    expect("GET", "/v1/health/checks/web", "", 200, "[]");
+    ck_assert_uint_eq(count_of("/v1/health/service/web?passing", "\"Service\":{"), 1);
+}
+END_TEST
+
+/* 3000 instances are more than a slice, and than the body that is made whole. */
+START_TEST(long_list_is_streamed_whole)
+{
+    char body[256];
+
+    for (int i = 0; i < 3000; i++) {
+        (void)snprintf(body, sizeof(body),
+                       "{\"Node\":\"n%04d\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\"}}",
+                       i);
+        ck_assert_uint_eq(put("/v1/catalog/register", body)->status, 200);
+    }
+    ck_assert_uint_eq(count_of("/v1/health/service/web", "\"Service\":{"), 3000);
+    ck_assert(harness.answer.streamed);
+    ck_assert_str_eq(harness.answer.body + harness.answer.body_size - 3, "]}]");
+}
+END_TEST
+
+START_TEST(turn_looks_at_so_many_instances_only_for_the_tags_of_a_service)
+{
+    char body[256];
+
+    for (int i = 0; i < 5000; i++) {
+        (void)snprintf(
+            body, sizeof(body),
+            "{\"Node\":\"n%d\",\"Address\":\"h\",\"Service\":{\"Service\":\"s\",\"ID\":\"%d\"}}",
+            i / 1000, i);
+        catalog("register", body);
+    }
+    expect("GET", "/v1/catalog/services", "", 200, "{\"s\":[]}");
+    ck_assert(!harness.answer.streamed);
+    (void)get("/v1/catalog/services?filter=ServicePort!=0");
+    ck_assert(harness.answer.streamed);
+    ck_assert_ptr_null(strstr(harness.answer.body, "\"s\""));
+    (void)get("/v1/catalog/services?filter=ServicePort==0");
+    ck_assert_ptr_nonnull(strstr(harness.answer.body, "\"s\":[]"));
+}
+END_TEST
+
+/* What is registered can be asked for: in a path, and on a terminal. */
+START_TEST(names_are_text_without_control_characters)
+{
+    static const char *const bad[] = {"a\\nb", "a\\tb", "\\u007f", "\\u0085", "\\ufffd"};
+    static const struct {
+        const char *call;
+        const char *before;
+        const char *behind;
+        const char *what;
+    } calls[] = {
+        {"catalog/register", "{\"Address\":\"h\",\"Node\":\"", "\"}", "Node"},
+        {"catalog/register", "{\"Address\":\"h\",\"Node\":\"n\",\"Service\":{\"Service\":\"",
+         "\"}}", "ID"},
+        {"catalog/register", "{\"Address\":\"h\",\"Node\":\"n\",\"Check\":{\"Name\":\"", "\"}}",
+         "CheckID"},
+        {"agent/service/register", "{\"Name\":\"", "\"}", "ID"},
+        {"agent/service/register", "{\"ID\":\"a\",\"Name\":\"", "\"}", "the service's name"},
+        {"agent/check/register", "{\"TTL\":\"9s\",\"Name\":\"", "\"}", "CheckID"},
+        {"txn", "[{\"Node\":{\"Verb\":\"set\",\"Node\":{\"Address\":\"h\",\"Node\":\"", "\"}}}]",
+         "Node"},
+    };
+    char target[64];
+    char body[256];
+    char expected[128];
+
+    for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
+        (void)snprintf(target, sizeof(target), "/v1/%s", calls[i].call);
+        (void)snprintf(expected, sizeof(expected),
+                       "%sRequest decode failed: %s must be UTF-8 without control characters",
+                       strcmp(calls[i].call, "txn") == 0 ? "Failed to parse body: operation 0: "
+                                                         : "",
+                       calls[i].what);
+        for (size_t j = 0; j < sizeof(bad) / sizeof(bad[0]); j++) {
+            (void)snprintf(body, sizeof(body), "%s%s%s", calls[i].before, bad[j], calls[i].behind);
+            expect("PUT", target, body, 400, expected);
+        }
+    }
+    for (int i = 0; i < 2; i++) {
+        expect("PUT",
+               i == 0 ? "/v1/agent/maintenance?enable=1&node=a%0ab"
+                      : "/v1/agent/maintenance?enable=1&node=%ff",
+               "", 400, "Invalid value for ?node: a name must be UTF-8 without control characters");
+    }
+    catalog("register", "{\"Address\":\"h\",\"Node\":\"\xc3\xa4 \xe2\x82\xac\"}");
+}
+END_TEST
+
+static void expect_address(const char *address, bool is_good)
+{
+    static const struct {
+        const char *call;
+        const char *before;
+        const char *behind;
+    } calls[] = {
+        {"catalog", "\"Node\":\"n\",\"Address\":\"", "\""},
+        {"catalog", "\"Node\":\"n\",\"Address\":\"h\",\"TaggedAddresses\":{\"lan\":\"", "\"}"},
+        {"catalog",
+         "\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"s\",\"Address\":\"", "\"}"},
+        {"agent/service", "\"Name\":\"s\",\"Address\":\"", "\""},
+        {"agent/service", "\"Name\":\"s\",\"TaggedAddresses\":{\"lan\":{\"Address\":\"", "\"}}"},
+    };
+    char target[64];
+    char body[256];
+
+    for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
+        (void)snprintf(target, sizeof(target), "/v1/%s/register", calls[i].call);
+        (void)snprintf(body, sizeof(body), "{%s%s%s}", calls[i].before, address, calls[i].behind);
+        const struct answer *answer = put(target, body);
+        ck_assert_msg(answer->status == (is_good ? 200 : 400), "%s: %s", body, answer->body);
+        ck_assert_msg(is_good || strstr(answer->body, "must be an IP address or a host name"), "%s",
+                      answer->body);
+    }
+}
+
+START_TEST(address_is_that_of_a_host_alone)
+{
+    static const char *const good[] = {
+        "10.0.0.1", "fd00::1",       "[fd00::1]", "fe80::1%eth0",
+        "db-1",     "a.example.net", "my_db",     "b\303\274cher.example"};
+    static const char *const bad[] = {"10.0.0.1:80", "db:80",      "[fd00::1]:80", "http://x",
+                                      "not a host",  "10.0.0.1/8", "a\\n",         ":"};
+
+    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+        expect_address(good[i], true);
+    }
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+        expect_address(bad[i], false);
+    }
+}
+END_TEST
+
+TEST_SUITE(api_register)
+{
+    tcase_add_checked_fixture(tcase, harness_open, harness_close);
+    tcase_add_test(tcase, case_60_what_is_registered_is_listed);
+    tcase_add_test(tcase, case_61_both_lists_have_one_order);
+    tcase_add_test(tcase, instance_is_shown_with_all_members);
+    tcase_add_test(tcase, case_100_check_is_called_by_its_name_and_critical);
+    tcase_add_test(tcase, definition_is_stored_and_shown);
+    tcase_add_test(tcase, instance_passes_when_all_its_checks_do);
+    tcase_add_test(tcase, member_that_is_critical_fails_only_instances_without_a_check);
+    tcase_add_test(tcase, case_101_node_keeps_what_is_not_updated);
+    tcase_add_test(tcase, case_109_of_several_tags_an_instance_has_all);
+    tcase_add_test(tcase, case_140_nodes_are_chosen_by_their_metadata);
+    tcase_add_test(tcase, what_is_missing_or_wrong_is_said_and_nothing_is_registered);
+    tcase_add_test(tcase, nulls_and_members_that_nobody_knows_say_nothing);
+    tcase_add_test(tcase, long_list_is_streamed_whole);
+    tcase_add_test(tcase, turn_looks_at_so_many_instances_only_for_the_tags_of_a_service);
+    tcase_add_test(tcase, names_are_text_without_control_characters);
+    tcase_add_test(tcase, address_is_that_of_a_host_alone);
+}

@@ -1,0 +1,107 @@
+/* checks_world.h -- runners of up to three members around one registry, in virtual time. Nothing connects: a
+ * probe of port N ends as world.targets[N] says. Check N is "cN", of the instance "cN" at port N of the node "h". */
+#ifndef RK_TESTS_UNIT_CHECKS_CHECKS_WORLD_H
+#define RK_TESTS_UNIT_CHECKS_CHECKS_WORLD_H
+
+#include "checks/runner.h"
+#include "registry/check.h"
+#include "support/registrations.h"
+#include "support/run.h"
+
+enum {
+    MEMBERS_MAX = 3,
+    TARGETS_MAX = 400,
+    PROBES_MAX = 64,
+    SECOND = 1000,
+    MINUTE = 60 * SECOND,
+    HOUR = 60 * MINUTE,
+    CONFIRM_WAIT_MS = 25 * SECOND,
+};
+
+/* Zeroed: it answers, and passes. */
+struct world_target {
+    enum probe_connection connection;
+    enum registry_status status;
+    const char *output;
+    uint64_t delay_ms; /* between accepting a connection and answering */
+    uint32_t runs;
+    uint32_t runners;   /* a bit for each member that has probed it */
+    uint64_t probed_ms; /* of the last probe, as the following */
+    uint64_t timeout_ms;
+    char request[128]; /* "TARGET from ORIGIN on HOST" */
+};
+
+struct world_member {
+    char name[4];
+    struct runner *runner;
+    bool is_unready;
+    bool is_paused;
+    bool is_cut_off; /* every target is silent to it */
+    uint32_t turns;
+    uint64_t due_ms;
+    struct rk_buf report; /* under way */
+    uint32_t probes_count;
+    struct world_probe {
+        void *cookie;
+        uint64_t ends_ms;
+        struct probe_result result;
+    } probes[PROBES_MAX];
+};
+
+extern struct world {
+    uint64_t now_ms;
+    raft_index index;
+    raft_index restored_index;
+    struct omap_heap heap;
+    struct omap catalog;
+    struct registry registry;
+    const char *address; /* of "h" */
+    bool is_host;        /* "h" gets a serfHealth */
+    bool loses_reports;
+    uint32_t entries;   /* reports that were committed */
+    uint32_t criticals; /* their items that said so */
+    uint32_t members_count;
+    struct world_member members[MEMBERS_MAX];
+    struct world_target targets[TARGETS_MAX];
+} world;
+
+/* Zeroed: a TCP check without an interval. */
+struct world_check {
+    enum registry_status status;
+    uint64_t interval_ms;
+    uint64_t timeout_ms;
+    uint32_t successes;
+    uint32_t warning;
+    uint32_t critical;
+    bool is_of_node;
+    bool replaces_status;
+    uint8_t tag; /* a field to have instead of TCP */
+    struct rk_bytes text;
+};
+
+/* Frees the world after each test of `tcase`. */
+void world_fixture_add(TCase *tcase);
+void world_start(uint32_t members_count);
+void world_run(uint64_t ms);
+/* Until the target was probed so many times more, and what it answered at once is reported. */
+void world_run_probes(uint32_t number, uint32_t count);
+
+void member_set_alive(uint32_t number, bool is_alive);
+void member_restart(uint32_t number);
+/* Records the doubt about all its checks that a member of an older release would. */
+void member_doubt_all(uint32_t number);
+uint32_t doubts_count(void);
+
+/* `check` NULL: the instance alone. */
+void world_register(uint32_t number, const struct world_check *check);
+#define REGISTER(number, ...) world_register(number, &(struct world_check){__VA_ARGS__})
+/* Registers checks 0 .. count - 1 and runs until they pass. */
+void world_fill(uint32_t count, uint64_t interval_ms);
+void world_deregister(uint32_t number);
+void targets_set(uint32_t count, enum probe_connection connection);
+
+/* "STATUS: OUTPUT", until the next call. */
+const char *shown(const char *id);
+uint32_t count_with(enum registry_status status);
+
+#endif

@@ -1,0 +1,36 @@
+/* cli_process.h -- runs raftkv as a process of its own, while the test plays its node step by step.
+ *
+ * There is no thread, so that raftkv may fork under any sanitizer. Every wait has a deadline.
+ */
+#ifndef RK_TESTS_UNIT_CLI_CLI_PROCESS_H
+#define RK_TESTS_UNIT_CLI_CLI_PROCESS_H
+
+#include <signal.h>
+
+#include "unit/cli/cli_run.h"
+
+#define ANSWER(status) "HTTP/1.1 " status " X\r\nConnection: close\r\n\r\n"
+
+/* `words` ends with NULL. */
+void process_start(const char *const *words);
+#define START(...) process_start((const char *const[]){"raftkv", __VA_ARGS__, NULL})
+
+void process_signal(int signal);
+/* Writes to its standard input. */
+void process_type(const char *text);
+/* Its standard output goes on with exactly `text`. */
+void process_prints(const char *text);
+/* Waits until it has ended, and all that it started; they print no more. Returns its status as a shell says
+ * it; err_text then has its standard error. */
+int process_end(void);
+
+/* The next request begins with `start`. Returns all of it, until the next call; it waits for its answer. */
+const char *node_expect(const char *start);
+/* The same, while requests that begin with `skipped` get an empty 200. */
+const char *node_expect_after(const char *skipped, const char *start);
+/* "" closes the connection without a word. */
+void node_answer(const char *answer);
+/* node_expect() and node_answer(). */
+void node_serve(const char *start, const char *answer);
+
+#endif

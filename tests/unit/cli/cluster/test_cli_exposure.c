@@ -1,0 +1,93 @@
+/* A member that is more open than the others is named. */
+#include <string.h>
+
+#include "unit/cli/cli_process.h"
+
+#define NODE(name, enabled, policy, peer)                                                  \
+    ANSWER("200")                                                                          \
+    "{\"node\":\"" name "\",\"acl\":{\"enabled\":" enabled ",\"default_policy\":\"" policy \
+    "\"},\"tls\":{\"peer\":\"" peer "\"}}"
+#define CLOSED(name) NODE(name, "true", "deny", "require")
+
+static const struct {
+    const char *first;
+    const char *second;
+    const char *warning; /* NULL: none */
+} pairs[] = {
+    {CLOSED("n1"), NODE("n2", "false", "allow", "require"), "n2 does not enforce tokens"},
+    {CLOSED("n1"), NODE("n2", "true", "allow", "require"), "n2 allows by default"},
+    {CLOSED("n1"), NODE("n2", "true", "deny", "accept"), "n2 accepts peers without TLS"},
+    {CLOSED("n1"), CLOSED("n2"), NULL},
+    {NODE("n1", "false", "allow", "off"), NODE("n2", "false", "allow", "off"), NULL},
+};
+
+static struct http_stub *stubs[3];
+
+/* Two members, and a stub that lists them. */
+static void cluster_start(const char *first, const char *second)
+{
+    static char members[512];
+    static struct http_stub_answer own[2];
+    static const struct http_stub_answer listing[] = {
+        {"/v1/cluster/members/replace", ANSWER("200") "{\"members\":[{\"id\":2,\"name\":\"n2\"}]}"},
+        {NULL, members}};
+
+    own[0].answer = first;
+    own[1].answer = second;
+    stubs[0] = http_stub_start(&own[0], 1);
+    stubs[1] = http_stub_start(&own[1], 1);
+    (void)snprintf(
+        members, sizeof(members),
+        "%s[{\"id\":1,\"name\":\"n1\",\"client_address\":\"127.0.0.1:%u\"},"
+        "{\"id\":2,\"name\":\"n2\",\"client_address\":\"127.0.0.1:%u\",\"role\":\"voter\"}]",
+        ANSWER("200"), http_stub_port(stubs[0]), http_stub_port(stubs[1]));
+    stubs[2] = http_stub_start(listing, 2);
+    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(stubs[2]));
+}
+
+static void cluster_stop(void)
+{
+    for (size_t i = 0; i < sizeof(stubs) / sizeof(stubs[0]); i++) {
+        http_stub_stop(stubs[i]);
+    }
+}
+
+static void warning_expect(const char *text, const char *mark, const char *warning)
+{
+    char line[128];
+
+    (void)snprintf(line, sizeof(line), "%s%s", mark, warning != NULL ? warning : "n2");
+    ck_assert_msg((strstr(text, line) != NULL) == (warning != NULL), "'%s' in: %s", line, text);
+    (void)snprintf(line, sizeof(line), "%sn1", mark);
+    ck_assert_ptr_null(strstr(text, line));
+}
+
+START_TEST(more_open_member_is_named)
+{
+    cluster_start(pairs[_i].first, pairs[_i].second);
+    ck_assert_int_eq(RUN("status"), CLI_DONE);
+    warning_expect(err_text, "warning: ", pairs[_i].warning);
+    ck_assert_int_eq(RUN("top"), CLI_DONE);
+    warning_expect(out_text, "FAIL  ", pairs[_i].warning);
+    ck_assert_int_eq(RUN("member", "replace", "n0", "n2", "127.0.0.1:1"), CLI_DONE);
+    warning_expect(err_text, "warning: ", pairs[_i].warning);
+    cluster_stop();
+}
+END_TEST
+
+START_TEST(newcomer_that_was_not_asked_is_not_taken_for_closed)
+{
+    cluster_start(CLOSED("n1"), "");
+    ck_assert_int_eq(RUN("member", "replace", "n0", "n2", "127.0.0.1:1"), CLI_DONE);
+    warning_expect(err_text, "warning: ", "n2 cannot be asked");
+    ck_assert_int_eq(RUN("member", "add", "n2", "127.0.0.1:1", "--learner", "--token=t"), CLI_DONE);
+    ck_assert_contains(err_text, "`raftkv status` warns");
+    cluster_stop();
+}
+END_TEST
+
+void exposure_tests_add(TCase *tcase)
+{
+    tcase_add_loop_test(tcase, more_open_member_is_named, 0, sizeof(pairs) / sizeof(pairs[0]));
+    tcase_add_test(tcase, newcomer_that_was_not_asked_is_not_taken_for_closed);
+}

@@ -1,0 +1,314 @@
+/* Large writes: a bounded part of them is on its way, the rest waits, is refused past a bound, and is in
+ * nobody's way. */
+#include "unit/node/node_fixture.h"
+
+#include "base/heap.h"
+#include "support/run.h"
+
+enum { VALUE_SIZE = 500 * 1000, WRITES_MAX = 64, PATIENCE_MS = 6 * 400 };
+
+static struct client_request requests[WRITES_MAX];
+static struct http_exchange exchanges[WRITES_MAX];
+static uint32_t count;
+
+static void set_up(void)
+{
+    fixture_open();
+    count = 0;
+}
+
+static void encode_put(size_t value_size, struct rk_buf *frame)
+{
+    static const uint8_t value[VALUE_SIZE];
+    const struct sm_command put = {
+        .type = SM_COMMAND_KV_PUT,
+        .put = {.key = {.data = (const uint8_t *)"k", .size = 1},
+                .value = {.data = value, .size = (uint32_t)value_size}},
+    };
+
+    rk_buf_init(frame, RK_FRAME_SIZE_MAX);
+    const size_t begin = rk_frame_begin(frame, RAFT_ENTRY_COMMAND);
+    sm_command_encode(&put, frame);
+    rk_frame_end(frame, begin);
+}
+
+/* A client's write comes in. */
+static struct client_request *write_value(size_t value_size)
+{
+    struct client_request *request = &requests[count];
+
+    exchanges[count] = (struct http_exchange){.answers = 0};
+    *request = (struct client_request){
+        .kind = CLIENT_WRITE,
+        .exchange = &exchanges[count],
+        .give_up_ms = fixture.now_ms + PATIENCE_MS,
+    };
+    sm_result_init(&request->result);
+    encode_put(value_size, &request->frame);
+    count++;
+    writes_take(&fixture.node->writes, &fixture.node->context, request, fixture.node);
+    return request;
+}
+
+static bool is_due(void)
+{
+    return writes_are_due(&fixture.node->writes, &fixture.node->context, fixture.node);
+}
+
+static void turn(void)
+{
+    fixture.node->is_turn_due = true;
+    while (fixture.node->is_turn_due) {
+        fixture.node->is_turn_due = false;
+        fixture_writes_turn();
+        fixture.node->is_turn_due = is_due();
+    }
+    completions_flush(&fixture.node->completions);
+}
+
+static void tear_down(void)
+{
+    writes_stop(&fixture.node->writes, &fixture.node->context, fixture.node);
+    fixture_close();
+    for (uint32_t i = 0; i < count; i++) {
+        ck_assert_uint_eq(exchanges[i].answers, 1);
+        rk_buf_done(&requests[i].frame);
+        sm_result_done(&requests[i].result);
+    }
+}
+
+static uint64_t bytes_under_way(void)
+{
+    return tail_bytes_after(&fixture.node->tail, fixture.node->context.last_applied);
+}
+
+START_TEST(large_writes_wait_for_those_on_their_way_and_small_ones_pass)
+{
+    fixture_lead();
+    for (uint32_t i = 0; i < 32; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
+    turn();
+    ck_assert_uint_ge(bytes_under_way(), LARGE_BYTES_MAX);
+    ck_assert_uint_lt(bytes_under_way(), LARGE_BYTES_MAX + RK_FRAME_SIZE_MAX);
+    ck_assert_uint_gt(fixture.node->writes.large.own.count, 0);
+
+    const raft_index last = fixture.node->context.view.last.index;
+    (void)write_value(100);
+    turn();
+    ck_assert_uint_eq(fixture.node->context.view.last.index, last + 1);
+}
+END_TEST
+
+/* `sequence`: of an append that it was sent. */
+static void acknowledge(const char *name, uint64_t sequence)
+{
+    fixture_reply("/raft/append", name,
+                  &(struct raft_message){
+                      .type = RAFT_APPEND_RESPONSE,
+                      .term = 1,
+                      .append_response = {.accepted = true,
+                                          .match = fixture.node->context.view.last.index,
+                                          .sequence = sequence},
+                  });
+}
+
+START_TEST(large_write_goes_on_once_those_before_it_are_applied)
+{
+    fixture_lead();
+    acknowledge("n3", 1);
+    for (uint32_t i = 0; i < 32; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
+    turn();
+    const uint32_t waiting = fixture.node->writes.large.own.count;
+    acknowledge("n2", 2);
+    acknowledge("n3", 2);
+    fixture_persist();
+    ck_assert(is_due());
+    turn();
+    ck_assert_uint_lt(fixture.node->writes.large.own.count, waiting);
+}
+END_TEST
+
+/* It answers reads too: n2's copy would be enough to commit, and n3 would fall behind for ever. */
+START_TEST(large_write_waits_for_a_follower_that_keeps_up_and_not_for_one_that_stands_still)
+{
+    fixture_lead();
+    acknowledge("n3", 1);
+    for (uint32_t i = 0; i < 32; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
+    turn();
+    acknowledge("n2", 2);
+    fixture_persist();
+    ck_assert_uint_eq(bytes_under_way(), 0);
+    ck_assert(!is_due());
+
+    fixture.node->context.now_ms += fixture.options.election_timeout_ms;
+    ck_assert(is_due());
+}
+END_TEST
+
+START_TEST(large_writes_past_the_bound_are_refused_at_once)
+{
+    fixture_form(); /* nobody leads yet */
+    while (fixture.node->writes.large.own.count == count) {
+        (void)write_value(VALUE_SIZE);
+    }
+    completions_flush(&fixture.node->completions);
+    ck_assert_uint_ge(count, LARGE_WAITING_MAX / VALUE_SIZE);
+    ck_assert_uint_eq(exchanges[count - 1].answers, 1);
+    ck_assert_int_eq(requests[count - 1].status, RK_BUSY);
+    (void)write_value(100);
+    ck_assert_uint_eq(fixture.node->writes.waiting.count, 1);
+}
+END_TEST
+
+START_TEST(large_write_that_waited_in_vain_says_that_the_queue_is_full_where_there_is_a_leader)
+{
+    fixture_lead();
+    for (uint32_t i = 0; i < 32; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
+    turn();
+    const struct client_request *last = &requests[count - 1];
+    ck_assert_uint_eq(last->exchange->answers, 0);
+    fixture.node->context.now_ms = last->give_up_ms;
+    turn();
+    ck_assert_uint_eq(last->exchange->answers, 1);
+    ck_assert_int_eq(last->status, RK_BUSY);
+}
+END_TEST
+
+/* -- those that a follower sends on -- */
+
+static void forward_value(struct http_exchange *exchange)
+{
+    struct wire_forward *forwarded = rk_heap_zalloc(1, sizeof(*forwarded));
+    static struct rk_buf body; /* the exchange keeps it */
+    struct rk_buf frame;
+
+    encode_put(VALUE_SIZE, &frame);
+    forwarded->envelope = fixture_envelope(fixture_peer("n2"));
+    forwarded->count = 1;
+    forwarded->payloads[0] = (struct rk_bytes){
+        .data = frame.data + RK_FRAME_HEADER_SIZE,
+        .size = (uint32_t)frame.size - RK_FRAME_HEADER_SIZE,
+    };
+    rk_buf_done(&body);
+    rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
+    wire_encode_forward(forwarded, &body);
+    fixture_request(exchange, "/raft/forward", &body);
+    rk_buf_done(&frame);
+    rk_heap_free(forwarded);
+}
+
+static enum rk_status forwarded_status(const struct http_exchange *exchange)
+{
+    struct wire_forward_answer *answer = rk_heap_zalloc(1, sizeof(*answer));
+    const char *reason = NULL;
+
+    ck_assert_uint_eq(exchange->answers, 1);
+    ck_assert_int_eq(wire_decode_forward_answer(rk_buf_bytes(&exchange->body), answer, &reason),
+                     RK_OK);
+    const enum rk_status status = answer->items[0].status;
+    rk_heap_free(answer);
+    return status;
+}
+
+START_TEST(forwarded_large_write_waits_and_is_given_back_undone)
+{
+    struct http_exchange exchange;
+
+    fixture_lead();
+    for (uint32_t i = 0; i < 32; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
+    turn();
+    const raft_index last = fixture.node->context.view.last.index;
+    forward_value(&exchange);
+    turn();
+    ck_assert_uint_eq(exchange.answers, 0);
+    ck_assert_uint_eq(fixture.node->writes.large.held_count, 1);
+
+    fixture.node->context.now_ms += PATIENCE_MS;
+    turn();
+    ck_assert_uint_eq(fixture.node->context.view.last.index, last);
+    ck_assert_int_eq(forwarded_status(&exchange), RK_BUSY);
+    fixture_exchange_done(&exchange);
+}
+END_TEST
+
+START_TEST(forwarded_large_write_is_taken_at_once_where_nothing_waits)
+{
+    struct http_exchange exchange;
+
+    fixture_lead();
+    const raft_index last = fixture.node->context.view.last.index;
+    forward_value(&exchange);
+    turn();
+    ck_assert_uint_eq(fixture.node->context.view.last.index, last + 1);
+    proposals_fail(&fixture.node->writes.proposals, fixture.node);
+    fixture_exchange_done(&exchange);
+}
+END_TEST
+
+/* Own clients and those of others wait in one line. */
+START_TEST(who_waits_longest_is_next)
+{
+    const bool is_own_later = _i == 1;
+    struct http_exchange exchange;
+
+    fixture_lead();
+    acknowledge("n3", 1);
+    for (uint32_t i = 0; i <= LARGE_BYTES_MAX / VALUE_SIZE; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
+    turn();
+    ck_assert_uint_eq(fixture.node->writes.large.own.count, 0);
+    const raft_index last = fixture.node->context.view.last.index;
+    forward_value(&exchange);
+    struct client_request *own = write_value(VALUE_SIZE / 2);
+    own->give_up_ms = fixture.node->writes.large.held[0].give_up_ms - 1 + (is_own_later ? 2 : 0);
+
+    acknowledge("n2", 2);
+    acknowledge("n3", 2);
+    fixture_persist();
+    turn();
+    ck_assert_uint_eq(fixture.node->context.view.last.index, last + 2);
+    ck_assert_int_eq(tail_bytes_after(&fixture.node->tail, last + 1) < VALUE_SIZE, is_own_later);
+    proposals_fail(&fixture.node->writes.proposals, fixture.node);
+    fixture_exchange_done(&exchange);
+}
+END_TEST
+
+START_TEST(node_that_is_to_stop_waits_for_large_writes_too)
+{
+    fixture_form(); /* nobody leads yet */
+    const struct client_request *request = write_value(VALUE_SIZE);
+    atomic_store(&fixture.node->stop_by_ms, fixture.node->context.now_ms + PATIENCE_MS);
+    ck_assert(!node_stop_turn(fixture.node));
+    ck_assert_uint_eq(request->exchange->answers, 0);
+    fixture.node->context.now_ms += PATIENCE_MS;
+    ck_assert(node_stop_turn(fixture.node));
+    ck_assert_uint_eq(request->exchange->answers, 1);
+    ck_assert_int_eq(request->status, RK_NO_LEADER);
+}
+END_TEST
+
+TEST_SUITE(node_large)
+{
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, large_writes_wait_for_those_on_their_way_and_small_ones_pass);
+    tcase_add_test(tcase, large_write_goes_on_once_those_before_it_are_applied);
+    tcase_add_test(
+        tcase, large_write_waits_for_a_follower_that_keeps_up_and_not_for_one_that_stands_still);
+    tcase_add_test(tcase, large_writes_past_the_bound_are_refused_at_once);
+    tcase_add_test(
+        tcase, large_write_that_waited_in_vain_says_that_the_queue_is_full_where_there_is_a_leader);
+    tcase_add_test(tcase, forwarded_large_write_waits_and_is_given_back_undone);
+    tcase_add_test(tcase, forwarded_large_write_is_taken_at_once_where_nothing_waits);
+    tcase_add_loop_test(tcase, who_waits_longest_is_next, 0, 2);
+    tcase_add_test(tcase, node_that_is_to_stop_waits_for_large_writes_too);
+}

@@ -1,0 +1,181 @@
+/* The leader's admission of writes under max-state-size. */
+#include "unit/node/node_fixture.h"
+
+#include "base/frame.h"
+#include "support/run.h"
+
+enum { LIMIT = 10000, VALUE_SIZE = 4000 };
+
+static const struct origin nobody = {.type = ORIGIN_NOBODY};
+
+static void lead(void)
+{
+    fixture_open();
+    fixture.options.max_state_size = LIMIT;
+    fixture_lead();
+    node_quota_turn(fixture.node);
+}
+
+static void frame_of(const struct sm_command *command, struct rk_buf *frame)
+{
+    rk_buf_init(frame, RK_FRAME_SIZE_MAX);
+    const size_t begin = rk_frame_begin(frame, RAFT_ENTRY_COMMAND);
+    sm_command_encode(command, frame);
+    rk_frame_end(frame, begin);
+}
+
+static struct sm_command put(const char *key)
+{
+    static const uint8_t value[VALUE_SIZE];
+
+    return (struct sm_command){
+        .type = SM_COMMAND_KV_PUT,
+        .put = {.key = {(const uint8_t *)key, 1}, .value = {value, sizeof(value)}}};
+}
+
+static enum rk_status propose(struct sm_command command)
+{
+    struct rk_buf frame;
+
+    frame_of(&command, &frame);
+    const enum rk_status status = node_propose(fixture.node, &frame, nobody);
+    rk_buf_done(&frame);
+    return status;
+}
+
+static void commit(void)
+{
+    fixture_writes_turn();
+    fixture_persist();
+    const raft_index last = fixture.node->context.view.last.index;
+    fixture_reply("/raft/append", "n2",
+                  &(struct raft_message){
+                      .type = RAFT_APPEND_RESPONSE,
+                      .term = 1,
+                      .append_response = {.accepted = true, .match = last, .sequence = 2},
+                  });
+    fixture_persist();
+    ck_assert_uint_eq(fixture.node->context.last_applied, last);
+}
+
+static void fill(void)
+{
+    ck_assert_int_eq(propose(put("a")), RK_OK);
+    ck_assert_int_eq(propose(put("b")), RK_OK);
+    ck_assert_int_eq(propose(put("c")), RK_OK);
+}
+
+static uint64_t limit(void)
+{
+    node_quota_turn(fixture.node);
+    return fixture.node->context.state_limit;
+}
+
+START_TEST(writes_count_before_they_are_applied)
+{
+    fill();
+    ck_assert_int_eq(propose(put("d")), RK_QUOTA);
+    fixture_writes_turn();
+    ck_assert_int_eq(propose(put("d")), RK_QUOTA);
+    commit();
+    ck_assert_uint_eq(fixture.node->writes.proposals.growth, 0);
+    ck_assert_int_eq(propose(put("d")), RK_QUOTA);
+    ck_assert_int_eq(propose(put("a")), RK_OK);
+}
+END_TEST
+
+START_TEST(deletion_makes_room)
+{
+    fill();
+    ck_assert_int_eq(propose((struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX}), RK_OK);
+    commit();
+    ck_assert_int_eq(propose(put("d")), RK_OK);
+}
+END_TEST
+
+START_TEST(abandoned_writes_stop_counting)
+{
+    struct proposals *proposals = &fixture.node->writes.proposals;
+
+    fill();
+    fixture_writes_turn();
+    if (_i == 0) {
+        proposals_fail(proposals, fixture.node);
+    } else {
+        proposals_truncate(proposals, 1, fixture.node);
+    }
+    ck_assert_uint_eq(proposals->growth, 0);
+}
+END_TEST
+
+START_TEST(new_leader_adds_nothing_until_it_has_applied_the_log)
+{
+    fixture.node->applier.term--;
+    ck_assert_int_eq(propose(put("a")), RK_NOT_LEADER);
+    ck_assert_int_eq(propose((struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX}), RK_OK);
+}
+END_TEST
+
+START_TEST(smallest_limit_of_the_voters_is_in_force)
+{
+    struct membership *membership = &fixture.node->context.membership;
+
+    fixture_peer("n2")->max_state_size = LIMIT + 1;
+    ck_assert_uint_eq(limit(), LIMIT);
+    fixture_peer("n3")->max_state_size = LIMIT - 1;
+    ck_assert_uint_eq(limit(), LIMIT - 1);
+    for (uint32_t i = 0; i < membership->members_count; i++) {
+        membership->members[i].is_voter = membership->members[i].id != fixture_peer("n3")->id;
+    }
+    ck_assert_uint_eq(limit(), LIMIT);
+}
+END_TEST
+
+START_TEST(heartbeat_replaces_an_outdated_limit)
+{
+    node_quota_learn(fixture.node, &(struct wire_quota){100, fixture_peer("n3")->id});
+    ck_assert_uint_eq(limit(), 100);
+    node_quota_learn(fixture.node, &(struct wire_quota){0, 0}); /* from an older version */
+    ck_assert_uint_eq(limit(), 100);
+    node_quota_learn(fixture.node, &(struct wire_quota){200, fixture_peer("n2")->id});
+    ck_assert_uint_eq(limit(), 200);
+}
+END_TEST
+
+START_TEST(forwarded_write_is_refused_with_a_status_that_older_members_know)
+{
+    const struct sm_command command = put("d");
+    struct wire_forward forward = {.envelope = fixture_envelope(fixture_peer("n2")), .count = 1};
+    struct wire_forward_answer answer;
+    struct http_exchange exchange;
+    struct rk_buf frame;
+    struct rk_buf body;
+    const char *reason = NULL;
+
+    fill();
+    frame_of(&command, &frame);
+    forward.payloads[0] = (struct rk_bytes){frame.data + RK_FRAME_HEADER_SIZE,
+                                            (uint32_t)frame.size - RK_FRAME_HEADER_SIZE};
+    rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
+    wire_encode_forward(&forward, &body);
+    fixture_request(&exchange, "/raft/forward", &body);
+    ck_assert_int_eq(wire_decode_forward_answer(rk_buf_bytes(&exchange.body), &answer, &reason),
+                     RK_OK);
+    ck_assert_int_eq(answer.items[0].status, RK_BEHIND);
+    rk_buf_done(&frame);
+    rk_buf_done(&body);
+    fixture_exchange_done(&exchange);
+}
+END_TEST
+
+TEST_SUITE(node_quota)
+{
+    tcase_add_checked_fixture(tcase, lead, fixture_close);
+    tcase_add_test(tcase, writes_count_before_they_are_applied);
+    tcase_add_test(tcase, deletion_makes_room);
+    tcase_add_loop_test(tcase, abandoned_writes_stop_counting, 0, 2);
+    tcase_add_test(tcase, new_leader_adds_nothing_until_it_has_applied_the_log);
+    tcase_add_test(tcase, smallest_limit_of_the_voters_is_in_force);
+    tcase_add_test(tcase, heartbeat_replaces_an_outdated_limit);
+    tcase_add_test(tcase, forwarded_write_is_refused_with_a_status_that_older_members_know);
+}
