@@ -11,7 +11,7 @@ fi
 export DEBIAN_FRONTEND=noninteractive RK_LOOPBACK_ONLY=1
 RESULTS=/srv/results
 CONF=/etc/raftkv/raftkv.conf
-EXAMPLES=/usr/share/doc/raftkv/examples
+EXAMPLES=/usr/share/doc/raftkv/deploy
 DROP_INS=/etc/systemd/system/raftkvd.service.d
 MEMBERS=n1=127.0.0.1:8300,n2=n2.test:8320,n3=n3.test:8330
 
