@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "sim/node/world.h"
-#include "storage_vfs.h"
+#include "unit/storage/storage_vfs.h"
 
 struct disk_thread {
     struct disk_work work;

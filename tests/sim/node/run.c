@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "sim/node/oracles.h"
-#include "storage_vfs.h"
+#include "unit/storage/storage_vfs.h"
 
 enum {
     SLICE_US = 20 * MS,

@@ -13,7 +13,7 @@
 #include "sim/node/world.h"
 #include "storage/log_store_mem.h"
 #include "storage/log_store_sqlite.h"
-#include "storage_vfs.h"
+#include "unit/storage/storage_vfs.h"
 
 enum { PATH_SIZE = 160 };
 
