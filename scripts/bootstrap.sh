@@ -11,14 +11,14 @@ set -eu
 build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
     libcurl4-openssl-dev libgnutls28-dev libjansson-dev zlib1g-dev check curl jq'
 check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-yaml python3-consul
-    python3-dnspython iproute2 e2fsprogs git ca-certificates'
+    python3-dnspython bind9-dnsutils iproute2 e2fsprogs git ca-certificates'
 # scripts/check-format needs clang-format 14, which later releases do not have.
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
 ci='clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container'
-clients='bind9-dnsutils knot-dnsutils dnsmasq-base haproxy nginx patroni'
+clients='knot-dnsutils dnsmasq-base haproxy nginx patroni'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The tests with the npm package; from wherever node is from, where it is there.
 command -v npm >/dev/null || clients="$clients nodejs npm"
