@@ -1,113 +1,164 @@
-# The HTTP API of RaftKV, for readers and for generators.
+# The RaftKV HTTP API. After editing this file, run `make update-api-docs` to regenerate docs/reference/api.md.
 #
-# Layout: tests/unit/api/test_api_openapi.c reads this file line by line and holds it equal to the
-# route tables (src/api/router.h). Hence two spaces an indent, one key a line, and parameters of
-# an operation only as references to components.
+# The api_openapi unit test compares this file with the route tables. It reads the file line by line, so indent by
+# two spaces, write one key per line, and list an operation's parameters only as references to components.
+# Links in descriptions are relative to this file. The first sentence of a tag's description is its heading in api.md.
 openapi: 3.0.3
 
 info:
   title: RaftKV
   version: 0.1.0
   description: |
-    A strongly consistent key-value store. The paths under `/v1` speak Consul's HTTP API, so that
-    its clients work unchanged; what is our own says so.
+    RaftKV is a strongly consistent store for configuration, service discovery and locks. The paths under `/v1`
+    implement Consul's HTTP API, so Consul clients work unchanged. The label "RaftKV extension" marks an operation,
+    parameter or field that Consul does not have.
 
-    **Every answer** carries `Vary: Accept-Encoding` and `X-Consul-Default-Acl-Policy`, `allow` or `deny`.
+    In this reference, a *node* is a `raftkvd` process, and a *member* is a node that belongs to the cluster. A
+    *catalog node* is a machine that is listed in the service catalog. The *calling host* is the catalog node that a
+    request under `/v1/agent` applies to; the `node` parameter describes how it is chosen. Names such as
+    `max-value-size` are [configuration settings](docs/reference/configuration.md).
 
-    **Tokens**: with `acl = on` a request may be answered 403 `ACL not found` or `Permission denied: ...`, and
-    lists leave out what the token may not read (`X-Consul-Results-Filtered-By-Acls: true` if its rules could hide
-    anything that was requested), and
-    `X-Raftkv-Readable` says whether its rules cover `all`, `some` or `none` of a list. See docs/reference/acl.md.
+    ## Authentication
 
-    **Reads** are linearizable unless `stale` is given, on every node.
+    When ACLs are enforced, a request can fail with status 403 and the text `ACL not found` or
+    `Permission denied: ...`. The [ACL reference](docs/reference/acl.md) lists the permission that each operation
+    requires.
 
-    **Writes** that fail carry `X-Raftkv-Outcome`: `not-done` (never entered a log: send it again
-    at will) or `unknown` (it may still be committed: read first). A node that knows no leader
-    answers 500 `No cluster leader`, never 503: clients retry on 500 alone.
+    List responses omit the items that the ACL token may not read. The response has the header
+    `X-Consul-Results-Filtered-By-Acls: true` if the token's rules could hide a requested item. The header
+    `X-Raftkv-Readable` reports whether the rules cover `all`, `some` or `none` of the list.
 
-    **Idempotency-Key: TOKEN** on a `PUT` or `DELETE` below `/v1/kv`, `/v1/txn`, `/v1/session`,
-    `/v1/agent` or `/v1/catalog`: it is done once, however often it is sent, to whichever node, for idempotency-window (10 minutes by
-    default); each time with the first answer. 1 to 128 printable characters, without blanks; 65536
-    are remembered, more are 429. Another request under the same token is 422
-    `Idempotency-Key was used for another request`. Elsewhere it is refused with 400.
+    Every response has the headers `X-Consul-Default-Acl-Policy` (`allow` or `deny`) and `Vary: Accept-Encoding`.
 
-    **Parameters** are flags where their type is `boolean`: there means on, whatever the value,
-    `false` included. Of a repeated parameter the first value counts, unknown ones are ignored,
-    `+` is a space. A broken `%` escape or a `;` is answered 400 `400 Bad Request`; so is a
-    request target that is neither a path nor an absolute http address.
+    ## Consistency and failed writes
 
-    **JSON bodies** are one value in UTF-8; a byte-order mark before it is skipped, anything but blanks
-    behind it is a 400. Names are compared in any case, escapes undone; of members given twice the last
-    one counts, `null` means that there is none. Half of a surrogate pair is refused.
+    Reads are linearizable on every node unless the request has the `stale` parameter.
+    [Consistency](docs/reference/consistency.md) describes the guarantees in full.
 
-    **Old clients** may send `agent/check/pass`, `warn`, `fail`, `deregister`, `agent/service/deregister`,
-    `agent/join` and `agent/force-leave` as `GET`, unless get-writes is `refuse`. With `Origin`, `Referer`
-    or a `Sec-Fetch-Site` other than `none` that is 403.
+    The response to a failed write has the header `X-Raftkv-Outcome`. The value `not-done` means that the write
+    never entered the Raft log and is safe to retry. The value `unknown` means that the write may still be
+    committed, so read the data before you retry.
 
-    **Browsers**: a `PUT`, `POST` or `DELETE` whose `Sec-Fetch-Site` or `Origin` marks it as cross-origin is
-    403, unless the origin is in allowed-origins. On a loopback listener, so is a browser's write without a
-    token or proxy whose `Host` is a foreign name that is not in allowed-hosts.
+    A node that has no leader responds with status 500 and the text `No cluster leader`. It does not use status 503,
+    because Consul clients retry only after status 500.
 
-    **Methods**: `OPTIONS` on any path below answers 200 with `Allow`. Another method, `HEAD`
-    included, is 405 `method POST not allowed` with `Allow`. Unknown paths are 404
-    `Invalid URL path: not a recognized HTTP API endpoint`, or, when `/v1/` does not occur in
-    them, `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`.
+    ## Idempotency keys
 
-    **A request must come in time**: its head within 5 seconds; its body at 1 KiB/s at least once 5 seconds
-    are over, and whole within 30 (of a backup each MiB within that). Otherwise it is answered 408, not
-    carried out, and the connection is closed. So is one whose head has more than 64 fields or leaves no
-    room for its answer, from some 18 KiB on (46 KiB with libmicrohttpd 1.0, where cookies count twice): 431.
+    Writes to keys, sessions, the catalog, user events, coordinates and prepared queries accept an `Idempotency-Key`
+    header. The cluster applies a write that has this header only once. A retry with the same idempotency key, sent
+    to any node, receives the original response. The parameters of each operation show whether it accepts the
+    header; other writes reject it with status 400.
 
-    **A client that closes its side** of the connection behind a request (`nc -N`) is answered, and then the
-    connection is closed: a blocking query at once, with what is there; a stream of events ends.
+    The cluster remembers an idempotency key for the duration of `idempotency-window` (10 minutes by default). It
+    remembers at most 65,536 idempotency keys and rejects additional ones with status 429. Reusing an idempotency
+    key for a different request fails with status 422.
 
-    **Not there yet**: checks that are run. A check keeps the status that it was told.
+    ## Query parameters
+
+    A Boolean query parameter is a flag: its presence enables the option, even if its value is `false`. The
+    exception is `passing`. If a parameter is repeated, the first value is used, unless the parameter's description
+    says otherwise. Unknown parameters are ignored, and `+` is decoded as a space.
+
+    A query string with an invalid `%` escape or a `;` is rejected with `400 Bad Request`. A request target that is
+    neither a path nor an absolute HTTP URL is rejected in the same way.
+
+    ## JSON request bodies
+
+    A JSON body must be a single value in UTF-8. A leading byte-order mark is ignored. Anything other than
+    whitespace after the value is rejected with status 400, and so is an unpaired surrogate.
+
+    Field names are case-insensitive and are compared after escape sequences have been decoded. If a field is
+    repeated, the last value is used. A field whose value is `null` is treated as absent.
+
+    ## HTTP methods and unknown paths
+
+    An `OPTIONS` request for any documented path returns status 200 with an `Allow` header. An unsupported method,
+    including `HEAD`, returns status 405 with an `Allow` header.
+
+    An unknown path returns status 404 with the text `Invalid URL path: not a recognized HTTP API endpoint`. If the
+    path does not contain `/v1/`, the text is
+    `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`.
+
+    For compatibility with old Consul clients, the following operations under `/v1/agent` also accept `GET`, unless
+    `get-writes` is set to `refuse`: `check/pass`, `check/warn`, `check/fail`, `check/deregister`,
+    `service/deregister`, `join` and `force-leave`. Such a `GET` request is rejected with status 403 if it has an
+    `Origin` header, a `Referer` header, or a `Sec-Fetch-Site` header other than `none`.
+
+    ## Requests from browsers
+
+    A `PUT`, `POST` or `DELETE` request is rejected with status 403 if its `Sec-Fetch-Site` or `Origin` header marks
+    it as cross-origin and the origin is not listed in `allowed-origins`.
+
+    A node that listens on a loopback address also protects against DNS rebinding. It rejects a browser's write with
+    status 403 if the request has no ACL token, does not come through a proxy, and has a `Host` header with a name
+    that is neither the node's own nor listed in `allowed-hosts`.
+
+    ## Timeouts and connections
+
+    The request headers must arrive within 5 seconds. The body must arrive within 30 seconds, and after the first 5
+    seconds at a rate of at least 1 KiB/s. For a backup upload, the 30-second limit applies to each MiB. If a
+    request is too slow, the node responds with status 408 and closes the connection without executing the request.
+
+    The node responds with status 431 and closes the connection if a request has more than 64 header fields or more
+    than about 18 KiB of headers. With libmicrohttpd 1.0, the size limit is about 46 KiB, and cookies count twice.
+
+    A client that half-closes the connection after sending a request, as `nc -N` does, still receives the response.
+    In that case a blocking query returns the current data immediately, and an event stream ends.
 
 servers:
   - url: http://127.0.0.1:8500
-    description: The default of client-listen.
+    description: The default value of the `client-listen` setting.
 
 tags:
   - name: kv
-    description: Keys and values.
+    description: Key-value store. These operations read, write and watch keys, and run transactions.
   - name: session
-    description: What locks are held by.
+    description: Sessions and locks. A client creates a session in order to hold locks on keys.
   - name: status
-    description: Who leads, and how this node sees it.
+    description: |
+      Status and metrics. These operations report the leader, the members and the state of the node that receives
+      the request.
   - name: agent
-    description: What Consul's clients look for before they start.
+    description: |
+      Agent. RaftKV has no separate agents, so every node serves Consul's agent API. These operations register the
+      services and health checks of the calling host, and describe the node that receives the request.
   - name: catalog
     description: |
-      Nodes, services and checks: what clients register, and of each member of the cluster its node, its service
-      `consul` and its check `serfHealth`.
+      Catalog and service health. The catalog contains the catalog nodes, service instances and health checks that
+      clients register. Each cluster member also appears in the catalog, with the service `consul` and the check
+      `serfHealth`.
   - name: operator
-    description: Changes of the membership, leadership, and what the leader sees of the others.
+    description: |
+      Cluster administration. These operations change the membership, transfer leadership, report the health of
+      members, and take and restore backups.
   - name: health
-    description: For load balancers and supervisors.
+    description: Liveness and readiness. These operations are intended for load balancers and process supervisors.
   - name: acl
-    description: Tokens and policies.
+    description: Access control. These operations manage ACL tokens and policies.
   - name: other
-    description: Routes that only refuse or greet.
+    description: |
+      Other operations. This group contains user events, network coordinates, prepared queries, the web UI and
+      unsupported ACL paths.
 
 paths:
   /v1/kv/{key}:
     get:
       tags: [kv]
       operationId: kvGet
-      summary: Read one key, or list all keys with a prefix
+      summary: Read a key or list keys
       description: |
-        Without a flag: the entry as an array of one. `raw`: the value's bytes. `recurse`: all
-        entries whose key begins with the bytes of `key`, in byte order. `keys`: only their names;
-        it wins over `recurse` and `raw`. With `separator`, each name is cut behind the first
-        separator that follows the prefix, and names that then are equal are listed once.
+        By default, the response is an array that contains the entry for `key`. With `raw`, the response is the
+        value alone. With `recurse`, the response contains every entry whose key starts with `key`, in byte order.
+        With `keys`, it contains only the names of those keys. The `keys` parameter takes precedence over `recurse`
+        and `raw`.
 
-        A listing comes in pages with `limit`. While more follows, the answer has
-        `X-Raftkv-Continue-After`; the same request with its value as `start-after` goes on there. (A page
-        between two keys that are kilobytes long when escaped may be refused with 400.) Each
-        page is read anew: what is written between two of them is in the later one, or was missed.
-        `X-Consul-Index` is that of the whole listing.
+        To paginate a listing, set `limit`. Every page except the last has an `X-Raftkv-Continue-After` header; pass
+        its value as `start-after` to request the next page. Each page is a separate read, so a write made between
+        two requests is visible only if its key belongs to a later page. On every page, `X-Consul-Index` is the
+        index of the whole listing. A paginated request can fail with status 400 if the keys at the page boundaries
+        are several kilobytes long after URL escaping.
 
-        A listing of more than 64 KiB is sent chunked, from one state of the store.
+        A listing larger than 64 KiB is sent with chunked encoding and still reflects a single state of the store.
       parameters:
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/raw"
@@ -134,8 +185,8 @@ paths:
       responses:
         "200":
           description: |
-            The entry, its raw value, or the listing. `X-Consul-Index` is the entry's ModifyIndex;
-            of a listing, the greatest below the prefix, deletions counted.
+            The entry, the raw value or the listing. For a single key, `X-Consul-Index` is the key's `ModifyIndex`.
+            For a listing, it is the index of the latest write or deletion under the prefix.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -166,7 +217,7 @@ paths:
                   summary: GET /v1/kv/hello
                   value: [{"LockIndex": 0, "Key": "hello", "Flags": 0, "Value": "d29ybGQ=", "CreateIndex": 2, "ModifyIndex": 2}]
                 empty:
-                  summary: GET /v1/kv/one, put with an empty body
+                  summary: GET /v1/kv/one, where the value is empty
                   value: [{"LockIndex": 0, "Key": "one", "Flags": 0, "Value": null, "CreateIndex": 3, "ModifyIndex": 3}]
                 recurse:
                   summary: GET /v1/kv/foo/?recurse
@@ -198,29 +249,30 @@ paths:
     put:
       tags: [kv]
       operationId: kvPut
-      summary: Write one key
+      summary: Write a key
       description: |
-        The body is the value, byte for byte, whatever its Content-Type. Answers `true`, or `false`
-        when `cas` did not hold. Without `flags`, the entry's flags become 0. A write that changes
-        nothing keeps ModifyIndex.
+        Stores the request body as the value of the key, regardless of `Content-Type`. The response is `true`, or
+        `false` if the `cas` condition failed. A write without `flags` resets the key's flags to 0. A write that
+        changes nothing leaves `ModifyIndex` unchanged.
 
-        `acquire` writes and takes the key's lock, if the session is there, and nobody else holds
-        it, and no LockDelay is running; else `false`. It raises LockIndex when the holder changes,
-        and answers `X-Raftkv-Fence`. `release` writes and gives the lock back; `false` when it is
-        not held by that session. A lock is a promise between clients: a plain write, or a
-        deletion, takes no notice of it.
+        **Locks.** With `acquire`, the request writes the value and locks the key. The session must exist, no other
+        session may hold the lock, and no lock delay may be in effect; otherwise the response is `false`. A
+        successful response has a fencing token in `X-Raftkv-Fence`. `LockIndex` increases each time the lock gets a
+        new holder. With `release`, the request writes the value and unlocks the key, or returns `false` if the
+        session does not hold the lock. Locks are advisory: they do not prevent ordinary writes or deletions.
 
-        With `ttl` the key ends by itself, so long after the leader took the write in, measured in
-        cluster time: never earlier, and within a fraction of a second. It is deleted as by
-        `DELETE`: a lock on it is gone, its watchers wake, the stream says cause `expire`. The same
-        write again renews it and changes no index. Every other write of the key without `ttl`, a
-        lock taken or given back and an operation of a transaction among them, makes it stay.
+        **Expiry.** With `ttl`, the key expires when that much cluster time has passed since the leader accepted the
+        write. The key never expires early, and is deleted within a fraction of a second of its deadline. Expiry has
+        the same effect as a deletion: the lock on the key is removed, blocking queries return, and event streams
+        report a `delete` event with the cause `expire`. Repeating the same write restarts the TTL without changing
+        any index. Any write without `ttl` makes the key permanent, including a lock operation or a write in a
+        transaction.
 
-        With `rename` the key gets another name, at once and in one step: value, flags and what is left of
-        its time to live go with it, a lock does not. It is refused with 409 where there is no such key,
-        where it is locked, and where the new key exists; a `cas` that did not hold is `false`. The new
-        key's CreateIndex and ModifyIndex are those of the rename. Watchers of both keys wake, and the
-        stream has a `put` and a `delete` of cause `rename`, with one index.
+        **Renaming.** With `rename`, the request atomically moves the value, the flags and the remaining TTL to a
+        new key. The request fails with status 409 if the old key does not exist, the old key is locked, or the new
+        key already exists. The response is `false` if the `cas` condition failed. The `CreateIndex` and
+        `ModifyIndex` of the new key are the index of the rename. Blocking queries on both keys return, and event
+        streams report a `put` and a `delete` event with that index and the cause `rename`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"
@@ -245,7 +297,9 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: The value; 0 to max-value-size bytes (524288 by default).
+        description: |
+          The value to store. It may be empty, and its size is limited by `max-value-size` (524,288 bytes by
+          default).
         required: false
         content:
           application/octet-stream:
@@ -273,10 +327,11 @@ paths:
     delete:
       tags: [kv]
       operationId: kvDelete
-      summary: Delete one key, or all keys with a prefix
+      summary: Delete a key or a prefix
       description: |
-        Answers `true`, also when there was nothing to delete; `false` when `cas` did not hold on
-        an existing key. With `recurse`, an empty key deletes the whole store.
+        The response is `true` even if there was nothing to delete. It is `false` if the key exists and the `cas`
+        condition failed. With `recurse`, the request deletes every key that starts with `key`, so an empty `key`
+        deletes all keys in the store.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"
@@ -314,37 +369,39 @@ paths:
     get:
       tags: [kv]
       operationId: kvWatch
-      summary: Follow every change below a prefix
+      summary: Stream changes to keys
       description: |
-        Ours, not Consul's. Server-sent events (`curl -N`, a browser's EventSource) of every change
-        of a key that begins with the bytes of `key`, one event each, in the order of the log; the
-        connection stays open.
+        RaftKV extension. Opens a stream of server-sent events that reports every change to the keys that start with
+        `key`, in Raft log order. You can read the stream with `curl -N` or with a browser's `EventSource`.
 
-        | event | data | when |
+        | Event | Data fields | Meaning |
         |---|---|---|
-        | `start` | `Index` | the stream begins here; without `since` |
-        | `put` | `Key`, `Value` (base64, `null` when empty), `Flags`, `CreateIndex`, `ModifyIndex`, `LockIndex`, `Cause` | a key was set, locked or released |
-        | `delete` | `Key`, `Index`, `Cause` | a key is gone |
-        | `delete-prefix` | `Prefix`, `Index`, `Cause` | all keys with this prefix are gone, more than 512; it may be longer or shorter than yours |
-        | `reset` | `Index` | forget what you know: all keys follow, as `put` with the cause `listing` |
-        | `listed` | `Index` | these were all |
-        | `ahead` | `Index` | your place lies beyond this node's index: nothing comes until that has passed it. A node that lags behind does this for a moment; it stays so if the place is of another cluster |
-        | `end` | `Reason` | the last event: the reader was too slow, the token's permissions changed, or the node took over a snapshot, was removed, stops, or (without `stale`) has had no leader for six election timeouts; resume at another node |
+        | `start` | `Index` | The stream starts at this index. This event is sent when the client is not resuming a stream. |
+        | `put` | `Key`, `Value` (base64, or `null` if empty), `Flags`, `CreateIndex`, `ModifyIndex`, `LockIndex`, `Cause` | A key was written, locked or unlocked. |
+        | `delete` | `Key`, `Index`, `Cause` | A key was deleted. |
+        | `delete-prefix` | `Prefix`, `Index`, `Cause` | A recursive delete removed more than 512 keys. `Prefix` can be longer or shorter than the watched prefix. |
+        | `reset` | `Index` | The client must discard its copy of the keys. All current keys follow as `put` events with the cause `listing`. |
+        | `listed` | `Index` | The listing that follows a `reset` event is complete. |
+        | `ahead` | `Index` | The requested position is beyond this node's index, and no changes are sent until the node passes that position. The wait is short if the node is only lagging, but not if the position came from another cluster. |
+        | `end` | `Reason` | The node is closing the stream, and the client should resume it on another node. |
 
-        Where `Key` or `Prefix` does not name it, `KeyBytes` or `PrefixBytes` does, in base64.
+        If `Key` or `Prefix` cannot represent the exact bytes, the event also has `KeyBytes` or `PrefixBytes` in
+        base64. `Cause` names the operation behind the change: `put`, `delete`, `delete-prefix`, `acquire`,
+        `release`, `session-destroy`, `expire`, `txn`, `check`, `rename` or `listing`.
 
-        `Cause` is what the client or the cluster did: `put`, `delete`, `delete-prefix`, `acquire`,
-        `release`, `session-destroy`, `expire`, `txn`, `check`, `rename`, or `listing`.
+        **Resuming a stream.** Reconnect to any node and pass the last event ID in `since` or in the `Last-Event-ID`
+        header, which `EventSource` sets automatically. The node sends the subsequent events without gaps or
+        duplicates. An event ID is a log index, followed by a dot and a number if the log entry produced several
+        events. Each node retains about 4 MiB of recent changes. If the event ID is 0 or is older than the retained
+        changes, the stream starts with a `reset` event.
 
-        **Resuming.** Come back, to any node, with the last `id` in the header `Last-Event-ID` (as
-        EventSource does by itself) or in `since`: what followed is sent, without a gap or a
-        duplicate. An id is an index, or, within an entry of several events, an index, a dot and a
-        number. A node remembers about 4 MiB of changes; if it does not remember yours, or you name
-        0, there is a `reset`.
+        **End of a stream.** The node sends an `end` event when the client falls behind the retained changes or the
+        permissions of the ACL token change. It also sends `end` when it installs a snapshot, is removed from the
+        cluster, or shuts down. Unless the request has `stale`, the stream also ends after the node has had no
+        leader for six election timeouts. A client that reads nothing for 45 seconds is disconnected.
 
-        When nothing happens, a comment comes every 15 seconds, with the id reached. A reader that
-        takes nothing for 45 seconds is closed; one that falls behind what the node remembers gets
-        `end`. Each stream holds a connection (`max-connections`).
+        On an idle stream, the node sends a comment with the current event ID every 15 seconds. Each open stream
+        counts toward `max-connections`.
       parameters:
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/since"
@@ -361,7 +418,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The events. The headers are those of a read at the moment of the beginning.
+          description: The event stream. The response headers describe the state at the start of the stream.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -375,7 +432,7 @@ paths:
                 type: string
               example: "id: 9\nevent: put\ndata: {\"Key\":\"app/color\",\"Value\":\"Ymx1ZQ==\",\"Flags\":0,\"CreateIndex\":4,\"ModifyIndex\":9,\"LockIndex\":0,\"Cause\":\"put\"}\n\n"
         "400":
-          description: As for a read, or `Invalid since or Last-Event-ID`.
+          description: The request is malformed, or `since` or `Last-Event-ID` is not a valid event ID.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -392,30 +449,42 @@ paths:
     put:
       tags: [kv]
       operationId: txn
-      summary: Several operations on keys, nodes, services and checks, all of them or none
+      summary: Run a transaction
       description: |
-        An array of `{"KV": {...}}` with `Verb`, `Key`, and as the verb wants it `Value` (base64),
-        `Flags`, `Index`, `Session`; names in any case. Verbs: `set`, `cas` (by `Index`, 0: only a
-        new key), `lock`, `unlock`, `get`, `get-or-empty`, `get-tree`, `check-index`,
-        `check-session` (none: nobody holds the lock), `check-not-exists`, `delete`, `delete-tree`,
-        `delete-cas`.
+        Applies a list of operations on keys, catalog nodes, service instances and checks atomically. Each operation
+        sees the effects of the operations before it. If all operations succeed, they are committed at a single
+        index. Otherwise nothing changes, and the response lists every operation that failed. A transaction that
+        contains only read operations is served as a read: it is linearizable by default and honors `stale` and
+        `consistent`.
 
-        Or `{"Node": {"Verb", "Node": {...}}}`, `{"Service": {"Verb", "Node": NAME, "Service": {...}}}`,
-        `{"Check": {"Verb", "Check": {...}}}`, with members as in `/v1/catalog/register` and the verbs `get`, `set`,
-        `cas`, `delete`, `delete-cas`; the index that must have been seen is `ModifyIndex` in the object.
+        **Key operations** have the form `{"KV": {...}}`. The inner object has `Verb` and `Key` and, depending on
+        the verb, `Value` (base64), `Flags`, `Index` or `Session`. Leading slashes in `Key` are removed, as they are
+        in URLs. To name a key by its exact bytes, send `KeyBytes` (base64) instead of `Key`.
 
-        Leading slashes of `Key` are dropped, as in paths. `KeyBytes` (base64) instead of
-        `Key` names any key that there is, taken as it stands. At most max-txn-ops of them (1024 by default), 256 of them of trees. Keys
-        and values, and 20 to 44 bytes for each operation, may come to 1048320 bytes; the entries that
-        are answered, as JSON, to 4 MiB.
+        | Verb | Effect | Result |
+        |---|---|---|
+        | `set` | Writes the key. | Entry without its value |
+        | `cas` | Writes the key if its `ModifyIndex` equals `Index`. An `Index` of 0 requires that the key does not exist. | Entry without its value |
+        | `lock`, `unlock` | Writes the key and acquires or releases its lock for `Session`. | Entry without its value |
+        | `get` | Reads the key, and fails if the key does not exist. | Entry |
+        | `get-or-empty` | Reads the key, and returns an empty entry if the key does not exist. | Entry |
+        | `get-tree` | Reads all keys that start with `Key`. | Entries |
+        | `check-index` | Fails unless the key's `ModifyIndex` equals `Index`. | Entry without its value |
+        | `check-session` | Fails unless `Session` holds the lock. Without `Session`, it fails if the key is locked. | Entry without its value |
+        | `check-not-exists` | Fails if the key exists. | None |
+        | `delete` | Deletes the key. | None |
+        | `delete-tree` | Deletes all keys that start with `Key`. | None |
+        | `delete-cas` | Deletes the key if its `ModifyIndex` equals `Index`. | None |
 
-        Each operation sees what those before it made. Either all are done, under one index, or
-        none is, and every one that failed is listed. Results come in the order of the operations:
-        `set`, `cas`, `lock`, `unlock`, `check-index` and `check-session` yield the entry without
-        its value, the gets with it, all others nothing.
+        **Catalog operations** have the form `{"Node": {"Verb": ..., "Node": {...}}}`,
+        `{"Service": {"Verb": ..., "Node": NAME, "Service": {...}}}` or `{"Check": {"Verb": ..., "Check": {...}}}`.
+        The innermost object has the same fields as in `PUT /v1/catalog/register`. The verbs are `get`, `set`,
+        `cas`, `delete` and `delete-cas`. The `cas` and `delete-cas` verbs take the expected index from the object's
+        `ModifyIndex` field.
 
-        When no operation can change anything, it is a read like any other: linearizable, or as
-        `stale` and `consistent` say.
+        **Limits.** A transaction can have at most `max-txn-ops` operations (1,024 by default), of which at most 256
+        can be `get-tree` or `delete-tree`. Its keys and values, plus 20 to 44 bytes of overhead per operation, must
+        not exceed 1,048,320 bytes. The returned entries must not exceed 4 MiB of JSON.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/stale"
@@ -433,7 +502,7 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: The operations, in the order in which they are applied.
         required: true
         content:
           application/json:
@@ -444,7 +513,9 @@ paths:
             example: [{"KV": {"Verb": "check-index", "Key": "a", "Index": 7}}, {"KV": {"Verb": "set", "Key": "b", "Value": "eA=="}}]
       responses:
         "200":
-          description: Done. A read has no X-Consul-Index.
+          description: |
+            The transaction succeeded. The results are in the same order as the operations. The response to a
+            read-only transaction has no `X-Consul-Index` header.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -454,7 +525,7 @@ paths:
                 $ref: "#/components/schemas/TxnAnswer"
               example: {"Results": [{"KV": {"LockIndex": 0, "Key": "b", "Flags": 0, "Value": null, "CreateIndex": 9, "ModifyIndex": 9}}], "Errors": null}
         "400":
-          description: The body is no list of operations.
+          description: The request body is not a valid list of operations.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -466,7 +537,7 @@ paths:
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "409":
-          description: Rolled back; nothing was changed.
+          description: The transaction was rolled back because an operation failed.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -476,7 +547,9 @@ paths:
                 $ref: "#/components/schemas/TxnAnswer"
               example: {"Results": null, "Errors": [{"OpIndex": 0, "What": "failed to set key \"a\", index is stale"}]}
         "413":
-          description: Too many operations, too large a value, or too many bytes in all.
+          description: |
+            The transaction has too many operations, contains a value that is too large, or exceeds the total size
+            limit.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -496,24 +569,32 @@ paths:
     put:
       tags: [session]
       operationId: sessionCreate
-      summary: Make a session
+      summary: Create a session
       description: |
-        The body, which may be empty, is a JSON object; its names in any case. `Name`; `Node` (default
-        the node that is asked); `TTL` (none by default; else session-ttl-min to 24 h); `Behavior`,
-        `release` or `delete`: what becomes of its keys when it ends; `LockDelay`, text or
-        nanoseconds, less than 1000 means seconds (default 15 s, at most 60 s); `Checks`, or
-        `NodeChecks` (default `["serfHealth"]`, `[]` for none); `ServiceChecks`, `[{"ID": "service:web"}]`.
+        Creates a session, which a client needs in order to acquire locks. All fields of the request body are
+        optional.
 
-        A session that is created from another machine without `Node`, and that has a TTL or another check, does not
-        depend on the member that takes the request: `serfHealth` is removed from its checks. Its node is still that member.
+        | Field | Meaning |
+        |---|---|
+        | `Name` | A label for the session. |
+        | `Node` | The catalog node that the session belongs to. The default is the member that receives the request. |
+        | `TTL` | The session's time to live, from `session-ttl-min` to 24 hours. By default, a session has no TTL. |
+        | `Exact` | If `true`, the session expires after one TTL instead of two. The `exact` parameter has the same effect. |
+        | `Behavior` | Whether the locked keys are unlocked (`release`) or deleted (`delete`) when the session is invalidated. |
+        | `LockDelay` | How long the session's keys cannot be locked after the session is invalidated. The default is 15 seconds and the maximum is 60. The value is a duration string or a number of nanoseconds; a number below 1000 is read as seconds. |
+        | `Checks`, `NodeChecks` | The IDs of the health checks that the session depends on. The default is `["serfHealth"]`; use `[]` for no checks. |
+        | `ServiceChecks` | The service checks that the session depends on, such as `[{"ID": "service:web"}]`. |
 
-        Checks are looked up on the session's node, which may be any node of the catalog, then on the caller's
-        host; from another machine without `Node`, in the opposite order. The entry that makes one of them critical, or removes it, ends the session. A session has at most 16
-        checks, and a check of the registry at most 256 sessions.
+        A session expires when it has not been renewed for **twice** its TTL. The TTL is measured in cluster time,
+        so a leader change neither shortens nor extends it. A session is also invalidated when it is destroyed, or
+        when one of its checks becomes critical or is deregistered.
 
-        It ends when it is destroyed, or when it was not renewed for **two** TTLs, in cluster time: no
-        change of leaders makes that shorter or longer. With `exact`, or `"Exact": true` in the body,
-        for one TTL.
+        Check IDs are looked up first on the session's catalog node and then on the calling host. The order is
+        reversed if the request comes from another machine and omits `Node`. If such a request also specifies a TTL
+        or a check other than `serfHealth`, then `serfHealth` is removed from the session's checks. The session
+        therefore survives a failure of the member that created it, although `Node` still names that member.
+
+        A session can depend on at most 16 checks, and at most 256 sessions can depend on one registered check.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/exact"
@@ -525,7 +606,7 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: The settings of the session.
         required: false
         content:
           application/json:
@@ -534,7 +615,7 @@ paths:
             example: {"Name": "me", "TTL": "15s", "Behavior": "release", "LockDelay": "1s"}
       responses:
         "200":
-          description: The session's id.
+          description: The ID of the new session.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -563,10 +644,11 @@ paths:
     put:
       tags: [session]
       operationId: sessionDestroy
-      summary: End a session
+      summary: Destroy a session
       description: |
-        All keys that it holds are released or deleted, in the same log entry, and nobody can lock them
-        for its LockDelay. `true` also when there is no such session.
+        Invalidates the session and, in the same log entry, unlocks or deletes all keys that it has locked. Those
+        keys cannot be locked again until the session's `LockDelay` has passed. The response is `true` even if the
+        session does not exist.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/session"
@@ -579,7 +661,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: Done.
+          description: The operation succeeded.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -603,9 +685,8 @@ paths:
     put:
       tags: [session]
       operationId: sessionRenew
-      summary: Let a session live on
-      description: |
-        Its time to live begins anew. The renewal is in the log before it is answered.
+      summary: Renew a session
+      description: Restarts the session's TTL. The renewal is committed to the Raft log before the response is sent.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/session"
@@ -618,7 +699,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The session, as an array of one.
+          description: An array that contains the renewed session.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -644,10 +725,10 @@ paths:
     get:
       tags: [session]
       operationId: sessionInfo
-      summary: Read one session
+      summary: Read a session
       description: |
-        An array of one, or empty. `X-Consul-Index` moves when any session is made or ends;
-        a renewal does not move it.
+        Returns an array that contains the session, or an empty array if the session does not exist.
+        `X-Consul-Index` changes when any session is created or invalidated, but not when a session is renewed.
       parameters:
         - $ref: "#/components/parameters/session"
         - $ref: "#/components/parameters/stale"
@@ -666,7 +747,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The sessions.
+          description: The matching sessions.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -688,10 +769,10 @@ paths:
     get:
       tags: [session]
       operationId: sessionList
-      summary: List all sessions
+      summary: List sessions
       description: |
-        In the order of their ids. `X-Consul-Index` moves when any session is made or ends;
-        a renewal does not move it.
+        Returns all sessions, sorted by ID. `X-Consul-Index` changes when any session is created or invalidated, but
+        not when a session is renewed.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -709,7 +790,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The sessions.
+          description: The matching sessions.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -731,10 +812,10 @@ paths:
     get:
       tags: [session]
       operationId: sessionNode
-      summary: List the sessions of a node
+      summary: List the sessions of a catalog node
       description: |
-        Empty for a node that nobody knows. `X-Consul-Index` moves when any session is made or ends;
-        a renewal does not move it.
+        Returns an empty array if the catalog node does not exist. `X-Consul-Index` changes when any session is
+        created or invalidated, but not when a session is renewed.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/stale"
@@ -753,7 +834,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The sessions.
+          description: The matching sessions.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -775,9 +856,10 @@ paths:
     get:
       tags: [session]
       operationId: locks
-      summary: The keys that are locked
+      summary: List locked keys
       description: |
-        Our own. In the order of the keys; `AcquireIndex` is the entry by which the session took the lock.
+        RaftKV extension. Returns the locked keys in byte order. `AcquireIndex` is the log index at which the
+        session acquired the lock.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -789,7 +871,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The list.
+          description: The locked keys and the sessions that hold them.
           content:
             application/json:
               schema:
@@ -813,14 +895,17 @@ paths:
       operationId: snapshotGet
       summary: Take a backup
       description: |
-        The whole replicated state at one moment, from any node: keys, locks, sessions, remembered
-        requests. By default that moment is linearizable; with `stale` it is what this node has, and
-        no leader is needed. The body is gzip round RaftKV's own format (docs/internals/on-disk-format.md); it
-        is made while it is sent, and checked by `raftkv snapshot verify`. A body that ends before its
-        time is not whole, and is not taken for a backup by anything here.
+        Returns a point-in-time backup of the entire replicated state, including keys, locks, sessions and
+        idempotency keys. Any node can serve the backup, and the read is linearizable by default. With `stale`, the
+        node returns its local state and does not need a leader.
 
-        A reader that takes less than 1 MiB in 15 seconds, twice in a row, is cut off, and each after
-        an hour. At most 31 large answers are under way on one HTTP thread: 429.
+        The response body is a gzip stream of RaftKV's [own format](docs/internals/on-disk-format.md), generated
+        while it is sent. Use `raftkv snapshot verify` to check a downloaded backup. RaftKV detects and rejects a
+        truncated backup.
+
+        The node disconnects a client that reads less than 1 MiB in each of two consecutive 15-second periods, and
+        aborts any download after one hour. Each HTTP thread sends at most 31 large responses at a time and rejects
+        further requests with status 429.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -831,7 +916,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The backup. `X-Consul-Index` is the last log entry in it.
+          description: The backup. `X-Consul-Index` is the index of the last log entry that the backup includes.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -856,19 +941,22 @@ paths:
       operationId: snapshotPut
       summary: Restore a backup
       description: |
-        Replaces the whole replicated state, on all members at once, by that of a backup; the members
-        stay. The body is what `GET` gave, of this cluster or another, with a length or in chunks, up to
-        max-restore-size. It is checked whole before anything happens, and then goes through the log: all
-        of it counts, or nothing. Meanwhile other writes get 429.
+        Replaces the entire replicated state on all members with the contents of a backup. The cluster membership
+        does not change. The backup can come from this cluster or from another one.
 
-        All that is restored has the index of the restore; every blocking query returns, and streams of
-        `/v1/watch` get `reset`. Sessions get their whole time to live anew, and holders keep their locks
-        with a fence above all that this cluster gave out.
+        The whole backup is verified first and then replicated through the Raft log. The restore is atomic. While it
+        is in progress, other writes are rejected with status 429.
+
+        All restored data gets the log index of the restore. Every blocking query returns, and every `/v1/watch`
+        stream receives a `reset` event. The TTL of each restored session restarts. Lock holders keep their locks,
+        with a fencing token higher than any that this cluster has issued before.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/keep-tokens"
       requestBody:
+        description: |
+          A backup from `GET /v1/snapshot`, no larger than `max-restore-size`. Chunked encoding is accepted.
         required: true
         content:
           application/x-gzip:
@@ -877,7 +965,9 @@ paths:
               format: binary
       responses:
         "200":
-          description: Restored. The body is empty; `X-Consul-Index` is the index of all that is there.
+          description: |
+            The backup was restored. The response body is empty, and `X-Consul-Index` is the index of all restored
+            data.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -894,15 +984,18 @@ paths:
     put:
       tags: [operator]
       operationId: snapshotRestore
-      summary: Restore a backup, with options
+      summary: Restore a backup with options
       description: |
-        Our own. The same as `PUT /v1/snapshot`. Send `keep-tokens` here: a version that does not know the
-        parameter ignores it on `/v1/snapshot`, but rejects this path and restores nothing.
+        RaftKV extension. This operation is the same as `PUT /v1/snapshot`, but is the safe path for requests that
+        use `keep-tokens`. An older RaftKV version that does not support `keep-tokens` would ignore the parameter on
+        `/v1/snapshot`, whereas it rejects this path and restores nothing.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/keep-tokens"
       requestBody:
+        description: |
+          A backup from `GET /v1/snapshot`, no larger than `max-restore-size`. Chunked encoding is accepted.
         required: true
         content:
           application/x-gzip:
@@ -911,7 +1004,9 @@ paths:
               format: binary
       responses:
         "200":
-          description: Restored. The body is empty; `X-Consul-Index` is the index of all that is there.
+          description: |
+            The backup was restored. The response body is empty, and `X-Consul-Index` is the index of all restored
+            data.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -928,17 +1023,18 @@ paths:
     get:
       tags: [agent]
       operationId: agentSelf
-      summary: This node, as its agent
+      summary: Describe this node
       description: |
-        Every server is the agent of its own node. `Config.SessionTTLMin` is `session-ttl-min` in nanoseconds;
-        `Member` is the element of `/v1/agent/members`; figures in `Stats` are texts.
+        Describes the node that receives the request, in the format of a Consul agent. `Config.SessionTTLMin` is the
+        `session-ttl-min` setting in nanoseconds. `Member` is the node's entry in `GET /v1/agent/members`. The
+        numbers in `Stats` are encoded as strings.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: Exactly these six members.
+          description: An object with the fields `Config`, `Coord`, `DebugConfig`, `Member`, `Meta` and `Stats`.
           content:
             application/json:
               schema:
@@ -953,10 +1049,10 @@ paths:
     get:
       tags: [agent]
       operationId: agentMembers
-      summary: The members of the cluster
+      summary: List members in Consul's format
       description: |
-        `Status` is 1, alive, or, as the leader sees it, 4, failed; other nodes call everybody alive. `wan`:
-        names carry the datacenter.
+        The `Status` field is 1 for a live member and 4 for a failed member. Only the leader reports failed members;
+        other nodes report every member as alive.
       parameters:
         - $ref: "#/components/parameters/filter"
         - $ref: "#/components/parameters/wan"
@@ -965,7 +1061,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: All members, learners included.
+          description: All members of the cluster, including learners.
           content:
             application/json:
               schema:
@@ -981,16 +1077,15 @@ paths:
     get:
       tags: [agent]
       operationId: agentVersion
-      summary: The version of this node
-      description: |
-        Builds are reproducible, so that the date says nothing.
+      summary: Read this node's version
+      description: Returns the RaftKV version. `BuildDate` is a constant, because builds are reproducible.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The version.
+          description: The version information.
           content:
             application/json:
               schema:
@@ -1005,18 +1100,19 @@ paths:
     put:
       tags: [agent]
       operationId: agentJoin
-      summary: Be in a cluster with a member
+      summary: Confirm that an address belongs to a member
       description: |
-        Members are added by `/v1/cluster/members`.
+        This operation exists for compatibility with Consul and never changes the cluster. To add a member, use
+        `POST /v1/cluster/members`.
       parameters:
         - $ref: "#/components/parameters/member-address"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: It holds anyway; empty.
+          description: The address already belongs to a member. The response body is empty.
         "400":
-          description: No member of this cluster has the address.
+          description: No member of this cluster has that address.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -1034,15 +1130,14 @@ paths:
     put:
       tags: [agent]
       operationId: agentLeave
-      summary: Refused
-      description: |
-        Members are removed by `/v1/cluster/members/{member}`.
+      summary: Leave the cluster (not supported)
+      description: This operation always fails. To remove a member, use `DELETE /v1/cluster/members/{member}`.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "400":
-          description: Always.
+          description: The operation is not supported.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -1060,16 +1155,15 @@ paths:
     put:
       tags: [agent]
       operationId: agentForceLeave
-      summary: Refused
-      description: |
-        As `/v1/agent/leave`.
+      summary: Force a member to leave (not supported)
+      description: This operation always fails. To remove a member, use `DELETE /v1/cluster/members/{member}`.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "400":
-          description: It is a member.
+          description: The named node is a member, but this operation cannot remove it.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -1081,7 +1175,7 @@ paths:
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "500":
-          description: It is none.
+          description: No member has that name.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -1095,17 +1189,18 @@ paths:
     put:
       tags: [agent]
       operationId: agentReload
-      summary: Read the TLS settings and files again
+      summary: Reload TLS settings and files
       description: |
-        As SIGHUP, on the node that is asked. It also reads dns-token-file. All other settings are read when it starts.
+        Makes the node that receives the request reload its TLS settings, its TLS files and `dns-token-file`, as
+        `SIGHUP` does. Changes to all other settings require a restart.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: They are in force.
+          description: The new settings are in effect.
         "400":
-          description: Refused; what was in force stays.
+          description: The reload failed, and the previous settings remain in effect.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -1123,15 +1218,15 @@ paths:
     get:
       tags: [agent]
       operationId: catalogDatacenters
-      summary: The datacenters
+      summary: List datacenters
       description: |
-        This one alone; needs no leader, and has no index.
+        A cluster has exactly one datacenter. This operation does not need a leader and does not return an index.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The name of this datacenter, in a list.
+          description: An array that contains the name of the cluster's datacenter.
           content:
             application/json:
               schema:
@@ -1145,10 +1240,10 @@ paths:
     get:
       tags: [catalog]
       operationId: catalogNodes
-      summary: List the nodes
+      summary: List catalog nodes
       description: |
-        The members of the cluster and the nodes that are registered, in the order of their names. `X-Consul-Index`
-        moves when one comes, goes or changes.
+        Returns the cluster members and the registered catalog nodes, sorted by name. `X-Consul-Index` changes when
+        a catalog node is added, changed or removed.
       parameters:
         - $ref: "#/components/parameters/near"
         - $ref: "#/components/parameters/node-meta"
@@ -1169,7 +1264,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The matching catalog nodes.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1190,20 +1285,31 @@ paths:
     put:
       tags: [catalog]
       operationId: catalogRegister
-      summary: Register a node, an instance of a service, checks
+      summary: Register a catalog node, service instance or checks
       description: |
-        The body is a JSON object; names in any case, unknown ones ignored. `Node` and `Address`; `ID` (a UUID),
-        `TaggedAddresses`, `NodeMeta`. With `SkipNodeUpdate` the node stays as it is. `Service`: `Service`, its
-        name; `ID` (default the name), `Address`, `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`,
-        `EnableTagOverride`, `Kind`, `SocketPath`. `Check`, or several `Checks`: `Name`, `CheckID` (default the
-        name), `Status` (default `critical`), `Notes`, `Output`, `ServiceID` (without one it is the node's),
-        `Definition`. All of it or nothing is registered; what is there already is replaced. A new instance
-        displaces the failed instances at its address and port that the caller may deregister.
+        Registers a catalog node and, optionally, one service instance and any number of health checks. The
+        registration is atomic and replaces existing entries with the same IDs. Unknown fields in the request body
+        are ignored.
 
-        Checks are not run: each keeps the status that it was registered with.
+        - The catalog node is described by `Node`, `Address`, `ID` (a UUID), `TaggedAddresses` and `NodeMeta`. With
+          `SkipNodeUpdate`, an existing catalog node is left unchanged.
+        - The `Service` object describes a service instance. Its fields are `Service` (the service name), `ID` (by
+          default the service name), `Address`, `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`,
+          `EnableTagOverride`, `Kind` and `SocketPath`.
+        - The `Check` object or the `Checks` array describes health checks. The fields of a check are `Name`,
+          `CheckID` (by default the name), `Status` (by default `critical`), `Notes`, `Output`, `ServiceID` and
+          `Definition`. A check without `ServiceID` applies to the catalog node.
 
-        Names and IDs have up to 255 bytes, that of a check 512; `Meta` has up to 64 pairs, keys of 128 and
-        values of 512 bytes; an instance has up to 64 checks, a node up to 2048 instances.
+        Unlike Consul, RaftKV runs a check that is registered here if the check has a `Definition`; see
+        [Health checks](docs/guides/health-checks.md). A check without a `Definition` keeps the status that it was
+        registered with.
+
+        Registering a new instance deregisters any failed instances that have the same address and port, if the
+        caller has permission to deregister them.
+
+        Names and IDs are limited to 255 bytes, except for check IDs, which are limited to 512 bytes. `Meta` can
+        have 64 pairs, with keys of up to 128 bytes and values of up to 512 bytes. A service instance can have 64
+        checks, and a catalog node can have 2,048 instances.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -1214,7 +1320,7 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: The catalog node, service instance and checks to register.
         required: true
         content:
           application/json:
@@ -1223,7 +1329,7 @@ paths:
             example: {"Node": "db1", "Address": "10.0.0.9", "Service": {"Service": "postgres", "Port": 5432}, "Check": {"Name": "up", "ServiceID": "postgres", "Status": "passing"}}
       responses:
         "200":
-          description: It is done.
+          description: The catalog was updated.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1249,10 +1355,11 @@ paths:
     put:
       tags: [catalog]
       operationId: catalogDeregister
-      summary: Take a node, an instance or a check out
+      summary: Deregister a catalog node, service instance or check
       description: |
-        `Node`, and `ServiceID` or `CheckID`: an instance goes with its checks. With `Node` alone all goes that is
-        registered on it. `true` also when there is nothing of that name.
+        With `Node` and `ServiceID`, the request removes a service instance and its checks. With `Node` and
+        `CheckID`, it removes one check. With `Node` alone, it removes the catalog node and everything that is
+        registered on it. The response is `true` even if there was nothing to remove.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -1263,7 +1370,7 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: The catalog entry to remove.
         required: true
         content:
           application/json:
@@ -1272,7 +1379,7 @@ paths:
             example: {"Node": "db1", "ServiceID": "postgres"}
       responses:
         "200":
-          description: It is done.
+          description: The catalog was updated.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1298,9 +1405,10 @@ paths:
     get:
       tags: [catalog]
       operationId: catalogServices
-      summary: List the services with their tags
+      summary: List services
       description: |
-        `consul` is the cluster itself. The tags are those of all instances.
+        Returns the name of each service together with the tags of all its instances. The service `consul`
+        represents the RaftKV cluster itself.
       parameters:
         - $ref: "#/components/parameters/node-meta"
         - $ref: "#/components/parameters/filter"
@@ -1320,7 +1428,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An object that maps each service name to its tags.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1343,9 +1451,10 @@ paths:
       operationId: catalogService
       summary: List the instances of a service
       description: |
-        In the order of the nodes, then of the IDs. Empty for a service that nobody knows. Of several `tag` an
-        instance has all. `X-Consul-Index` moves with what is shown of this service, its checks and its nodes
-        too, and with no other.
+        Returns the instances sorted by catalog node and then by instance ID, or an empty array if the service does
+        not exist. If `tag` is repeated, an instance must have all of the given tags. `X-Consul-Index` changes when
+        the service's instances, their checks or their catalog nodes change. Changes to other services do not affect
+        it.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1368,7 +1477,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The matching service instances.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1389,9 +1498,8 @@ paths:
     get:
       tags: [catalog]
       operationId: catalogNode
-      summary: A node and its services
-      description: |
-        `null` for a node that nobody knows.
+      summary: Read a catalog node and its services
+      description: The response is `null` if the catalog node does not exist.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -1411,7 +1519,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The catalog node and its service instances.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1432,9 +1540,10 @@ paths:
     get:
       tags: [catalog]
       operationId: catalogNodeServices
-      summary: A node and its services as a list
+      summary: List the services of a catalog node
       description: |
-        Without a node for one that nobody knows.
+        Returns the catalog node and an array of its service instances. The `Node` field is `null` if the catalog
+        node does not exist.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -1454,7 +1563,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The catalog node and its service instances.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1475,9 +1584,10 @@ paths:
     get:
       tags: [catalog]
       operationId: healthNode
-      summary: The checks of a node
+      summary: List the checks of a catalog node
       description: |
-        `serfHealth`, which members have, is critical once the leader has not heard the node for `health-timeout`.
+        For a cluster member, the list includes the check `serfHealth`. That check becomes critical when the leader
+        has had no contact with the member for the duration of `health-timeout`.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -1497,7 +1607,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The matching checks.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1518,9 +1628,10 @@ paths:
     get:
       tags: [catalog]
       operationId: healthState
-      summary: The checks in a state
+      summary: List checks by status
       description: |
-        `any`, `passing`, `warning` or `critical`; nothing is in another one.
+        Returns the checks that have the given status, or all checks if `state` is `any`. An unknown status returns
+        an empty array.
       parameters:
         - $ref: "#/components/parameters/state"
         - $ref: "#/components/parameters/near"
@@ -1542,7 +1653,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The matching checks.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1563,26 +1674,31 @@ paths:
     get:
       tags: [catalog]
       operationId: serviceWatch
-      summary: Follow the instances of a service
+      summary: Stream changes to a service
       description: |
-        Ours, not Consul's. Server-sent events: a listing, then one event for each instance that came,
-        changed or went. Changes of one instance in quick succession may come as one event.
+        RaftKV extension. Opens a stream of server-sent events that first lists the instances of the service and
+        then reports each instance that is added, changed or removed. Several rapid changes to one instance can be
+        combined into one event.
 
-        | event | data | when |
+        | Event | Data | Meaning |
         |---|---|---|
-        | `reset` | `Index` | forget what you know: all instances follow |
-        | `put` | an entry of `/v1/health/service/` | the instance is listed, came, or it, its node or a check changed |
-        | `listed` | `Index` | these were all |
-        | `delete` | `Node.Node`, `Service.ID` | it went, or `passing`, `tag`, `node-meta` or `filter` no longer take it |
-        | `ahead`, `end` | | as in `/v1/watch/` |
+        | `reset` | `Index` | The client must discard its list of instances. All current instances follow as `put` events. |
+        | `put` | An entry in the format of `GET /v1/health/service/{service}` | The instance is part of the listing or is new, or the instance, its catalog node or one of its checks has changed. |
+        | `listed` | `Index` | The listing that follows a `reset` event is complete. |
+        | `delete` | `Node.Node`, `Service.ID` | The instance was deregistered, or no longer matches `passing`, `tag`, `node-meta` or `filter`. |
 
-        **Resuming.** Come back, to any node, with the last `id` in `Last-Event-ID` or `since`. What was
-        registered or changed meanwhile is sent; a `put` may come twice. If an instance or a check went
-        meanwhile, or the parameters take other instances than before, there is a `reset`. The
-        `X-Consul-Index` of `/v1/health/service/` serves as an id while the service has not changed.
+        The `ahead` and `end` events have the same meaning as in `GET /v1/watch/{key}`.
 
-        A stream remembers 20 bytes and the two names of each instance. Past 32 MiB of these, or 256 MiB in all
-        streams of a node, it gets `end`.
+        **Resuming a stream.** Reconnect to any node and pass the last event ID in `since` or in the `Last-Event-ID`
+        header. The node sends the instances that were registered or changed in the meantime, and may repeat a `put`
+        event. The stream starts with `reset` instead if an instance or check was removed in the meantime, or if the
+        parameters now select different instances. You can also use the `X-Consul-Index` from
+        `GET /v1/health/service/{service}` as an event ID, provided that the service has not changed since that
+        read.
+
+        **Memory limit.** For each instance, a stream stores the catalog node name, the instance ID and 20
+        additional bytes. The node sends an `end` event if this data exceeds 32 MiB for one stream or 256 MiB for
+        all of its streams.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1603,7 +1719,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The events. The headers are those of a read at the moment of the beginning.
+          description: The event stream. The response headers describe the state at the start of the stream.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1617,7 +1733,7 @@ paths:
                 type: string
               example: "id: 9.0\nevent: delete\ndata: {\"Node\":{\"Node\":\"h1\"},\"Service\":{\"ID\":\"web-1\"}}\n\n"
         "400":
-          description: As for a read, or `Invalid since or Last-Event-ID`.
+          description: The request is malformed, or `since` or `Last-Event-ID` is not a valid event ID.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -1634,11 +1750,11 @@ paths:
     get:
       tags: [catalog]
       operationId: healthService
-      summary: The instances of a service with their checks
+      summary: List the instances of a service with their health
       description: |
-        In the order of the nodes, as `/v1/catalog/service/` lists them, with their checks and those
-        of the node itself. `passing` leaves only those of which every check passes. `serfHealth` of a member is
-        shown as passing with an instance that has a check of its own.
+        Returns each instance together with its own checks and the checks of its catalog node, sorted by catalog
+        node and then by instance ID. If an instance is registered on a cluster member and has a check of its own,
+        the member's `serfHealth` check is always shown as passing for that instance.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1662,7 +1778,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The matching service instances.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1683,9 +1799,10 @@ paths:
     get:
       tags: [catalog]
       operationId: healthInstances
-      summary: The registered instances of all services, with their checks
+      summary: List the instances of all services with their health
       description: |
-        Our own. By service, each as `/v1/health/service` lists it; without the members' own `consul`.
+        RaftKV extension. Returns all registered instances, sorted by service, in the format of
+        `GET /v1/health/service/{service}`. The built-in `consul` service is omitted.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -1697,7 +1814,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The list.
+          description: The service instances, each with its catalog node and checks.
           content:
             application/json:
               schema:
@@ -1715,9 +1832,10 @@ paths:
     get:
       tags: [catalog]
       operationId: healthChecks
-      summary: The checks of a service itself
+      summary: List the checks of a service
       description: |
-        Without those of its nodes. `consul` has none of its own.
+        Returns the checks of the service's instances, but not the checks of their catalog nodes. The built-in
+        `consul` service has no service checks.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/near"
@@ -1739,7 +1857,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The matching checks.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1760,9 +1878,8 @@ paths:
     get:
       tags: [catalog]
       operationId: catalogConnect
-      summary: Instances of a service mesh
-      description: |
-        There is none: always empty.
+      summary: List service mesh instances (always empty)
+      description: RaftKV has no service mesh, so this operation always returns an empty array.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1785,7 +1902,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An empty array.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1806,9 +1923,8 @@ paths:
     get:
       tags: [catalog]
       operationId: catalogGatewayServices
-      summary: Services behind a gateway
-      description: |
-        There is none: always empty.
+      summary: List the services of a gateway (always empty)
+      description: RaftKV has no service mesh, so this operation always returns an empty array.
       parameters:
         - $ref: "#/components/parameters/gateway"
         - $ref: "#/components/parameters/tag"
@@ -1831,7 +1947,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An empty array.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1852,9 +1968,8 @@ paths:
     get:
       tags: [catalog]
       operationId: healthConnect
-      summary: Instances of a service mesh
-      description: |
-        There is none: always empty.
+      summary: List service mesh instances with their health (always empty)
+      description: RaftKV has no service mesh, so this operation always returns an empty array.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1878,7 +1993,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An empty array.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1899,9 +2014,8 @@ paths:
     get:
       tags: [catalog]
       operationId: healthIngress
-      summary: Gateways into a service mesh
-      description: |
-        There is none: always empty.
+      summary: List ingress gateways (always empty)
+      description: RaftKV has no service mesh, so this operation always returns an empty array.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1925,7 +2039,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An empty array.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -1948,10 +2062,12 @@ paths:
       operationId: eventFire
       summary: Fire a user event
       description: |
-        The body is the payload, at most 4,096 bytes. The event goes through the log; the last 256 are kept. Here
-        `node`, `service` and `tag` are regular expressions of at most 255 bytes: only a host with such a name, and
-        a service with such a name and tag, sees the event. One that cannot be read, or `tag` without `service`, is
-        answered with 500.
+        Commits a user event to the Raft log. The cluster retains the 256 most recent user events.
+
+        For this operation, `node`, `service` and `tag` are regular expressions of at most 255 bytes, in the syntax
+        described for the `filter` parameter. A host sees the event only if its name matches `node` and it has a
+        service that matches `service` and `tag`. The request fails with status 500 if an expression is invalid or
+        if `tag` is given without `service`.
       parameters:
         - $ref: "#/components/parameters/event"
         - $ref: "#/components/parameters/node"
@@ -1962,7 +2078,7 @@ paths:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
-        description: See above.
+        description: The payload of the event, at most 4,096 bytes.
         content:
           application/octet-stream:
             schema:
@@ -1970,7 +2086,7 @@ paths:
             example: v2
       responses:
         "200":
-          description: See above.
+          description: The new user event.
           content:
             application/json:
               schema:
@@ -1993,13 +2109,14 @@ paths:
     get:
       tags: [other]
       operationId: eventList
-      summary: User events
+      summary: List user events
       description: |
-        Those for the calling host, by what it has registered now; the oldest first. Once their filters have looked
-        at some thousands of the host's services and tags, older events with filters are left out.
+        Returns the user events whose filters match the calling host and its currently registered services, oldest
+        first. The work spent on matching is limited: after several thousand comparisons with the host's services
+        and tags, older events that have filters are omitted.
 
-        `X-Consul-Index` is made of the newest one's ID, whatever `filter` says, and is 1 without any. The read
-        blocks while `index` equals it.
+        `X-Consul-Index` is derived from the ID of the newest event, regardless of `filter`, and is 1 if there are
+        no events. A blocking query waits for as long as `index` equals that value.
       parameters:
         - $ref: "#/components/parameters/name"
         - $ref: "#/components/parameters/node"
@@ -2020,7 +2137,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: See above.
+          description: The matching user events.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2044,15 +2161,16 @@ paths:
     get:
       tags: [other]
       operationId: coordinateDatacenters
-      summary: Network coordinates of the members
+      summary: List the network coordinates of members
       description: |
-        This datacenter, with every member at the origin: nothing is measured.
+        Returns the cluster's datacenter with every member placed at the origin. RaftKV does not measure network
+        distances.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: See above.
+          description: An array that contains the datacenter and the coordinates of its members.
           content:
             application/json:
               schema:
@@ -2067,9 +2185,8 @@ paths:
     get:
       tags: [other]
       operationId: coordinateNodes
-      summary: Network coordinates of nodes
-      description: |
-        Those that were given to `/v1/coordinate/update`.
+      summary: List the network coordinates of catalog nodes
+      description: Returns the coordinates that clients have stored with `PUT /v1/coordinate/update`.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -2087,7 +2204,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: See above.
+          description: The stored coordinates.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2111,9 +2228,8 @@ paths:
     get:
       tags: [other]
       operationId: coordinateNode
-      summary: The network coordinate of a node
-      description: |
-        The one that was given to `/v1/coordinate/update`.
+      summary: Read the network coordinate of a catalog node
+      description: Returns the coordinate that a client has stored with `PUT /v1/coordinate/update`.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/stale"
@@ -2132,7 +2248,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: See above.
+          description: An array that contains the stored coordinate.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2146,7 +2262,7 @@ paths:
         "400":
           $ref: "#/components/responses/BadRead"
         "404":
-          description: It has none; the answer is empty.
+          description: No coordinate is stored for the catalog node. The response body is empty.
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "429":
@@ -2158,17 +2274,19 @@ paths:
     put:
       tags: [other]
       operationId: coordinateUpdate
-      summary: Store the network coordinate of a node
+      summary: Store the network coordinate of a catalog node
       description: |
-        It is shown as long as the node is in the catalog; nothing is sorted by it. A node has one, and at most
-        1,024 nodes have. Without 8 dimensions the answer is 500 `incompatible coordinate`, with a number that is
-        not finite 500 `invalid coordinate`.
+        Stores one coordinate per catalog node, for at most 1,024 catalog nodes. The coordinate is kept until the
+        catalog node is deregistered. RaftKV does not use coordinates to sort results.
+
+        The request fails with status 500 if the coordinate does not have 8 dimensions (`incompatible coordinate`)
+        or contains a number that is not finite (`invalid coordinate`).
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
-        description: See above.
+        description: The name of the catalog node and its coordinate.
         content:
           application/json:
             schema:
@@ -2176,11 +2294,11 @@ paths:
             example: {"Node": "n1", "Segment": "", "Coord": {"Vec": [0, 0, 0, 0, 0, 0, 0, 0], "Error": 1.5, "Adjustment": 0, "Height": 0.00001}}
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
         "400":
           $ref: "#/components/responses/BadWrite"
         "404":
-          description: The node is not in the catalog.
+          description: The catalog node does not exist.
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "413":
@@ -2196,9 +2314,8 @@ paths:
     get:
       tags: [other]
       operationId: queryList
-      summary: Prepared queries
-      description: |
-        All of them, by ID.
+      summary: List prepared queries
+      description: Returns all prepared queries, sorted by ID.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -2216,7 +2333,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: See above.
+          description: The definitions of the prepared queries.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2240,20 +2357,24 @@ paths:
       operationId: queryCreate
       summary: Create a prepared query
       description: |
-        It lists the instances of `Service.Service` that are not critical, chosen by `OnlyPassing`,
-        `IgnoreCheckIDs`, `Tags` (`!tag` excludes), `NodeMeta` and `ServiceMeta`. It needs a `Name` that no other
-        has, or a `Session`, with which it ends. With `Template.Type` `name_prefix_match` it answers to every name
-        that begins with its own. `Service.Near` and `DNS.TTL` are only stored: DNS does not serve queries. There
-        are at most 1,024.
+        A prepared query selects the instances of the service `Service.Service` that are not critical. The fields
+        `OnlyPassing`, `IgnoreCheckIDs`, `Tags`, `NodeMeta` and `ServiceMeta` adjust the selection. A tag written as
+        `!tag` excludes the instances that have that tag.
 
-        Refused with 400: `Template.Regexp`, `${...}`, `Failover`, `Connect`, `Peer`, `SamenessGroup`. What else is
-        wrong is answered with 500 `Invalid prepared query: ...`.
+        A prepared query needs a unique `Name` or a `Session`. A query that has a session is deleted when the
+        session is invalidated. If `Template.Type` is `name_prefix_match`, the query matches every name that starts
+        with its `Name`. `Service.Near` and `DNS.TTL` are stored but have no effect, and prepared queries cannot be
+        executed through DNS. A cluster can store 1,024 prepared queries.
+
+        The unsupported features `Template.Regexp`, `${...}` interpolation, `Failover`, `Connect`, `Peer` and
+        `SamenessGroup` are rejected with status 400. Any other invalid definition is rejected with status 500 and
+        the text `Invalid prepared query: ...`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
-        description: See above.
+        description: The definition of the prepared query.
         content:
           application/json:
             schema:
@@ -2261,7 +2382,7 @@ paths:
             example: {"Name": "primary", "Service": {"Service": "db", "Tags": ["!replica"]}}
       responses:
         "200":
-          description: See above.
+          description: The ID of the new prepared query.
           content:
             application/json:
               schema:
@@ -2284,10 +2405,15 @@ paths:
     get:
       tags: [other]
       operationId: queryGet
-      summary: A prepared query, or what it finds
+      summary: Read, explain or execute a prepared query
       description: |
-        By its ID, the query in an array of one. With `/explain` it stands in `Query`. With `/execute`, `Nodes` has
-        entries of `/v1/health/service/` in a random order, at most `limit` (0 is all); that does not block.
+        The response depends on the form of the path:
+
+        - `/v1/query/ID` returns an array that contains the query's definition.
+        - `/v1/query/ID_OR_NAME/explain` returns the definition in the field `Query`.
+        - `/v1/query/ID_OR_NAME/execute` returns the selected instances in the field `Nodes`, in random order and in
+          the format of `GET /v1/health/service/{service}`. The `limit` parameter caps the number of instances, and
+          0 means no limit. This form does not support blocking queries.
       parameters:
         - $ref: "#/components/parameters/query"
         - $ref: "#/components/parameters/limit"
@@ -2309,7 +2435,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: See above.
+          description: The definition or the result of the prepared query.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2321,7 +2447,7 @@ paths:
         "400":
           $ref: "#/components/responses/BadRead"
         "404":
-          description: The text `Query not found`.
+          description: The prepared query does not exist. The response body is `Query not found`.
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "429":
@@ -2333,14 +2459,15 @@ paths:
       operationId: queryUpdate
       summary: Replace a prepared query
       description: |
-        By its ID, with a body as for a new one. 500 if there is none.
+        Replaces the prepared query that has the given ID. The request fails with status 500 if the query does not
+        exist.
       parameters:
         - $ref: "#/components/parameters/query"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
-        description: See above.
+        description: The new definition, in the same format as for `POST /v1/query`.
         content:
           application/json:
             schema:
@@ -2348,7 +2475,7 @@ paths:
             example: {"Name": "primary", "Service": {"Service": "db", "Tags": ["!replica"]}}
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
         "400":
           $ref: "#/components/responses/BadWrite"
         "405":
@@ -2366,7 +2493,8 @@ paths:
       operationId: queryDelete
       summary: Delete a prepared query
       description: |
-        By its ID. 500 if there is none.
+        Deletes the prepared query that has the given ID. The request fails with status 500 if the query does not
+        exist.
       parameters:
         - $ref: "#/components/parameters/query"
         - $ref: "#/components/parameters/Idempotency-Key"
@@ -2374,7 +2502,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
         "400":
           $ref: "#/components/responses/BadWrite"
         "405":
@@ -2390,24 +2518,31 @@ paths:
     put:
       tags: [agent]
       operationId: agentServiceRegister
-      summary: Register an instance of a service
+      summary: Register a service instance
       description: |
-        It belongs to the host that sends this, whichever member it asks: see `node`. `Name`; `ID` (default the name),
-        `Address` (default the host's), `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`, `EnableTagOverride`,
-        `Kind`, `SocketPath`; `Check`, or several `Checks`, called `service:ID` or `service:ID:1` and so on unless
-        they have a `CheckID`. What the host has under this ID is replaced. Its checks stay, and those that are
-        registered again keep status and output, unless `replace-existing-checks` is given. A new instance displaces the
-        failed instances at its address and port that the caller may deregister.
+        Registers a service instance on the calling host, regardless of which member receives the request.
 
-        `Connect.SidecarService` registers `ID-sidecar-proxy` too, of the kind `connect-proxy`, with an alias check; it is
-        deregistered with the instance. It may have `Address`, `Port`, `Tags`, `Meta` and checks of its own. It is only
-        listed: there is no service mesh, no port is chosen, and `Proxy` is not kept.
+        The fields of the request body are `Name`, `ID` (by default the name), `Address` (by default the host's
+        address), `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`, `EnableTagOverride`, `Kind` and
+        `SocketPath`. Names and IDs must be UTF-8 without control characters. An address is an IP address or a host
+        name without a port.
 
-        Names and IDs are UTF-8 without control characters. An address is an IP address or a host name, without a port.
+        **Health checks.** The `Check` object or the `Checks` array defines the instance's
+        [health checks](docs/guides/health-checks.md). Each check has a `TTL`, or an `Interval` with an `HTTP`,
+        `TCP` or `GRPC` target, or an alias target in `AliasNode` or `AliasService`. The cluster members run the
+        HTTP, TCP and gRPC checks. A check keeps its initial `Status`, by default `critical`, until its first run or
+        TTL update. Checks without a `CheckID` are named `service:ID`, or `service:ID:1`, `service:ID:2` and so on.
+        Checks that would execute a program are never run, and are rejected unless `script-checks` is set to `keep`.
 
-        A check has a `TTL`, or an `Interval` and `HTTP`, `TCP` or `GRPC`, or `AliasNode`, `AliasService`. It has the
-        `Status` that it is given, else `critical`, until a heartbeat or a member that runs it says otherwise. Checks that
-        would run a program are refused, unless `script-checks` is `keep`.
+        **Existing instances.** The registration replaces the host's instance with the same ID. Unless the request
+        has `replace-existing-checks`, the instance keeps its existing checks, and checks that are registered again
+        keep their status and output. Registering a new instance deregisters any failed instances that have the same
+        address and port, if the caller has permission to deregister them.
+
+        **Sidecars.** `Connect.SidecarService` registers a second instance, `ID-sidecar-proxy`, with the kind
+        `connect-proxy` and an alias check. The sidecar can have its own `Address`, `Port`, `Tags`, `Meta` and
+        checks, and is deregistered together with the main instance. Because RaftKV has no service mesh, it only
+        lists the sidecar: it does not assign a port or store the `Proxy` field.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/replace-existing-checks"
@@ -2420,7 +2555,7 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: The definition of the service instance.
         required: true
         content:
           application/json:
@@ -2429,7 +2564,7 @@ paths:
             example: {"Name": "web", "Port": 8080, "Check": {"TTL": "15s"}}
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2454,10 +2589,11 @@ paths:
     put:
       tags: [agent]
       operationId: agentServiceDeregister
-      summary: Take an instance out, with its checks
+      summary: Deregister a service instance
       description: |
-        `service` is its ID, and may have slashes in it. Only what the host itself registered: for another one name
-        its `node`.
+        Removes a service instance and its checks from the calling host. The `service` path parameter is the
+        instance ID, which may contain slashes. To remove an instance from another host, name that host in the
+        `node` parameter.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/service"
@@ -2472,7 +2608,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2483,7 +2619,8 @@ paths:
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "409":
-          description: No check of the instance has the notes in `check-notes`; nothing was changed.
+          description: |
+            The instance was not deregistered, because none of its checks has the notes given in `check-notes`.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -2503,9 +2640,10 @@ paths:
     put:
       tags: [agent]
       operationId: agentServiceMaintenance
-      summary: Begin or end the maintenance of an instance
+      summary: Set maintenance mode for a service instance
       description: |
-        While it lasts, the instance has a critical check `_service_maintenance:ID`.
+        While maintenance mode is enabled, the instance has a critical check with the ID `_service_maintenance:ID`.
+        The `service` path parameter is the instance ID.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/service"
@@ -2522,7 +2660,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2543,9 +2681,8 @@ paths:
     put:
       tags: [agent]
       operationId: agentMaintenance
-      summary: Begin or end the maintenance of the host
-      description: |
-        While it lasts, the host has a critical check `_node_maintenance`.
+      summary: Set maintenance mode for the calling host
+      description: While maintenance mode is enabled, the host has a critical check with the ID `_node_maintenance`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/enable"
@@ -2561,7 +2698,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2580,10 +2717,11 @@ paths:
     put:
       tags: [catalog]
       operationId: catalogMaintenance
-      summary: Begin or end the maintenance of a whole service
+      summary: Set maintenance mode for an entire service
       description: |
-        While it lasts, each instance is shown with a critical check `_service_maintenance`, those that
-        are registered later too. It begins only for a service that has an instance. Not in Consul.
+        RaftKV extension. While maintenance mode is enabled, every instance of the service is shown with a critical
+        check `_service_maintenance`, including instances that are registered later. Maintenance mode can be enabled
+        only for a service that has at least one instance.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/service"
@@ -2599,7 +2737,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2622,8 +2760,9 @@ paths:
       operationId: agentCheckRegister
       summary: Register a check
       description: |
-        `Name`, `CheckID` (default the name), `Notes`, `Status`; `ServiceID`, or it is the host's; what is looked at
-        as in `/v1/agent/service/register`.
+        Registers a health check on the calling host. The fields of the request body are `Name`, `CheckID` (by
+        default the name), `Notes`, `Status` and `ServiceID`. A check without `ServiceID` applies to the host
+        itself. The TTL or target of the check is specified as in `PUT /v1/agent/service/register`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/node"
@@ -2635,7 +2774,7 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: The definition of the check.
         required: true
         content:
           application/json:
@@ -2644,7 +2783,7 @@ paths:
             example: {"Name": "disk", "TTL": "60s"}
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2667,9 +2806,8 @@ paths:
     put:
       tags: [agent]
       operationId: agentCheckDeregister
-      summary: Take a check out
-      description: |
-        Of the host that asks.
+      summary: Deregister a check
+      description: Removes a health check from the calling host.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2683,7 +2821,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2704,10 +2842,11 @@ paths:
     put:
       tags: [agent]
       operationId: agentCheckPass
-      summary: Say that a check with a TTL is passing
+      summary: Mark a TTL check as passing
       description: |
-        A heartbeat: the TTL begins anew, also when it is sent again with its `Idempotency-Key`. `note` becomes
-        the output; while the status stays, the first new note at once, then one in five minutes.
+        Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
+        TTL. The `note` parameter becomes the check's output. While the status stays the same, the first change to
+        the output is stored immediately, and later changes are stored at most once every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2722,7 +2861,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2745,10 +2884,11 @@ paths:
     put:
       tags: [agent]
       operationId: agentCheckWarn
-      summary: Say that a check with a TTL is warning
+      summary: Mark a TTL check as warning
       description: |
-        A heartbeat: the TTL begins anew, also when it is sent again with its `Idempotency-Key`. `note` becomes
-        the output; while the status stays, the first new note at once, then one in five minutes.
+        Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
+        TTL. The `note` parameter becomes the check's output. While the status stays the same, the first change to
+        the output is stored immediately, and later changes are stored at most once every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2763,7 +2903,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2786,10 +2926,11 @@ paths:
     put:
       tags: [agent]
       operationId: agentCheckFail
-      summary: Say that a check with a TTL is critical
+      summary: Mark a TTL check as critical
       description: |
-        A heartbeat: the TTL begins anew, also when it is sent again with its `Idempotency-Key`. `note` becomes
-        the output; while the status stays, the first new note at once, then one in five minutes.
+        Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
+        TTL. The `note` parameter becomes the check's output. While the status stays the same, the first change to
+        the output is stored immediately, and later changes are stored at most once every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2804,7 +2945,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2827,9 +2968,8 @@ paths:
     put:
       tags: [agent]
       operationId: agentCheckUpdate
-      summary: Say how a check with a TTL is
-      description: |
-        `Status` is `passing`, `warning` or `critical`. Of `Output` 4096 bytes are kept.
+      summary: Update a TTL check
+      description: Sets the status and output of the check and restarts its TTL.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2842,7 +2982,8 @@ paths:
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
-        description: See above.
+        description: |
+          `Status` must be `passing`, `warning` or `critical`. `Output` is truncated to 4,096 bytes.
         required: true
         content:
           application/json:
@@ -2851,7 +2992,7 @@ paths:
             example: {"Status": "passing", "Output": "ok"}
       responses:
         "200":
-          description: It is done; the answer is empty.
+          description: The operation succeeded. The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -2876,9 +3017,8 @@ paths:
     get:
       tags: [agent]
       operationId: agentServices
-      summary: What the host has registered
-      description: |
-        By ID. `consul` is in the catalog only.
+      summary: List the service instances of the calling host
+      description: The built-in `consul` service is omitted; it appears only in the catalog.
       parameters:
         - $ref: "#/components/parameters/filter"
         - $ref: "#/components/parameters/node"
@@ -2896,7 +3036,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An object that maps instance IDs to service instances.
           content:
             application/json:
               schema:
@@ -2914,9 +3054,10 @@ paths:
     get:
       tags: [agent]
       operationId: agentService
-      summary: One instance of the host
+      summary: Read a service instance of the calling host
       description: |
-        With `ContentHash`, which changes with it.
+        The `service` path parameter is the instance ID. The response includes a `ContentHash` that changes whenever
+        the instance changes. Pass that value as `hash` to wait for the next change.
       parameters:
         - $ref: "#/components/parameters/hash"
         - $ref: "#/components/parameters/wait"
@@ -2936,7 +3077,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The service instance.
           content:
             application/json:
               schema:
@@ -2956,9 +3097,8 @@ paths:
     get:
       tags: [agent]
       operationId: agentChecks
-      summary: The checks that the host has registered
-      description: |
-        By ID. `serfHealth` is in the catalog only.
+      summary: List the checks of the calling host
+      description: The built-in `serfHealth` check is omitted; it appears only in the catalog.
       parameters:
         - $ref: "#/components/parameters/filter"
         - $ref: "#/components/parameters/node"
@@ -2976,7 +3116,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: An object that maps check IDs to checks.
           content:
             application/json:
               schema:
@@ -2994,10 +3134,11 @@ paths:
     get:
       tags: [agent]
       operationId: agentHealthId
-      summary: How an instance of the host is
+      summary: Read the health of a service instance by ID
       description: |
-        By the worst of its checks and of those of the host itself, in the status too: 200 passing, 429 warning, 503
-        critical or in maintenance. `X-Consul-Reason` has the word.
+        Reports the worst status among the checks of the instance and of the calling host. The HTTP status is 200
+        for passing, 429 for warning, and 503 for critical or maintenance mode. The `X-Consul-Reason` header
+        contains the name of the health status.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/format"
@@ -3016,7 +3157,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: The service instance is passing. The response contains the instance and its checks.
           content:
             application/json:
               schema:
@@ -3024,7 +3165,7 @@ paths:
         "404":
           $ref: "#/components/responses/UnknownRegistration"
         "503":
-          description: It is critical, or in maintenance.
+          description: The service instance is critical or in maintenance mode.
         "400":
           $ref: "#/components/responses/BadRead"
         "405":
@@ -3038,9 +3179,10 @@ paths:
     get:
       tags: [agent]
       operationId: agentHealthName
-      summary: How the host's instances of a service are
+      summary: Read the health of the calling host's instances of a service
       description: |
-        As with an ID, by the worst of them.
+        Reports the worst status among the calling host's instances of the named service. The HTTP status is 200 for
+        passing, 429 for warning, and 503 for critical or maintenance mode.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/format"
@@ -3059,7 +3201,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: What was asked for.
+          description: All instances are passing. The response lists each instance with its checks.
           content:
             application/json:
               schema:
@@ -3067,7 +3209,7 @@ paths:
         "404":
           $ref: "#/components/responses/UnknownRegistration"
         "503":
-          description: It is critical, or in maintenance.
+          description: At least one instance is critical or in maintenance mode.
         "400":
           $ref: "#/components/responses/BadRead"
         "405":
@@ -3081,15 +3223,17 @@ paths:
     get:
       tags: [status]
       operationId: statusLeader
-      summary: The leader's peer address
-      description: As this node knows it; the empty string while there is none. Never an error.
+      summary: Read the leader's peer address
+      description: |
+        Returns the peer address of the leader that this node knows. If the node has no leader, the response is an
+        empty string, not an error.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The address, as a JSON string.
+          description: The leader's peer address as a JSON string.
           content:
             application/json:
               schema:
@@ -3108,15 +3252,15 @@ paths:
     get:
       tags: [status]
       operationId: statusPeers
-      summary: The peer addresses of all members
-      description: Voters and learners, the leader among them.
+      summary: List the peer addresses of all members
+      description: The list includes the leader, the other voters and the learners.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The addresses.
+          description: The peer addresses of the members.
           content:
             application/json:
               schema:
@@ -3133,15 +3277,17 @@ paths:
     get:
       tags: [status]
       operationId: statusNode
-      summary: This node's view of itself and its cluster
-      description: Our own. Answered from memory, with or without a leader.
+      summary: Read this node's status
+      description: |
+        RaftKV extension. Returns the node's own state and its view of the cluster. The node responds from memory
+        and does not need a leader.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The view.
+          description: The status of the node.
           content:
             application/json:
               schema:
@@ -3156,19 +3302,21 @@ paths:
     get:
       tags: [status]
       operationId: statusStages
-      summary: Where the time of this node's requests goes
+      summary: Read request timing statistics
       description: |
-        Our own. What the node measures of itself, since its start and of the last 30 to 60 seconds:
-        how long each stage of a request took, how large batches were, how busy each thread was.
-        Answered from memory, with or without a leader. Counters only grow: who reads twice has what
-        came in between. What is measured may become more with a version; names stay.
+        RaftKV extension. Reports how long each stage of request processing took on this node, how large the batches
+        were, and how busy each thread was. The statistics cover two periods: the time since the node started, and
+        the last 30 to 60 seconds. The node responds from memory and does not need a leader.
+
+        The counters in `since_start` only increase, so you can subtract two readings to measure an interval. Later
+        versions may add measurements, but existing names will not change.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The measures, by name.
+          description: The measurements, keyed by name.
           content:
             application/json:
               schema:
@@ -3182,14 +3330,16 @@ paths:
     get:
       tags: [status]
       operationId: metrics
-      summary: This node's metrics, for Prometheus
-      description: Our own. Answered from memory, with or without a leader. docs/operations/monitoring.md lists them.
+      summary: Read metrics in Prometheus format
+      description: |
+        RaftKV extension. Returns the metrics that are listed in [Monitoring](docs/operations/monitoring.md). The
+        node responds from memory and does not need a leader.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The metrics.
+          description: The metrics of this node.
           content:
             text/plain; version=0.0.4; charset=utf-8:
               schema:
@@ -3203,10 +3353,11 @@ paths:
     get:
       tags: [status]
       operationId: agentMetrics
-      summary: This node's metrics
+      summary: Read metrics in Consul's format
       description: |
-        With `format=prometheus` the same as `/metrics`. Otherwise the same metrics in the shape of Consul's
-        JSON. The names are our own, and counters and samples are of all the time since the start.
+        Returns the same metrics as `GET /metrics`, in Consul's JSON structure or, with `format=prometheus`, in the
+        Prometheus text format. The metric names are RaftKV's, not Consul's. Counters and samples cover the whole
+        time since the node started.
       parameters:
         - $ref: "#/components/parameters/format"
         - $ref: "#/components/parameters/pretty"
@@ -3214,7 +3365,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The metrics.
+          description: The metrics of this node.
           content:
             application/json:
               schema:
@@ -3232,10 +3383,11 @@ paths:
     get:
       tags: [status]
       operationId: clusterMembers
-      summary: The members of the cluster
+      summary: List members
       description: |
-        Our own. The configuration as this node has it; on the leader with the progress of every
-        member that it has heard from. With `consistent`, the leader's answer, whoever is asked.
+        RaftKV extension. Returns the cluster configuration that is stored on this node. The leader also reports the
+        replication progress of every member that has responded to it. With `consistent`, any node returns the
+        leader's response.
       parameters:
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/pretty"
@@ -3243,7 +3395,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The members, by ascending id.
+          description: The members, sorted by ID.
           content:
             application/json:
               schema:
@@ -3260,12 +3412,13 @@ paths:
       operationId: clusterMemberAdd
       summary: Add a member
       description: |
-        Our own. The member is a learner at first: it gets the log and votes in nothing. Once it has
-        caught up (its last round of catching up was shorter than an election timeout) it becomes a
-        voter by itself, through a joint configuration; with `learner` it stays one. Answers when the
-        learner is in the committed configuration; the rest shows in the list of members.
-        
-        Any node may be asked: the leader does it. One change is in flight at a time.
+        RaftKV extension. The new member joins as a learner, which receives the Raft log but does not vote. A
+        learner has caught up when a round of replication takes less than one election timeout. The leader then
+        promotes it to a voter through joint consensus, unless the request set `learner` to `true`.
+
+        The response is sent as soon as the configuration with the new learner is committed. Use
+        `GET /v1/cluster/members` to follow the promotion. You can send the request to any node. Only one membership
+        change can be in progress at a time.
       parameters:
         - $ref: "#/components/parameters/cas"
         - $ref: "#/components/parameters/pretty"
@@ -3296,12 +3449,14 @@ paths:
     post:
       tags: [operator]
       operationId: clusterMembersReplace
-      summary: Replace members by new ones
+      summary: Replace members
       description: |
-        Our own. One replacement, or an array of up to 9. Each new member comes as a learner; when all
-        have caught up, they get their votes and the old ones go, in one joint configuration, so that the
-        cluster never has fewer voters than before. Name and peer address may be those of the old
-        one: that is how a node whose disk was lost comes back.
+        RaftKV extension. The request body is one replacement or an array of up to 9 replacements. Each new member
+        joins as a learner. When all new members have caught up, a single joint consensus change promotes them and
+        removes the old members, so the number of voters never drops.
+
+        A new member can reuse the name and peer address of the member that it replaces. Use this to bring back a
+        node that has lost its disk.
       parameters:
         - $ref: "#/components/parameters/cas"
         - $ref: "#/components/parameters/pretty"
@@ -3332,11 +3487,14 @@ paths:
     post:
       tags: [operator]
       operationId: clusterMembersRepair
-      summary: Make a replica anew that differs
+      summary: Repair a diverged member
       description: |
-        Our own. For a member whose state was found to differ from the others' (`differs_at` in the list of
-        members): it gives up its log and its state, and is sent them again by the leader; until then it
-        goes on refusing. Answers when the leader has taken it up; the list of members shows the end.
+        RaftKV extension. Repairs a member whose state has diverged from the other replicas, which
+        `GET /v1/cluster/members` reports in the field `differs_at`. The member discards its log and state and
+        receives a new copy from the leader. It continues to reject requests until the repair is complete.
+
+        The response is sent when the leader has started the repair. Use `GET /v1/cluster/members` to see when the
+        repair has finished.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -3366,11 +3524,14 @@ paths:
     patch:
       tags: [operator]
       operationId: clusterMemberPromote
-      summary: Give a learner its vote, or tell where a member is now
+      summary: Promote a learner or change a member's address
       description: |
-        Our own. With `role`: refused as long as it has not caught up; answers when the joint configuration is
-        left. With `peer_address`: the member has come up there with its data directory, and waits; refused as
-        long as it answers at its old address.
+        RaftKV extension. With `role`, the request promotes a learner to a voter. The promotion is rejected if the
+        learner has not caught up. The response is sent when the joint consensus change is complete.
+
+        With `peer_address`, the request records a member's new address. Start the member at the new address with
+        its existing data directory first. The change is rejected while the member still responds at its old
+        address.
       parameters:
         - $ref: "#/components/parameters/member"
         - $ref: "#/components/parameters/cas"
@@ -3402,9 +3563,9 @@ paths:
       operationId: clusterMemberRemove
       summary: Remove a member
       description: |
-        Our own. A voter, the leader too, goes through a joint configuration, and only if the voters that
-        remain and answer are a majority of those that remain; a learner goes at once, which also gives
-        up a change that waits for it.
+        RaftKV extension. A voter, including the leader, is removed through joint consensus. The removal is rejected
+        unless a majority of the remaining voters is reachable. A learner is removed immediately, which also cancels
+        any membership change that is waiting for that learner.
       parameters:
         - $ref: "#/components/parameters/member"
         - $ref: "#/components/parameters/cas"
@@ -3429,9 +3590,10 @@ paths:
     get:
       tags: [operator]
       operationId: operatorRaftConfiguration
-      summary: The Raft configuration
+      summary: Read the Raft configuration
       description: |
-        The leader answers; with `stale`, the node that is asked. `Index` is that of the configuration.
+        Returns the leader's Raft configuration or, with `stale`, the configuration of the node that receives the
+        request. `Index` is the log index of the configuration.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/pretty"
@@ -3439,7 +3601,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The servers.
+          description: The members of the Raft configuration.
           content:
             application/json:
               schema:
@@ -3454,10 +3616,10 @@ paths:
     post:
       tags: [operator]
       operationId: operatorTransferLeader
-      summary: Hand leadership over
+      summary: Transfer leadership
       description: |
-        To the voter that `id` names (id or name), else to the one that is furthest. Answers once the new
-        leader is known.
+        Transfers leadership to the voter that `id` names. Without `id`, the leader chooses the voter with the most
+        up-to-date log. The response is sent when the new leader is known.
       parameters:
         - $ref: "#/components/parameters/id"
         - $ref: "#/components/parameters/pretty"
@@ -3465,7 +3627,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: Done.
+          description: The operation succeeded.
           content:
             application/json:
               schema:
@@ -3480,9 +3642,10 @@ paths:
     delete:
       tags: [operator]
       operationId: operatorRemovePeer
-      summary: Remove a member
+      summary: Remove a member through Consul's API
       description: |
-        By id (or name) or by peer address; as DELETE /v1/cluster/members/{member}.
+        Removes the member that `id` or `address` identifies, in the same way as
+        `DELETE /v1/cluster/members/{member}`.
       parameters:
         - $ref: "#/components/parameters/id"
         - $ref: "#/components/parameters/address"
@@ -3490,7 +3653,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: Gone; no body.
+          description: The member was removed. The response body is empty.
         "400":
           $ref: "#/components/responses/BadChange"
         "405":
@@ -3502,10 +3665,11 @@ paths:
     get:
       tags: [operator]
       operationId: operatorAutopilotConfiguration
-      summary: What autopilot is set to
+      summary: Read the autopilot configuration
       description: |
-        It is no setting here: dead members stay until somebody removes them, and a learner votes as soon
-        as it has caught up. LastContactThreshold is `election-timeout`.
+        RaftKV has no configurable autopilot, so the response describes its fixed behavior. Failed members stay in
+        the cluster until an operator removes them, and a new member is promoted as soon as it has caught up.
+        `LastContactThreshold` is the value of `election-timeout`.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/pretty"
@@ -3513,7 +3677,7 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: What holds, from any node.
+          description: The fixed autopilot configuration. Any node can serve it.
           content:
             application/json:
               schema:
@@ -3526,11 +3690,11 @@ paths:
     put:
       tags: [operator]
       operationId: operatorAutopilotConfigure
-      summary: Ask for what holds
+      summary: Confirm the autopilot configuration
       description: |
-        Taken, and answered `true`, when every member of the body that autopilot knows says what holds
-        anyway; members that are missing ask for nothing. Anything else is refused by name, because it
-        would not be done. `cas` other than ModifyIndex: `false`.
+        The autopilot configuration cannot be changed. The response is `true` if every autopilot field in the
+        request body already has the requested value; omitted and unknown fields are ignored. A request for a
+        different value is rejected with an error that names the field.
       parameters:
         - $ref: "#/components/parameters/cas"
         - $ref: "#/components/parameters/pretty"
@@ -3545,14 +3709,16 @@ paths:
             example: {"CleanupDeadServers": false}
       responses:
         "200":
-          description: It holds; or `cas` did not.
+          description: |
+            The response is `true` if the configuration matches, or `false` if `cas` differs from the
+            configuration's `ModifyIndex`.
           content:
             application/json:
               schema:
                 type: boolean
               example: true
         "400":
-          description: It would be a change, or is no JSON object.
+          description: The request would change the configuration, or its body is not a JSON object.
           headers:
             X-Raftkv-Outcome:
               $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -3570,24 +3736,24 @@ paths:
     get:
       tags: [operator]
       operationId: operatorAutopilotHealth
-      summary: Who answers the leader
+      summary: Read the health of the members
       description: |
-        Healthy is who answered within an election timeout; FailureTolerance, how many more voters may
-        fail.
+        A member is healthy if it has responded to the leader within the last election timeout. `FailureTolerance`
+        is the number of additional voters that can fail without a loss of quorum.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: All answer.
+          description: All members are healthy.
           content:
             application/json:
               schema:
                 type: object
               example: {"Healthy": true, "FailureTolerance": 0, "Servers": [{"ID": "64508096380874", "Name": "n1", "Address": "127.0.0.1:8300", "SerfStatus": "alive", "Version": "0.1.0", "Leader": true, "Voter": true, "LastContact": "0s", "LastTerm": 1, "LastIndex": 10, "Healthy": true, "StableSince": "2026-01-31T08:46:28Z"}]}
         "429":
-          description: Some do not; the same body.
+          description: At least one member is unhealthy. The response body has the same format as for status 200.
           content:
             application/json:
               schema:
@@ -3602,23 +3768,24 @@ paths:
     get:
       tags: [operator]
       operationId: operatorAutopilotState
-      summary: The same, by id
+      summary: Read the autopilot state
       description: |
-        Status is leader, voter, staging (a learner that will vote) or non-voter.
+        Returns the health of the members, keyed by member ID. A member's `Status` is `leader`, `voter`, `staging`
+        (a learner that will be promoted) or `non-voter`.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: All answer.
+          description: All members are healthy.
           content:
             application/json:
               schema:
                 type: object
               example: {"Healthy": true, "FailureTolerance": 0, "OptimisticFailureTolerance": 0, "Servers": {"64508096380874": {"ID": "64508096380874", "Name": "n1", "Address": "127.0.0.1:8300", "NodeStatus": "alive", "Version": "0.1.0", "LastContact": "0s", "LastTerm": 1, "LastIndex": 10, "Healthy": true, "StableSince": "2026-01-31T08:46:28Z", "ReadReplica": false, "Status": "leader", "Meta": null, "NodeType": "voter"}}, "Leader": "64508096380874", "Voters": ["64508096380874"]}
         "429":
-          description: Some do not; the same body.
+          description: At least one member is unhealthy. The response body has the same format as for status 200.
           content:
             application/json:
               schema:
@@ -3633,9 +3800,10 @@ paths:
     get:
       tags: [operator]
       operationId: operatorUsage
-      summary: How much the catalog holds
+      summary: Read catalog usage
       description: |
-        Nodes, names of services and their instances, the cluster's own members and their service `consul` counted.
+        Returns the number of catalog nodes, services and service instances. The counts include the cluster members
+        and their `consul` service.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -3653,7 +3821,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The figures of this datacenter.
+          description: The counts for the cluster's datacenter.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -3675,9 +3843,11 @@ paths:
     put:
       tags: [acl]
       operationId: aclBootstrap
-      summary: Make the first token, which may do everything
+      summary: Bootstrap the ACL system
       description: |
-        Once; again only with the refusal's reset index in `acl-bootstrap-reset` in the leader's data directory.
+        Creates the first management token, which has all permissions. A second bootstrap request is rejected with
+        an error that contains a reset index. To bootstrap again, write that index to the file `acl-bootstrap-reset`
+        in the leader's data directory.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3694,7 +3864,7 @@ paths:
               $ref: "#/components/schemas/Bootstrap"
       responses:
         "200":
-          description: Done.
+          description: The new management token, including its secret.
           content:
             application/json:
               schema:
@@ -3712,7 +3882,7 @@ paths:
     put:
       tags: [acl]
       operationId: aclTokenCreate
-      summary: Make a token
+      summary: Create an ACL token
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3728,7 +3898,7 @@ paths:
               $ref: "#/components/schemas/Token"
       responses:
         "200":
-          description: Done.
+          description: The new ACL token, including its secret.
           content:
             application/json:
               schema:
@@ -3746,7 +3916,7 @@ paths:
     get:
       tags: [acl]
       operationId: aclTokenRead
-      summary: Read a token
+      summary: Read an ACL token
       parameters:
         - $ref: "#/components/parameters/accessor"
         - $ref: "#/components/parameters/dc"
@@ -3763,7 +3933,7 @@ paths:
         - $ref: "#/components/parameters/max_stale"
       responses:
         "200":
-          description: As it is now.
+          description: The ACL token, with its secret hidden.
           content:
             application/json:
               schema:
@@ -3781,7 +3951,7 @@ paths:
     put:
       tags: [acl]
       operationId: aclTokenUpdate
-      summary: Replace a token
+      summary: Update an ACL token
       parameters:
         - $ref: "#/components/parameters/accessor"
         - $ref: "#/components/parameters/dc"
@@ -3798,7 +3968,7 @@ paths:
               $ref: "#/components/schemas/Token"
       responses:
         "200":
-          description: Done.
+          description: The updated ACL token.
           content:
             application/json:
               schema:
@@ -3816,7 +3986,7 @@ paths:
     delete:
       tags: [acl]
       operationId: aclTokenDelete
-      summary: Delete a token
+      summary: Delete an ACL token
       parameters:
         - $ref: "#/components/parameters/accessor"
         - $ref: "#/components/parameters/dc"
@@ -3828,7 +3998,7 @@ paths:
         - $ref: "#/components/parameters/pretty"
       responses:
         "200":
-          description: Done.
+          description: The ACL token was deleted.
           content:
             application/json:
               schema:
@@ -3848,7 +4018,7 @@ paths:
     get:
       tags: [acl]
       operationId: aclTokenList
-      summary: All tokens
+      summary: List ACL tokens
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3864,7 +4034,7 @@ paths:
         - $ref: "#/components/parameters/max_stale"
       responses:
         "200":
-          description: As it is now.
+          description: All ACL tokens, with their secrets hidden.
           content:
             application/json:
               schema:
@@ -3884,7 +4054,7 @@ paths:
     put:
       tags: [acl]
       operationId: aclPolicyCreate
-      summary: Make a policy
+      summary: Create an ACL policy
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3900,7 +4070,7 @@ paths:
               $ref: "#/components/schemas/Policy"
       responses:
         "200":
-          description: Done.
+          description: The new policy.
           content:
             application/json:
               schema:
@@ -3918,7 +4088,7 @@ paths:
     get:
       tags: [acl]
       operationId: aclPolicyRead
-      summary: Read a policy
+      summary: Read an ACL policy
       parameters:
         - $ref: "#/components/parameters/policy"
         - $ref: "#/components/parameters/dc"
@@ -3935,7 +4105,7 @@ paths:
         - $ref: "#/components/parameters/max_stale"
       responses:
         "200":
-          description: As it is now.
+          description: The policy, including its rules.
           content:
             application/json:
               schema:
@@ -3953,7 +4123,7 @@ paths:
     put:
       tags: [acl]
       operationId: aclPolicyUpdate
-      summary: Replace a policy
+      summary: Update an ACL policy
       parameters:
         - $ref: "#/components/parameters/policy"
         - $ref: "#/components/parameters/dc"
@@ -3970,7 +4140,7 @@ paths:
               $ref: "#/components/schemas/Policy"
       responses:
         "200":
-          description: Done.
+          description: The updated policy.
           content:
             application/json:
               schema:
@@ -3988,7 +4158,7 @@ paths:
     delete:
       tags: [acl]
       operationId: aclPolicyDelete
-      summary: Delete a policy
+      summary: Delete an ACL policy
       parameters:
         - $ref: "#/components/parameters/policy"
         - $ref: "#/components/parameters/dc"
@@ -4000,7 +4170,7 @@ paths:
         - $ref: "#/components/parameters/pretty"
       responses:
         "200":
-          description: Done.
+          description: The policy was deleted.
           content:
             application/json:
               schema:
@@ -4020,7 +4190,7 @@ paths:
     get:
       tags: [acl]
       operationId: aclPolicyList
-      summary: All policies
+      summary: List ACL policies
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -4036,7 +4206,7 @@ paths:
         - $ref: "#/components/parameters/max_stale"
       responses:
         "200":
-          description: As it is now.
+          description: All policies, without their rules.
           content:
             application/json:
               schema:
@@ -4056,7 +4226,7 @@ paths:
     get:
       tags: [acl]
       operationId: aclTokenSelf
-      summary: The request's own token
+      summary: Read the caller's ACL token
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -4072,7 +4242,7 @@ paths:
         - $ref: "#/components/parameters/max_stale"
       responses:
         "200":
-          description: As it is now.
+          description: The ACL token that was sent with the request.
           content:
             application/json:
               schema:
@@ -4090,7 +4260,7 @@ paths:
     get:
       tags: [acl]
       operationId: aclPolicyReadByName
-      summary: Read a policy by its name
+      summary: Read an ACL policy by name
       parameters:
         - $ref: "#/components/parameters/policy-name"
         - $ref: "#/components/parameters/dc"
@@ -4107,7 +4277,7 @@ paths:
         - $ref: "#/components/parameters/max_stale"
       responses:
         "200":
-          description: As it is now.
+          description: The policy, including its rules.
           content:
             application/json:
               schema:
@@ -4127,53 +4297,53 @@ paths:
     get:
       tags: [other]
       operationId: aclGet
-      summary: Not supported
+      summary: Other ACL GET requests (not supported)
       parameters:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: There are no roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
         "410":
-          description: A path of the legacy ACL system.
+          description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
           $ref: "#/components/responses/AclDisabled"
     put:
       tags: [other]
       operationId: aclPut
-      summary: Not supported
+      summary: Other ACL PUT requests (not supported)
       parameters:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: There are no roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
         "410":
-          description: A path of the legacy ACL system.
+          description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
           $ref: "#/components/responses/AclDisabled"
     post:
       tags: [other]
       operationId: aclPost
-      summary: Not supported
+      summary: Other ACL POST requests (not supported)
       parameters:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: There are no roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
         "410":
-          description: A path of the legacy ACL system.
+          description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
           $ref: "#/components/responses/AclDisabled"
     delete:
       tags: [other]
       operationId: aclDelete
-      summary: Not supported
+      summary: Other ACL DELETE requests (not supported)
       parameters:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: There are no roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
         "410":
-          description: A path of the legacy ACL system.
+          description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
           $ref: "#/components/responses/AclDisabled"
 
@@ -4181,14 +4351,14 @@ paths:
     put:
       tags: [other]
       operationId: agentTokenPut
-      summary: Not supported
+      summary: Set an agent token (not supported)
       parameters:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: There are no roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
         "410":
-          description: A path of the legacy ACL system.
+          description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
           $ref: "#/components/responses/AclDisabled"
 
@@ -4196,11 +4366,13 @@ paths:
     get:
       tags: [health]
       operationId: healthz
-      summary: Is this process alive?
-      description: Our own. 503 when one of its loops has not turned within its bound; restart it then.
+      summary: Check liveness
+      description: |
+        RaftKV extension. Returns status 503 if one of the node's event loops has stalled for longer than its time
+        limit. A supervisor should then restart the process.
       responses:
         "200":
-          description: Alive.
+          description: The node is alive.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -4209,7 +4381,7 @@ paths:
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "503":
-          description: Stuck; the text says where.
+          description: An event loop has stalled. The response body names the loop.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -4220,11 +4392,13 @@ paths:
     get:
       tags: [health]
       operationId: readyz
-      summary: Would this node serve a linearizable read now?
-      description: Our own. 503 with the reason when not; send clients to another node then.
+      summary: Check readiness
+      description: |
+        RaftKV extension. Reports whether the node can serve a linearizable read now. A load balancer should send
+        clients to another node while the status is 503.
       responses:
         "200":
-          description: Ready.
+          description: The node is ready.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -4233,7 +4407,7 @@ paths:
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "503":
-          description: Not ready; the text says why.
+          description: The node is not ready. The response body gives the reason.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -4244,19 +4418,21 @@ paths:
     get:
       tags: [other]
       operationId: ui
-      summary: The web page
-      description: The page at `/ui/`, and its files. They hold no data and need no token.
+      summary: Load the web UI
+      description: |
+        Serves the [web UI](docs/guides/web-ui.md) at `/ui/` and its static files. The files contain no cluster
+        data, so no ACL token is required.
       parameters:
         - $ref: "#/components/parameters/path"
       responses:
         "200":
-          description: The file, with an `ETag` and a `Content-Security-Policy`.
+          description: The requested file, with `ETag` and `Content-Security-Policy` headers.
         "301":
-          description: From `/ui` to `/ui/`.
+          description: A request for `/ui` is redirected to `/ui/`.
         "304":
-          description: The file is the one that `If-None-Match` names.
+          description: The file's `ETag` matches the `If-None-Match` header.
         "404":
-          description: No such file.
+          description: The file does not exist.
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
 
@@ -4264,11 +4440,11 @@ paths:
     get:
       tags: [other]
       operationId: root
-      summary: A greeting
-      description: Something short with status 200, for checks that poll the root.
+      summary: Identify the server
+      description: Returns a short text with status 200, for monitoring tools that poll the root path.
       responses:
         "200":
-          description: The program and its version.
+          description: The product name and version.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -4283,8 +4459,9 @@ components:
       name: Idempotency-Key
       in: header
       description: |
-        The write is done once, however often it is sent under this token, to whichever node; each time
-        with the first answer. 1 to 128 printable characters without blanks.
+        RaftKV extension. An idempotency key of 1 to 128 printable characters without whitespace. The cluster
+        applies the write only once, and a retry with the same idempotency key on any node receives the original
+        response.
       schema:
         type: string
         minLength: 1
@@ -4295,203 +4472,245 @@ components:
       in: path
       required: true
       description: |
-        The rest of the path: any bytes, slashes included, escaped with `%` where HTTP asks for it
-        and decoded exactly once (`%252F` is the key `%2F`; `+` is a plus). Leading slashes are
-        dropped, escaped ones too, all else is kept: `//`, `..` and a trailing slash are ordinary bytes.
-        To delete all keys, nothing may stand here: slashes alone are a 400 then. Byte order
-        everywhere. Control bytes (0x00 to 0x1f, 0x7f) are refused. At most max-key-size bytes
-        (4096 by default). Empty: the prefix of everything, with `recurse` or `keys` only.
+        The key or key prefix, which is the rest of the URL path. A key can contain any bytes except control
+        characters (0x00 to 0x1f and 0x7f), and its size is limited by `max-key-size` (4,096 bytes by default). Keys
+        are sorted in byte order.
+
+        Percent escapes are decoded exactly once, so `%252F` names the key `%2F`, and `+` is a literal plus sign.
+        Leading slashes are removed, even if they are escaped. The rest of the path is not normalized: `//`, `..`
+        and a trailing slash are part of the key.
+
+        Under `/v1/kv`, an empty key is allowed only with `recurse` or `keys`, and selects all keys. To delete all
+        keys, the key must be completely empty; a key that consists only of slashes is rejected with status 400.
       schema:
         type: string
       example: feature/x
     wan:
       name: wan
       in: query
-      description: Names as across datacenters, NODE.DATACENTER.
+      description: Returns member names in the form `NODE.DATACENTER`.
       allowEmptyValue: true
       schema:
         type: boolean
     node:
       name: node
       in: query
-      description: Whose it is, 1 to 255 bytes. Without it the host is known by its address, behind `trusted-proxies` by that in `X-Forwarded-For`; on the machine of a member it is that member's node.
+      description: |
+        Names the calling host or, when a user event is fired, selects the receiving hosts by regular expression.
+
+        The calling host is the catalog node that the request applies to, and its name has 1 to 255 bytes. By
+        default, the host is identified by the client's IP address, which is taken from `X-Forwarded-For` if the
+        request comes through one of the `trusted-proxies`. A client on the same machine as a member uses that
+        member's catalog node by default.
       schema:
         type: string
     event:
       name: event
       in: path
       required: true
-      description: The name of an event.
+      description: The name of the user event.
       schema:
         type: string
     query:
       name: query
       in: path
       required: true
-      description: The ID or name of a prepared query, or that and `/execute` or `/explain`.
+      description: The ID or name of a prepared query, optionally followed by `/execute` or `/explain`.
       schema:
         type: string
     accessor:
       name: accessor
       in: path
       required: true
-      description: A token's AccessorID.
+      description: The `AccessorID` of the ACL token.
       schema:
         type: string
     policy:
       name: policy
       in: path
       required: true
-      description: A policy's ID.
+      description: The ID of the ACL policy.
       schema:
         type: string
     policy-name:
       name: policy-name
       in: path
       required: true
-      description: A policy's name.
+      description: The name of the ACL policy.
       schema:
         type: string
     keep-tokens:
       name: keep-tokens
       in: query
       description: |
-        Our own. The cluster keeps its ACL tokens and policies; those of the backup are ignored. Needs feature
-        level 5 on every member.
+        RaftKV extension. Keeps the cluster's current ACL tokens and policies, and ignores those in the backup.
+        Every member must support feature level 5.
       schema:
         type: boolean
     insecure-peers:
       name: insecure-peers
       in: query
-      description: Our own. Bootstrap although peer-tls is not `require`.
+      description: RaftKV extension. Allows the ACL bootstrap even if `peer-tls` is not set to `require`.
       schema:
         type: boolean
     member-address:
       name: member-address
       in: path
       required: true
-      description: Where a member's peer side is, HOST or HOST:PORT.
+      description: The peer address of a member, as `HOST` or `HOST:PORT`.
       schema:
         type: string
     gateway:
       name: gateway
       in: path
       required: true
-      description: The name of a gateway.
+      description: The name of the gateway.
       schema:
         type: string
     check:
       name: check
       in: path
       required: true
-      description: The ID of a check; it may have slashes in it.
+      description: The ID of the check, which may contain slashes.
       schema:
         type: string
     enable:
       name: enable
       in: query
-      description: Whether it begins (`true`) or ends (`false`).
+      description: Use `true` to enable maintenance mode and `false` to disable it.
       schema:
         type: string
     reason:
       name: reason
       in: query
-      description: Why; the notes of its check.
+      description: The reason for the maintenance, which is stored in the `Notes` field of the maintenance check.
       schema:
         type: string
     for:
       name: for
       in: query
       description: |
-        The maintenance ends by itself after so long, a Go duration from `1ms` to `87600h`, in cluster time.
-        It replaces one that is under way.
+        RaftKV extension. Disables maintenance mode automatically after this duration, measured in cluster time. The
+        duration can range from `1ms` to `87600h`. If maintenance mode is already enabled, the request replaces the
+        current maintenance period.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 30m
     note:
       name: note
       in: query
-      description: What the check has to say.
+      description: A message to store as the output of the check.
       schema:
         type: string
     check-notes:
       name: check-notes
       in: query
       description: |
-        Deregister the instance only if one of its checks has exactly these `Notes` (1 to 4096 bytes). A client that
-        registers with unique notes cannot remove its replacement by mistake. Needs feature level 5. During an upgrade,
-        a member of an older version ignores the parameter and deregisters the instance.
+        RaftKV extension. Deregisters the instance only if the `Notes` field of one of its checks equals this value
+        (1 to 4,096 bytes). A client that registers with unique notes can use this parameter to avoid deregistering
+        an instance that has replaced its own.
+
+        This parameter requires feature level 5. During an upgrade, a member that still runs an older version
+        ignores the parameter and deregisters the instance unconditionally.
       schema:
         type: string
     format:
       name: format
       in: query
-      description: With `text` a health is the bare word; with `prometheus` metrics are in its text format.
+      description: |
+        Selects the response format. For the health operations, `text` returns only the name of the status. For
+        metrics, `prometheus` returns the Prometheus text format.
       schema:
         type: string
     replace-existing-checks:
       name: replace-existing-checks
       in: query
-      description: The instance's other checks are taken out.
+      description: Removes the instance's existing checks that are not part of this registration.
       schema:
         type: boolean
     name:
       name: name
       in: query
-      description: Only events of this name.
+      description: Returns only the user events with this name.
       schema:
         type: string
     service_in_query:
       name: service
       in: query
-      description: A regular expression for the name of a service.
+      description: A regular expression that restricts the user event to hosts with a matching service name.
       schema:
         type: string
     hash:
       name: hash
       in: query
-      description: Wait while this is the `ContentHash`, at most for `wait`.
+      description: |
+        Blocks the request while the instance's `ContentHash` equals this value, for at most the duration of `wait`.
       schema:
         type: string
     connect:
       name: connect
       in: query
-      description: Only instances in a service mesh, of which there are none.
+      description: Selects only service mesh instances. RaftKV has no service mesh, so no instance matches.
       schema:
         type: boolean
     near:
       name: near
       in: query
-      description: A node's name. All are equally near, the order stays.
+      description: |
+        The name of a catalog node to sort by distance from. RaftKV accepts this parameter for compatibility, but
+        does not change the order of the results.
       schema:
         type: string
     node-meta:
       name: node-meta
       in: query
-      description: Only nodes with this metadata, KEY:VALUE. Of several they have all.
+      description: |
+        Returns only results whose catalog node has this metadata, given as `KEY:VALUE`. If the parameter is
+        repeated, the catalog node must have all of the given pairs.
       schema:
         type: string
     filter:
       name: filter
       in: query
       description: |
-        Which items are wanted, such as `Service.Meta.version == 2 and "prod" in Service.Tags`, in Consul's grammar:
-        `SELECTOR == VALUE`, `!=`, `VALUE [not] in SELECTOR`, `SELECTOR [not] contains VALUE`,
-        `SELECTOR [not] matches REGEXP`, `SELECTOR is [not] empty`, joined by `and`, `or`, `not` and parentheses.
-        Selectors are the members of an item; through a list any element will do. Regular expressions are those of
-        RE2 without named groups and Unicode classes. A fault is a 400 that says where it is.
+        Returns only the items that match an expression in Consul's filter syntax, such as
+        `Service.Meta.version == 2 and "prod" in Service.Tags`. An invalid expression is rejected with status 400
+        and a message that gives the position of the error.
+
+        The conditions are `SELECTOR == VALUE`, `SELECTOR != VALUE`, `VALUE [not] in SELECTOR`,
+        `SELECTOR [not] contains VALUE`, `SELECTOR [not] matches REGEXP` and `SELECTOR is [not] empty`. Combine
+        conditions with `and`, `or`, `not` and parentheses. A selector names a field of the item. If a selector
+        passes through an array, the condition is true when any element satisfies it.
+
+        Regular expressions support the following subset of RE2 syntax:
+
+        - Literal characters, `.`, and escapes such as `\.`, `\n`, `\x41` and `\x{263a}`.
+        - Character classes such as `[a-z_]` and `[^[:alpha:]]`, and `\d`, `\w`, `\s`, `\D`, `\W` and `\S`.
+        - Alternation with `|`, and the groups `(...)` and `(?:...)`, nested at most 32 deep.
+        - The repetitions `*`, `+`, `?`, `{n}`, `{n,}` and `{n,m}` and their non-greedy forms, with counts up to
+          1,000.
+        - The anchors `^`, `$`, `\A`, `\z`, `\b` and `\B`.
+        - The flags `(?i)` and `(?s)`. Case-insensitive matching applies only to ASCII letters.
+
+        Named groups, Unicode classes (`\p`), the flags `m` and `U`, negated flags such as `(?-i)`, octal escapes,
+        `\C` and `\Q...\E` are rejected. A regular expression is limited to 1,024 bytes, and to 4,096 instructions
+        after its repetitions have been expanded.
       schema:
         type: string
     tag:
       name: tag
       in: query
-      description: Only instances with this tag, in letters of either case. `consul` has none.
+      description: |
+        Selects the instances that have this tag or, when a user event is fired, a tag that matches this regular
+        expression. Lookups by tag ignore case. The built-in `consul` service has no tags.
       schema:
         type: string
     passing:
       name: passing
       in: query
-      description: Only instances of which every check passes, those of the node too. `0` and `false` mean off.
+      description: |
+        Returns only the instances whose checks are all passing, including the checks of their catalog node. The
+        values `0` and `false` disable this filter.
       allowEmptyValue: true
       schema:
         type: boolean
@@ -4499,22 +4718,24 @@ components:
       name: service
       in: path
       required: true
-      description: The name of a service.
+      description: The service name or, where the operation says so, the ID of a service instance.
       schema:
         type: string
     state:
       name: state
       in: path
       required: true
-      description: The state of a check, or `any`.
+      description: |
+        The check status to select: `passing`, `warning`, `critical` or `any`.
       schema:
         type: string
     since:
       name: since
       in: query
       description: |
-        Where to go on: the last id that was seen, or the X-Consul-Index of a listing. The header
-        `Last-Event-ID` wins over it. 0: from a listing of everything.
+        The position at which to resume the stream: either the ID of the last event received or the `X-Consul-Index`
+        of a listing. The value 0 starts the stream with a complete listing. The `Last-Event-ID` header takes
+        precedence over this parameter.
       schema:
         type: string
       example: "42.1"
@@ -4522,7 +4743,7 @@ components:
       name: session
       in: path
       required: true
-      description: The id of a session.
+      description: The ID of the session.
       schema:
         type: string
       example: d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50
@@ -4530,14 +4751,14 @@ components:
       name: node-name
       in: path
       required: true
-      description: The name of a node.
+      description: The name of the catalog node.
       schema:
         type: string
       example: node1
     exact:
       name: exact
       in: query
-      description: The session ends after one TTL, not two.
+      description: RaftKV extension. Makes the session expire after one TTL instead of two.
       allowEmptyValue: true
       schema:
         type: boolean
@@ -4545,20 +4766,20 @@ components:
       name: member
       in: path
       required: true
-      description: The name of a member, or its id in digits.
+      description: The name or decimal ID of the member.
       schema:
         type: string
       example: n3
     id:
       name: id
       in: query
-      description: The id of a member in digits, or its name.
+      description: The name or decimal ID of the member.
       schema:
         type: string
     address:
       name: address
       in: query
-      description: The peer address of a member.
+      description: The peer address of the member.
       schema:
         type: string
       example: 10.0.0.3:8300
@@ -4566,35 +4787,40 @@ components:
       name: path
       in: path
       required: true
-      description: Anything.
+      description: The rest of the URL path.
       schema:
         type: string
       example: list
     raw:
       name: raw
       in: query
-      description: The value's bytes as they are, not JSON. Ignored with `recurse` and `keys`.
+      description: Returns the raw value instead of JSON. `recurse` and `keys` override this flag.
       allowEmptyValue: true
       schema:
         type: boolean
     recurse:
       name: recurse
       in: query
-      description: All keys that begin with `key`. On DELETE not together with `cas`.
+      description: |
+        Applies the request to all keys that start with `key`. A `DELETE` request cannot combine `recurse` with
+        `cas`.
       allowEmptyValue: true
       schema:
         type: boolean
     keys:
       name: keys
       in: query
-      description: The names of all keys that begin with `key`.
+      description: Returns only the names of the keys that start with `key`.
       allowEmptyValue: true
       schema:
         type: boolean
     separator:
       name: separator
       in: query
-      description: With `keys`, cut names behind it. One or more bytes; empty counts as absent.
+      description: |
+        Groups the names in a `keys` listing like directories. Each name is truncated after the first separator that
+        follows the prefix, and duplicate names are listed once. The separator can be several bytes long; an empty
+        separator is ignored.
       schema:
         type: string
       example: /
@@ -4602,13 +4828,13 @@ components:
       name: seperator
       in: query
       deprecated: true
-      description: An old misspelling of `separator`, which wins.
+      description: A misspelling of `separator` that old clients send. If both are present, `separator` is used.
       schema:
         type: string
     limit:
       name: limit
       in: query
-      description: At most so many elements of a listing, 1 to 10000.
+      description: The maximum number of items to return, from 1 to 10,000.
       schema:
         type: integer
         minimum: 1
@@ -4617,15 +4843,15 @@ components:
       name: start-after
       in: query
       description: |
-        Only elements of a listing that follow this one in byte order. With `separator`, a group that
-        it is in counts as listed.
+        RaftKV extension. Returns only the keys that sort after this key in byte order. With `separator`, the
+        listing also skips the rest of the group that contains this key.
       schema:
         type: string
       example: foo/b
     flags:
       name: flags
       in: query
-      description: A number to keep beside the value, for the client's own use.
+      description: A number that is stored with the value for the client's own use.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 42
@@ -4633,29 +4859,38 @@ components:
       name: cas
       in: query
       description: |
-        Write only if ModifyIndex is this. 0: only if there is no such key. On DELETE, 0 never
-        deletes. The answer is `false` when it did not hold.
+        Makes the write conditional (check-and-set). A key is written or deleted only if its `ModifyIndex` equals
+        this value; otherwise the response is `false`. With `cas=0`, a `PUT` succeeds only if the key does not
+        exist, and a `DELETE` never deletes the key.
+
+        For a membership change, `cas` is the expected index of the cluster configuration, and a mismatch returns
+        status 409.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 9
     acquire:
       name: acquire
       in: query
-      description: The id of a session that takes the lock; not together with `cas` or `release`.
+      description: |
+        Acquires the key's lock for the session with this ID. This parameter cannot be combined with `cas` or
+        `release`.
       schema:
         type: string
     release:
       name: release
       in: query
-      description: The id of the session that gives the lock back; not together with `cas` or `acquire`.
+      description: |
+        Releases the key's lock, which the session with this ID must hold. This parameter cannot be combined with
+        `cas` or `acquire`.
       schema:
         type: string
     ttl:
       name: ttl
       in: query
       description: |
-        How long the key lives, a Go duration from `1ms` to `87600h`; rounded up to a millisecond.
-        Not with `acquire` or `release`: a lock lives as long as its session.
+        RaftKV extension. Makes the key expire after this duration, which can range from `1ms` to `87600h` and is
+        rounded up to whole milliseconds. This parameter cannot be combined with `acquire` or `release`, because a
+        lock lasts as long as its session.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 30s
@@ -4663,36 +4898,43 @@ components:
       name: rename
       in: query
       description: |
-        The key's new name. The request has no body then, and none of `flags`, `ttl`, `acquire` and
-        `release`.
+        RaftKV extension. The new name of the key. A rename request must not have a body or the parameters `flags`,
+        `ttl`, `acquire` or `release`.
       schema:
         type: string
       example: app/colour
     stale:
       name: stale
       in: query
-      description: Answer from what this node has; `X-Consul-Lastcontact` says how old it may be. No effect on writes.
+      description: |
+        Serves the read from the node's local state, which may be out of date. The `X-Consul-Lastcontact` header
+        shows how long ago the node last had contact with the leader. This parameter has no effect on writes.
       allowEmptyValue: true
       schema:
         type: boolean
     consistent:
       name: consistent
       in: query
-      description: Linearizable by a round to a majority, even where leases are the default. No effect on writes.
+      description: |
+        Makes the leader confirm its leadership with a majority before the read is served, even if `default-read` is
+        set to `lease`. This parameter has no effect on writes.
       allowEmptyValue: true
       schema:
         type: boolean
     leader:
       name: leader
       in: query
-      description: The default; accepted because clients send it.
+      description: |
+        Requests the default consistency mode. RaftKV accepts this parameter because Consul clients send it.
       allowEmptyValue: true
       schema:
         type: boolean
     cached:
       name: cached
       in: query
-      description: Accepted; there is no cache, and `X-Cache` says MISS.
+      description: |
+        RaftKV accepts this parameter for compatibility, but has no response cache. The `X-Cache` response header is
+        always `MISS`.
       allowEmptyValue: true
       schema:
         type: boolean
@@ -4700,8 +4942,8 @@ components:
       name: max_stale
       in: query
       description: |
-        As `stale`, but if this node has not heard from a leader for longer, the read is
-        linearizable. A Go duration; 0 is no bound.
+        Serves a stale read if the node has had contact with the leader within this duration, and a linearizable
+        read otherwise. The value 0 allows a stale read of any age.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 2s
@@ -4709,12 +4951,16 @@ components:
       name: index
       in: query
       description: |
-        A blocking query: the answer comes when X-Consul-Index is above this number, or when
-        `wait` is over, then with what is there and an unchanged index. A key wakes by its own
-        changes and its deletion, a listing by those of all keys with the prefix, a key that is not
-        there by being made. A write that changes nothing wakes nobody. An index that lies ahead
-        waits until it is passed. Absent, empty or 0: an answer at once. A node without a leader for
-        six election timeouts answers 500 `No cluster leader`, but for `stale`. No effect on writes.
+        Makes the read a blocking query. The node responds when `X-Consul-Index` exceeds this value. If `wait`
+        elapses first, the node returns the current data with an unchanged index. If `index` is absent, empty or 0,
+        the node responds immediately. This parameter has no effect on writes.
+
+        A blocking query on a key returns when that key is created, changed or deleted. A blocking query on a prefix
+        returns when any key under the prefix is created, changed or deleted. A write that changes nothing does not
+        end the wait. If `index` is ahead of the node's state, the query waits until the node has passed that index.
+
+        Unless the request has `stale`, the query fails with status 500 and the text `No cluster leader` after the
+        node has had no leader for six election timeouts.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 42
@@ -4722,139 +4968,156 @@ components:
       name: wait
       in: query
       description: |
-        How long `index` may wait, to the millisecond: 5 minutes if absent, empty, 0 or negative, 10
-        minutes at most. Up to a sixteenth is added at random to waits longer than a second, so that
-        those who began together do not all come back together. Without `index` it has no effect.
+        The maximum duration of a blocking query, with millisecond precision. The default of 5 minutes also applies
+        if the value is empty, 0 or negative, and the upper limit is 10 minutes. A wait longer than one second is
+        extended by a random amount of up to one sixteenth, so that clients that started together do not all return
+        together. Without `index` or `hash`, this parameter has no effect.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 60000ms
     pretty:
       name: pretty
       in: query
-      description: Indent JSON by four spaces and end it with a newline.
+      description: Formats the JSON response with four-space indentation and a final newline.
       allowEmptyValue: true
       schema:
         type: boolean
     dc:
       name: dc
       in: query
-      description: This cluster's datacenter, or empty; another is 500 `No path to datacenter`.
+      description: |
+        The datacenter to query, which must be empty or the name of this cluster's datacenter. Any other value fails
+        with status 500 and the text `No path to datacenter`.
       schema:
         type: string
       example: dc1
     token:
       name: token
       in: query
-      description: A token's secret; else X-Consul-Token counts, else a Bearer in Authorization. Ignored with acl = off.
+      description: |
+        The secret of an ACL token. If this parameter is absent, the node uses the `X-Consul-Token` header, and then
+        the `Authorization: Bearer` header. The token is ignored when `acl` is set to `off`.
       schema:
         type: string
     ns:
       name: ns
       in: query
-      description: Empty or `default`; there is one namespace.
+      description: The namespace, which must be empty or `default`. RaftKV has only one namespace.
       schema:
         type: string
     partition:
       name: partition
       in: query
-      description: Empty or `default`.
+      description: The admin partition, which must be empty or `default`.
       schema:
         type: string
     peer:
       name: peer
       in: query
-      description: Empty or `default`. The lists of `catalog` and `health` take any other too, and are empty then.
+      description: |
+        The name of a peered cluster. RaftKV does not support cluster peering, so the value must be empty or
+        `default`. The list operations under `/v1/catalog` and `/v1/health` also accept other values and return an
+        empty list for them.
       schema:
         type: string
     sameness-group:
       name: sameness-group
       in: query
-      description: Empty or `default`.
+      description: The sameness group, which must be empty or `default`.
       schema:
         type: string
 
   headers:
     X-Raftkv-Continue-After:
       description: |
-        More follows: the value of `start-after`, escaped for a URL, that goes on there. Absent on the
-        last page, and without `limit`.
+        The URL-escaped value to pass as `start-after` in order to request the next page. This header is absent on
+        the last page and when the request has no `limit`.
       schema:
         type: string
       example: foo%2Fb
     X-Raftkv-Source:
       description: |
-        Only with `node`: the address that the request came from, or that a trusted proxy named. A client whose
-        address has changed registers again to move its node.
+        The client's IP address, as seen by the node or reported by a trusted proxy. This header is sent only if the
+        request has the `node` parameter. A client that sees its address change should register again to update the
+        address of its catalog node.
       schema:
         type: string
       example: 10.0.0.7
     X-Raftkv-Fence:
       description: |
-        Our own. Of `acquire` that answers `true`: the index at which this holder took the lock. It
-        rises from holder to holder, across deletions of the key too.
+        RaftKV extension. The fencing token of a successful `acquire` request, which is the log index at which the
+        session acquired the lock. Each new lock holder gets a higher fencing token, even if the key was deleted in
+        between.
       schema:
         $ref: "#/components/schemas/Unsigned"
     X-Consul-Index:
-      description: On reads see the answer; on writes the key's ModifyIndex afterwards, the next cas. At least 1.
+      description: |
+        For a read, this header contains the index to pass as `index` in the next blocking query. For a write to a
+        key, it contains the key's resulting `ModifyIndex`, which you can pass as `cas` in the next write. The value
+        is at least 1.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 9
     X-Consul-Knownleader:
-      description: Whether this node knows a leader.
+      description: Whether this node currently knows a leader.
       schema:
         type: string
         enum: ["true", "false"]
     X-Consul-Lastcontact:
-      description: Milliseconds since this node heard from its leader; 0 on the leader, 9223372036854 if never.
+      description: |
+        The number of milliseconds since this node last had contact with the leader. The value is 0 on the leader,
+        and 9223372036854 if the node has never had contact with a leader.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 0
     X-Consul-Default-Acl-Policy:
-      description: On every answer.
+      description: The default ACL policy. Every response has this header.
       schema:
         type: string
         enum: [allow, deny]
     Vary:
-      description: On every answer.
+      description: Every response has this header, with the value `Accept-Encoding`.
       schema:
         type: string
         enum: [Accept-Encoding]
     X-Cache:
-      description: Only when `cached` was asked for.
+      description: This header is sent only if the request has the `cached` parameter.
       schema:
         type: string
         enum: [MISS]
     X-Content-Type-Options:
-      description: Only with `raw`.
+      description: Prevents browsers from guessing the content type of a value that is read with `raw`.
       schema:
         type: string
         enum: [nosniff]
     Content-Security-Policy:
-      description: Only with `raw`.
+      description: Prevents browsers from running scripts in a value that is read with `raw`.
       schema:
         type: string
         enum: [sandbox]
     X-Raftkv-Outcome:
       description: |
-        On every failed write. not-done: it never entered a log and may be sent again. unknown: it
-        may still be committed.
+        The outcome of a failed write. The value `not-done` means that the write never entered the Raft log and is
+        safe to retry. The value `unknown` means that the write may still be committed.
       schema:
         type: string
         enum: [not-done, unknown]
     Retry-After:
-      description: Seconds.
+      description: The number of seconds to wait before retrying the request.
       schema:
         type: integer
       example: 1
     Allow:
-      description: What this path takes, comma-separated without blanks.
+      description: The HTTP methods that the path supports, separated by commas without spaces.
       schema:
         type: string
       example: OPTIONS,GET,PUT,DELETE
 
   responses:
     Changed:
-      description: Done; `index` is that of the configuration entry, good for `cas`.
+      description: |
+        The membership change was accepted. `index` is the log index of the cluster configuration, which you can
+        pass as `cas` in the next change.
       content:
         application/json:
           schema:
@@ -4876,7 +5139,7 @@ components:
                       type: string
           example: {"index": 7, "members": [{"id": 8711570360847431, "name": "n3", "peer_address": "127.0.0.1:8303"}]}
     BadChange:
-      description: The request is not well formed; the text says what.
+      description: The membership request is malformed. The response body describes the error.
       content:
         text/plain; charset=utf-8:
           schema:
@@ -4887,14 +5150,15 @@ components:
             peer:
               value: Must specify only one of ?id or ?address
     UnknownMember:
-      description: No member has this name or id.
+      description: No member has the given name or ID.
       content:
         text/plain; charset=utf-8:
           schema:
             type: string
           example: 'unknown node: "n9"'
     ChangeRefused:
-      description: The leader will not do it, and says why. Nothing was changed.
+      description: |
+        The leader rejected the membership change, and nothing was changed. The response body gives the reason.
       content:
         text/plain; charset=utf-8:
           schema:
@@ -4913,7 +5177,9 @@ components:
             index:
               value: 'the configuration has another index: 7'
     Written:
-      description: Done (`true`), or the compare-and-set or the lock did not hold and nothing changed (`false`).
+      description: |
+        The response is `true` if the write was applied. It is `false` if a `cas` condition or lock operation
+        failed, in which case nothing was changed.
       headers:
         X-Raftkv-Fence:
           $ref: "#/components/headers/X-Raftkv-Fence"
@@ -4933,7 +5199,7 @@ components:
             not_held:
               value: false
     NoSession:
-      description: There is no such session, or no more.
+      description: The session does not exist or has been invalidated.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -4943,7 +5209,7 @@ components:
             type: string
           example: "Session id 'd9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50' not found"
     BadSession:
-      description: The request names no session, or its body is none.
+      description: The session ID is missing, or the request body is invalid.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -4957,7 +5223,7 @@ components:
             body:
               value: "Request decode failed: TTL must be a text"
     BadRegistration:
-      description: The body is none, or says what cannot be registered.
+      description: The request body is malformed or contains a value that cannot be registered.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -4971,7 +5237,7 @@ components:
             body:
               value: "Request decode failed: Port is out of range"
     UnknownRegistration:
-      description: The host has registered nothing under this ID.
+      description: The requested service or check is not registered.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -4981,7 +5247,7 @@ components:
             type: string
           example: "Unknown service ID \"x\". Ensure that the service ID is passed, not the service name."
     RegistrationRefused:
-      description: Something is missing in the registration, or the write failed.
+      description: The registration is incomplete or refers to something that does not exist, or the write failed.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -4995,7 +5261,9 @@ components:
             service:
               value: "Unknown service ID 'x' for check ID 'c'"
     SessionRefused:
-      description: The session is none that this cluster can have, or the write failed.
+      description: |
+        The session's settings are invalid or refer to a catalog node or check that does not exist, or the write
+        failed.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5016,9 +5284,9 @@ components:
               value: No cluster leader
     NoKey:
       description: |
-        No such key, or none with this prefix (but `keys` with an empty prefix is 200 `[]`). Empty,
-        with the headers of a read: X-Consul-Index is then an index of the whole store, or the
-        prefix's, and not for `cas`.
+        The key does not exist, or no key has the given prefix. As an exception, a `keys` listing with an empty
+        prefix returns status 200 and `[]`. The response has an empty body and the usual read headers. Its
+        `X-Consul-Index` is the index of the whole store or of the prefix, and must not be used as a `cas` value.
       headers:
         X-Consul-Index:
           $ref: "#/components/headers/X-Consul-Index"
@@ -5027,7 +5295,7 @@ components:
         X-Consul-Lastcontact:
           $ref: "#/components/headers/X-Consul-Lastcontact"
     BadRead:
-      description: The request is not well formed, or asks for what is not there.
+      description: The read request is malformed or uses an unsupported feature.
       content:
         text/plain; charset=utf-8:
           schema:
@@ -5058,7 +5326,9 @@ components:
             namespace:
               value: 'ns is not supported: only "default" exists'
     BadWrite:
-      description: As for a read, or parameters that exclude each other. Nothing was done.
+      description: |
+        The write request is malformed, uses an unsupported feature or has conflicting parameters. Nothing was
+        changed.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5075,8 +5345,8 @@ components:
               value: Invalid ttl "1d", must be between [1ms=87600h0m0s]
     TooLarge:
       description: |
-        The value is larger than max-value-size. After a body beyond max-request-size the connection is
-        closed; what the client still sends is thrown away, for half a minute at most.
+        The request body is too large, for example a value larger than `max-value-size`. If the body also exceeds
+        `max-request-size`, the node discards further input for up to 30 seconds and closes the connection.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5086,7 +5356,7 @@ components:
             type: string
           example: "Request body(524289 bytes) too large, max size: 524288 bytes. Value exceeds 524288 byte limit"
     MethodNotAllowed:
-      description: Another method than those of this path.
+      description: The path does not support the request's HTTP method.
       headers:
         Allow:
           $ref: "#/components/headers/Allow"
@@ -5098,7 +5368,7 @@ components:
             type: string
           example: method POST not allowed
     NotRenamed:
-      description: The key keeps its name; nothing was done.
+      description: The key was not renamed, because it does not exist, it is locked, or the new key already exists.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5108,7 +5378,7 @@ components:
             type: string
           example: the new key exists
     TokenReused:
-      description: The Idempotency-Key was used for another request; nothing was done.
+      description: The idempotency key was already used for a different request. Nothing was changed.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5118,7 +5388,9 @@ components:
             type: string
           example: Idempotency-Key was used for another request
     Busy:
-      description: A queue is full, or there are too many sessions or Idempotency-Keys. A write was not done.
+      description: |
+        A queue is full, or the cluster has reached its limit on sessions or idempotency keys. The request was not
+        executed.
       headers:
         Retry-After:
           $ref: "#/components/headers/Retry-After"
@@ -5130,7 +5402,7 @@ components:
             type: string
           example: a queue is full; retry with backoff
     ReadFailed:
-      description: The read could not be served, or names another datacenter.
+      description: The node could not serve the read, or the request names another datacenter.
       content:
         text/plain; charset=utf-8:
           schema:
@@ -5141,7 +5413,8 @@ components:
             datacenter:
               value: No path to datacenter
     WriteFailed:
-      description: The write failed; X-Raftkv-Outcome says whether it may still happen.
+      description: |
+        The request failed. For a write, `X-Raftkv-Outcome` reports whether the write may still be committed.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5151,68 +5424,70 @@ components:
             type: string
           examples:
             no_leader:
-              summary: not-done
+              summary: The outcome is not-done
               value: No cluster leader
             unknown:
-              summary: unknown
+              summary: The outcome is unknown
               value: "outcome unknown: no answer came in time"
             full:
-              summary: not-done
+              summary: The outcome is not-done
               value: the disk is nearly full
             quota:
-              summary: not-done
+              summary: The outcome is not-done
               value: "the state has reached max-state-size (320.0 MiB): delete data, or raise the limit on every voter"
             locks:
-              summary: not-done
+              summary: The outcome is not-done
               value: the session holds too many keys
             storage:
-              summary: unknown
+              summary: The outcome is unknown
               value: storage failed
             datacenter:
-              summary: not-done
+              summary: The outcome is not-done
               value: No path to datacenter
             syntax:
-              summary: not-done
+              summary: The outcome is not-done
               value: 'strconv.ParseUint: parsing "x": invalid syntax'
             range:
-              summary: not-done
+              summary: The outcome is not-done
               value: 'strconv.ParseUint: parsing "18446744073709551616": value out of range'
             session:
-              summary: not-done
+              summary: The outcome is not-done
               value: 'invalid session "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50"'
             no_session:
-              summary: not-done
+              summary: The outcome is not-done
               value: missing session
     OtherDatacenter:
-      description: The datacenter is not ours.
+      description: The `dc` parameter names a datacenter other than this cluster's.
       content:
         text/plain; charset=utf-8:
           schema:
             type: string
           example: No path to datacenter
     Denied:
-      description: The token is unknown, or lacks a permission.
+      description: The ACL token does not exist or lacks a required permission.
       content:
         text/plain; charset=utf-8:
           schema:
             type: string
           example: ACL not found
     AclMissing:
-      description: No such token or policy.
+      description: The requested ACL token or policy does not exist.
       content:
         text/plain; charset=utf-8:
           schema:
             type: string
           example: "Requested token does not exist: ACL not found"
     AclInvalid:
-      description: Bad rules, an unknown policy, a name that is taken; or the write failed.
+      description: |
+        The request has invalid rules, refers to an unknown policy or uses a name that is already taken, or the
+        write failed.
       content:
         text/plain; charset=utf-8:
           schema:
             type: string
           example: No such ACL policy with name "x"
     AclDisabled:
-      description: Always.
+      description: ACLs are disabled on this node.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5224,20 +5499,23 @@ components:
 
   schemas:
     Unsigned:
+      description: An unsigned 64-bit integer.
       type: integer
       format: uint64
       minimum: 0
       maximum: 18446744073709551615
     Duration:
       type: string
-      description: "As Go writes them: digits, perhaps with a fraction, and ns us ms s m or h; several may follow each other."
+      description: |
+        A duration in Go syntax, such as `1m30s`. A duration consists of one or more decimal numbers, each followed
+        by the unit `ns`, `us`, `ms`, `s`, `m` or `h`.
       example: 1m30s
     Bootstrap:
       type: object
       properties:
         BootstrapSecret:
           type: string
-          description: A UUID; else one is drawn.
+          description: The UUID to use as the secret of the management token. By default, a random UUID is generated.
     Token:
       type: object
       properties:
@@ -5245,22 +5523,25 @@ components:
           type: string
         SecretID:
           type: string
-          description: A UUID, shown only when the token is made; later `<hidden>`.
+          description: |
+            The secret of the token, which is a UUID. It is returned only when the token is created; later responses
+            contain `<hidden>`.
         Description:
           type: string
         Policies:
           type: array
           items:
             type: object
-          description: At most 32, each by `ID` or `Name`.
+          description: |
+            The policies of the token, each identified by `ID` or `Name`. A token can have at most 32 policies.
         Local:
           type: boolean
         ExpirationTTL:
           type: string
-          description: In a request that makes it, a duration.
+          description: The lifetime of the token as a duration. This field is used only when the token is created.
         ExpirationTime:
           type: string
-          description: RFC 3339.
+          description: The time at which the token expires, in RFC 3339 format.
         CreateTime:
           type: string
         Hash:
@@ -5280,7 +5561,8 @@ components:
           type: string
         Rules:
           type: string
-          description: HCL or JSON, at most 32 KiB. Not in lists.
+          description: |
+            The rules of the policy in HCL or JSON, at most 32 KiB. This field is omitted when policies are listed.
         Datacenters:
           type: array
           items:
@@ -5295,11 +5577,15 @@ components:
       type: object
       nullable: true
       description: |
-        `Node` as in a list of nodes, `Services` by id: ID, Service, Tags, Address, TaggedAddresses, Meta, Port
-        (the peer port), Weights, EnableTagOverride, Proxy, Connect, CreateIndex, ModifyIndex.
+        A catalog node and its service instances. `Node` has the same fields as an item of `GET /v1/catalog/nodes`.
+        `Services` maps each instance ID to an object with the fields `ID`, `Service`, `Tags`, `Address`,
+        `TaggedAddresses`, `Meta`, `Port`, `Weights`, `EnableTagOverride`, `Proxy`, `Connect`, `CreateIndex` and
+        `ModifyIndex`. For the built-in `consul` service, `Port` is the member's peer port.
     CatalogNodeServices:
       type: object
-      description: As CatalogNode, with the services in a list; `Node` is null for a node that nobody knows.
+      description: |
+        The same data as `CatalogNode`, except that `Services` is an array. `Node` is `null` if the catalog node
+        does not exist.
     CatalogNodes:
       type: array
       items:
@@ -5311,7 +5597,9 @@ components:
       example: {"consul": []}
     CatalogInstances:
       type: array
-      description: The members of node and service in one object, those of the service with `Service` before their names.
+      description: |
+        Each item combines the fields of a service instance and its catalog node. The names of the instance's fields
+        have the prefix `Service`.
       items:
         type: object
     Checks:
@@ -5326,10 +5614,15 @@ components:
         type: object
         required: [Node, Service, Checks]
     Nothing:
+      description: An array whose items this document does not specify.
       type: array
       items: {}
       example: []
     Entry:
+      description: |
+        A key and its value. `CreateIndex` and `ModifyIndex` are the log indexes at which the key was created and
+        last changed. `LockIndex` counts the holders that the key's lock has had. `Flags` is the number that the
+        client stored with the value.
       type: object
       required: [LockIndex, Key, Flags, Value, CreateIndex, ModifyIndex]
       properties:
@@ -5337,13 +5630,13 @@ components:
           $ref: "#/components/schemas/Unsigned"
         Key:
           type: string
-          description: Bytes that are not UTF-8 show as U+FFFD.
+          description: The name of the key. Bytes that are not valid UTF-8 are replaced with U+FFFD.
         KeyBytes:
           type: string
           format: byte
           description: |
-            Our own: the key in base64, where `Key` would not name it: it is not UTF-8, has U+FFFD in it, or
-            begins with a slash. Else absent.
+            RaftKV extension. The exact key in base64. This field is present only if the key is not valid UTF-8,
+            contains U+FFFD or starts with a slash.
           example: Yf8=
         Flags:
           $ref: "#/components/schemas/Unsigned"
@@ -5351,21 +5644,22 @@ components:
           type: string
           format: byte
           nullable: true
-          description: Standard base64; null when empty.
+          description: The value in standard base64, or `null` if the value is empty.
         Session:
           type: string
-          description: The session that holds the lock; absent when nobody does.
+          description: The ID of the session that holds the lock. This field is absent if the key is not locked.
         TTL:
           type: string
           description: |
-            Our own: how long the key lives from its last write on, as a Go duration. Absent when it
-            stays. Not in the answer to a transaction.
+            RaftKV extension. The key's time to live, counted from its last write, as a Go duration. This field is
+            absent for keys that do not expire and in transaction results.
           example: 1m30s
         CreateIndex:
           $ref: "#/components/schemas/Unsigned"
         ModifyIndex:
           $ref: "#/components/schemas/Unsigned"
     Session:
+      description: A session. The fields have the same meaning as in the request body of `PUT /v1/session/create`.
       type: object
       required: [ID, Name, Node, LockDelay, Behavior, TTL, NodeChecks, ServiceChecks, CreateIndex, ModifyIndex]
       properties:
@@ -5378,16 +5672,18 @@ components:
         LockDelay:
           type: integer
           format: int64
-          description: Nanoseconds.
+          description: The lock delay in nanoseconds.
         Behavior:
           type: string
           enum: [release, delete]
         TTL:
           type: string
-          description: As it was given.
+          description: The TTL exactly as the client specified it.
         Exact:
           type: boolean
-          description: Our own; absent when false.
+          description: |
+            RaftKV extension. This field is `true` if the session expires after one TTL instead of two, and is
+            absent otherwise.
         NodeChecks:
           type: array
           items:
@@ -5411,6 +5707,9 @@ components:
       items:
         $ref: "#/components/schemas/Session"
     TxnAnswer:
+      description: |
+        The result of a transaction. `Errors` has an item for each failed operation, in which `OpIndex` is the
+        operation's position, starting at 0, and `What` is the error message.
       type: object
       required: [Results, Errors]
       properties:
@@ -5441,29 +5740,36 @@ components:
       items:
         type: string
     Node:
+      description: |
+        The status of a node. `last_index` is the last entry in the node's Raft log, `durable_index` is the last
+        entry on its disk, and `last_applied` is the last entry applied to its state. `ready` and `alive` are the
+        results of `GET /readyz` and `GET /healthz`.
       type: object
       required: [node, id, cluster_id, datacenter, version, role, term, tls, acl, leader, leader_id, leader_peer_address, leader_contact_age_ms, commit_index, last_applied, last_index, durable_index, ready, not_ready_reason, alive, not_alive_reason, disk_nearly_full, state_size, max_state_size, max_state_size_member, differs_at, feature_level, feature_level_max]
       properties:
         node:
           type: string
-          description: Its name, node-id in the configuration.
+          description: The name of the node, from the `node-id` setting.
         id:
           $ref: "#/components/schemas/Unsigned"
         cluster_id:
           type: string
-          description: 32 hexadecimal digits; empty before there is a cluster.
+          description: The cluster ID as 32 hexadecimal digits. It is empty until the cluster has been bootstrapped.
         datacenter:
           type: string
         version:
           type: string
         role:
           type: string
-          description: follower, pre_candidate, candidate, leader, recovering (its log lost its end or was damaged); outside a cluster forming, waiting or removed.
+          description: |
+            The Raft role of a member: `follower`, `pre_candidate`, `candidate` or `leader`, or `recovering` if its
+            log was truncated or corrupted. A node that is not a member reports `forming` (bootstrapping a cluster),
+            `waiting` (waiting to join) or `removed`.
         term:
           $ref: "#/components/schemas/Unsigned"
         leader:
           type: string
-          description: Its name; empty when none is known.
+          description: The name of the leader, or an empty string if this node has no leader.
         leader_id:
           $ref: "#/components/schemas/Unsigned"
         leader_peer_address:
@@ -5471,7 +5777,9 @@ components:
         leader_contact_age_ms:
           type: integer
           nullable: true
-          description: 0 on the leader, null if none was ever heard of.
+          description: |
+            The number of milliseconds since the last contact with the leader. The value is 0 on the leader, and
+            `null` if there has never been any contact.
         commit_index:
           $ref: "#/components/schemas/Unsigned"
         last_applied:
@@ -5498,41 +5806,46 @@ components:
           type: boolean
         state_size:
           type: integer
-          description: Bytes of the state, as max-state-size counts them.
+          description: The size of the replicated state in bytes, as counted against `max-state-size`.
         max_state_size:
           type: integer
-          description: The smallest max-state-size of all voters. From this size on, writes that add data are refused.
+          description: |
+            The smallest `max-state-size` setting among the voters. Once the state reaches this size, writes that
+            add data are rejected.
         max_state_size_member:
           type: string
-          description: The voter that has this limit. Empty while the node is not a member.
+          description: |
+            The name of the voter with the smallest `max-state-size`. It is empty while this node is not a member.
         tls:
           type: object
-          description: The settings in force.
+          description: The TLS settings that are currently in effect.
           required: [client, peer, client_certs, expires]
           properties:
             client:
               type: string
-              description: As client-tls.
+              description: The value of the `client-tls` setting.
             peer:
               type: string
-              description: As peer-tls.
+              description: The value of the `peer-tls` setting.
             client_certs:
               type: string
-              description: As client-certs.
+              description: The value of the `client-certs` setting.
             expires:
               type: string
-              description: The earliest expiry in the node's certificate chains, CA included (RFC 3339); empty without TLS.
+              description: |
+                The earliest expiry time in the node's certificate chains, including the CA, in RFC 3339 format. It
+                is empty if TLS is not configured.
         acl:
           type: object
           required: [enabled, default_policy]
           properties:
             enabled:
               type: boolean
-              description: Whether this node enforces tokens.
+              description: Whether this node enforces ACLs.
             default_policy:
               type: string
               enum: [allow, deny]
-              description: What holds where no rule does; allow if tokens are not enforced.
+              description: The policy that applies when no ACL rule matches. It is `allow` if ACLs are not enforced.
     Stages:
       type: object
       required: [node, role, since_start, recent]
@@ -5551,33 +5864,37 @@ components:
       properties:
         span_ms:
           type: integer
-          description: It is of so long.
+          description: The length of the measurement period in milliseconds.
         busy_per_mille:
           type: object
-          description: By thread, node, disk and http-1 to http-N, the share of the time in which it did not wait for something to do.
+          description: |
+            The share of the period during which each thread was busy, in thousandths. The threads are named `node`,
+            `disk`, and `http-1` to `http-N`.
           additionalProperties:
             type: integer
         times_us:
           type: object
-          description: In microseconds.
+          description: The duration of each processing stage in microseconds.
           additionalProperties:
             $ref: "#/components/schemas/Measure"
         sizes:
           type: object
-          description: Of batches, in what their text says.
+          description: The batch sizes. The `what` field of each measurement gives its unit.
           additionalProperties:
             $ref: "#/components/schemas/Measure"
     Measure:
       type: object
       required: [per, what, count, sum, mean, p50, p90, p99, p999, max]
-      description: Percentiles are exact to a sixteenth; sum and mean are exact, max is within the span since the start.
+      description: |
+        The distribution of one measurement. Percentiles are accurate to within one sixteenth of their value, and
+        `sum` and `mean` are exact. `max` is exact in `since_start` but can be approximate in `recent`.
       properties:
         per:
           type: string
-          description: What is counted once.
+          description: The event that produces one sample, such as a request.
         what:
           type: string
-          description: What is measured.
+          description: The quantity that each sample measures.
         count:
           $ref: "#/components/schemas/Unsigned"
         sum:
@@ -5604,14 +5921,14 @@ components:
           type: string
         learner:
           type: boolean
-          description: true to stay a learner.
+          description: If `true`, the new member remains a learner instead of being promoted automatically.
     Replacement:
       type: object
       required: [old, name, peer_address]
       properties:
         old:
           type: string
-          description: Name or id of who goes.
+          description: The name or ID of the member to replace.
         name:
           type: string
         peer_address:
@@ -5622,10 +5939,10 @@ components:
       properties:
         name:
           type: string
-          description: Name or id of a member.
+          description: The name or ID of the member to repair.
     Promotion:
       type: object
-      description: One of the two.
+      description: A change to a member. The object must contain either `role` or `peer_address`, but not both.
       minProperties: 1
       maxProperties: 1
       properties:
@@ -5634,8 +5951,11 @@ components:
           enum: [voter]
         peer_address:
           type: string
-          description: host:port
+          description: The member's new peer address, as `HOST:PORT`.
     Member:
+      description: |
+        A member of the cluster. The `role` of a member that is being removed is `leaving`. `match_index` is the
+        last log entry that the leader knows the member to have.
       type: object
       required: [id, name, peer_address, client_address, role, seen]
       properties:
@@ -5647,49 +5967,60 @@ components:
           type: string
         client_address:
           type: string
-          description: Empty when not known yet.
+          description: The address of the member's HTTP API, or an empty string if the address is not yet known.
         role:
           type: string
           enum: [voter, learner, leaving]
         seen:
           type: boolean
-          description: false until it has come up for the first time.
+          description: This field is `false` until the member has started for the first time.
         changing:
           type: boolean
-          description: From the leader, while a change of the members is not through and another would be refused.
+          description: |
+            The leader sets this field while a membership change is in progress, during which it rejects other
+            changes.
         wants_vote:
           type: boolean
-          description: A learner that becomes a voter by itself; else absent.
+          description: This field is present only for a learner that will be promoted automatically.
         replaces:
           type: integer
-          description: The id of the member that goes when this one votes; else absent.
+          description: |
+            The ID of the member that will be removed when this member is promoted. This field is present only
+            during a replacement.
         match_index:
           $ref: "#/components/schemas/Unsigned"
         last_index:
           type: integer
-          description: The leader's, to compare with.
+          description: The index of the leader's last log entry, for comparison with `match_index`.
         feature_level:
           type: integer
-          description: Up to which it reads the log, as it said to the asked node; not there before it did.
+          description: |
+            The highest feature level that the member supports. This field is absent until the member has reported
+            its level to the responding node.
         differs_at:
           type: integer
-          description: The entry at which its state was found to differ from the others'; not there if it was not.
+          description: |
+            The log index at which the member's state was found to diverge from the other replicas. This field is
+            absent if no divergence was found.
         snapshot_sent:
           type: integer
-          description: Bytes of the leader's snapshot that it has, while it is being sent one; else absent.
+          description: |
+            The number of snapshot bytes that the member has received. This field is present only while the leader
+            is sending it a snapshot.
         snapshot_size:
           type: integer
-          description: Of how many.
+          description: The total size in bytes of the snapshot that is being sent.
         catch_up_rounds:
           type: integer
           description: |
-            Of a learner: rounds, one after the other, in which it was sent the log as it was at the
-            round's beginning and took longer than an election timeout; absent when 0. From 10 on it
-            will not catch up at this rate of writes.
+            The number of consecutive replication rounds for this learner that took longer than an election timeout.
+            Each round sends the log as it was at the start of the round. A value of 10 or more means that the
+            learner will not catch up at the current write rate. This field is absent when the value is 0.
         progress:
           type: string
-          description: >-
-            The same for people: `matching 81,244 of 120,310`, or `snapshot 1,048,576 of 9,501,495` in bytes.
+          description: |
+            The replication progress as human-readable text, such as `matching 81,244 of 120,310` (log entries) or
+            `snapshot 1,048,576 of 9,501,495` (bytes).
         commit_index:
           $ref: "#/components/schemas/Unsigned"
         last_applied:
@@ -5697,4 +6028,4 @@ components:
         contact_age_ms:
           type: integer
           nullable: true
-          description: Since it last answered the leader.
+          description: The number of milliseconds since the member last responded to the leader.

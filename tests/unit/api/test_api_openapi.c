@@ -424,14 +424,12 @@ static const struct {
     {"    raw:\n      name: raw", "    raw:\n      name: rawish"},
     {"    raw:\n      name: raw\n      in: query", "    raw:\n      name: raw\n      in: path"},
     {"    raw:\n      name: raw", "    crude:\n      name: crude"},
-    {"      description: The value's bytes as they are, not JSON. Ignored with `recurse` and "
-     "`keys`.\n"
-     "      allowEmptyValue: true\n      schema:\n        type: boolean",
-     "      schema:\n        type: string"},
+    {"override this flag.\n      allowEmptyValue: true\n      schema:\n        type: boolean",
+     "override this flag.\n      allowEmptyValue: true\n      schema:\n        type: string"},
     {"  version: " PACKAGE_VERSION, "  version: 0.0.1"},
     {"      operationId: kvGet", "      operationId kvGet"},
     {"      operationId: kvGet", "     operationId: kvGet"},
-    {"summary: A greeting", "summary: A greeting: hello"},
+    {"summary: Identify the server", "summary: Identify the server: hello"},
     {"  /readyz:\n    get:", "  /readyz:\n    get:\n    trace:"},
 };
 
