@@ -56,8 +56,9 @@ info:
     ## Query parameters
 
     A Boolean query parameter is a flag: its presence enables the option, even if its value is `false`. The
-    exception is `passing`. If a parameter is repeated, the first value is used, unless the parameter's description
-    says otherwise. Unknown parameters are ignored, and `+` is decoded as a space.
+    exceptions are `passing`, `connect`, `replace-existing-checks`, `insecure-peers` and `keep-tokens`, which the
+    values `false` and `0` disable. If a parameter is repeated, the first value is used, unless the parameter's
+    description says otherwise. Unknown parameters are ignored, and `+` is decoded as a space.
 
     A query string with an invalid `%` escape or a `;` is rejected with `400 Bad Request`. A request target that is
     neither a path nor an absolute HTTP URL is rejected in the same way.
