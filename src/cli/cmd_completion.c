@@ -22,7 +22,7 @@ static const struct args_flag_row *flag_next(uint64_t wanted, uint32_t *at)
 
 static const char *word_help(const struct command *command, uint32_t depth)
 {
-    return command->words[depth + 1] == NULL ? command->help : "several commands";
+    return command->words[depth + 1] == NULL ? command->help : "Group of subcommands.";
 }
 
 /* Inside single quotes, where bash and zsh read a quote as the end; `'\''` is one. */

@@ -2,10 +2,11 @@
 
 #include <string.h>
 
+#include "base/wrap.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
 
-/* `args` may name a command in part, or go on behind it: `kv`, `kv put`, `kv put KEY`. */
+/* `args` may hold part of a command's name, or the name followed by operands: `kv`, `kv put`, `kv put KEY`. */
 static bool begins_with(const struct command *command, const struct args *args)
 {
     const uint32_t words = command_words(command);
@@ -18,47 +19,60 @@ static bool begins_with(const struct command *command, const struct args *args)
     return true;
 }
 
-static void name_print(FILE *file, const struct command *command)
+static void command_print(FILE *file, const char *prefix, const struct command *command)
 {
     char name[COMMAND_NAME_SIZE];
 
-    fprintf(file, "raftkv%s%s%s\n", command_name(command, COMMAND_WORDS_MAX, name),
+    fprintf(file, "%sraftkv%s%s%s\n", prefix, command_name(command, COMMAND_WORDS_MAX, name),
             *command->operands != '\0' ? " " : "", command->operands);
+    rk_wrap_print(file, RK_WRAP_INDENT, command->help);
 }
 
-/* `wanted`: the flags of commands among them; those of all commands are always there. */
-static void flags_print(FILE *file, uint64_t wanted)
+/* Prints the flags whose bits are in `wanted`, or the global flags if `wanted` is 0. The heading is
+ * left out if no flag matches. */
+static void flags_print(FILE *file, const char *heading, uint64_t wanted)
 {
     uint32_t count = 0;
     const struct args_flag_row *rows = args_flag_rows(&count);
 
-    fputc('\n', file);
     for (uint32_t i = 0; i < count; i++) {
         char name[40];
-        if (rows[i].bit != 0 && (rows[i].bit & wanted) == 0) {
+        if (wanted == 0 ? rows[i].bit != 0 : (rows[i].bit & wanted) == 0) {
             continue;
         }
+        fputs(heading, file);
+        heading = "";
         (void)snprintf(name, sizeof(name), "--%s%s%s", rows[i].name,
                        rows[i].value != NULL ? " " : "",
                        rows[i].value != NULL ? rows[i].value : "");
-        fprintf(file, "  %-22s %s\n", name, rows[i].help);
+        rk_wrap_entry(file, name, rows[i].help);
     }
+}
+
+static void global_flags_print(FILE *file)
+{
+    flags_print(file, "\nGlobal flags:\n", 0);
+    rk_wrap_entry(file, "--",
+                  "Treat all remaining arguments as operands, even if they start with a dash.");
 }
 
 static void all_print(FILE *file)
 {
-    fputs("usage: raftkv COMMAND [ARGUMENT]... [--addr URL] [--json]\n\n", file);
+    fputs("usage: raftkv COMMAND [ARGUMENT]... [--addr URL] [--json]\n\nCommands:\n", file);
     for (uint32_t i = 0; i < commands_count; i++) {
-        fputs("  ", file);
-        name_print(file, &commands[i]);
-        fprintf(file, "      %s\n", commands[i].help);
+        command_print(file, "  ", &commands[i]);
     }
-    flags_print(file, UINT64_MAX);
-    fputs("  --                     what follows are words, also those that begin with a dash\n\n"
-          "`raftkv help COMMAND` says more of one, `raftkv completion SHELL` prints the completion "
-          "of\n"
-          "bash, zsh or fish. Exit status: 0 done, 1 the server said no, 2 usage.\n",
-          file);
+    global_flags_print(file);
+    fputs("\nExit status:\n", file);
+    rk_wrap_entry(file, "0", "The command succeeded.");
+    rk_wrap_entry(file, "1",
+                  "The command failed, for example because the cluster rejected the request or no "
+                  "node responded. Standard error gives the reason.");
+    rk_wrap_entry(file, "2",
+                  "The command line is invalid, for example because of an unknown flag or an "
+                  "unreadable `@FILE`.");
+    rk_wrap_entry(file, "75", "`raftkv lock` gave up because another client held the lock.");
+    fputs("\nRun `raftkv help COMMAND` for the flags of a command, or see raftkv(1).\n", file);
 }
 
 static uint32_t count_named(const struct args *args, const struct command **ret_last)
@@ -82,15 +96,15 @@ bool help_print(FILE *file, const struct args *args)
     if (args->words_count == 0) {
         all_print(file);
     } else if (count == 1) {
-        fputs("usage: ", file);
-        name_print(file, last);
-        fprintf(file, "  %s\n", last->help);
-        flags_print(file, last->flags);
+        command_print(file, "usage: ", last);
+        if (last->flags != 0) {
+            flags_print(file, "\nFlags:\n", last->flags);
+        }
+        global_flags_print(file);
     } else {
         for (uint32_t i = 0; i < commands_count; i++) {
             if (begins_with(&commands[i], args)) {
-                name_print(file, &commands[i]);
-                fprintf(file, "    %s\n", commands[i].help);
+                command_print(file, "", &commands[i]);
             }
         }
     }

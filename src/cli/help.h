@@ -1,4 +1,4 @@
-/* help.h -- what raftkv says of itself: all commands, those that begin with a word, or one with its flags.
+/* help.h -- the output of `raftkv help`, from which scripts/cli_docs.py generates the reference.
  *
  * Thread: the main one.
  */
@@ -10,8 +10,9 @@
 
 #include "cli/args.h"
 
-/* Prints the commands that the first words of `args` name: one with its flags, several a line each, all
- * with the flags of all where there is no word. False: no command begins so, nothing is printed. */
+/* Prints help for the commands that match the first words of `args`: the flags of a single command, a
+ * list of several, or the overview if there are no words. Returns false, and prints nothing, if no
+ * command matches. */
 bool help_print(FILE *file, const struct args *args);
 
 #endif

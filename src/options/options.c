@@ -421,29 +421,6 @@ enum rk_status options_load(int argc, char **argv, struct options *ret, char *me
     return status;
 }
 
-void options_help(FILE *file)
-{
-    uint32_t count = 0;
-    const struct options_row *rows = options_rows(&count);
-
-    fputs("usage: raftkvd [--config FILE] [--KEY VALUE]...\n"
-          "       raftkvd --check-config [--config FILE] [--KEY VALUE]...\n"
-          "       raftkvd --dev | --help | --version\n\n"
-          "The node of a RaftKV cluster. A key may be given as a flag (--node-id n1), as a\n"
-          "variable (RAFTKV_NODE_ID=n1) or in the file (node-id = n1); the first of these wins.\n"
-          "\n"
-          "  --config FILE\n      lines of `key = value`, comments begin with #\n"
-          "  --check-config\n      read all of it as a start would, say what is wrong, and start "
-          "nothing\n"
-          "  --dev\n      one node with a throw-away data directory, no configuration needed\n\n",
-          file);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct options_row *row = &rows[i];
-        fprintf(file, "  --%s %s\n      %s (default: %s)\n", row->key, options_row_form(row),
-                row->help, row->derived != NULL ? row->derived : row->value);
-    }
-}
-
 static bool begins_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;

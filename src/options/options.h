@@ -1,7 +1,7 @@
 /* options.h -- the node's configuration: flags, environment, a file, defaults.
  *
- * One table (table.c) names every key; flags, `RAFTKV_*` variables, the lines of the
- * configuration file, --help, etc/raftkv.conf and raftkv.conf(5) all speak of the same rows.
+ * One table (table.c) defines every setting for flags, `RAFTKV_*` variables, the configuration file
+ * and --help. `make update-cli-docs` copies the help into etc/raftkv.conf and the manual.
  * Flags win over the environment, the environment over the file, the file over the defaults.
  * What is wrong is refused wherever it stands, also when something stronger overrides it: a file
  * that is wrong today is the outage of the day when the flag is taken away.

@@ -26,10 +26,12 @@ enum options_kind {
 };
 
 struct options_row {
+    const char *section; /* in --help, a heading that starts at this row; NULL on other rows */
     const char *key;
     enum options_kind kind;
     const char *value;   /* the default as text; "" when options_load() derives it */
     const char *derived; /* what it derives, for people; NULL: value is the default */
+    const char *example; /* a valid value, shown if the default is derived */
     uint64_t min;        /* of numbers: milliseconds, bytes, per cent, or a plain count */
     uint64_t max;        /* above UINT32_MAX, the field has 64 bits */
     const char *words;   /* of choices: "a|b|c" */
@@ -65,8 +67,5 @@ void options_trim(char *text);
 
 /* Ends `text` before the first blank that has a '#' behind it. */
 void options_cut_comment(char *text);
-
-/* What values of this row look like, for --help: "DURATION", "sqlite|memory". */
-const char *options_row_form(const struct options_row *row);
 
 #endif

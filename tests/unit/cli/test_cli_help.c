@@ -8,11 +8,11 @@ START_TEST(help_of_one_command_has_its_flags_and_no_other)
     ck_assert_int_eq(RUN("kv", "put", "-h"), CLI_DONE);
     ck_assert_begins(out_text, "usage: raftkv kv put KEY");
     ck_assert_contains(out_text, "--cas N");
-    ck_assert_ptr_null(strstr(out_text, "--recurse "));
+    ck_assert_ptr_null(strstr(out_text, "  --recurse\n"));
 
     ck_assert_int_eq(RUN("help", "kv", "delete"), CLI_DONE);
     ck_assert_begins(out_text, "usage: raftkv kv delete KEY");
-    ck_assert_contains(out_text, "--recurse ");
+    ck_assert_contains(out_text, "  --recurse\n");
 }
 END_TEST
 
@@ -20,7 +20,7 @@ END_TEST
 START_TEST(help_of_lock_says_how_long_it_stays_taken)
 {
     ck_assert_int_eq(RUN("lock", "--help"), CLI_DONE);
-    ck_assert_contains(out_text, "a lock outlives a holder that is gone by up to twice that");
+    ck_assert_contains(out_text, "twice the TTL");
 }
 END_TEST
 

@@ -619,14 +619,18 @@ START_TEST(help_names_every_key_and_its_default)
 
     for (uint32_t i = 0; i < count; i++) {
         char flag[64];
-        char value[64];
+        char value[128];
         snprintf(flag, sizeof(flag), "\n  --%s ", rows[i].key);
-        snprintf(value, sizeof(value), "(default: %s",
+        snprintf(value, sizeof(value), "Default: %s\n",
                  rows[i].derived != NULL ? rows[i].derived : rows[i].value);
         const char *at = strstr(text, flag);
         ck_assert_msg(at != NULL, "no %s", rows[i].key);
         ck_assert_msg(strstr(at, value) != NULL, "no default of %s", rows[i].key);
+        ck_assert_msg((rows[i].derived != NULL) == (rows[i].example != NULL),
+                      "%s needs an example if and only if its default is derived", rows[i].key);
     }
+    ck_assert_ptr_nonnull(strstr(text, "Default: 400ms\n      Range: 20ms to 10m\n"));
+    ck_assert_ptr_nonnull(strstr(text, "Default: 4KiB\n      Range: 16 bytes to 4KiB\n"));
     free(text);
 }
 END_TEST
