@@ -1,12 +1,14 @@
-/* The examples of docs/internals/wire-format.md are messages: every line that looks like one is decoded. */
+/* Checks docs/internals/wire-format.md: its examples decode, its methods are right, and it lists every
+ * status code. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "network/wire.h"
+#include "network/wire_line.h"
 #include "support/run.h"
 
-enum { EXAMPLE_SIZE_MAX = 1024, EXAMPLES_COUNT = 20 };
+enum { EXAMPLE_SIZE_MAX = 1024, EXAMPLES_COUNT = 20, ENDPOINT_ROWS = 9 };
 
 static bool is_of(const char *example, const char *type)
 {
@@ -74,16 +76,37 @@ static const char *expected(const char *example)
     return is_of(example, "append_request") ? "a frame is cut short or fails its check" : NULL;
 }
 
-START_TEST(every_example_is_a_message)
+static FILE *open_page(void)
 {
     const char *srcdir = getenv("srcdir");
+    char path[EXAMPLE_SIZE_MAX];
+
+    (void)snprintf(path, sizeof(path), "%s/docs/internals/wire-format.md",
+                   srcdir == NULL ? "." : srcdir);
+    FILE *page = fopen(path, "r");
+    ck_assert_msg(page != NULL, "%s", path);
+    return page;
+}
+
+static int count_lines_starting_with(const char *prefix)
+{
+    FILE *page = open_page();
     char line[EXAMPLE_SIZE_MAX];
     int count = 0;
 
-    (void)snprintf(line, sizeof(line), "%s/docs/internals/wire-format.md",
-                   srcdir == NULL ? "." : srcdir);
-    FILE *page = fopen(line, "r");
-    ck_assert_msg(page != NULL, "%s", line);
+    while (fgets(line, sizeof(line), page) != NULL) {
+        count += strncmp(line, prefix, strlen(prefix)) == 0;
+    }
+    (void)fclose(page);
+    return count;
+}
+
+START_TEST(every_example_is_a_message)
+{
+    FILE *page = open_page();
+    char line[EXAMPLE_SIZE_MAX];
+    int count = 0;
+
     while (fgets(line, sizeof(line), page) != NULL) {
         const char *example = line + strspn(line, " ");
         if (strncmp(example, "{\"type\":", 8) == 0) {
@@ -98,7 +121,46 @@ START_TEST(every_example_is_a_message)
 }
 END_TEST
 
+#define STATUS_NAME(name, http, text) [name] = #name,
+
+START_TEST(every_status_is_listed_with_its_code)
+{
+    static const char *const names[] = {RK_STATUS_TABLE(STATUS_NAME)};
+    char row[64];
+
+    for (unsigned status = 0; status < RK_STATUS_COUNT; status++) {
+        (void)snprintf(row, sizeof(row), "| %u | `%s` |",
+                       (unsigned)wire_status_code((enum rk_status)status), names[status]);
+        ck_assert_msg(count_lines_starting_with(row) == 1, "expected one row %s", row);
+    }
+}
+END_TEST
+
+/* Every peer request has a body, and a node responds with 405 to any method but POST. */
+START_TEST(every_endpoint_is_listed_with_post)
+{
+    FILE *page = open_page();
+    char line[EXAMPLE_SIZE_MAX];
+    char method[16];
+    char path[64];
+    int count = 0;
+
+    while (fgets(line, sizeof(line), page) != NULL) {
+        for (const char *at = strchr(line, '`'); at != NULL; at = strchr(at + 1, '`')) {
+            if (sscanf(at, "`%15[A-Z] /raft/%63[^`]", method, path) == 2) {
+                ck_assert_msg(strcmp(method, "POST") == 0, "%s /raft/%s", method, path);
+                count += at == line + strlen("| ");
+            }
+        }
+    }
+    (void)fclose(page);
+    ck_assert_int_eq(count, ENDPOINT_ROWS);
+}
+END_TEST
+
 TEST_SUITE(wire_docs)
 {
+    tcase_add_test(tcase, every_status_is_listed_with_its_code);
+    tcase_add_test(tcase, every_endpoint_is_listed_with_post);
     tcase_add_test(tcase, every_example_is_a_message);
 }
