@@ -1,4 +1,4 @@
-/* raftkv-sim -- runs the simulator (docs/internals/testing.md).
+/* raftkv-sim -- runs the simulator (docs/internals/simulators.md).
  *
  *   raftkv-sim                     what make check runs: the seeds that are kept, and some more
  *   raftkv-sim [--seed N] [--runs M] [--jobs J] [--seeds FILE]

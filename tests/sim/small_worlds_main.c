@@ -25,7 +25,7 @@ static const struct small_bounds smallest = {
     .nodes = 3, .terms = 2, .entries = 1, .messages = 2, .batch = 1};
 
 /* Those of `make check`: each small enough to be seen whole in seconds, and together they find what
- * docs/internals/testing.md lists. */
+ * docs/internals/simulators.md lists. */
 static const struct small_bounds checked[] = {
     {.nodes = 3, .terms = 3, .messages = 2, .batch = 1}, /* three leaders: Figure 8 */
     {.nodes = 3, .terms = 2, .entries = 1, .duplicates = 1, .messages = 2, .batch = 1},

@@ -1,4 +1,4 @@
-/* Numbered as in docs/internals/testing.md. Nothing here asks the core how it decided, nor uses its
+/* Numbered as in docs/internals/simulators.md. Nothing here asks the core how it decided, nor uses its
  * arithmetic. */
 #include "sim/small_worlds.h"
 
