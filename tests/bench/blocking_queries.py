@@ -130,24 +130,25 @@ def main():
             watchers = open_watchers(cluster, keys, index)
             after_kib = settle(cluster)
             if each == 0:
-                print(f"memory: {(after_kib - before_kib) / count:.1f} KiB each "
-                      f"({before_kib} KiB resident without, {after_kib} with {count})", flush=True)
+                print(f"- Each blocking query used {(after_kib - before_kib) / count:.1f} KiB of memory. The node "
+                      f"grew from {before_kib:,} KiB to {after_kib:,} KiB with {count:,} queries.", flush=True)
             with_them.append(cluster.load(seconds))
             wakes.append(measure_wakes(cluster, watchers, index))
             index = int(ask("GET", f"{cluster.url(cluster.leader)}/v1/kv/watched/?keys")[0]["X-Consul-Index"])
             watchers.close()
             settle(cluster)
-        print("wake: median %.2f ms, p99 %.2f ms (of the rounds' medians, the median)" %
+        print("- Delay from a write to the response of the query on that key: median %.2f ms, p99 %.2f ms." %
               tuple(statistics.median(column) for column in zip(*wakes)))
         for name, rows in (("without", without), ("with", with_them)):
-            print(f"writes {name}: median %.0f/s, %.0f us of server time each" %
-                  tuple(statistics.median(column) for column in zip(*rows)),
-                  "(rounds: " + ", ".join(f"{rate:.0f}/s {cpu:.0f} us" for rate, cpu in rows) + ")")
+            rates, cpus = zip(*rows)
+            print(f"- Writes {name} the queries: {statistics.median(rates):,.0f}/s "
+                  f"(range {min(rates):,.0f} to {max(rates):,.0f}), {statistics.median(cpus):.0f} µs CPU each.")
         (rate, cpu), (rate_with, cpu_with) = (
             [statistics.median(column) for column in zip(*rows)] for rows in (without, with_them))
-        print(f"loss: {100 * (1 - rate_with / rate):.1f} % of the writes in that time, and "
-              f"{100 * (cpu_with / cpu - 1):.1f} % more server time for each")
-        print(f"crowd: {count} watchers of one key answered in {measure_crowd(cluster, count):.2f} s")
+        print(f"- The queries reduced the write rate by {100 * (1 - rate_with / rate):.1f} % and increased the "
+              f"CPU time per write by {100 * (cpu_with / cpu - 1):.1f} %.")
+        print(f"- When all {count:,} queries watched one key, the node responded to all of them within "
+              f"{measure_crowd(cluster, count):.2f} s.")
     finally:
         cluster.stop()
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""budget.py BUILD_DIR [--seconds S] [--into PAGE]
+"""budget.py BUILD_DIR [--seconds S]
 
 What a write and a read cost: three nodes on this machine, the leader driven by wrk, once for each case
 with a cluster of its own. CPU time by thread from /proc, times by stage and sizes of batches from
 /v1/status/stages, system calls by thread from strace (a run of its own; without strace they are left
-out). Prints Markdown; with --into puts it into the block "budget" of PAGE. BUILD_DIR holds raftkvd."""
+out). Prints Markdown. BUILD_DIR holds raftkvd."""
 import argparse
 import base64
 import glob
@@ -17,7 +17,7 @@ import subprocess
 import sys
 
 from cluster import Cluster, ask, pause
-from page import machine, put_block, table
+from page import table
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LEASE = ("--default-read", "lease")
@@ -180,8 +180,8 @@ def cost_table(results):
         rows.append([name_of(result["case"]), f"{result['rate']:,.0f}", f"{result['p50']:.2f}",
                      f"{result['p99']:.2f}", f"**{number(total)}**"]
                     + [number(cost.get(column, (0, 0))[0]) for column in columns] + [number(switches)])
-    return table(["case, clients", "a second", "p50 ms", "p99 ms", "CPU µs", "leader http", "leader node",
-                  "leader disk", "followers node", "followers disk", "waits"], rows)
+    return table(["request, clients", "requests/s", "p50 ms", "p99 ms", "total CPU µs", "leader HTTP",
+                  "leader node", "leader disk", "followers node", "followers disk", "sleeps"], rows)
 
 
 def stage_table(results, op, names, titles):
@@ -219,7 +219,7 @@ def busy_table(results):
             http = [share for thread, share in busy.items() if thread.startswith("http")]
             rows.append([f"{name_of(result['case'])}, {role}", f"{busy['node'] / 10:.0f}",
                          f"{busy['disk'] / 10:.0f}", f"{max(http) / 10:.0f}"])
-    return table(["busy, % of the time", "node", "disk", "busiest http"], rows)
+    return table(["utilization, %", "node", "disk", "busiest HTTP"], rows)
 
 
 def calls_table(found):
@@ -229,26 +229,26 @@ def calls_table(found):
             calls = sorted(by_thread.get(thread, {}).items(), key=lambda each: -each[1])
             shown = [f"{name} {number(count)}" for name, count in calls if count >= 0.02]
             rows.append([name_of(case), thread, number(sum(count for _, count in calls)), ", ".join(shown)])
-    return table(["case, clients", "thread", "calls", "of them"], rows)
+    return table(["request, clients", "thread", "calls", "by system call"], rows)
 
 
 def page_lines(results, calls):
-    lines = [machine(HERE), "", "CPU time of all three nodes for each request, by thread; *waits* is how "
-             "often a thread of theirs went to sleep for each request.", ""]
+    lines = ["CPU time per request in µs, for all three nodes and by thread. The last column shows how often "
+             "a thread went to sleep per request.", ""]
     lines += cost_table(results)
-    lines += ["", "A write at the leader, by stage; `write` is the whole.", ""]
+    lines += ["", "Latency of a write on the leader by stage, for 1, 64 and 256 clients (`write` is the total):", ""]
     lines += stage_table(results, "put", WRITE_STAGES, "put ")
-    lines += ["", "What goes on beside each other within `commit`, per transaction or append:", ""]
+    lines += ["", "Latency of the concurrent steps within `commit`, per disk transaction or append message:", ""]
     lines += stage_table(results, "put", UNDER_COMMIT, "put ")
-    lines += ["", "A linearizable read at the leader, by stage; `read` is the whole.", ""]
+    lines += ["", "Latency of a linearizable read on the leader by stage (`read` is the total):", ""]
     lines += stage_table(results, "get", READ_STAGES, "get ")
-    lines += ["", "Batches at the leader:", ""]
+    lines += ["", "Batch sizes on the leader:", ""]
     lines += size_table(results)
-    lines += ["", "How busy threads were, the start and a second of warming up included:", ""]
+    lines += ["", "Thread utilization, including startup and one second of warm-up:", ""]
     lines += busy_table(results)
     if calls:
-        lines += ["", "System calls of the leader for each request, while `strace` slows it down (its "
-                  "batches are then larger than above):", ""]
+        lines += ["", "System calls per request on the leader, counted with `strace`, which slows the leader "
+                  "down and so increases its batch sizes:", ""]
         lines += calls_table(calls)
     return lines
 
@@ -257,19 +257,15 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
     parser.add_argument("build")
     parser.add_argument("--seconds", type=int, default=5)
-    parser.add_argument("--into", default="", help="a page of this tree")
     arguments = parser.parse_args()
     results = []
     for case in CASES:
         results.append(run_case(arguments.build, case, arguments.seconds))
-        print(f"{name_of(case)}: {results[-1]['rate']:,.0f} a second", file=sys.stderr)
+        print(f"{name_of(case)}: {results[-1]['rate']:,.0f} requests/s", file=sys.stderr)
     calls = []
     if shutil.which("strace") is not None:
         calls = [(case, run_calls(arguments.build, case, 2)) for case in CALLS_CASES]
-    lines = page_lines(results, calls)
-    print("\n".join(lines))
-    if arguments.into:
-        put_block(os.path.join(HERE, "../..", arguments.into), "budget", lines)
+    print("\n".join(page_lines(results, calls)))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 """Service discovery on three nodes, beside etcd's leases and unbound; prints a Markdown table.
 
 Each part has servers of its own, on loopback. A wrong answer or a wrong expiry fails its part, the others
-still run, and the exit status is 1. A missed goal is only shown. Needs `scripts/bootstrap.sh bench`."""
+still run, and the exit status is 1. Needs `scripts/bootstrap.sh bench`."""
 import argparse
 import os
 import resource
@@ -47,19 +47,18 @@ class Run:
         pause(self.seconds)
         done, took_s, servers_s, generator_s = (now - then for now, then in zip(sample(), before))
         require(done > 0, "nothing was answered")
-        note(f"   (the other end took {generator_s / took_s:.2f} core)")
+        note(f"   (the load generator used {generator_s / took_s:.2f} core)")
         each_us = servers_s / done * 1e6
-        return f"{servers_s / took_s:.2f} core at {done / took_s:,.0f}/s, {each_us:.0f} µs each"
+        return f"{servers_s / took_s:.2f} cores at {done / took_s:,.0f}/s, {each_us:.0f} µs CPU each"
 
-    def show(self, figure, system, text, goal=""):
+    def show(self, figure, system, text):
         note(f"   {figure}: {text} ({system})")
-        row = self.rows.setdefault(figure, {"figure": figure, "goal": goal, "RaftKV": "", "beside it": ""})
-        row.update({system: text} if system in row else {"beside it": f"{system}: {text}"})
+        row = self.rows.setdefault(figure, {"figure": figure, "RaftKV": "", "comparison": ""})
+        row.update({system: text} if system in row else {"comparison": f"{system}: {text}"})
 
     def table(self):
         rows = [row.values() for row in self.rows.values()]
-        return [page.machine(os.path.dirname(os.path.abspath(__file__))), "",
-                *page.table(["figure", "goal", "RaftKV", "beside it"], rows)]
+        return page.table(["measurement", "RaftKV", "comparison"], rows)
 
 
 def part_holds(run, name):
@@ -83,7 +82,6 @@ def options_read():
     parser.add_argument("parts", nargs="*", help=f"some of: {' '.join(PARTS)}")
     parser.add_argument("--scale", type=float, default=1, help="of instances, connections and rates")
     parser.add_argument("--seconds", type=float, default=10, help="for which a load is measured")
-    parser.add_argument("--into", help="a page whose block `discovery` gets the table")
     options = parser.parse_args()
     if set(options.parts) - set(PARTS):
         parser.error(f"the parts are: {' '.join(PARTS)}")
@@ -109,8 +107,6 @@ def main():
     print("\n".join(run.table()))
     if failed:
         sys.exit(f"failed: {' '.join(failed)}")
-    if options.into:
-        page.put_block(options.into, "discovery", run.table())
 
 
 if __name__ == "__main__":

@@ -46,4 +46,4 @@ def checks(run):
         wait_for("all checks to pass", lambda: not cluster.get("health/state/critical"), every_s=0.5)
         load = run.measure(cluster.nodes, server, lambda: answered.value)
         require(not cluster.get("health/state/critical"), "checks of a healthy server failed")
-    run.show(f"{count:,} HTTP checks a second", "RaftKV", load, "≤ 1 core")
+    run.show(f"{count:,} HTTP checks per second", "RaftKV", load)

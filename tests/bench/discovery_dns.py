@@ -82,5 +82,5 @@ def dns(run):
         rounds = [[press(*each, queries, run.seconds / ROUNDS) for each in servers] for _ in range(ROUNDS)]
     for column, results in zip(("RaftKV", "unbound"), zip(*rounds)):
         rate, cost_us = map(statistics.median, zip(*results))
-        run.show(f"DNS, SRV of {len(HOSTS)} instances", column, f"{rate:,.0f}/s, {cost_us:.1f} µs each",
-                 "≥ unbound's rate")
+        run.show(f"DNS SRV queries for {len(HOSTS)} instances", column,
+                 f"{rate:,.0f}/s, {cost_us:.1f} µs CPU each")

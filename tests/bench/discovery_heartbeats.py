@@ -35,15 +35,15 @@ class Fleet:
         register()
         rate, cost_s = self.instances / (time.monotonic() - began), cpu_s(servers) - before_s
         run.show(f"registering {self.instances:,} instances", column,
-                 f"{rate:,.0f}/s, {cost_s / self.instances * 1e6:.0f} µs each")
+                 f"{rate:,.0f}/s, {cost_s / self.instances * 1e6:.0f} µs CPU each")
         pause(3)  # what the burst needed goes back to the system
         grown_kib = max(resident_kib(server) - kib for server, kib in zip(servers, before_kib))
-        run.show("memory of an instance with one check, on a node", column,
-                 f"{grown_kib / self.instances:.2f} KiB", "≤ 2 KiB")
+        run.show("memory per instance with one check, on one node", column,
+                 f"{grown_kib / self.instances:.2f} KiB")
 
     def show_heartbeats(self, run, column, where, load, more=""):
-        run.show(f"{self.rate:,.0f} heartbeats a second over {self.hosts:,} connections to {where}", column,
-                 f"{load}{more}", "≤ 0.5 core, no log entry, ≤ 1/5 of etcd")
+        run.show(f"{self.rate:,.0f} TTL updates per second over {self.hosts:,} connections to {where}",
+                 column, f"{load}{more}")
 
 
 def routes(leader):
@@ -152,6 +152,6 @@ def failover(run):
             wronged = before.items() - checks_of(cluster, living).items()
     require(not wronged, f"{len(wronged):,} instances expired although they sent heartbeats "
                          f"({rate:,.0f} a second were answered)")
-    run.show(f"leader killed under {fleet.rate:,.0f} heartbeats a second, TTL {SHORT_TTL_S} s", "RaftKV",
-             f"0 of {len(before):,} living expired, all {len(silent):,} silent after {took_s:.1f} s",
-             "only the silent expire")
+    run.show(f"leader killed during {fleet.rate:,.0f} TTL updates per second, TTL {SHORT_TTL_S} s",
+             "RaftKV", f"0 of {len(before):,} live instances expired; "
+             f"all {len(silent):,} stopped instances expired within {took_s:.1f} s")

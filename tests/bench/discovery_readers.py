@@ -35,7 +35,7 @@ def change(writer, data, readers, count):
 
 
 def spread(times_ms):
-    return f"median {statistics.median(times_ms):.1f} ms, most {max(times_ms):.1f} ms"
+    return f"median {statistics.median(times_ms):.1f} ms, maximum {max(times_ms):.1f} ms"
 
 
 def seen_after_ms(cluster, writer, reader, service):
@@ -53,8 +53,8 @@ def visibility(run):
         one, other = (cluster.address(place) for place in range(3) if place != cluster.leader)
         with Connections([one], 1) as writer, Connections([other], 1) as reader:
             times_ms = [seen_after_ms(cluster, writer, reader, each) for each in range(REGISTRATIONS)]
-    run.show("from registering to a blocked reader at another node", "RaftKV", spread(times_ms),
-             "median ≤ 5 ms")
+    run.show("delay until a blocking query on another node sees a registration", "RaftKV",
+             spread(times_ms))
 
 
 def block_again(readers, answers):
@@ -91,5 +91,5 @@ def watchers(run):
             block_all(readers)
             with Connections([cluster.address(cluster.leader)], 1) as writer:
                 times_ms = [flap_ms(writer, readers, passes=turn % 2 == 1) for turn in range(FLAPS)]
-    run.show(f"{count:,} watchers of {SERVICES} services, one instance flaps", "RaftKV",
-             f"only its watchers wake: {spread(times_ms)}", "only its watchers, ≤ 20 ms")
+    run.show(f"delay until a status change is delivered, with {count:,} watchers of {SERVICES} services",
+             "RaftKV", spread(times_ms))

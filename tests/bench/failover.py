@@ -12,6 +12,7 @@ import sys
 import time
 
 from cluster import CLIENT_PORT, Cluster, pause
+from page import table
 
 TRY_S = 0.05
 
@@ -61,11 +62,10 @@ def measure(cluster, number):
     return took_s * 1000
 
 
-def show(what, took_ms):
+def row(what, took_ms):
     took_ms.sort()
-    print(f"{what}, {len(took_ms)} times: next write after {statistics.median(took_ms):.0f} ms at the median, "
-          f"{took_ms[int(len(took_ms) * 0.95)]:.0f} ms at the 95th percentile, {took_ms[-1]:.0f} ms at most "
-          f"({took_ms[0]:.0f} at least)", flush=True)
+    cells = took_ms[0], statistics.median(took_ms), took_ms[int(len(took_ms) * 0.95)], took_ms[-1]
+    return [what, len(took_ms), *(f"{each:.0f}" for each in cells)]
 
 
 def main():
@@ -73,8 +73,10 @@ def main():
     kills, stops = [int(sys.argv[i]) if len(sys.argv) > i else default for i, default in ((2, 50), (3, 10))]
     cluster = Cluster(build)
     try:
-        show("leader killed", [measure(cluster, signal.SIGKILL) for _ in range(kills)])
-        show("leader stopped in good order", [measure(cluster, signal.SIGTERM) for _ in range(stops)])
+        rows = [row("SIGKILL", [measure(cluster, signal.SIGKILL) for _ in range(kills)]),
+                row("SIGTERM", [measure(cluster, signal.SIGTERM) for _ in range(stops)])]
+        print("\n".join(table(["signal sent to the leader", "runs", "minimum ms", "median ms", "p95 ms",
+                               "maximum ms"], rows)))
     finally:
         cluster.stop()
 

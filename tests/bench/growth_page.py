@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""growth_page.py RESULTS PAGE
+"""growth_page.py RESULTS FOLDER
 
-Makes of growth.py's results the tables of PAGE, in its block `growth`, and the plots beside it, growth-*.svg."""
+Prints growth.py's results as Markdown and writes their plots, growth-*.svg, into FOLDER."""
 import csv
 import os
 import sys
 
-from page import machine, put_block, table
+from page import table
 from plot import Plot
 
 TITLES = {"connections": "Connections", "nodes": "Nodes", "keys": "Keys"}
@@ -27,18 +27,19 @@ def both(group, columns):
 
 
 def page_lines(results):
-    yield machine(os.path.dirname(os.path.abspath(__file__)))
-    yield from ["", "### Connections", "", "Three nodes, 1,000 keys.", "",
-                "![rate by connections](growth-connections.svg)", "",
-                "![latency by connections](growth-latency.svg)", ""]
+    yield from ["### Connections", "", "The cluster has three nodes and 1,000 keys.", "",
+                "![rate by connections](figures/growth-connections.svg)", "",
+                "![latency by connections](figures/growth-latency.svg)", ""]
     yield from table(["connections", "put/s", "p50 ms", "p99 ms", "get/s", "p50 ms", "p99 ms"],
                      both(results["connections"], (("rate", 0), ("p50_ms", 2), ("p99_ms", 2))))
-    yield from ["", "### Nodes", "", "64 connections, 1,000 keys; CPU time for each put or get.", "",
-                "![CPU time by nodes](growth-nodes.svg)", ""]
-    yield from table(["nodes", "put/s", "leader µs", "a follower µs", "get/s", "leader µs", "a follower µs"],
+    yield from ["", "### Nodes", "",
+                "The test uses 64 connections and 1,000 keys. The µs columns show CPU time per request.", "",
+                "![CPU time by nodes](figures/growth-nodes.svg)", ""]
+    yield from table(["nodes", "put/s", "leader µs", "follower µs", "get/s", "leader µs", "follower µs"],
                      both(results["nodes"], (("rate", 0), ("leader_us", 1), ("follower_us", 1))))
-    yield from ["", "### Keys", "", "Three nodes, 64 connections; the leader's CPU time and resident memory.", "",
-                "![rate by keys](growth-keys.svg)", ""]
+    yield from ["", "### Keys", "", "The test uses three nodes and 64 connections. The µs columns show CPU time "
+                "per request, and the MiB columns show resident memory.", "",
+                "![rate by keys](figures/growth-keys.svg)", ""]
     yield from table(["keys"] + [f"{op}/s" if each == "/s" else each for op in ("put", "get")
                                  for each in ("/s", "p99 ms", "leader µs", "leader MiB")],
                      both(results["keys"], (("rate", 0), ("p99_ms", 2), ("leader_us", 1), ("leader_mib", 0))))
@@ -49,7 +50,7 @@ def series(group, op, column):
 
 
 def plots(results):
-    plot = Plot("Rate by connections", "connections", "answers a second", is_log_x=True)
+    plot = Plot("Rate by connections", "connections", "requests per second", is_log_x=True)
     for op in ("put", "get"):
         plot.add(op, series(results["connections"], op, "rate"))
     yield "growth-connections.svg", plot
@@ -58,22 +59,22 @@ def plots(results):
         for column in ("p50_ms", "p99_ms"):
             plot.add(f"{op} {column[:3]}", series(results["connections"], op, column))
     yield "growth-latency.svg", plot
-    plot = Plot("CPU time by nodes", "nodes", "µs for each put or get")
+    plot = Plot("CPU time by nodes", "nodes", "µs per request")
     for op in ("put", "get"):
         plot.add(f"{op}, leader", series(results["nodes"], op, "leader_us"))
-        plot.add(f"{op}, a follower", [each for each in series(results["nodes"], op, "follower_us") if each[0] > 1])
+        plot.add(f"{op}, follower", [each for each in series(results["nodes"], op, "follower_us") if each[0] > 1])
     yield "growth-nodes.svg", plot
-    plot = Plot("Rate by keys", "keys", "answers a second", is_log_x=True)
+    plot = Plot("Rate by keys", "keys", "requests per second", is_log_x=True)
     for op in ("put", "get"):
         plot.add(op, series(results["keys"], op, "rate"))
     yield "growth-keys.svg", plot
 
 
 def main():
-    results, page = read(sys.argv[1]), sys.argv[2]
+    results, folder = read(sys.argv[1]), sys.argv[2]
     for name, plot in plots(results):
-        plot.write(os.path.join(os.path.dirname(page), name))
-    put_block(page, "growth", list(page_lines(results)))
+        plot.write(os.path.join(folder, name))
+    print("\n".join(page_lines(results)))
 
 
 if __name__ == "__main__":

@@ -45,8 +45,8 @@ def fixed_rate(cluster, rate=1000):
 LOADS = [  # name, how it is made, whether every core has a busy neighbour
     ("put, 1 client", closed_loop("put", 1), False),
     ("get, 1 client", closed_loop("get", 1), False),
-    ("get, 1 client, busy neighbours", closed_loop("get", 1), True),
-    ("get, 1,000 a second at random", fixed_rate, False),
+    ("get, 1 client, competing processes", closed_loop("get", 1), True),
+    ("get, 1,000 per second at random intervals", fixed_rate, False),
     ("idle", idle, False),
     ("put, 256 clients", closed_loop("put", 256, 2 * SECONDS), False),
     ("put, 3,840 clients", closed_loop("put", 3840, 3 * SECONDS), False),
@@ -79,7 +79,7 @@ def run(build, mode):
 
 def cells(rounds, place):
     rate, own, others = map(statistics.median, zip(*(each[place] for each in rounds)))
-    return [f"{rate:,.0f}", f"{own:.3f}" + (f" (they: {others:.2f})" if others else "")]
+    return [f"{rate:,.0f}", f"{own:.3f}" + (f" (competitors: {others:.2f})" if others else "")]
 
 
 def main():
@@ -90,7 +90,8 @@ def main():
             found[mode].append(run(os.path.abspath(sys.argv[1]), mode))
     rows = [[load[0]] + cells(found["off"], place) + cells(found["auto"], place)
             for place, load in enumerate(LOADS)]
-    print("\n".join(table(["load", "off: a second", "cores", "auto: a second", "cores"], rows)))
+    titles = ["workload", "off: requests/s", "off: cores", "auto: requests/s", "auto: cores"]
+    print("\n".join(table(titles, rows)))
 
 
 if __name__ == "__main__":

@@ -44,9 +44,9 @@ def fill(cluster, count):
 
 
 def show_memory(cluster, when):
-    print(f"memory {when}: " + ", ".join(
-        f"n{place + 1} {cluster.resident_kib(place) / 1024:.0f} MiB" for place in range(len(cluster.nodes))),
-        flush=True)
+    print(f"- Resident memory {when}: " + ", ".join(
+        f"n{place + 1} {cluster.resident_kib(place) / 1024:.0f} MiB" for place in range(len(cluster.nodes)))
+        + ".", flush=True)
 
 
 def wait_ready(cluster, place, timeout_s=60):
@@ -65,9 +65,9 @@ def measure_restart(cluster, number):
     took_s = wait_ready(cluster, place)
     began = time.monotonic()
     ask("GET", f"{cluster.url(place)}/v1/kv/k/000000001?raw", timeout_s=60)
-    print(f"restart after {signal.Signals(number).name}: ready in {took_s:.2f} s, a linearizable read there "
-          f"{time.monotonic() - began:.2f} s later, "
-          f"{cluster.resident_kib(place, 'VmHWM') / 1024:.0f} MiB at most", flush=True)
+    print(f"- After {signal.Signals(number).name}, a restarted node was ready in {took_s:.2f} s and served a "
+          f"linearizable read {time.monotonic() - began:.2f} s later. "
+          f"Its peak memory was {cluster.resident_kib(place, 'VmHWM') / 1024:.0f} MiB.", flush=True)
 
 
 class Probe(threading.Thread):
@@ -100,15 +100,15 @@ def measure_listing(cluster):
     probe = Probe(address)
     probe.start()
     pause(2)
-    print("one read, quiet: median %.2f ms, p99 %.2f ms, most %.2f ms" % probe.end())
+    print("- Read latency without other load: median %.2f ms, p99 %.2f ms, maximum %.2f ms." % probe.end())
     probe = Probe(address)
     probe.start()
     began = time.monotonic()
     out = subprocess.run(["curl", "-s", "-o", "/dev/null", "-w", "%{size_download}", f"{url}/v1/kv/k/?recurse"],
                          check=True, capture_output=True, text=True).stdout
     took_s = time.monotonic() - began
-    print("one read, beside a listing of %.0f MB in %.1f s: " % (int(out) / 1e6, took_s) +
-          "median %.2f ms, p99 %.2f ms, most %.2f ms" % probe.end(), flush=True)
+    print("- Read latency during a listing of %.0f MB that took %.1f s: " % (int(out) / 1e6, took_s) +
+          "median %.2f ms, p99 %.2f ms, maximum %.2f ms." % probe.end(), flush=True)
 
 
 def measure_join(cluster, seconds):
@@ -126,10 +126,9 @@ def measure_join(cluster, seconds):
     if adding.returncode != 0:
         raise SystemExit("the member was not added")
     wait_ready(cluster, place)
-    print(f"a blank node votes after {took_s:.1f} s; writes: {before:.0f}/s before, "
-          f"{statistics.median(during):.0f}/s meanwhile "
-          f"({(1 - statistics.median(during) / before) * 100:.0f} % less; seconds: "
-          + ", ".join(f"{rate:.0f}" for rate in during) + ")", flush=True)
+    print(f"- A new, empty node became a voter after {took_s:.1f} s. The write rate was {before:,.0f}/s before it "
+          f"joined and a median of {statistics.median(during):,.0f}/s while it caught up "
+          f"({(1 - statistics.median(during) / before) * 100:.0f} % less; {min(during):,.0f}/s in the slowest second).", flush=True)
 
 
 def main():
@@ -138,7 +137,7 @@ def main():
                       for i, default in ((2, 1000000), (3, 4))]
     cluster = Cluster(build)
     try:
-        print(f"{count} keys of {VALUE_SIZE} bytes in {fill(cluster, count):.1f} s", flush=True)
+        print(f"- Writing {count:,} values of {VALUE_SIZE} bytes took {fill(cluster, count):.1f} s.", flush=True)
         show_memory(cluster, "after the writes")
         measure_restart(cluster, signal.SIGTERM)
         measure_restart(cluster, signal.SIGKILL)

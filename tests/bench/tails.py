@@ -3,8 +3,8 @@
 
 What the slowest writes of 64 clients take while something else goes on in three nodes: a snapshot and the
 compaction behind it, a follower that is down, one that is slow, 10,000 watchers, listings of 1 MB, a learner
-that catches up with KEYS keys. `factor` is that against the median of the quiet ones in the same run, before,
-between and after. `disk` is the longest fdatasync of a file of its own meanwhile: where that is long,
+that catches up with KEYS keys. A ratio is relative to the median of the baselines in the same run, before,
+between and after. The last column is the longest fdatasync of a file of its own meanwhile: where that is long,
 the machine was slow for everybody, and a factor says nothing of the nodes. The WAL is folded into the
 database several times a second throughout, the quiet times too.
 
@@ -24,6 +24,7 @@ import time
 from blocking_queries import open_watchers, settle
 from cluster import CLIENT_PORT, PEER_PORT, Cluster, ask, pause
 from million_keys import fill, wait_ready
+from page import table
 
 CLIENTS, WATCHERS = 64, 10000
 LISTED, LISTINGS_A_SECOND = 2500, 10
@@ -92,14 +93,14 @@ class Tails:
     def snapshot(self):
         for node in self.cluster.nodes:
             node.send_signal(signal.SIGUSR1)
-        self.measure("snapshot, compaction")
+        self.measure("snapshot and compaction")
         pause(2)
 
     def follower_down(self):
         self.cluster.end(self.follower(), signal.SIGKILL)
-        self.measure("a follower down")
+        self.measure("one follower down")
         self.cluster.nodes[self.follower()] = self.cluster.spawn(self.follower(), [])
-        self.measure("it is back, behind")
+        self.measure("restarted follower catching up")
         wait_ready(self.cluster, self.follower())
 
     def follower_slow(self):
@@ -112,7 +113,7 @@ class Tails:
             pause(RUNNING_S)
 
         with Beside(stop_and_go):
-            self.measure("a follower slow")
+            self.measure("one slow follower")
 
     def watchers(self):
         url = self.cluster.url(self.cluster.leader)
@@ -120,7 +121,7 @@ class Tails:
         index = int(ask("PUT", f"{url}/v1/kv/bench/watch", b"")[0]["X-Consul-Index"])
         watchers = open_watchers(self.cluster, keys, index)
         settle(self.cluster)
-        self.measure(f"{WATCHERS} watchers")
+        self.measure(f"{WATCHERS:,} blocking queries")
         watchers.close()
         settle(self.cluster)
 
@@ -141,7 +142,7 @@ class Tails:
             pause(1 / LISTINGS_A_SECOND)
 
         with Beside(listing):
-            self.measure("listings of 1 MB")
+            self.measure("1 MB listings")
         connection.close()
         if len(sizes) < self.seconds or min(sizes) < 1000000:
             raise SystemExit(f"{len(sizes)} listings, the least of {min(sizes)} bytes")
@@ -152,26 +153,27 @@ class Tails:
         adding = subprocess.Popen(
             [f"{cluster.build}/raftkv", "member", "add", f"n{place + 1}", f"127.0.0.1:{PEER_PORT + place}",
              "--addr", cluster.url(cluster.leader)], stdout=subprocess.DEVNULL)
-        self.measure("a learner catching up")
+        self.measure("learner catching up")
         if adding.wait() != 0:
             raise SystemExit("the member was not added")
         wait_ready(cluster, place)
 
     def show(self, factor_max):
-        quiet_p99, quiet_p999 = [statistics.median(row[name] for what, row, _ in self.rows if what == "quiet")
+        quiet_p99, quiet_p999 = [statistics.median(row[name] for what, row, _ in self.rows if what == "baseline")
                                  for name in ("p99", "p999")]
-        too_slow = []
-        print(f"{'ms':24} {'writes/s':>9} {'p50':>7} {'p99':>7} {'factor':>7} {'p99.9':>7} {'factor':>7} {'disk':>7}")
+        too_slow, rows = [], []
         for what, row, disk_ms in self.rows:
             factor = row["p99"] / quiet_p99
-            print(f"{what:24} {row['rate']:9.0f} {row['p50']:7.2f} {row['p99']:7.2f} {factor:7.2f} "
-                  f"{row['p999']:7.2f} {row['p999'] / quiet_p999:7.2f} {disk_ms:7.1f}")
-            if factor > factor_max and what != "quiet":
+            cells = row["p50"], row["p99"], factor, row["p999"], row["p999"] / quiet_p999
+            rows.append([what, f"{row['rate']:,.0f}", *(f"{each:.2f}" for each in cells), f"{disk_ms:.1f}"])
+            if factor > factor_max and what != "baseline":
                 too_slow.append(what)
+        print("\n".join(table(["background activity", "writes/s", "p50 ms", "p99 ms", "p99 ratio", "p99.9 ms",
+                               "p99.9 ratio", "longest fdatasync ms"], rows)))
         for what in too_slow:
-            print(f"p99 above {factor_max:g} times the quiet one: {what}")
+            print(f"p99 is more than {factor_max:g} times the baseline: {what}", file=sys.stderr)
         if self.bad > 0:
-            print(f"{self.bad} bad answers")
+            print(f"{self.bad} requests failed", file=sys.stderr)
         return not too_slow and self.bad == 0
 
 
@@ -183,13 +185,13 @@ def main():
     tails = Tails(build, seconds)
     try:
         fill(tails.cluster, int(keys))
-        tails.measure("quiet")
+        tails.measure("baseline")
         for condition in (tails.snapshot, tails.follower_down, tails.follower_slow):
             condition()
-        tails.measure("quiet")
+        tails.measure("baseline")
         for condition in (tails.watchers, tails.listings, tails.learner):
             condition()
-        tails.measure("quiet")
+        tails.measure("baseline")
         is_good = tails.show(factor_max)
     finally:
         tails.cluster.stop()

@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""record.py PAGE BLOCK COMMAND...
+
+Runs a benchmark and replaces the block BLOCK of PAGE (relative to the source tree) with its standard output.
+With an empty PAGE, only runs the benchmark.
+
+The output is taken from the benchmark's own process. Results that are copied from a terminal or a log of make
+can pick up compiler messages and the output of other benchmarks."""
+import os
+import subprocess
+import sys
+
+from page import machine, put_block
+
+SOURCE = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+
+
+def record(source: str, page: str, block: str, command: list[str]) -> None:
+    label = machine(source)  # first, so that a modified source tree is rejected before a long run
+    run = subprocess.run(command, stdout=subprocess.PIPE, encoding="utf-8", check=False)
+    print(run.stdout, end="")
+    if run.returncode != 0:
+        sys.exit(f"the benchmark failed, so {page} was not changed")
+    put_block(os.path.join(source, page), block, [label, "", *run.stdout.strip().split("\n")])
+
+
+def main() -> None:
+    if len(sys.argv) < 4:
+        sys.exit(__doc__)
+    page, block, *command = sys.argv[1:]
+    if not page:
+        os.execvp(command[0], command)
+    record(SOURCE, page, block, command)
+
+
+if __name__ == "__main__":
+    main()
