@@ -1,4 +1,4 @@
-# Watches one cluster. The rules need the job's name, raftkv. See docs/operations/monitoring.md.
+# Scrapes one RaftKV cluster. The alert rules require the job name raftkv. See docs/operations/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -8,11 +8,11 @@ rule_files:
 
 scrape_configs:
   - job_name: raftkv
-    # With TLS:
+    # If the cluster uses TLS:
     # scheme: https
     # tls_config: {ca_file: /etc/prometheus/raftkv-ca.pem}
-    # With tokens, one that has operator:read:
+    # If ACLs are enabled, supply a token with operator:read permission:
     # authorization: {credentials_file: /etc/prometheus/raftkv.token}
     static_configs:
-      # The client address of every node, never a load balancer's.
+      # List the client address of every node. Do not scrape through a load balancer.
       - targets: ["127.0.0.1:8500"]

@@ -1,5 +1,5 @@
 # promtool test rules raftkv.rules.test.yml
-# One sample a minute. Each alert is quiet at first, fires when things are bad, and ends.
+# The series have one sample per minute. Each test checks that an alert is inactive, then fires, then resolves.
 rule_files:
   - raftkv.rules.yml
 
@@ -16,7 +16,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: a does not answer scrapes
+              summary: Prometheus cannot scrape a
               runbook: docs/operations/deploying.md#exit-status
       - {eval_time: 60m, alertname: RaftKVNodeDown}
 
@@ -32,8 +32,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: The loop or the disk of a is stuck
-              runbook: docs/operations/deploying.md#health
+              summary: The event loop or the disk of a is stalled
+              runbook: docs/operations/monitoring.md#health-endpoints
       - {eval_time: 60m, alertname: RaftKVNodeStuck}
 
   - name: RaftKVNoLeader
@@ -48,8 +48,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: a knows no leader
-              runbook: docs/operations/deploying.md#health
+              summary: a has no Raft leader
+              runbook: docs/operations/monitoring.md#readiness-failures
       - {eval_time: 60m, alertname: RaftKVNoLeader}
 
   - name: RaftKVNotReady
@@ -64,8 +64,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: a is not ready; its /readyz says why
-              runbook: docs/operations/deploying.md#health
+              summary: a is not ready; see its /readyz endpoint for the reason
+              runbook: docs/operations/monitoring.md#readiness-failures
       - {eval_time: 60m, alertname: RaftKVNotReady}
 
   - name: RaftKVDiskNearlyFull
@@ -81,7 +81,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
               summary: The disk of a is nearly full
-              runbook: docs/operations/deploying.md#a-full-disk
+              runbook: docs/operations/storage-failures.md#full-disk
       - {eval_time: 60m, alertname: RaftKVDiskNearlyFull}
 
   - name: RaftKVStateFull
@@ -98,8 +98,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: The state of a has reached max-state-size
-              runbook: docs/operations/deploying.md#a-full-state
+              summary: The data stored on a has reached max-state-size
+              runbook: docs/operations/storage-failures.md#state-size-limit
       - {eval_time: 60m, alertname: RaftKVStateFull}
 
   - name: RaftKVStateDiffers
@@ -114,8 +114,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: The state of a differs from that of the others
-              runbook: docs/operations/deploying.md#a-replica-that-differs
+              summary: The state of a has diverged from the other members
+              runbook: docs/operations/storage-failures.md#diverged-replica
       - {eval_time: 60m, alertname: RaftKVStateDiffers}
 
   - name: RaftKVErrorLogged
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical, level: error}
             exp_annotations:
               summary: a has logged an error
-              runbook: docs/operations/deploying.md#errors
+              runbook: docs/operations/logging.md#error-events
       - {eval_time: 60m, alertname: RaftKVErrorLogged}
 
   - name: an error before the first scrape
@@ -150,7 +150,7 @@ tests:
           - exp_labels: {job: raftkv, instance: a, severity: critical, level: error}
             exp_annotations:
               summary: a has logged an error
-              runbook: docs/operations/deploying.md#errors
+              runbook: docs/operations/logging.md#error-events
       - {eval_time: 6m, alertname: RaftKVErrorLogged}
 
   - name: RaftKVCertificateExpiring
@@ -165,8 +165,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: critical}
             exp_annotations:
-              summary: The certificate chain of a has less than a day left
-              runbook: docs/operations/deploying.md#a-certificate-that-expires
+              summary: A TLS certificate or CA of a expires in less than a day
+              runbook: docs/operations/tls.md#renewing-certificates
       - {eval_time: 60m, alertname: RaftKVCertificateExpiring}
 
   - name: RaftKVRestarted
@@ -181,7 +181,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: a was restarted
+              summary: a has restarted
               runbook: docs/operations/deploying.md#exit-status
       - {eval_time: 60m, alertname: RaftKVRestarted}
 
@@ -197,8 +197,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning, peer: n2}
             exp_annotations:
-              summary: n2 does not answer its leader
-              runbook: docs/operations/deploying.md#warnings
+              summary: The leader cannot reach n2
+              runbook: docs/operations/logging.md#warning-events
       - {eval_time: 60m, alertname: RaftKVPeerUnreachable}
 
   - name: RaftKVNoFailureTolerance
@@ -215,8 +215,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: One more failure stops the cluster of a
-              runbook: docs/operations/deploying.md#changing-the-members
+              summary: The cluster led by a will lose its quorum if one more voter fails
+              runbook: docs/operations/membership.md#replacing-a-member
       - {eval_time: 60m, alertname: RaftKVNoFailureTolerance}
 
   - name: RaftKVPeerLagging
@@ -235,8 +235,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning, peer: n2}
             exp_annotations:
-              summary: n2 is more than 30 s behind its leader
-              runbook: docs/operations/deploying.md#health
+              summary: n2 is more than 30 seconds behind the leader
+              runbook: docs/operations/monitoring.md#readiness-failures
       - {eval_time: 60m, alertname: RaftKVPeerLagging}
 
   - name: RaftKVFrequentElections
@@ -251,8 +251,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: a sees leaders change often
-              runbook: docs/operations/deploying.md#settings
+              summary: a has seen more than four leader changes in 15 minutes
+              runbook: docs/operations/deploying.md#election-timeout
       - {eval_time: 60m, alertname: RaftKVFrequentElections}
 
   - name: RaftKVDiskFillingUp
@@ -269,8 +269,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: The disk of a will be full within four hours
-              runbook: docs/operations/deploying.md#a-full-disk
+              summary: The disk of a is predicted to fill up within four hours
+              runbook: docs/operations/storage-failures.md#full-disk
       - {eval_time: 60m, alertname: RaftKVDiskFillingUp}
 
   - name: RaftKVStateNearLimit
@@ -287,8 +287,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: The state of a is above 80 % of max-state-size
-              runbook: docs/operations/deploying.md#a-full-state
+              summary: The data stored on a has reached 80% of max-state-size
+              runbook: docs/operations/storage-failures.md#state-size-limit
       - {eval_time: 60m, alertname: RaftKVStateNearLimit}
 
   - name: RaftKVSlowDisk
@@ -305,8 +305,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning, stage: disk_sync}
             exp_annotations:
-              summary: An fsync on a takes more than 5 ms
-              runbook: docs/operations/deploying.md#where-the-time-goes
+              summary: The mean fsync latency on a is above 5 ms
+              runbook: docs/operations/monitoring.md#diagnosing-latency
       - {eval_time: 60m, alertname: RaftKVSlowDisk}
 
   - name: RaftKVThreadBusy
@@ -321,8 +321,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning, thread: node}
             exp_annotations:
-              summary: Thread node of a is near its limit
-              runbook: docs/operations/deploying.md#where-the-time-goes
+              summary: Thread node of a is busy more than 90% of the time
+              runbook: docs/operations/monitoring.md#diagnosing-latency
       - {eval_time: 60m, alertname: RaftKVThreadBusy}
 
   - name: RaftKVWritesPilingUp
@@ -341,8 +341,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: a is about to refuse writes with 429
-              runbook: docs/operations/deploying.md#where-the-time-goes
+              summary: Pending writes on a exceed 80% of max-pending-writes
+              runbook: docs/operations/monitoring.md#diagnosing-latency
       - {eval_time: 60m, alertname: RaftKVWritesPilingUp}
 
   - name: RaftKVRequestsFailing
@@ -359,8 +359,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: a fails or refuses more than 5 % of its requests
-              runbook: docs/operations/deploying.md#health
+              summary: More than 5% of the requests to a fail with status 429 or 500
+              runbook: docs/operations/monitoring.md#readiness-failures
       - {eval_time: 60m, alertname: RaftKVRequestsFailing}
 
   - name: RaftKVConnectionsNearLimit
@@ -377,8 +377,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: a is near max-connections
-              runbook: docs/operations/deploying.md#warnings
+              summary: Client connections to a exceed 90% of max-connections
+              runbook: docs/operations/logging.md#warning-events
       - {eval_time: 60m, alertname: RaftKVConnectionsNearLimit}
 
   - name: RaftKVLogLinesLost
@@ -393,8 +393,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: a has lost lines of its log
-              runbook: docs/operations/deploying.md#the-log
+              summary: a has dropped log lines
+              runbook: docs/operations/logging.md#log-buffering
       - {eval_time: 60m, alertname: RaftKVLogLinesLost}
 
   - name: RaftKVCertificateNeedsRenewal
@@ -409,6 +409,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: The certificate chain of a has less than 14 days left
-              runbook: docs/operations/deploying.md#a-certificate-that-expires
+              summary: A TLS certificate or CA of a expires in less than 14 days
+              runbook: docs/operations/tls.md#renewing-certificates
       - {eval_time: 60m, alertname: RaftKVCertificateNeedsRenewal}

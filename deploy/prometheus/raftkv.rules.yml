@@ -1,4 +1,4 @@
-# Alerts for RaftKV. `runbook` names the section of the manual that helps.
+# Alert rules for RaftKV. Each `runbook` annotation points to the relevant section of the manual.
 groups:
   - name: raftkv
     rules:
@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer scrapes"
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
           runbook: docs/operations/deploying.md#exit-status
 
       - alert: RaftKVNodeStuck
@@ -15,47 +15,47 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "The loop or the disk of {{ $labels.instance }} is stuck"
-          runbook: docs/operations/deploying.md#health
+          summary: "The event loop or the disk of {{ $labels.instance }} is stalled"
+          runbook: docs/operations/monitoring.md#health-endpoints
 
       - alert: RaftKVNoLeader
         expr: raftkv_raft_has_leader == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader"
-          runbook: docs/operations/deploying.md#health
+          summary: "{{ $labels.instance }} has no Raft leader"
+          runbook: docs/operations/monitoring.md#readiness-failures
 
       - alert: RaftKVNotReady
         expr: raftkv_ready == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is not ready; its /readyz says why"
-          runbook: docs/operations/deploying.md#health
+          summary: "{{ $labels.instance }} is not ready; see its /readyz endpoint for the reason"
+          runbook: docs/operations/monitoring.md#readiness-failures
 
       - alert: RaftKVDiskNearlyFull
         expr: raftkv_disk_nearly_full == 1
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
-          runbook: docs/operations/deploying.md#a-full-disk
+          runbook: docs/operations/storage-failures.md#full-disk
 
       - alert: RaftKVStateFull
         expr: raftkv_state_quota_used_bytes >= raftkv_state_quota_bytes
         labels: {severity: critical}
         annotations:
-          summary: "The state of {{ $labels.instance }} has reached max-state-size"
-          runbook: docs/operations/deploying.md#a-full-state
+          summary: "The data stored on {{ $labels.instance }} has reached max-state-size"
+          runbook: docs/operations/storage-failures.md#state-size-limit
 
       - alert: RaftKVStateDiffers
         expr: raftkv_state_differs == 1
         labels: {severity: critical}
         annotations:
-          summary: "The state of {{ $labels.instance }} differs from that of the others"
-          runbook: docs/operations/deploying.md#a-replica-that-differs
+          summary: "The state of {{ $labels.instance }} has diverged from the other members"
+          runbook: docs/operations/storage-failures.md#diverged-replica
 
-      # An error at start comes before the first scrape, so it is no increase.
+      # increase() misses errors logged before the first scrape, so the second clause covers recent starts.
       - alert: RaftKVErrorLogged
         expr: |
           increase(raftkv_log_lines_total{level="error"}[5m]) > 0
@@ -64,20 +64,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has logged an error"
-          runbook: docs/operations/deploying.md#errors
+          runbook: docs/operations/logging.md#error-events
 
       - alert: RaftKVCertificateExpiring
         expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
-          summary: "The certificate chain of {{ $labels.instance }} has less than a day left"
-          runbook: docs/operations/deploying.md#a-certificate-that-expires
+          summary: "A TLS certificate or CA of {{ $labels.instance }} expires in less than a day"
+          runbook: docs/operations/tls.md#renewing-certificates
 
       - alert: RaftKVRestarted
         expr: changes(process_start_time_seconds{job="raftkv"}[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} was restarted"
+          summary: "{{ $labels.instance }} has restarted"
           runbook: docs/operations/deploying.md#exit-status
 
       - alert: RaftKVPeerUnreachable
@@ -85,18 +85,18 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.peer }} does not answer its leader"
-          runbook: docs/operations/deploying.md#warnings
+          summary: "The leader cannot reach {{ $labels.peer }}"
+          runbook: docs/operations/logging.md#warning-events
 
       - alert: RaftKVNoFailureTolerance
         expr: raftkv_raft_failure_tolerance == 0 and raftkv_raft_voters > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "One more failure stops the cluster of {{ $labels.instance }}"
-          runbook: docs/operations/deploying.md#changing-the-members
+          summary: "The cluster led by {{ $labels.instance }} will lose its quorum if one more voter fails"
+          runbook: docs/operations/membership.md#replacing-a-member
 
-      # In time, not in entries: a healthy peer is many entries behind under load.
+      # Lag is measured in time, because under load even a healthy follower is many entries behind.
       - alert: RaftKVPeerLagging
         expr: |
           raftkv_peer_applied_index < ignoring (peer) group_left raftkv_raft_commit_index offset 30s
@@ -104,31 +104,31 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.peer }} is more than 30 s behind its leader"
-          runbook: docs/operations/deploying.md#health
+          summary: "{{ $labels.peer }} is more than 30 seconds behind the leader"
+          runbook: docs/operations/monitoring.md#readiness-failures
 
       - alert: RaftKVFrequentElections
         expr: increase(raftkv_raft_leader_changes_total[15m]) > 4
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} sees leaders change often"
-          runbook: docs/operations/deploying.md#settings
+          summary: "{{ $labels.instance }} has seen more than four leader changes in 15 minutes"
+          runbook: docs/operations/deploying.md#election-timeout
 
       - alert: RaftKVDiskFillingUp
         expr: predict_linear(raftkv_disk_free_bytes[30m], 4 * 3600) < raftkv_disk_soft_limit_bytes
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within four hours"
-          runbook: docs/operations/deploying.md#a-full-disk
+          summary: "The disk of {{ $labels.instance }} is predicted to fill up within four hours"
+          runbook: docs/operations/storage-failures.md#full-disk
 
       - alert: RaftKVStateNearLimit
         expr: raftkv_state_quota_used_bytes / raftkv_state_quota_bytes >= 0.8
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The state of {{ $labels.instance }} is above 80 % of max-state-size"
-          runbook: docs/operations/deploying.md#a-full-state
+          summary: "The data stored on {{ $labels.instance }} has reached 80% of max-state-size"
+          runbook: docs/operations/storage-failures.md#state-size-limit
 
       - alert: RaftKVSlowDisk
         expr: |
@@ -137,16 +137,16 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "An fsync on {{ $labels.instance }} takes more than 5 ms"
-          runbook: docs/operations/deploying.md#where-the-time-goes
+          summary: "The mean fsync latency on {{ $labels.instance }} is above 5 ms"
+          runbook: docs/operations/monitoring.md#diagnosing-latency
 
       - alert: RaftKVThreadBusy
         expr: rate(raftkv_thread_busy_seconds_total[5m]) > 0.9
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Thread {{ $labels.thread }} of {{ $labels.instance }} is near its limit"
-          runbook: docs/operations/deploying.md#where-the-time-goes
+          summary: "Thread {{ $labels.thread }} of {{ $labels.instance }} is busy more than 90% of the time"
+          runbook: docs/operations/monitoring.md#diagnosing-latency
 
       - alert: RaftKVWritesPilingUp
         expr: |
@@ -155,10 +155,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is about to refuse writes with 429"
-          runbook: docs/operations/deploying.md#where-the-time-goes
+          summary: "Pending writes on {{ $labels.instance }} exceed 80% of max-pending-writes"
+          runbook: docs/operations/monitoring.md#diagnosing-latency
 
-      # The routes left out use 429 to say that something else is unwell.
+      # The excluded health routes return 429 to report an unhealthy service or cluster, not a failed request.
       - alert: RaftKVRequestsFailing
         expr: |
           sum without (method, route, code) (rate(raftkv_http_requests_total{
@@ -167,27 +167,27 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} fails or refuses more than 5 % of its requests"
-          runbook: docs/operations/deploying.md#health
+          summary: "More than 5% of the requests to {{ $labels.instance }} fail with status 429 or 500"
+          runbook: docs/operations/monitoring.md#readiness-failures
 
       - alert: RaftKVConnectionsNearLimit
         expr: raftkv_http_connections > 0.9 * raftkv_http_max_connections
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is near max-connections"
-          runbook: docs/operations/deploying.md#warnings
+          summary: "Client connections to {{ $labels.instance }} exceed 90% of max-connections"
+          runbook: docs/operations/logging.md#warning-events
 
       - alert: RaftKVLogLinesLost
         expr: increase(raftkv_log_lost_lines_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost lines of its log"
-          runbook: docs/operations/deploying.md#the-log
+          summary: "{{ $labels.instance }} has dropped log lines"
+          runbook: docs/operations/logging.md#log-buffering
 
       - alert: RaftKVCertificateNeedsRenewal
         expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate chain of {{ $labels.instance }} has less than 14 days left"
-          runbook: docs/operations/deploying.md#a-certificate-that-expires
+          summary: "A TLS certificate or CA of {{ $labels.instance }} expires in less than 14 days"
+          runbook: docs/operations/tls.md#renewing-certificates

@@ -40,7 +40,7 @@ def names(address):
     text = connect(address)("/metrics")
     families = set(re.findall(r"^# TYPE (\w+)", text, re.M))
     known = families | set(re.findall(r"^\w+", text, re.M))
-    for name in RULES, DASHBOARD, MANUAL, "docs/operations/deploying.md":
+    for name in RULES, DASHBOARD, *(TOP / "docs/operations").glob("*.md"):
         assert metrics_in(name) <= known, (name, metrics_in(name) - known)
     assert families <= metrics_in(MANUAL), families - metrics_in(MANUAL)
 
