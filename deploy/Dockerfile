@@ -1,6 +1,6 @@
-# An image with raftkvd and raftkv on Debian 12. From the top of the source tree:
+# A Debian 12 image with raftkvd and raftkv. Build it from the top of the source tree:
 #   docker build -f deploy/Dockerfile -t raftkv:0.1.0 .
-# One node, whose name stays when its container is made anew; several are in compose.yaml:
+# To run one node, set a fixed name so that it survives recreating the container (compose.yaml runs three):
 #   docker run -d -e RAFTKV_NODE_ID=n1 -v raftkv:/var/lib/raftkv -p 127.0.0.1:8500:8500 raftkv:0.1.0
 FROM debian:12-slim AS build
 RUN apt-get update \
@@ -31,8 +31,8 @@ EXPOSE 8500 8300
 ENV RAFTKV_DATA_DIR=/var/lib/raftkv \
     RAFTKV_CLIENT_LISTEN=0.0.0.0:8500 \
     RAFTKV_PEER_LISTEN=0.0.0.0:8300
-# Unhealthy: the node would not serve a request now, for it has no quorum, say. Docker only shows it. Where
-# something restarts containers for it, ask /healthz instead: a restart brings no quorum back.
+# The health check tests readiness, so it fails while the cluster has no quorum. Docker only reports the result.
+# If your platform restarts unhealthy containers, probe /healthz instead: a restart cannot restore a quorum.
 HEALTHCHECK --interval=5s --timeout=4s --start-period=60s CMD ["raftkv", "status", "--check"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["raftkvd"]

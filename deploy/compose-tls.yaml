@@ -1,7 +1,7 @@
-# TLS for the three nodes of compose.yaml. In this directory:
+# Enables TLS for the three nodes in compose.yaml. Run these commands in this directory:
 #   raftkv tls init --dir tls
 #   raftkv tls cert --dir tls n1 n2 n3
-#   sudo chown 8500 tls/n?-key.pem      # Compose mounts a secret as it is, and this is the image's user
+#   sudo chown 8500 tls/n?-key.pem      # Compose keeps the owner of a secret file; the image runs as UID 8500
 #   docker compose -f compose.yaml -f compose-tls.yaml up -d
 #   raftkv status --addr https://127.0.0.1:8501 --ca tls/ca.pem
 x-tls: &tls
@@ -10,7 +10,7 @@ x-tls: &tls
   RAFTKV_TLS_KEY: /run/secrets/node-key.pem
   RAFTKV_CLIENT_TLS: require
   RAFTKV_PEER_TLS: require
-  # For raftkv in the container, the health check among it.
+  # Used by the raftkv CLI inside the container, including the health check.
   RAFTKV_ADDR: https://127.0.0.1:8500
   RAFTKV_CA: /run/secrets/ca.pem
 

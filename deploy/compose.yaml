@@ -1,14 +1,14 @@
-# Three nodes on one machine: docker compose -f deploy/compose.yaml up
-# The client ports are published on loopback only; the peer ports stay in the network.
+# Runs a three-node cluster on one machine: docker compose -f deploy/compose.yaml up
+# The client ports are published only on loopback, and the peer ports are not published.
 name: raftkv
 
 x-node: &node
   image: raftkv:0.1.0
-  # n1 builds the image. An image of this name in a registry would be somebody else's.
+  # The n1 service builds the image. Never pull it: a registry image with this name is not from this project.
   pull_policy: never
-  # After a reboot too.
+  # Also restarts the node after the host reboots.
   restart: unless-stopped
-  # A node takes up to 5 s to answer what is under way.
+  # A node needs up to 5 s to finish the requests in flight.
   stop_grace_period: 10s
   read_only: true
   tmpfs: [/tmp]

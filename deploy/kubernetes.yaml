@@ -1,8 +1,8 @@
-# Three nodes in Kubernetes: kubectl apply -f deploy/kubernetes.yaml
-# The image is that of deploy/Dockerfile. Push it to a registry that the cluster pulls from and name it below,
-# or load it into every machine of the cluster.
-# Nothing is encrypted and nobody is asked for a password; the policy at the end keeps the peer port
-# to the nodes themselves, where the cluster's network plugin enforces it. kustomization.yaml adds TLS.
+# Runs a three-node cluster in Kubernetes: kubectl apply -f deploy/kubernetes.yaml
+# Build the image from deploy/Dockerfile. Either push it to a registry and set `image` below, or load it
+# onto every Kubernetes node.
+# TLS and ACLs are off; kustomization.yaml adds TLS. The NetworkPolicy at the end of this file restricts the
+# peer port to the RaftKV pods, provided that your network plugin enforces network policies.
 apiVersion: v1
 kind: Service
 metadata:
@@ -10,7 +10,7 @@ metadata:
   labels: {app: raftkv}
 spec:
   clusterIP: None
-  # A node must be found by the others before it can be ready: readiness needs a leader.
+  # A pod becomes ready only after a leader is elected, so its peers must be able to resolve it before then.
   publishNotReadyAddresses: true
   selector: {app: raftkv}
   ports:
@@ -32,7 +32,7 @@ kind: PodDisruptionBudget
 metadata:
   name: raftkv
 spec:
-  # A majority of three stays.
+  # Keeps a quorum of two nodes running.
   maxUnavailable: 1
   selector:
     matchLabels: {app: raftkv}
@@ -44,7 +44,7 @@ metadata:
 spec:
   serviceName: raftkv-nodes
   replicas: 3
-  # All at once: the first waits for a majority.
+  # Start all pods together, because the first pod cannot become ready without a quorum.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: raftkv}
@@ -52,9 +52,9 @@ spec:
     metadata:
       labels: {app: raftkv}
     spec:
-      # The variables that Kubernetes makes of service names begin with RAFTKV_ too.
+      # Service link variables would start with RAFTKV_ and be mistaken for RaftKV settings.
       enableServiceLinks: false
-      # What preStop waits, the 5 s that a node takes at most to answer what is under way, and some more.
+      # Covers the preStop delay, up to 5 s for the requests in flight, and a margin.
       terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
@@ -80,7 +80,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
           args:
             - --node-id=$(POD_NAME)
-            # Below the volume, so that the node can set its own mode on it.
+            # Use a subdirectory of the volume, so that the node owns it and can restrict its permissions.
             - --data-dir=/var/lib/raftkv/data
             - --client-listen=0.0.0.0:8500
             - --peer-listen=0.0.0.0:8300
@@ -90,8 +90,8 @@ spec:
           ports:
             - {name: client, containerPort: 8500}
             - {name: peer, containerPort: 8300}
-          # A node listens once it has read its data: for a large state on a slow disk that takes minutes.
-          # The other two probes begin after it.
+          # A node listens only after loading its data, which can take minutes for a large state on a slow disk.
+          # The readiness and liveness probes begin when the startup probe has succeeded.
           startupProbe:
             httpGet: {path: /healthz, port: client}
             periodSeconds: 1
@@ -102,14 +102,14 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
-          # Says no once a loop or the disk has stood still for 5 s. Half a minute of that, and it is restarted.
+          # /healthz fails when an event loop or the disk stalls for 5 s. After 30 s of failures, the pod restarts.
           livenessProbe:
             httpGet: {path: /healthz, port: client}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
-          # The node answers on while the cluster takes its address out of the service. Only then is it told
-          # to end, and hands leadership over.
+          # The node keeps serving while Kubernetes removes the pod from the Service endpoints. It then receives
+          # SIGTERM and transfers leadership.
           lifecycle:
             preStop:
               exec: {command: [sleep, "5"]}

@@ -1,13 +1,13 @@
-# TLS for the three nodes of kubernetes.yaml, as a new cluster. The pods share one certificate; add every name
-# by which your clients call the service. In this directory:
+# Deploys kubernetes.yaml as a new cluster with TLS. The pods share one certificate, which must list every name
+# that clients use for the service. Run these commands in this directory:
 #   raftkv tls init --dir tls
 #   raftkv tls cert --dir tls node=raftkv-clients,raftkv-clients.default.svc,raftkv-0.raftkv-nodes,raftkv-1.raftkv-nodes,raftkv-2.raftkv-nodes
 #   kubectl apply -k .
-# The probes stay as they are: /healthz and /readyz answer without TLS too.
+# The probes need no change, because /healthz and /readyz also accept plain HTTP.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [kubernetes.yaml]
-# Its name ends in a hash of the files, so that new ones replace the pods.
+# The generated name ends in a hash of the files, so new certificates trigger a rolling restart.
 secretGenerator:
   - name: raftkv-tls
     files: [tls/ca.pem, tls/node.pem, tls/node-key.pem]
@@ -28,7 +28,7 @@ patches:
                   - {name: RAFTKV_TLS_KEY, value: /etc/raftkv/tls/node-key.pem}
                   - {name: RAFTKV_CLIENT_TLS, value: require}
                   - {name: RAFTKV_PEER_TLS, value: require}
-                  # For raftkv under kubectl exec.
+                  # Used by the raftkv CLI under kubectl exec.
                   - {name: RAFTKV_ADDR, value: "https://127.0.0.1:8500"}
                   - {name: RAFTKV_CA, value: /etc/raftkv/tls/ca.pem}
                 volumeMounts:
