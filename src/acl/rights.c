@@ -1,12 +1,12 @@
 #include "acl/rights.h"
 
-bool acl_rights_of(const struct omap_node *rows, struct session_id accessor, bool allows_by_default,
+bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool allows_by_default,
                    struct acl_rights *ret)
 {
     struct acl_item token = {.table = ACL_TOKENS};
     struct acl_item policy;
-    const bool exists = acl_get(rows, ACL_TOKENS, accessor, &token) ||
-                        session_id_equal(&accessor, &acl_anonymous_id);
+    const bool exists =
+        acl_get(rows, ACL_TOKENS, accessor, &token) || rk_uuid_equal(&accessor, &acl_anonymous_id);
 
     *ret = (struct acl_rights){.accessor = accessor,
                                .allows_by_default = exists && allows_by_default,
@@ -176,7 +176,7 @@ struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_byt
 bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,
                 enum acl_level level, struct rk_buf *why)
 {
-    char accessor[SESSION_ID_TEXT_SIZE];
+    char accessor[RK_UUID_TEXT_SIZE];
     const char *const parts[] = {"Permission denied: token with AccessorID '",
                                  accessor,
                                  "' lacks permission '",
@@ -185,7 +185,7 @@ bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, str
                                  acl_level_text(level),
                                  "'"};
 
-    session_id_format(&rights->accessor, accessor);
+    rk_uuid_format(&rights->accessor, accessor);
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         rk_buf_append_text(why, parts[i]);
     }

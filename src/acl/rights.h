@@ -15,7 +15,7 @@
 
 /* All zero: nothing is allowed. */
 struct acl_rights {
-    struct session_id accessor;
+    struct rk_uuid accessor;
     bool allows_by_default;
     bool
         is_strict; /* also the checks of feature level 5, which older log entries are replayed without */
@@ -26,7 +26,7 @@ struct acl_rights {
 };
 
 /* False: there is no such token, and *ret allows nothing. The anonymous one is always there. */
-bool acl_rights_of(const struct omap_node *rows, struct session_id accessor, bool allows_by_default,
+bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool allows_by_default,
                    struct acl_rights *ret);
 
 /* `level` is ACL_READ or ACL_WRITE: on the name; on all names with the prefix; possibly on some of them. */

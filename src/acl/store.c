@@ -3,8 +3,8 @@
 #include "base/le.h"
 #include "registry/record.h"
 
-const struct session_id acl_management_id = {.bytes = {[SESSION_ID_SIZE - 1] = 1}};
-const struct session_id acl_anonymous_id = {.bytes = {[SESSION_ID_SIZE - 1] = 2}};
+const struct rk_uuid acl_management_id = {.bytes = {[RK_UUID_SIZE - 1] = 1}};
+const struct rk_uuid acl_anonymous_id = {.bytes = {[RK_UUID_SIZE - 1] = 2}};
 
 enum { KEY_SIZE_MAX = 2 + ACL_NAME_SIZE_MAX, BY_HANDLE = 'A' - 'a' };
 
@@ -32,8 +32,8 @@ bool acl_record_read(struct rk_bytes record, struct acl_item *item)
         return acl_rules_are_legal(item->fields[ACL_POLICY_RULES]);
     }
     const uint32_t size = item->fields[ACL_TOKEN_LINKS].size;
-    return item->table == ACL_TOKENS && size % SESSION_ID_SIZE == 0 &&
-           size / SESSION_ID_SIZE <= ACL_LINKS_MAX;
+    return item->table == ACL_TOKENS && size % RK_UUID_SIZE == 0 &&
+           size / RK_UUID_SIZE <= ACL_LINKS_MAX;
 }
 
 void acl_record_write(const struct acl_item *item, struct rk_buf *record)
@@ -55,9 +55,9 @@ bool acl_token_has_expired(const struct acl_item *token, uint64_t wall_ms)
     return expires_ms != 0 && expires_ms <= wall_ms;
 }
 
-static struct session_id id_at(const uint8_t *bytes)
+static struct rk_uuid id_at(const uint8_t *bytes)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
     memcpy(id.bytes, bytes, sizeof(id.bytes));
     return id;
@@ -67,8 +67,7 @@ bool acl_link_next(const struct omap_node *rows, struct rk_bytes *links, struct 
 {
     bool exists = false;
 
-    for (; !exists && links->size > 0;
-         links->data += SESSION_ID_SIZE, links->size -= SESSION_ID_SIZE) {
+    for (; !exists && links->size > 0; links->data += RK_UUID_SIZE, links->size -= RK_UUID_SIZE) {
         exists = acl_get(rows, ACL_POLICIES, id_at(links->data), ret);
     }
     return exists;
@@ -84,9 +83,9 @@ static struct rk_bytes key_of(uint8_t key[KEY_SIZE_MAX], int letter, struct rk_b
     return (struct rk_bytes){.data = key, .size = 2 + name.size};
 }
 
-static struct rk_bytes id_bytes(const struct session_id *id)
+static struct rk_bytes id_bytes(const struct rk_uuid *id)
 {
-    return (struct rk_bytes){.data = id->bytes, .size = SESSION_ID_SIZE};
+    return (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE};
 }
 
 static bool row_read(const struct omap_item *found, struct omap_entry *ret)
@@ -111,7 +110,7 @@ static bool item_read(const struct omap_item *found, enum acl_table table, struc
     return fields_split(row.value, ret);
 }
 
-bool acl_get(const struct omap_node *rows, enum acl_table table, struct session_id id,
+bool acl_get(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
              struct acl_item *ret)
 {
     uint8_t key[KEY_SIZE_MAX];
@@ -130,7 +129,7 @@ bool acl_find(const struct omap_node *rows, enum acl_table table, struct rk_byte
            acl_get(rows, table, id_at(row.value.data), ret);
 }
 
-bool acl_next(const struct omap_node *rows, enum acl_table table, struct session_id id,
+bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
               struct acl_item *ret)
 {
     uint8_t key[KEY_SIZE_MAX];
@@ -167,14 +166,14 @@ bool acl_row_is_legal(const struct omap_entry *row)
         return row->key.size == 2 && row->value.size == 0;
     }
     if (letter == ACL_TOKENS + BY_HANDLE || letter == ACL_POLICIES + BY_HANDLE) {
-        return row->value.size == SESSION_ID_SIZE;
+        return row->value.size == RK_UUID_SIZE;
     }
-    return row->key.size == 2 + SESSION_ID_SIZE && acl_record_read(row->value, &item);
+    return row->key.size == 2 + RK_UUID_SIZE && acl_record_read(row->value, &item);
 }
 
 /* --- writing --- */
 
-void acl_remove(struct omap *rows, enum acl_table table, struct session_id id)
+void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id)
 {
     uint8_t key[KEY_SIZE_MAX];
     struct acl_item old;

@@ -5,7 +5,7 @@
  *   a b            modified by the last bootstrap
  *   a c            modified by the last change of any of these
  *
- * A record is a list (registry/record.h) of all its fields. IDs are UUIDs, as those of sessions.
+ * A record is a list (registry/record.h) of all its fields. IDs are UUIDs.
  *
  * Thread: reading any, on a root that somebody holds, and what is lent lives as long; writing the node thread.
  */
@@ -13,9 +13,9 @@
 #define RK_ACL_STORE_H
 
 #include "acl/rules.h"
+#include "base/uuid.h"
 #include "omap/omap.h"
 #include "raft/types.h"
-#include "statemachine/session.h"
 
 enum {
     ACL_ROW = 'a',
@@ -49,15 +49,15 @@ enum acl_field {
 
 struct acl_item {
     enum acl_table table;
-    struct session_id id;
+    struct rk_uuid id;
     struct rk_bytes fields[ACL_FIELDS_COUNT];
     raft_index create_index;
     raft_index modify_index;
 };
 
 /* The policy global-management and the anonymous token. */
-extern const struct session_id acl_management_id;
-extern const struct session_id acl_anonymous_id;
+extern const struct rk_uuid acl_management_id;
+extern const struct rk_uuid acl_anonymous_id;
 
 /* Fills the fields of an item that has its table, lent from `record`. False: it is no legal record. */
 bool acl_record_read(struct rk_bytes record, struct acl_item *item);
@@ -68,11 +68,11 @@ bool acl_token_has_expired(const struct acl_item *token, uint64_t wall_ms);
 bool acl_link_next(const struct omap_node *rows, struct rk_bytes *links, struct acl_item *ret);
 
 /* By ID; by handle; the one after an ID, of which all zero is before the first. False: there is none. */
-bool acl_get(const struct omap_node *rows, enum acl_table table, struct session_id id,
+bool acl_get(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
              struct acl_item *ret);
 bool acl_find(const struct omap_node *rows, enum acl_table table, struct rk_bytes handle,
               struct acl_item *ret);
-bool acl_next(const struct omap_node *rows, enum acl_table table, struct session_id id,
+bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
               struct acl_item *ret);
 bool acl_is_full(const struct omap_node *rows, enum acl_table table);
 /* 0: it never happened. */
@@ -83,7 +83,7 @@ bool acl_row_is_legal(const struct omap_entry *row);
 /* Adds or replaces an item whose handle no other has. */
 void acl_put(struct omap *rows, raft_index index, const struct acl_item *item);
 /* Nothing happens where there is none. */
-void acl_remove(struct omap *rows, enum acl_table table, struct session_id id);
+void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id);
 void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark);
 /* Copies all these rows into a map that has none. */
 void acl_copy(struct omap *to, const struct omap_node *from);

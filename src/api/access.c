@@ -10,7 +10,7 @@
 #include "base/le.h"
 #include "statemachine/command/judge.h"
 
-enum { SECRET_SIZE = SESSION_ID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
+enum { SECRET_SIZE = RK_UUID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
 
 /* --- who asks --- */
 
@@ -93,7 +93,7 @@ static struct api_known_token *place_find(struct api_guard *guard, const char *s
 /* A secret that is wrong displaces none that is known. */
 static void token_find(struct api_access *access, const struct sm_root *root)
 {
-    static const char none[SESSION_ID_TEXT_SIZE] = "";
+    static const char none[RK_UUID_TEXT_SIZE] = "";
     const bool may_be_known = access->secret == NULL || strlen(access->secret) == SECRET_SIZE;
     const char *secret = access->secret != NULL && may_be_known ? access->secret : none;
     bool is_known = false;

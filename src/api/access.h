@@ -29,7 +29,7 @@ struct api_guard {
     void (*sha256)(struct rk_bytes bytes, uint8_t digest[ACL_DIGEST_SIZE]);
     bool allows_by_default;
     struct api_known_token { /* saves hashing and looking up for each request */
-        char secret[SESSION_ID_TEXT_SIZE];
+        char secret[RK_UUID_TEXT_SIZE];
         struct api_token token;
     } known[API_KNOWN_TOKENS_COUNT];
 };

@@ -15,13 +15,13 @@ struct rk_bytes extra_bytes(const char *text)
                              .size = text == NULL ? 0 : (uint32_t)strlen(text)};
 }
 
-struct rk_bytes extra_id_draw(char text[SESSION_ID_TEXT_SIZE])
+struct rk_bytes extra_id_draw(char text[RK_UUID_TEXT_SIZE])
 {
     const uint64_t halves[2] = {rk_random_u64(), rk_random_u64()};
-    struct session_id id;
+    struct rk_uuid id;
 
     memcpy(id.bytes, halves, sizeof(id.bytes));
-    session_id_format(&id, text);
+    rk_uuid_format(&id, text);
     return extra_bytes(text);
 }
 

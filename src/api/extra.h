@@ -11,7 +11,7 @@
 #include "statemachine/command.h"
 
 /* Writes a random UUID into `text`, and lends it without its NUL. */
-struct rk_bytes extra_id_draw(char text[SESSION_ID_TEXT_SIZE]);
+struct rk_bytes extra_id_draw(char text[RK_UUID_TEXT_SIZE]);
 
 /* The bytes of a parameter; NULL has none. */
 struct rk_bytes extra_bytes(const char *text);

@@ -36,16 +36,16 @@ static uint64_t hash_request(uint64_t state, const struct http_request *request)
 static void once_confine(const struct api_access *access, struct sm_command_once *once,
                          uint8_t key[1 + ACL_DIGEST_SIZE])
 {
-    uint8_t both[SESSION_ID_SIZE + SM_TOKEN_SIZE_MAX];
+    uint8_t both[RK_UUID_SIZE + SM_TOKEN_SIZE_MAX];
 
     access->guard->sha256(
         (struct rk_bytes){.data = once->fingerprint, .size = sizeof(once->fingerprint)}, key);
     memcpy(once->fingerprint, key, sizeof(once->fingerprint));
-    memcpy(both, access->token.rights.accessor.bytes, SESSION_ID_SIZE);
-    rk_bytes_copy(both + SESSION_ID_SIZE, once->token);
+    memcpy(both, access->token.rights.accessor.bytes, RK_UUID_SIZE);
+    rk_bytes_copy(both + RK_UUID_SIZE, once->token);
     key[0] = 0;
-    access->guard->sha256(
-        (struct rk_bytes){.data = both, .size = SESSION_ID_SIZE + once->token.size}, key + 1);
+    access->guard->sha256((struct rk_bytes){.data = both, .size = RK_UUID_SIZE + once->token.size},
+                          key + 1);
     once->token = (struct rk_bytes){.data = key, .size = 1 + ACL_DIGEST_SIZE};
 }
 

@@ -103,18 +103,18 @@ struct rk_bytes request_key(const struct api_call *call)
     return call->route != NULL && call->route->rest_is_name ? rest : request_strip_slashes(rest);
 }
 
-void request_session_id(struct rk_bytes text, struct session_id *ret)
+void request_session_id(struct rk_bytes text, struct rk_uuid *ret)
 {
-    char copy[SESSION_ID_TEXT_SIZE];
+    char copy[RK_UUID_TEXT_SIZE];
 
-    *ret = (struct session_id){.bytes = {0}};
-    if (text.size != SESSION_ID_TEXT_SIZE - 1 || memchr(text.data, '\0', text.size) != NULL) {
+    *ret = (struct rk_uuid){.bytes = {0}};
+    if (text.size != RK_UUID_TEXT_SIZE - 1 || memchr(text.data, '\0', text.size) != NULL) {
         return;
     }
     rk_bytes_copy(copy, text);
     copy[text.size] = '\0';
-    if (session_id_parse(copy, ret) != RK_OK) {
-        *ret = (struct session_id){.bytes = {0}};
+    if (rk_uuid_parse(copy, ret) != RK_OK) {
+        *ret = (struct rk_uuid){.bytes = {0}};
     }
 }
 

@@ -54,7 +54,7 @@ const char *request_parameter(const struct api_call *call, enum api_parameter pa
 void request_encode_query(const struct api_call *call, struct rk_buf *buf);
 
 /* The session that a text names; all zero, which nobody has, if no session can have that id. */
-void request_session_id(struct rk_bytes text, struct session_id *ret);
+void request_session_id(struct rk_bytes text, struct rk_uuid *ret);
 
 /* What a text says of a key, in a path or a body: leading slashes do not belong to it. */
 struct rk_bytes request_strip_slashes(struct rk_bytes text);

@@ -166,12 +166,12 @@ static raft_index index_of(const struct client_request *request)
     return request->restore != NULL ? request->restore->index : request->result.index;
 }
 
-static const char *accessor_of(const struct api_access *access, char text[SESSION_ID_TEXT_SIZE])
+static const char *accessor_of(const struct api_access *access, char text[RK_UUID_TEXT_SIZE])
 {
     if (access == NULL || !access->token.exists) {
         return access == NULL ? "none" : "unknown";
     }
-    session_id_format(&access->token.rights.accessor, text);
+    rk_uuid_format(&access->token.rights.accessor, text);
     return text;
 }
 
@@ -231,7 +231,7 @@ static void refusal_write(const struct call *call, struct rk_log_field *fields, 
 void gateway_audit_end(struct call *call, const struct http_response *response)
 {
     enum { COMMON_COUNT = 7 };
-    char accessor[SESSION_ID_TEXT_SIZE];
+    char accessor[RK_UUID_TEXT_SIZE];
     char from[RK_IP_TEXT_SIZE];
 
     if (!is_audited(call, response)) {

@@ -152,7 +152,7 @@ struct sm_kv_op {
     uint64_t flags;
     raft_index index;
     bool has_session;
-    struct session_id session; /* all zero: one that nobody can have */
+    struct rk_uuid session; /* all zero: one that nobody can have */
 };
 
 /* All of them or none. Their size leaves room in a command for its head, and for a token's round it. */
@@ -181,7 +181,7 @@ struct sm_command_once {
 };
 
 struct sm_command_session {
-    struct session_id id;
+    struct rk_uuid id;
     struct session_record record; /* of a creation only; with a host if it is tied or remote */
     bool needs_node; /* of a CREATE_TIED: its node is no member, and must be in the registry */
 };
@@ -190,7 +190,7 @@ struct sm_command_session {
  * leader's own term, and a session only if nobody has renewed it since, a key only if nobody has set
  * it since. */
 struct sm_expire_item {
-    struct session_id id;
+    struct rk_uuid id;
     raft_index renew_index;
 };
 enum {
@@ -281,7 +281,7 @@ struct sm_command_extra {
 /* Another command, in the name of an ACL token. Refused: SM_DENIED, with the reason as text in the body. */
 enum { SM_GUARDED_FIXED_SIZE = 20, SM_GUARDED_OPTION_STRICT = 2, SM_GUARDED_STRICT_LEVEL = 5 };
 struct sm_command_guarded {
-    struct session_id accessor;
+    struct rk_uuid accessor;
     bool allows_by_default;
     bool is_strict;          /* see struct acl_rights; needs SM_GUARDED_STRICT_LEVEL */
     struct rk_bytes command; /* encoded; or empty, for who appends it behind this one's encoding */
@@ -299,7 +299,7 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
  * a bootstrap with SM_STALE_INDEX, and that of the last one in modify_index. */
 struct sm_command_acl {
     enum acl_table table;
-    struct session_id id;
+    struct rk_uuid id;
     raft_index
         index; /* at which what is replaced was created, or the last bootstrap was; 0: none */
     struct rk_bytes record;     /* of a deletion empty */

@@ -57,7 +57,7 @@ void sm_show_bytes(struct rk_json *json, const char *name,
                    struct rk_bytes bytes);                   /* its beginning */
 void sm_show_key(struct rk_json *json, struct rk_bytes key); /* whole */
 void sm_show_value(struct rk_json *json, struct rk_bytes value);
-void sm_show_session(struct rk_json *json, const struct session_id *id);
+void sm_show_session(struct rk_json *json, const struct rk_uuid *id);
 
 /* kv_op.c: operations on a key, which a command has one of and a transaction many. */
 /* Takes one off the front of `rest`. Errors: RK_CORRUPT. */

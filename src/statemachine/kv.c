@@ -18,7 +18,7 @@ static void lock_read(const struct sm_root *root, struct sm_kv_entry *entry)
     if (item != NULL) {
         omap_item_read(item, &lock);
         entry->is_locked = true;
-        memcpy(entry->session.bytes, lock.value.data, SESSION_ID_SIZE);
+        memcpy(entry->session.bytes, lock.value.data, RK_UUID_SIZE);
     }
 }
 
@@ -156,17 +156,17 @@ static void session_read(const struct omap_item *item, struct sm_session *ret)
 
     omap_item_read(item, &entry);
     *ret = (struct sm_session){.create_index = entry.create_index, .ends_ms = entry.flags};
-    memcpy(ret->id.bytes, entry.key.data, SESSION_ID_SIZE);
+    memcpy(ret->id.bytes, entry.key.data, RK_UUID_SIZE);
     const enum rk_status status = session_record_decode(entry.value, &ret->record);
     RK_ASSERT(status == RK_OK);
 }
 
-static struct rk_bytes id_bytes(const struct session_id *id)
+static struct rk_bytes id_bytes(const struct rk_uuid *id)
 {
-    return (struct rk_bytes){.data = id->bytes, .size = SESSION_ID_SIZE};
+    return (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE};
 }
 
-bool sm_session_get(const struct sm_root *root, const struct session_id *id, struct sm_session *ret)
+bool sm_session_get(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret)
 {
     const struct omap_item *item = omap_find(root->sessions, id_bytes(id));
 
@@ -176,8 +176,7 @@ bool sm_session_get(const struct sm_root *root, const struct session_id *id, str
     return item != NULL;
 }
 
-bool sm_session_next(const struct sm_root *root, const struct session_id *id,
-                     struct sm_session *ret)
+bool sm_session_next(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret)
 {
     const struct omap_cut start = {.side = OMAP_BEFORE};
     const struct omap_cut after = {.key = id != NULL ? id_bytes(id) : start.key,

@@ -58,8 +58,8 @@ struct sm_kv_entry {
     raft_index modify_index;
     uint64_t lock_index;
     bool is_locked;
-    struct session_id session; /* that holds the lock */
-    uint64_t ttl_ms;           /* that its last write gave it; 0: it stays */
+    struct rk_uuid session; /* that holds the lock */
+    uint64_t ttl_ms;        /* that its last write gave it; 0: it stays */
 };
 
 /* False: no such key; *ret is then untouched. */
@@ -122,7 +122,7 @@ struct sm_topic_state {
 struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm_topic *topic);
 
 struct sm_session {
-    struct session_id id;
+    struct rk_uuid id;
     struct session_record record; /* lent */
     raft_index create_index;
     uint64_t ends_ms; /* cluster time; 0: never */
@@ -130,18 +130,16 @@ struct sm_session {
 
 struct sm_held_lock {
     struct rk_bytes key; /* lent */
-    struct session_id session;
+    struct rk_uuid session;
     raft_index acquire_index;
 };
 /* The lock after the key `after`; empty: the first. False: there is none. */
 bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_held_lock *ret);
 
 /* False: no such session; *ret is then untouched. */
-bool sm_session_get(const struct sm_root *root, const struct session_id *id,
-                    struct sm_session *ret);
+bool sm_session_get(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);
 /* The session after `id` in the order of ids; NULL: the first. False: there is none. */
-bool sm_session_next(const struct sm_root *root, const struct session_id *id,
-                     struct sm_session *ret);
+bool sm_session_next(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);
 /* X-Consul-Index of all that is said about sessions. Never 0. */
 raft_index sm_session_index(const struct sm_root *root);
 

@@ -29,62 +29,6 @@ _Static_assert(FIXED_SIZE + SETS_SIZE + SESSION_HOST_SIZE_MAX + 2 * (4 + SESSION
                    SESSION_RECORD_SIZE_MAX,
                "the largest record is a legal one");
 
-bool session_id_equal(const struct session_id *a, const struct session_id *b)
-{
-    return memcmp(a->bytes, b->bytes, SESSION_ID_SIZE) == 0;
-}
-
-static bool has_dash_before(uint32_t byte)
-{
-    return byte == 4 || byte == 6 || byte == 8 || byte == 10;
-}
-
-void session_id_format(const struct session_id *id, char text[SESSION_ID_TEXT_SIZE])
-{
-    static const char digits[] = "0123456789abcdef";
-    char *to = text;
-
-    for (uint32_t i = 0; i < SESSION_ID_SIZE; i++) {
-        if (has_dash_before(i)) {
-            *to++ = '-';
-        }
-        *to++ = digits[id->bytes[i] >> 4];
-        *to++ = digits[id->bytes[i] & 15];
-    }
-    *to = '\0';
-}
-
-static int digit_of(char digit)
-{
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
-}
-
-enum rk_status session_id_parse(const char *text, struct session_id *ret)
-{
-    struct session_id id;
-
-    if (strlen(text) != SESSION_ID_TEXT_SIZE - 1) {
-        return RK_INVALID;
-    }
-    for (uint32_t i = 0; i < SESSION_ID_SIZE; i++) {
-        if (has_dash_before(i) && *text++ != '-') {
-            return RK_INVALID;
-        }
-        const int high = digit_of(text[0]);
-        const int low = digit_of(text[1]);
-        if (high < 0 || low < 0) {
-            return RK_INVALID;
-        }
-        id.bytes[i] = (uint8_t)(high << 4 | low);
-        text += 2;
-    }
-    *ret = id;
-    return RK_OK;
-}
-
 /* --- records --- */
 
 static void append_text(struct rk_buf *buf, struct rk_bytes text, uint32_t size_max)

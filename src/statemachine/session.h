@@ -16,10 +16,9 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/status.h"
+#include "base/uuid.h"
 
 enum {
-    SESSION_ID_SIZE = 16,
-    SESSION_ID_TEXT_SIZE = 37, /* with its NUL */
     SESSION_NAME_SIZE_MAX = 512,
     SESSION_TTL_TEXT_SIZE_MAX = 64,
     SESSION_CHECKS_MAX = 16,
@@ -27,15 +26,6 @@ enum {
     SESSION_HOST_SIZE_MAX = 255,
     SESSION_RECORD_SIZE_MAX = 4096,
 };
-
-/* Drawn at random; text is 8-4-4-4-12 lower-case hexadecimal digits. */
-struct session_id {
-    uint8_t bytes[SESSION_ID_SIZE];
-};
-bool session_id_equal(const struct session_id *a, const struct session_id *b);
-void session_id_format(const struct session_id *id, char text[SESSION_ID_TEXT_SIZE]);
-/* Errors: RK_INVALID: no session can have this id. */
-RK_MUST_USE enum rk_status session_id_parse(const char *text, struct session_id *ret);
 
 /* What becomes of its keys when it ends. Values on disk. */
 enum session_behavior { SESSION_RELEASE = 0, SESSION_DELETE = 1 };

@@ -7,7 +7,7 @@
 
 /* A session that is tied to its node's check stands in `checked` as the node's name, a 0, its id. */
 struct tie {
-    uint8_t bytes[RK_NODE_NAME_SIZE_MAX + 1 + SESSION_ID_SIZE];
+    uint8_t bytes[RK_NODE_NAME_SIZE_MAX + 1 + RK_UUID_SIZE];
     uint32_t size;
 };
 
@@ -17,19 +17,19 @@ static struct rk_bytes tie_bytes(const struct tie *tie)
 }
 
 /* Without an id: what all ties of the node begin with. */
-static void tie_make(struct tie *tie, struct rk_bytes node, const struct session_id *id)
+static void tie_make(struct tie *tie, struct rk_bytes node, const struct rk_uuid *id)
 {
     RK_ASSERT(node.size > 0 && node.size <= RK_NODE_NAME_SIZE_MAX);
     rk_bytes_copy(tie->bytes, node);
     tie->bytes[node.size] = 0;
     tie->size = node.size + 1;
     if (id != NULL) {
-        memcpy(tie->bytes + tie->size, id->bytes, SESSION_ID_SIZE);
-        tie->size += SESSION_ID_SIZE;
+        memcpy(tie->bytes + tie->size, id->bytes, RK_UUID_SIZE);
+        tie->size += RK_UUID_SIZE;
     }
 }
 
-void sm_catalog_tie(struct sm *sm, struct rk_bytes node, const struct session_id *id)
+void sm_catalog_tie(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id)
 {
     struct tie tie;
 
@@ -37,7 +37,7 @@ void sm_catalog_tie(struct sm *sm, struct rk_bytes node, const struct session_id
     omap_put(&sm->checked, &(struct omap_entry){.key = tie_bytes(&tie)});
 }
 
-void sm_catalog_untie(struct sm *sm, struct rk_bytes node, const struct session_id *id)
+void sm_catalog_untie(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id)
 {
     struct tie tie;
 
@@ -49,11 +49,11 @@ void sm_catalog_untie(struct sm *sm, struct rk_bytes node, const struct session_
 void sm_catalog_follow(struct sm *sm, const struct omap_entry *session)
 {
     struct session_record record;
-    struct session_id id;
+    struct rk_uuid id;
     const enum rk_status status = session_record_decode(session->value, &record);
 
     RK_ASSERT(status == RK_OK); /* looked at when it was read */
-    memcpy(id.bytes, session->key.data, SESSION_ID_SIZE);
+    memcpy(id.bytes, session->key.data, RK_UUID_SIZE);
     sm_ties_add(sm, &record, &id);
 }
 
@@ -116,16 +116,16 @@ void sm_catalog_end_tied(struct sm *sm, const struct sm_place *place, struct rk_
         const struct omap_cut start = {.key = tie_bytes(&tie), .side = OMAP_BEFORE};
         const struct omap_place first = omap_first_after(sm->checked.root, start);
         struct omap_entry entry;
-        struct session_id id;
+        struct rk_uuid id;
         if (first.item == NULL) {
             return;
         }
         omap_item_read(first.item, &entry);
-        if (entry.key.size != tie.size + SESSION_ID_SIZE ||
+        if (entry.key.size != tie.size + RK_UUID_SIZE ||
             memcmp(entry.key.data, tie.bytes, tie.size) != 0) {
             return;
         }
-        memcpy(id.bytes, entry.key.data + tie.size, SESSION_ID_SIZE);
+        memcpy(id.bytes, entry.key.data + tie.size, RK_UUID_SIZE);
         locks += sm_lock_count(sm, &id);
         sm_session_end(sm, place, &id);
     }

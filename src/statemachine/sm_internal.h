@@ -115,21 +115,21 @@ void sm_tell_removing_prefix(struct sm *sm, raft_index index, struct rk_bytes pr
 /* Whether the operation may take the lock that `holder` has (NULL: nobody), when this entry takes
  * `taken` locks already. */
 enum sm_reason sm_lock_check(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op,
-                             const struct session_id *holder, uint32_t taken);
+                             const struct rk_uuid *holder, uint32_t taken);
 /* What was checked is done. */
 void sm_lock_take(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op,
                   struct sm_result *ret);
 void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op,
                        struct sm_result *ret);
 /* False: nobody holds it. *ret_index is the entry in which it was taken. */
-bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct session_id *ret,
+bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct rk_uuid *ret,
                     raft_index *ret_index);
-bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct session_id *id);
+bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id);
 /* Nobody holds the key any more; without a lock it does nothing. */
 void sm_lock_drop(struct sm *sm, struct rk_bytes key);
 /* The session ends: its keys are released or deleted, and delayed until `delay_until_ms`. */
-void sm_lock_drop_all(struct sm *sm, raft_index index, const struct session_id *id,
-                      bool deletes_keys, uint64_t delay_until_ms);
+void sm_lock_drop_all(struct sm *sm, raft_index index, const struct rk_uuid *id, bool deletes_keys,
+                      uint64_t delay_until_ms);
 /* Lock-delays that are over at `time_ms` are forgotten, some of them. */
 void sm_lock_sweep_delays(struct sm *sm, uint64_t time_ms);
 /* The rebuilds make, after an image was read, what follows from the maps above. */
@@ -137,14 +137,14 @@ void sm_lock_rebuild(struct sm *sm);
 void sm_lock_follow(struct sm *sm, const struct omap_entry *lock); /* of one lock */
 
 /* How many keys the session holds, or a few more. */
-uint64_t sm_lock_count(const struct sm *sm, const struct session_id *id);
+uint64_t sm_lock_count(const struct sm *sm, const struct rk_uuid *id);
 
 /* sm_catalog.c: nodes, and who is tied to them. */
 /* Sessions that are tied to the node's check end, as many as one entry may end. */
 void sm_catalog_end_tied(struct sm *sm, const struct sm_place *place, struct rk_bytes node);
 bool sm_catalog_is_critical(const struct sm *sm, struct rk_bytes node);
-void sm_catalog_tie(struct sm *sm, struct rk_bytes node, const struct session_id *id);
-void sm_catalog_untie(struct sm *sm, struct rk_bytes node, const struct session_id *id);
+void sm_catalog_tie(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id);
+void sm_catalog_untie(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id);
 void sm_catalog_rebuild(struct sm *sm);
 void sm_catalog_follow(struct sm *sm, const struct omap_entry *session); /* of one session */
 
@@ -155,9 +155,8 @@ bool sm_ties_has_member(const struct session_record *record); /* its serfHealth 
  * SM_CHECK_IS_CRITICAL, SM_TOO_MANY_SESSIONS, with the check's ID in *ret_check. */
 enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record, bool prefers_host,
                             struct rk_buf *ret_check);
-void sm_ties_add(struct sm *sm, const struct session_record *record, const struct session_id *id);
-void sm_ties_remove(struct sm *sm, const struct session_record *record,
-                    const struct session_id *id);
+void sm_ties_add(struct sm *sm, const struct session_record *record, const struct rk_uuid *id);
+void sm_ties_remove(struct sm *sm, const struct session_record *record, const struct rk_uuid *id);
 /* registry.on_check_lost: its sessions are to end, which they do at the end of the entry. */
 void sm_ties_lose(void *context, const struct registry_item *check);
 void sm_ties_end_lost(struct sm *sm, const struct sm_place *place);
@@ -197,14 +196,14 @@ void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct 
                       struct sm_result *ret);
 /* sm_session.c: the session table. */
 /* False: no such session; *ret is then untouched. */
-bool sm_session_find(const struct sm *sm, const struct session_id *id, struct omap_entry *ret);
+bool sm_session_find(const struct sm *sm, const struct rk_uuid *id, struct omap_entry *ret);
 /* Stores the entry of one that ended at `before_ms`; 0: it is new, or never did. */
 void sm_session_put(struct sm *sm, const struct omap_entry *entry, uint64_t before_ms);
 /* Ends it, and lets its keys go; without such a session it does nothing. */
-void sm_session_end(struct sm *sm, const struct sm_place *place, const struct session_id *id);
+void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id);
 /* When a session that is renewed at `time_ms` ends; 0: never. */
 uint64_t sm_session_ends_ms(const struct omap_entry *entry, uint64_t time_ms);
-bool sm_session_exists(const struct sm *sm, const struct session_id *id);
+bool sm_session_exists(const struct sm *sm, const struct rk_uuid *id);
 /* Lists what is over; see sm_find_expired(). */
 void sm_session_find_expired(const struct sm *sm, const struct sm_place *now, struct rk_buf *items,
                              struct sm_command_expire *ret);
@@ -235,6 +234,6 @@ bool sm_deadline_next(const struct sm *sm, const struct sm_deadline *before,
                       struct sm_deadline *ret);
 
 /* command_extra.c: the prepared queries that are bound to the session go. */
-void sm_queries_drop(struct sm *sm, raft_index index, const struct session_id *id);
+void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id);
 
 #endif

@@ -8,31 +8,31 @@ enum { SWEEP_MAX = 256 };
 /* --- held: a session's id, then a key --- */
 
 struct held_key {
-    uint8_t bytes[SESSION_ID_SIZE + RK_KEY_SIZE_MAX];
+    uint8_t bytes[RK_UUID_SIZE + RK_KEY_SIZE_MAX];
     struct rk_bytes whole;
 };
 
-static struct rk_bytes id_bytes(const struct session_id *id)
+static struct rk_bytes id_bytes(const struct rk_uuid *id)
 {
-    return (struct rk_bytes){.data = id->bytes, .size = SESSION_ID_SIZE};
+    return (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE};
 }
 
-static struct rk_bytes held_make(struct held_key *held, const struct session_id *id,
+static struct rk_bytes held_make(struct held_key *held, const struct rk_uuid *id,
                                  struct rk_bytes key)
 {
     RK_ASSERT(key.size <= RK_KEY_SIZE_MAX);
-    memcpy(held->bytes, id->bytes, SESSION_ID_SIZE);
-    rk_bytes_copy(held->bytes + SESSION_ID_SIZE, key);
-    held->whole = (struct rk_bytes){.data = held->bytes, .size = SESSION_ID_SIZE + key.size};
+    memcpy(held->bytes, id->bytes, RK_UUID_SIZE);
+    rk_bytes_copy(held->bytes + RK_UUID_SIZE, key);
+    held->whole = (struct rk_bytes){.data = held->bytes, .size = RK_UUID_SIZE + key.size};
     return held->whole;
 }
 
-uint64_t sm_lock_count(const struct sm *sm, const struct session_id *id)
+uint64_t sm_lock_count(const struct sm *sm, const struct rk_uuid *id)
 {
     return omap_prefix_total(sm->held.root, id_bytes(id)).count;
 }
 
-static void held_add(struct sm *sm, const struct session_id *id, struct rk_bytes key)
+static void held_add(struct sm *sm, const struct rk_uuid *id, struct rk_bytes key)
 {
     struct held_key held;
 
@@ -45,19 +45,19 @@ static struct rk_bytes held_key_of(const struct omap_item *item)
     struct omap_entry entry;
 
     omap_item_read(item, &entry);
-    return (struct rk_bytes){.data = entry.key.data + SESSION_ID_SIZE,
-                             .size = entry.key.size - SESSION_ID_SIZE};
+    return (struct rk_bytes){.data = entry.key.data + RK_UUID_SIZE,
+                             .size = entry.key.size - RK_UUID_SIZE};
 }
 
 /* The first key of that session, if it has one. */
-static struct omap_place held_first(const struct sm *sm, const struct session_id *id)
+static struct omap_place held_first(const struct sm *sm, const struct rk_uuid *id)
 {
     const struct omap_cut cut = {.key = id_bytes(id), .side = OMAP_BEFORE};
 
     return omap_first_after(sm->held.root, cut);
 }
 
-static bool held_is_of(const struct omap_place *place, const struct session_id *id)
+static bool held_is_of(const struct omap_place *place, const struct rk_uuid *id)
 {
     struct omap_entry entry;
 
@@ -65,12 +65,12 @@ static bool held_is_of(const struct omap_place *place, const struct session_id *
         return false;
     }
     omap_item_read(place->item, &entry);
-    return memcmp(entry.key.data, id->bytes, SESSION_ID_SIZE) == 0;
+    return memcmp(entry.key.data, id->bytes, RK_UUID_SIZE) == 0;
 }
 
 /* --- locks --- */
 
-bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct session_id *ret,
+bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct rk_uuid *ret,
                     raft_index *ret_index)
 {
     const struct omap_item *item = omap_find(sm->locks.root, key);
@@ -80,8 +80,8 @@ bool sm_lock_holder(const struct sm *sm, struct rk_bytes key, struct session_id 
         return false;
     }
     omap_item_read(item, &entry);
-    RK_ASSERT(entry.value.size == SESSION_ID_SIZE);
-    memcpy(ret->bytes, entry.value.data, SESSION_ID_SIZE);
+    RK_ASSERT(entry.value.size == RK_UUID_SIZE);
+    memcpy(ret->bytes, entry.value.data, RK_UUID_SIZE);
     *ret_index = entry.create_index;
     return true;
 }
@@ -95,17 +95,17 @@ bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_h
     if (item != NULL) {
         omap_item_read(item, &entry);
         *ret = (struct sm_held_lock){.key = entry.key, .acquire_index = entry.create_index};
-        memcpy(ret->session.bytes, entry.value.data, SESSION_ID_SIZE);
+        memcpy(ret->session.bytes, entry.value.data, RK_UUID_SIZE);
     }
     return item != NULL;
 }
 
-bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct session_id *id)
+bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id)
 {
-    struct session_id holder;
+    struct rk_uuid holder;
     raft_index index = 0;
 
-    return sm_lock_holder(sm, key, &holder, &index) && session_id_equal(&holder, id);
+    return sm_lock_holder(sm, key, &holder, &index) && rk_uuid_equal(&holder, id);
 }
 
 static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op)
@@ -119,7 +119,7 @@ static void lock_take(struct sm *sm, raft_index index, const struct sm_kv_op *op
 
 void sm_lock_drop(struct sm *sm, struct rk_bytes key)
 {
-    struct session_id holder;
+    struct rk_uuid holder;
     struct held_key held;
     raft_index index = 0;
 
@@ -131,7 +131,7 @@ void sm_lock_drop(struct sm *sm, struct rk_bytes key)
 
 /* Forgets what the session does not hold any more: a deleted prefix left it behind. So the count
  * that decides is that of true locks, on every replica, whatever a snapshot left out. */
-static void held_tidy(struct sm *sm, const struct session_id *id)
+static void held_tidy(struct sm *sm, const struct rk_uuid *id)
 {
     struct omap_place at = held_first(sm, id);
     struct held_key name;
@@ -146,7 +146,7 @@ static void held_tidy(struct sm *sm, const struct session_id *id)
     }
 }
 
-static bool has_too_many(struct sm *sm, const struct session_id *id, uint32_t taken)
+static bool has_too_many(struct sm *sm, const struct rk_uuid *id, uint32_t taken)
 {
     if (sm_lock_count(sm, id) + taken < SM_SESSION_LOCKS_MAX) {
         return false;
@@ -203,7 +203,7 @@ void sm_lock_sweep_delays(struct sm *sm, uint64_t time_ms)
 /* --- commands --- */
 
 enum sm_reason sm_lock_check(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op,
-                             const struct session_id *holder, uint32_t taken)
+                             const struct rk_uuid *holder, uint32_t taken)
 {
     if (!op->has_session) {
         return SM_SESSION_MISSING;
@@ -212,7 +212,7 @@ enum sm_reason sm_lock_check(struct sm *sm, const struct sm_place *place, const 
         return SM_SESSION_UNKNOWN;
     }
     if (holder != NULL) {
-        return session_id_equal(holder, &op->session) ? SM_DONE : SM_LOCK_HELD;
+        return rk_uuid_equal(holder, &op->session) ? SM_DONE : SM_LOCK_HELD;
     }
     if (delay_until(sm, op->key) > place->time_ms) {
         return SM_LOCK_DELAYED;
@@ -230,7 +230,7 @@ void sm_lock_take(struct sm *sm, const struct sm_place *place, const struct sm_k
                   struct sm_result *ret)
 {
     const raft_index index = place->index;
-    struct session_id holder;
+    struct rk_uuid holder;
     struct omap_entry old;
     const bool is_held = sm_lock_holder(sm, op->key, &holder, &ret->fence);
 
@@ -285,8 +285,8 @@ static void let_go(struct sm *sm, raft_index index, struct rk_bytes key, bool de
     }
 }
 
-void sm_lock_drop_all(struct sm *sm, raft_index index, const struct session_id *id,
-                      bool deletes_keys, uint64_t delay_until_ms)
+void sm_lock_drop_all(struct sm *sm, raft_index index, const struct rk_uuid *id, bool deletes_keys,
+                      uint64_t delay_until_ms)
 {
     held_tidy(sm, id);
     for (struct omap_place at = held_first(sm, id); held_is_of(&at, id); at = held_first(sm, id)) {
@@ -302,9 +302,9 @@ void sm_lock_drop_all(struct sm *sm, raft_index index, const struct session_id *
 
 void sm_lock_follow(struct sm *sm, const struct omap_entry *lock)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
-    memcpy(id.bytes, lock->value.data, SESSION_ID_SIZE);
+    memcpy(id.bytes, lock->value.data, RK_UUID_SIZE);
     held_add(sm, &id, lock->key);
 }
 

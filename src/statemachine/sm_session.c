@@ -5,12 +5,12 @@
 
 enum { NS_PER_MS = 1000000 };
 
-static struct rk_bytes id_bytes(const struct session_id *id)
+static struct rk_bytes id_bytes(const struct rk_uuid *id)
 {
-    return (struct rk_bytes){.data = id->bytes, .size = SESSION_ID_SIZE};
+    return (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE};
 }
 
-bool sm_session_find(const struct sm *sm, const struct session_id *id, struct omap_entry *ret)
+bool sm_session_find(const struct sm *sm, const struct rk_uuid *id, struct omap_entry *ret)
 {
     const struct omap_item *item = omap_find(sm->sessions.root, id_bytes(id));
 
@@ -20,7 +20,7 @@ bool sm_session_find(const struct sm *sm, const struct session_id *id, struct om
     return item != NULL;
 }
 
-bool sm_session_exists(const struct sm *sm, const struct session_id *id)
+bool sm_session_exists(const struct sm *sm, const struct rk_uuid *id)
 {
     return omap_find(sm->sessions.root, id_bytes(id)) != NULL;
 }
@@ -51,7 +51,7 @@ uint64_t sm_session_ends_ms(const struct omap_entry *entry, uint64_t time_ms)
     return ends_at(&record, time_ms);
 }
 
-static void deadline_set(struct sm *sm, const struct session_id *id, uint64_t before_ms,
+static void deadline_set(struct sm *sm, const struct rk_uuid *id, uint64_t before_ms,
                          uint64_t after_ms)
 {
     struct sm_deadline deadline = {.kind = SM_DEADLINE_SESSION, .name = id_bytes(id)};
@@ -68,14 +68,14 @@ static void deadline_set(struct sm *sm, const struct session_id *id, uint64_t be
 
 void sm_session_put(struct sm *sm, const struct omap_entry *entry, uint64_t before_ms)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
-    memcpy(id.bytes, entry->key.data, SESSION_ID_SIZE);
+    memcpy(id.bytes, entry->key.data, RK_UUID_SIZE);
     omap_put(&sm->sessions, entry);
     deadline_set(sm, &id, before_ms, entry->flags);
 }
 
-void sm_session_end(struct sm *sm, const struct sm_place *place, const struct session_id *id)
+void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id)
 {
     struct omap_entry entry;
 
@@ -109,7 +109,7 @@ void sm_session_find_expired(const struct sm *sm, const struct sm_place *now, st
          locks < SM_SESSION_LOCKS_MAX;
          is_there = sm_deadline_next(sm, &due, &due)) {
         struct sm_expire_item item;
-        memcpy(item.id.bytes, due.name.data, SESSION_ID_SIZE);
+        memcpy(item.id.bytes, due.name.data, RK_UUID_SIZE);
         const bool exists = sm_session_find(sm, &item.id, &entry);
         RK_ASSERT(exists);
         item.renew_index = entry.lock_index;

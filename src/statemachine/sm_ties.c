@@ -16,11 +16,11 @@ static void ties_of(struct registry_key *key, struct rk_bytes node, struct rk_by
 }
 
 static struct rk_bytes tie_key(struct registry_key *key, const struct session_record *record,
-                               uint32_t i, const struct session_id *id)
+                               uint32_t i, const struct rk_uuid *id)
 {
     ties_of(key, session_set_has(record->on_host, i) ? record->host : record->node,
             record->checks[i]);
-    registry_key_add(key, (struct rk_bytes){.data = id->bytes, .size = SESSION_ID_SIZE});
+    registry_key_add(key, (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE});
     return registry_key_bytes(key);
 }
 
@@ -29,7 +29,7 @@ bool sm_ties_has_member(const struct session_record *record)
     return record->in_registry != (1U << record->checks_count) - 1;
 }
 
-void sm_ties_add(struct sm *sm, const struct session_record *record, const struct session_id *id)
+void sm_ties_add(struct sm *sm, const struct session_record *record, const struct rk_uuid *id)
 {
     struct registry_key key;
 
@@ -43,7 +43,7 @@ void sm_ties_add(struct sm *sm, const struct session_record *record, const struc
     }
 }
 
-void sm_ties_remove(struct sm *sm, const struct session_record *record, const struct session_id *id)
+void sm_ties_remove(struct sm *sm, const struct session_record *record, const struct rk_uuid *id)
 {
     struct registry_key key;
 
@@ -102,7 +102,7 @@ enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record, 
 /* --- a check fails --- */
 
 /* Takes the first key with this beginning out. False: there is none. */
-static bool take_first(struct sm *sm, struct rk_bytes prefix, struct session_id *ret)
+static bool take_first(struct sm *sm, struct rk_bytes prefix, struct rk_uuid *ret)
 {
     const struct omap_place first =
         omap_first_after(sm->ties.root, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE});
@@ -112,7 +112,7 @@ static bool take_first(struct sm *sm, struct rk_bytes prefix, struct session_id 
         return false;
     }
     omap_item_read(first.item, &tie);
-    memcpy(ret->bytes, tie.key.data + tie.key.size - SESSION_ID_SIZE, SESSION_ID_SIZE);
+    memcpy(ret->bytes, tie.key.data + tie.key.size - RK_UUID_SIZE, RK_UUID_SIZE);
     return registry_begins_with(tie.key, prefix) && omap_delete(&sm->ties, tie.key);
 }
 
@@ -122,19 +122,19 @@ void sm_ties_lose(void *context, const struct registry_item *check)
     struct sm *sm = context;
     struct registry_key ties;
     struct registry_key key;
-    struct session_id id;
+    struct rk_uuid id;
 
     ties_of(&ties, check->node, check->id);
     while (take_first(sm, registry_key_bytes(&ties), &id)) {
         registry_key_begin(&key, lost);
-        registry_key_add(&key, (struct rk_bytes){.data = id.bytes, .size = SESSION_ID_SIZE});
+        registry_key_add(&key, (struct rk_bytes){.data = id.bytes, .size = RK_UUID_SIZE});
         omap_put(&sm->ties, &(struct omap_entry){.key = registry_key_bytes(&key)});
     }
 }
 
 void sm_ties_end_lost(struct sm *sm, const struct sm_place *place)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
     while (sm->ties.root != NULL &&
            take_first(sm, (struct rk_bytes){.data = &lost, .size = 1}, &id)) {

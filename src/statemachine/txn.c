@@ -44,7 +44,7 @@ void sm_txn_entry_append(const struct sm_kv_entry *entry, bool has_value, struct
     rk_le_put_u64(&fixed[20], entry->create_index);
     rk_le_put_u64(&fixed[28], entry->modify_index);
     rk_le_put_u64(&fixed[36], entry->lock_index);
-    memcpy(&fixed[44], entry->session.bytes, SESSION_ID_SIZE);
+    memcpy(&fixed[44], entry->session.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, fixed, sizeof(fixed));
     rk_buf_append(buf, entry->key.data, entry->key.size);
     rk_buf_append(buf, entry->value.data, value_size);
@@ -72,7 +72,7 @@ void sm_txn_error_append(const struct sm_txn_error *error, struct rk_buf *buf)
     rk_le_put_u32(&bytes[0], error->op);
     rk_le_put_u32(&bytes[4], (uint32_t)error->reason);
     rk_le_put_u64(&bytes[8], error->modify_index);
-    memcpy(&bytes[16], error->session.bytes, SESSION_ID_SIZE);
+    memcpy(&bytes[16], error->session.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, bytes, sizeof(bytes));
 }
 
@@ -98,7 +98,7 @@ bool sm_txn_entry_next(struct rk_bytes *rest, struct sm_kv_entry *ret, bool *ret
         .lock_index = rk_le_u64(&from[36]),
         .is_locked = (from[0] & OPTION_LOCKED) != 0,
     };
-    memcpy(ret->session.bytes, &from[44], SESSION_ID_SIZE);
+    memcpy(ret->session.bytes, &from[44], RK_UUID_SIZE);
     *ret_has_value = (from[0] & OPTION_VALUE) != 0;
     rest->data += ENTRY_FIXED_SIZE + key_size + value_size;
     rest->size -= ENTRY_FIXED_SIZE + key_size + value_size;
@@ -113,7 +113,7 @@ bool sm_txn_error_next(struct rk_bytes *rest, struct sm_txn_error *ret)
     ret->op = rk_le_u32(&rest->data[0]);
     ret->reason = (enum sm_reason)rk_le_u32(&rest->data[4]);
     ret->modify_index = rk_le_u64(&rest->data[8]);
-    memcpy(ret->session.bytes, &rest->data[16], SESSION_ID_SIZE);
+    memcpy(ret->session.bytes, &rest->data[16], RK_UUID_SIZE);
     rest->data += ERROR_SIZE;
     rest->size -= ERROR_SIZE;
     return true;

@@ -22,10 +22,10 @@ enum { SM_TXN_COST_MAX = 4 << 20, SM_ONCE_COST_MAX = 2 * SM_ONCE_BODY_SIZE_MAX }
 
 /* An operation that failed. */
 struct sm_txn_error {
-    uint32_t op;               /* its place among the operations */
-    enum sm_reason reason;     /* not SM_DONE */
-    raft_index modify_index;   /* SM_INDEX_DIFFERS: what the key has */
-    struct session_id session; /* SM_SESSION_DIFFERS: who holds the key; all zero: nobody */
+    uint32_t op;             /* its place among the operations */
+    enum sm_reason reason;   /* not SM_DONE */
+    raft_index modify_index; /* SM_INDEX_DIFFERS: what the key has */
+    struct rk_uuid session;  /* SM_SESSION_DIFFERS: who holds the key; all zero: nobody */
 };
 
 /* Takes one off the front of a body; false: there are no more. What is lent points into it. A body

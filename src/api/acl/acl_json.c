@@ -79,26 +79,26 @@ bool acl_value_is_empty(const struct rk_json_value *value)
     return value->kind == RK_JSON_NULL || (value->kind == RK_JSON_TEXT && value->text.size == 2);
 }
 
-bool acl_id_parse(struct rk_bytes text, struct session_id *ret)
+bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret)
 {
-    char whole[SESSION_ID_TEXT_SIZE] = "";
+    char whole[RK_UUID_TEXT_SIZE] = "";
 
     if (text.size == sizeof(whole) - 1) {
         rk_bytes_copy(whole, text);
     }
-    return session_id_parse(whole, ret) == RK_OK;
+    return rk_uuid_parse(whole, ret) == RK_OK;
 }
 
-struct session_id acl_id_draw(void)
+struct rk_uuid acl_id_draw(void)
 {
-    char text[SESSION_ID_TEXT_SIZE];
-    struct session_id id;
+    char text[RK_UUID_TEXT_SIZE];
+    struct rk_uuid id;
 
     (void)acl_id_parse(extra_id_draw(text), &id);
     return id;
 }
 
-bool acl_form_uuid(struct acl_form *form, const char *member, struct session_id *id)
+bool acl_form_uuid(struct acl_form *form, const char *member, struct rk_uuid *id)
 {
     const struct rk_json_value value = record_pick(&form->body, member, NULL);
 
@@ -112,25 +112,25 @@ bool acl_form_uuid(struct acl_form *form, const char *member, struct session_id 
 bool acl_form_common(struct acl_form *form, const char *id_member)
 {
     const bool is_new = form->item.create_index == 0;
-    struct session_id id = is_new ? acl_id_draw() : form->item.id;
+    struct rk_uuid id = is_new ? acl_id_draw() : form->item.id;
 
     if (!acl_form_uuid(form, id_member, &id)) {
         return false;
     }
-    if (is_new && memcmp(id.bytes, acl_anonymous_id.bytes, SESSION_ID_SIZE - 1) == 0) {
+    if (is_new && memcmp(id.bytes, acl_anonymous_id.bytes, RK_UUID_SIZE - 1) == 0) {
         return record_fault(form->response, id_member, "is reserved");
     }
-    if (!is_new && !session_id_equal(&id, &form->item.id)) {
+    if (!is_new && !rk_uuid_equal(&id, &form->item.id)) {
         return record_fault(form->response, id_member, "in URL and payload do not match");
     }
     form->item.id = id;
     return acl_form_text(form, "Description", ACL_DESCRIPTION, ACL_DESCRIPTION_SIZE_MAX);
 }
 
-void acl_id_render(struct rk_json *json, const char *member, const struct session_id *id)
+void acl_id_render(struct rk_json *json, const char *member, const struct rk_uuid *id)
 {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
 
-    session_id_format(id, text);
+    rk_uuid_format(id, text);
     rk_json_member_text(json, member, text);
 }

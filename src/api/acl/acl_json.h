@@ -20,7 +20,7 @@ struct acl_form {
     struct rk_json_value body;
     struct acl_item item; /* as it is stored; create_index 0: it is new */
     struct rk_buf fields[ACL_FIELDS_COUNT];
-    char secret[SESSION_ID_TEXT_SIZE]; /* of a new token; else ACL_HIDDEN */
+    char secret[RK_UUID_TEXT_SIZE]; /* of a new token; else ACL_HIDDEN */
 };
 
 void acl_form_init(struct acl_form *form, struct api_call *call, enum acl_table table,
@@ -41,19 +41,19 @@ bool acl_form_fault(struct acl_form *form, const char *text);
 bool acl_form_text(struct acl_form *form, const char *member, enum acl_field field,
                    uint32_t size_max);
 /* A member that is a UUID; *id stays as it is where the member is absent or empty. */
-bool acl_form_uuid(struct acl_form *form, const char *member, struct session_id *id);
+bool acl_form_uuid(struct acl_form *form, const char *member, struct rk_uuid *id);
 /* The description, and the ID: that of a new item is given or drawn, another's cannot change. */
 bool acl_form_common(struct acl_form *form, const char *id_member);
 /* Absent, null, "" or []. */
 bool acl_value_is_empty(const struct rk_json_value *value);
-bool acl_id_parse(struct rk_bytes text, struct session_id *ret);
-struct session_id acl_id_draw(void);
+bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret);
+struct rk_uuid acl_id_draw(void);
 
 /* Members of an open object: all but the indexes. */
 void acl_token_render(struct rk_json *json, const struct api_guard *guard,
                       const struct omap_node *rows, const struct acl_item *token,
                       const char *secret);
 void acl_policy_render(struct rk_json *json, const struct acl_item *policy, bool with_rules);
-void acl_id_render(struct rk_json *json, const char *member, const struct session_id *id);
+void acl_id_render(struct rk_json *json, const char *member, const struct rk_uuid *id);
 
 #endif

@@ -58,7 +58,7 @@ static bool datacenters_take(struct acl_form *form)
 
 static bool builtin_check(struct acl_form *form)
 {
-    return !session_id_equal(&form->item.id, &acl_management_id) ||
+    return !rk_uuid_equal(&form->item.id, &acl_management_id) ||
            (form->fields[ACL_POLICY_DATACENTERS].size == 0 &&
             catalog_bytes_compare(form->item.fields[ACL_POLICY_TEXT],
                                   rk_buf_bytes(&form->fields[ACL_POLICY_TEXT])) == 0) ||

@@ -24,16 +24,16 @@ static const char *word_of(const struct rk_json_value *value, char word[WORD_SIZ
 
 /* --- policies --- */
 
-static bool link_add(struct acl_form *form, const struct session_id *id)
+static bool link_add(struct acl_form *form, const struct rk_uuid *id)
 {
     struct rk_buf *links = &form->fields[ACL_TOKEN_LINKS];
 
-    for (size_t at = 0; at < links->size; at += SESSION_ID_SIZE) {
-        if (memcmp(links->data + at, id->bytes, SESSION_ID_SIZE) == 0) {
+    for (size_t at = 0; at < links->size; at += RK_UUID_SIZE) {
+        if (memcmp(links->data + at, id->bytes, RK_UUID_SIZE) == 0) {
             return true;
         }
     }
-    rk_buf_append(links, id->bytes, SESSION_ID_SIZE);
+    rk_buf_append(links, id->bytes, RK_UUID_SIZE);
     return true;
 }
 
@@ -127,17 +127,17 @@ static bool expiry_read(struct acl_form *form, uint64_t *ret_ms)
 static bool secret_take(struct acl_form *form, const char *member)
 {
     const struct api_access *access = form->call->access;
-    struct session_id secret = acl_id_draw();
+    struct rk_uuid secret = acl_id_draw();
     struct acl_item other;
 
     if (!acl_form_uuid(form, member, &secret)) {
         return false;
     }
-    session_id_format(&secret, form->secret);
+    rk_uuid_format(&secret, form->secret);
     access->guard->sha256(extra_bytes(form->secret),
                           rk_buf_extend(&form->fields[ACL_HANDLE], ACL_DIGEST_SIZE));
     time_put(&form->fields[ACL_TOKEN_CREATED], rk_wall_ms());
-    return (!session_id_equal(&secret, &form->item.id) &&
+    return (!rk_uuid_equal(&secret, &form->item.id) &&
             !acl_get(access->root->registry.rows, ACL_TOKENS, secret, &other)) ||
            record_fault(form->response, member, "must not be an AccessorID");
 }
@@ -200,7 +200,7 @@ bool acl_form_first_token(struct acl_form *form)
 
 /* --- out --- */
 
-static void link_render(struct rk_json *json, const struct session_id *id, struct rk_bytes name)
+static void link_render(struct rk_json *json, const struct rk_uuid *id, struct rk_bytes name)
 {
     rk_json_object_begin(json);
     acl_id_render(json, "ID", id);

@@ -165,10 +165,10 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
     if (!acl_named_get(call, call->access->root, response, &item)) {
         return API_RESPOND;
     }
-    if (session_id_equal(&item.id, &acl_anonymous_id)) {
+    if (rk_uuid_equal(&item.id, &acl_anonymous_id)) {
         return answer_text(response, 500, "Delete operation not permitted on the anonymous token");
     }
-    if (session_id_equal(&item.id, &acl_management_id)) {
+    if (rk_uuid_equal(&item.id, &acl_management_id)) {
         return answer_text(
             response, 500,
             "Delete operation not permitted on the builtin global-management policy");

@@ -27,7 +27,7 @@ static bool is_alive(const struct acl_item *item)
 bool acl_named_get(const struct api_call *call, const struct sm_root *root,
                    struct http_response *response, struct acl_item *ret)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
     if (acl_id_parse(request_key(call), &id) &&
         acl_get(root->registry.rows, acl_table_of(call), id, ret) && is_alive(ret)) {

@@ -90,7 +90,7 @@ static void event_write(const struct api_call *call, struct rk_bytes id, struct 
 static enum api_action fire_begin(struct api_call *call, const struct node_view *node,
                                   struct http_response *response)
 {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
     struct rk_buf record;
 
     (void)node;

@@ -28,7 +28,7 @@ static enum api_action query_propose(struct api_call *call, enum sm_command_type
 static enum api_action create_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
-    char id[SESSION_ID_TEXT_SIZE];
+    char id[RK_UUID_TEXT_SIZE];
 
     (void)node;
     return query_propose(call, SM_COMMAND_QUERY_CREATE, extra_id_draw(id), response);

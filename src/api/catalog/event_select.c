@@ -74,8 +74,8 @@ static bool is_for_host(struct matcher *matcher, const struct registry_record *e
 /* Clients compute the same from the IDs, to find the last event that they have seen. */
 static uint64_t index_of(const struct registry_record *event)
 {
-    enum { HALF = SESSION_ID_SIZE / 2 };
-    struct session_id id;
+    enum { HALF = RK_UUID_SIZE / 2 };
+    struct rk_uuid id;
     uint64_t index = 0;
 
     request_session_id(registry_text(event, REGISTRY_EVENT_ID), &id);

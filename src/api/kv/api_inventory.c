@@ -18,9 +18,9 @@ struct lock_list {
 
 static void lock_render(struct rk_json *json, const struct sm_held_lock *lock)
 {
-    char id[SESSION_ID_TEXT_SIZE];
+    char id[RK_UUID_TEXT_SIZE];
 
-    session_id_format(&lock->session, id);
+    rk_uuid_format(&lock->session, id);
     rk_json_object_begin(json);
     kv_key_render(json, lock->key);
     rk_json_member_text(json, "Session", id);

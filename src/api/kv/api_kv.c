@@ -240,8 +240,8 @@ void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry)
     rk_json_name(json, "Value");
     rk_json_base64(json, entry->value);
     if (entry->is_locked) {
-        char session[SESSION_ID_TEXT_SIZE];
-        session_id_format(&entry->session, session);
+        char session[RK_UUID_TEXT_SIZE];
+        rk_uuid_format(&entry->session, session);
         rk_json_name(json, "Session");
         rk_json_text(json, session);
     }

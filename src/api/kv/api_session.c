@@ -360,11 +360,11 @@ static void record_begin(struct session_record *record, const struct node_view *
 }
 
 /* Drawn before the write is proposed, so that every node makes the same one. */
-static void id_draw(struct session_id *id)
+static void id_draw(struct rk_uuid *id)
 {
     const uint64_t halves[2] = {rk_random_u64(), rk_random_u64()};
 
-    memcpy(id->bytes, halves, SESSION_ID_SIZE);
+    memcpy(id->bytes, halves, RK_UUID_SIZE);
 }
 
 static bool is_node_health(const struct session_record *record, uint32_t i)
@@ -446,7 +446,7 @@ static enum api_action named_begin(struct api_call *call, enum sm_command_type t
     struct sm_command command = {.type = type};
 
     request_session_id(request_key(call), &command.session.id);
-    return propose(call, &command, SESSION_ID_SIZE);
+    return propose(call, &command, RK_UUID_SIZE);
 }
 
 static enum api_action session_destroy_begin(struct api_call *call, const struct node_view *node,
@@ -489,17 +489,17 @@ static void creation_refused(const struct sm_result *result, struct http_respons
 static void session_create_finish(struct api_call *call, const struct sm_result *result,
                                   struct http_response *response)
 {
-    char text[SESSION_ID_TEXT_SIZE];
-    struct session_id id;
+    char text[RK_UUID_TEXT_SIZE];
+    struct rk_uuid id;
     struct rk_json json;
 
     if (!result->accepted) {
         creation_refused(result, response);
         return;
     }
-    RK_ASSERT(result->body.size == SESSION_ID_SIZE);
-    memcpy(id.bytes, result->body.data, SESSION_ID_SIZE);
-    session_id_format(&id, text);
+    RK_ASSERT(result->body.size == RK_UUID_SIZE);
+    memcpy(id.bytes, result->body.data, RK_UUID_SIZE);
+    rk_uuid_format(&id, text);
     http_response_header_u64(response, "X-Consul-Index", result->index);
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);

@@ -33,9 +33,9 @@ static void service_checks_render(struct rk_json *json, const struct session_rec
 void session_render(struct rk_json *json, const struct sm_session *session)
 {
     const struct session_record *record = &session->record;
-    char id[SESSION_ID_TEXT_SIZE];
+    char id[RK_UUID_TEXT_SIZE];
 
-    session_id_format(&session->id, id);
+    rk_uuid_format(&session->id, id);
     rk_json_object_begin(json);
     rk_json_name(json, "ID");
     rk_json_text(json, id);
@@ -74,7 +74,7 @@ static void session_info_finish(struct api_call *call, const struct sm_root *roo
                                 const struct node_view *node, struct http_response *response,
                                 bool *ret_streams)
 {
-    struct session_id id;
+    struct rk_uuid id;
     struct sm_session session;
     struct rk_json json;
 
@@ -97,7 +97,7 @@ struct list {
     struct http_stream stream; /* first: the stream is the list */
     struct sm_root root;
     struct api_access *access;
-    struct session_id last; /* that was looked at */
+    struct rk_uuid last; /* that was looked at */
     bool has_last;
     bool is_done;
     struct rk_json json; /* writes into chunk */

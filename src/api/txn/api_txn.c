@@ -227,11 +227,11 @@ static void index_append(struct rk_buf *what, const struct txn_op *op,
 static void session_append(struct rk_buf *what, const struct txn_op *op,
                            const struct sm_txn_error *error)
 {
-    const struct session_id nobody = {.bytes = {0}};
-    char holder[SESSION_ID_TEXT_SIZE] = "";
+    const struct rk_uuid nobody = {.bytes = {0}};
+    char holder[RK_UUID_TEXT_SIZE] = "";
 
-    if (!session_id_equal(&error->session, &nobody)) {
-        session_id_format(&error->session, holder);
+    if (!rk_uuid_equal(&error->session, &nobody)) {
+        rk_uuid_format(&error->session, holder);
     }
     key_append(what, "failed session check for ", op->op.key, ", current session \"");
     rk_buf_append_text(what, holder);

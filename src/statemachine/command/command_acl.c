@@ -16,7 +16,7 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
 
     sm_command_head(fixed, command->type, 0);
     fixed[4] = (uint8_t)command->acl.table;
-    memcpy(&fixed[5], command->acl.id.bytes, SESSION_ID_SIZE);
+    memcpy(&fixed[5], command->acl.id.bytes, RK_UUID_SIZE);
     rk_le_put_u64(&fixed[21], command->acl.index);
     rk_buf_append(buf, fixed, sizeof(fixed));
     registry_part_put(buf, command->acl.record);
@@ -46,7 +46,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     struct sm_command it = {
         .type = (enum sm_command_type)bytes.data[0],
         .acl = {.table = (enum acl_table)bytes.data[4], .index = rk_le_u64(&bytes.data[21])}};
-    memcpy(it.acl.id.bytes, &bytes.data[5], SESSION_ID_SIZE);
+    memcpy(it.acl.id.bytes, &bytes.data[5], RK_UUID_SIZE);
     if (!registry_part_take(&rest, &it.acl.record) ||
         !registry_part_take(&rest, &it.acl.management) || rest.size > 0 ||
         !is_legal(it.type, &it.acl)) {
@@ -56,7 +56,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
-static struct acl_item item_of(enum acl_table table, struct session_id id, struct rk_bytes record)
+static struct acl_item item_of(enum acl_table table, struct rk_uuid id, struct rk_bytes record)
 {
     struct acl_item item = {.table = table, .id = id};
     const bool is_read = acl_record_read(record, &item);
@@ -81,7 +81,7 @@ static enum sm_reason conflict_of(const struct omap_node *rows, const struct acl
         return item->create_index == 0 ? SM_KEY_EXISTS : SM_KEY_MISSING;
     }
     const bool is_taken = acl_find(rows, item->table, item->fields[ACL_HANDLE], &other) &&
-                          !session_id_equal(&other.id, &item->id);
+                          !rk_uuid_equal(&other.id, &item->id);
     return is_taken ? SM_KEY_EXISTS : SM_DONE;
 }
 
@@ -184,9 +184,9 @@ bool sm_command_shows_tokens(struct rk_bytes command)
 
 static void show(const struct sm_command *command, struct rk_json *json)
 {
-    char id[SESSION_ID_TEXT_SIZE];
+    char id[RK_UUID_TEXT_SIZE];
 
-    session_id_format(&command->acl.id, id);
+    rk_uuid_format(&command->acl.id, id);
     rk_json_member_text(json, command->acl.table == ACL_TOKENS ? "accessor" : "policy", id);
 }
 

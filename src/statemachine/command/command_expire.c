@@ -9,7 +9,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 16, ITEM_SIZE = SESSION_ID_SIZE + 8, KEY_FIXED_SIZE = 12 };
+enum { FIXED_SIZE = 16, ITEM_SIZE = RK_UUID_SIZE + 8, KEY_FIXED_SIZE = 12 };
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -36,7 +36,7 @@ void sm_expire_item_append(const struct sm_expire_item *item, struct rk_buf *buf
     uint8_t renew_index[8];
 
     rk_le_put_u64(renew_index, item->renew_index);
-    rk_buf_append(buf, item->id.bytes, SESSION_ID_SIZE);
+    rk_buf_append(buf, item->id.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, renew_index, sizeof(renew_index));
 }
 
@@ -46,8 +46,8 @@ struct sm_expire_item sm_expire_item_at(const struct sm_command_expire *expire, 
 
     RK_ASSERT(i < expire->count);
     const uint8_t *from = expire->items.data + (size_t)i * ITEM_SIZE;
-    memcpy(item.id.bytes, from, SESSION_ID_SIZE);
-    item.renew_index = rk_le_u64(from + SESSION_ID_SIZE);
+    memcpy(item.id.bytes, from, RK_UUID_SIZE);
+    item.renew_index = rk_le_u64(from + RK_UUID_SIZE);
     return item;
 }
 

@@ -131,10 +131,10 @@ static void coordinate_show(const struct sm_command *command, struct rk_json *js
 static bool session_exists(const struct sm *sm, struct rk_bytes session)
 {
     char text[REGISTRY_NAME_SIZE_MAX + 1] = "";
-    struct session_id id;
+    struct rk_uuid id;
 
     rk_bytes_copy(text, session);
-    return session.size == SESSION_ID_TEXT_SIZE - 1 && session_id_parse(text, &id) == RK_OK &&
+    return session.size == RK_UUID_TEXT_SIZE - 1 && rk_uuid_parse(text, &id) == RK_OK &&
            sm_session_exists(sm, &id);
 }
 
@@ -207,14 +207,14 @@ static void query_show(const struct sm_command *command, struct rk_json *json)
     }
 }
 
-void sm_queries_drop(struct sm *sm, raft_index index, const struct session_id *id)
+void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
 {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
     const struct rk_bytes session = {.data = (const uint8_t *)text, .size = sizeof(text) - 1};
     struct registry_root root = registry_view(&sm->registry);
     struct registry_extra query;
 
-    session_id_format(id, text);
+    rk_uuid_format(id, text);
     while (registry_query_find(&root, REGISTRY_QUERY_SESSION, session, &query)) {
         registry_extra_remove(&sm->registry, index, &query);
         root = registry_view(&sm->registry);

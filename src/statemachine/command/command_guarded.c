@@ -25,7 +25,7 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     sm_command_head(fixed, command->type,
                     (uint16_t)((it->allows_by_default ? OPTION_ALLOWS : 0) |
                                (it->is_strict ? SM_GUARDED_OPTION_STRICT : 0)));
-    memcpy(&fixed[SM_COMMAND_HEAD_SIZE], it->accessor.bytes, SESSION_ID_SIZE);
+    memcpy(&fixed[SM_COMMAND_HEAD_SIZE], it->accessor.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, fixed, sizeof(fixed));
     rk_buf_append(buf, it->command.data, it->command.size);
 }
@@ -46,7 +46,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         (struct sm_command_guarded){.allows_by_default = (bytes.data[2] & OPTION_ALLOWS) != 0,
                                     .is_strict = (bytes.data[2] & SM_GUARDED_OPTION_STRICT) != 0,
                                     .command = command};
-    memcpy(ret->guarded.accessor.bytes, &bytes.data[SM_COMMAND_HEAD_SIZE], SESSION_ID_SIZE);
+    memcpy(ret->guarded.accessor.bytes, &bytes.data[SM_COMMAND_HEAD_SIZE], RK_UUID_SIZE);
     return RK_OK;
 }
 
@@ -86,14 +86,14 @@ bool sm_admits(const struct sm *sm, const struct sm_command_guarded *guarded, st
 }
 
 /* Where the token's rights are remembered, or else where they are to be. */
-static struct sm_known_rights *place_find(const struct sm *sm, const struct session_id *accessor,
+static struct sm_known_rights *place_find(const struct sm *sm, const struct rk_uuid *accessor,
                                           bool *ret_is_known)
 {
     for (uint32_t i = 0;; i++) {
         struct sm_known_rights *known =
-            &sm->known_rights[(accessor->bytes[SESSION_ID_SIZE - 1] + i) % KNOWN_COUNT];
+            &sm->known_rights[(accessor->bytes[RK_UUID_SIZE - 1] + i) % KNOWN_COUNT];
         const bool is_used = known->acl_index != 0 && known->acl_index == sm->registry.acl_index;
-        *ret_is_known = is_used && session_id_equal(&known->rights.accessor, accessor);
+        *ret_is_known = is_used && rk_uuid_equal(&known->rights.accessor, accessor);
         if (*ret_is_known || !is_used || i + 1 == PLACES_TRIED) {
             return known;
         }
@@ -146,9 +146,9 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
 
 static void show(const struct sm_command *command, struct rk_json *json)
 {
-    char accessor[SESSION_ID_TEXT_SIZE];
+    char accessor[RK_UUID_TEXT_SIZE];
 
-    session_id_format(&command->guarded.accessor, accessor);
+    rk_uuid_format(&command->guarded.accessor, accessor);
     rk_json_member_text(json, "accessor", accessor);
     rk_json_name(json, "command");
     sm_command_show(command->guarded.command, json);

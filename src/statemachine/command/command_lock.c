@@ -33,7 +33,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 static enum sm_reason take_check(struct sm *sm, const struct sm_place *place,
                                  const struct sm_kv_op *op)
 {
-    struct session_id holder;
+    struct rk_uuid holder;
     raft_index index = 0;
     const bool is_held = sm_lock_holder(sm, op->key, &holder, &index);
 

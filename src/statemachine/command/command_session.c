@@ -9,7 +9,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + SESSION_ID_SIZE, NEEDS_NODE = 1 };
+enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + RK_UUID_SIZE, NEEDS_NODE = 1 };
 
 static bool is_tied(enum sm_command_type type)
 {
@@ -26,7 +26,7 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     uint8_t fixed[FIXED_SIZE];
 
     sm_command_head(fixed, command->type, command->session.needs_node ? NEEDS_NODE : 0);
-    memcpy(&fixed[4], command->session.id.bytes, SESSION_ID_SIZE);
+    memcpy(&fixed[4], command->session.id.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, fixed, sizeof(fixed));
     if (creates(command->type)) {
         session_record_encode(&command->session.record, buf);
@@ -50,7 +50,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         return RK_CORRUPT;
     }
     *ret = (struct sm_command){.type = type};
-    memcpy(ret->session.id.bytes, &bytes.data[4], SESSION_ID_SIZE);
+    memcpy(ret->session.id.bytes, &bytes.data[4], RK_UUID_SIZE);
     ret->session.record = record;
     ret->session.needs_node = rk_le_u16(&bytes.data[2]) == NEEDS_NODE;
     return RK_OK;
@@ -73,7 +73,7 @@ static void create(struct sm *sm, const struct sm_place *place, const struct sm_
     }
     rk_buf_init(&record, SESSION_RECORD_SIZE_MAX);
     session_record_encode(&session->record, &record);
-    struct omap_entry entry = {.key = {.data = session->id.bytes, .size = SESSION_ID_SIZE},
+    struct omap_entry entry = {.key = {.data = session->id.bytes, .size = RK_UUID_SIZE},
                                .value = rk_buf_bytes(&record),
                                .create_index = place->index,
                                .modify_index = place->index,
@@ -84,7 +84,7 @@ static void create(struct sm *sm, const struct sm_place *place, const struct sm_
     sm_ties_add(sm, &session->record, &session->id);
     sm->session_index = place->index;
     ret->modify_index = place->index;
-    rk_buf_append(&ret->body, session->id.bytes, SESSION_ID_SIZE);
+    rk_buf_append(&ret->body, session->id.bytes, RK_UUID_SIZE);
 }
 
 static void create_tied(struct sm *sm, const struct sm_place *place,

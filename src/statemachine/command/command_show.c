@@ -20,11 +20,11 @@ void sm_show_value(struct rk_json *json, struct rk_bytes value)
     rk_json_member_u64(json, "value_size", value.size);
 }
 
-void sm_show_session(struct rk_json *json, const struct session_id *id)
+void sm_show_session(struct rk_json *json, const struct rk_uuid *id)
 {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
 
-    session_id_format(id, text);
+    rk_uuid_format(id, text);
     rk_json_member_text(json, "session", text);
 }
 

@@ -69,13 +69,13 @@ static bool txn_judge(const struct sm_judge *judge, struct rk_bytes ops)
     return true;
 }
 
-static bool session_judge(const struct sm_judge *judge, const struct session_id *id)
+static bool session_judge(const struct sm_judge *judge, const struct rk_uuid *id)
 {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
     const struct rk_bytes asked = {.data = (const uint8_t *)text, .size = sizeof(text) - 1};
     struct sm_session session;
 
-    session_id_format(id, text);
+    rk_uuid_format(id, text);
     return sm_session_get(judge->root, id, &session)
                ? sm_judge_found(judge, ACL_SESSION, session.record.node, asked, ACL_WRITE)
                : sm_judge_unknown(judge, ACL_SESSION, asked);

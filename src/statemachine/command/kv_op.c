@@ -21,7 +21,7 @@ bool sm_kv_op_is_tree(enum sm_kv_verb verb)
 uint32_t sm_kv_op_size(const struct sm_kv_op *op)
 {
     return FIXED_SIZE + (op->index != 0 ? (uint32_t)sizeof(op->index) : 0) +
-           (op->has_session ? SESSION_ID_SIZE : 0) + op->key.size + op->value.size;
+           (op->has_session ? RK_UUID_SIZE : 0) + op->key.size + op->value.size;
 }
 
 void sm_kv_op_append(const struct sm_kv_op *op, struct rk_buf *buf)
@@ -38,7 +38,7 @@ void sm_kv_op_append(const struct sm_kv_op *op, struct rk_buf *buf)
     rk_le_put_u64(index, op->index);
     rk_buf_append(buf, fixed, sizeof(fixed));
     rk_buf_append(buf, index, op->index != 0 ? sizeof(index) : 0);
-    rk_buf_append(buf, op->session.bytes, op->has_session ? SESSION_ID_SIZE : 0);
+    rk_buf_append(buf, op->session.bytes, op->has_session ? RK_UUID_SIZE : 0);
     rk_buf_append(buf, op->key.data, op->key.size);
     rk_buf_append(buf, op->value.data, op->value.size);
 }
@@ -66,7 +66,7 @@ enum rk_status sm_kv_op_decode(struct rk_bytes *rest, struct sm_kv_op *ret)
     const uint32_t key_size = rk_le_u32(&from[4]);
     const uint32_t value_size = rk_le_u32(&from[8]);
     const uint32_t session_at = FIXED_SIZE + (has_index ? 8 : 0);
-    const uint32_t key_at = session_at + (has_session ? SESSION_ID_SIZE : 0);
+    const uint32_t key_at = session_at + (has_session ? RK_UUID_SIZE : 0);
     if (from[0] < SM_KV_SET || from[0] > SM_REGISTRY_DELETE_CAS ||
         from[1] > (HAS_SESSION | HAS_INDEX) || rk_le_u16(&from[2]) != 0 ||
         (key_size == 0 && !sm_kv_op_is_tree(verb)) || key_size > RK_KEY_SIZE_MAX ||
@@ -85,7 +85,7 @@ enum rk_status sm_kv_op_decode(struct rk_bytes *rest, struct sm_kv_op *ret)
         ret->index = rk_le_u64(&from[FIXED_SIZE]);
     }
     if (has_session) {
-        memcpy(ret->session.bytes, &from[session_at], SESSION_ID_SIZE);
+        memcpy(ret->session.bytes, &from[session_at], RK_UUID_SIZE);
     }
     if ((has_index && ret->index == 0) || !registry_op_is_legal(ret)) {
         return RK_CORRUPT;

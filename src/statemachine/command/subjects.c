@@ -21,12 +21,12 @@ static void add(struct rk_buf *texts, const char *what, struct rk_bytes name, st
     name_append(texts, node);
 }
 
-static void id_add(struct rk_buf *texts, const char *what, const struct session_id *id,
+static void id_add(struct rk_buf *texts, const char *what, const struct rk_uuid *id,
                    struct rk_bytes node)
 {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
 
-    session_id_format(id, text);
+    rk_uuid_format(id, text);
     add(texts, what, (struct rk_bytes){.data = (const uint8_t *)text, .size = sizeof(text) - 1},
         node);
 }

@@ -14,7 +14,7 @@ struct key_state {
     bool exists;
     bool is_held;
     bool has_ttl;
-    struct session_id holder;
+    struct rk_uuid holder;
     raft_index modify_index;
     uint64_t flags;
     struct rk_bytes value; /* lent by the state or the command */
@@ -120,7 +120,7 @@ static enum sm_reason cas_check(struct check *check, const struct sm_kv_op *op,
 static enum sm_reason lock_check(struct check *check, const struct sm_kv_op *op,
                                  const struct key_state *state)
 {
-    const bool is_own = state->is_held && session_id_equal(&state->holder, &op->session);
+    const bool is_own = state->is_held && rk_uuid_equal(&state->holder, &op->session);
     const enum sm_reason reason = sm_lock_check(
         check->sm, check->place, op, state->is_held ? &state->holder : NULL, check->locks_taken);
 
@@ -137,7 +137,7 @@ static enum sm_reason unlock_check(struct check *check, const struct sm_kv_op *o
     if (!op->has_session) {
         return SM_SESSION_MISSING;
     }
-    if (!state->exists || !state->is_held || !session_id_equal(&state->holder, &op->session)) {
+    if (!state->exists || !state->is_held || !rk_uuid_equal(&state->holder, &op->session)) {
         return SM_NOT_HOLDER;
     }
     state_write(check, op, state, true);
@@ -154,7 +154,7 @@ static enum sm_reason session_check(const struct sm_kv_op *op, const struct key_
         error->session = state->holder;
     }
     const bool is_as_said = op->has_session
-                                ? state->is_held && session_id_equal(&state->holder, &op->session)
+                                ? state->is_held && rk_uuid_equal(&state->holder, &op->session)
                                 : !state->is_held;
     return is_as_said ? SM_DONE : SM_SESSION_DIFFERS;
 }

@@ -18,7 +18,7 @@ static bool tombstone_is_legal(const struct omap_entry *entry)
 /* Of a key that is locked too, which the reader's end looks at. */
 static bool lock_is_legal(const struct omap_entry *entry)
 {
-    return entry->key.size > 0 && entry->value.size == SESSION_ID_SIZE && entry->flags == 0 &&
+    return entry->key.size > 0 && entry->value.size == RK_UUID_SIZE && entry->flags == 0 &&
            entry->create_index == entry->modify_index && entry->lock_index == 0;
 }
 
@@ -32,7 +32,7 @@ static bool session_is_legal(const struct omap_entry *entry)
 {
     struct session_record record;
 
-    return entry->key.size == SESSION_ID_SIZE && entry->lock_index >= entry->modify_index &&
+    return entry->key.size == RK_UUID_SIZE && entry->lock_index >= entry->modify_index &&
            session_record_decode(entry->value, &record) == RK_OK &&
            (record.ttl_ms > 0) == (entry->flags > 0);
 }

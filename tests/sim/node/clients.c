@@ -370,7 +370,7 @@ static void read_answer(struct op *op, const struct http_response *response)
         op->fence = header_number(response, "X-Raftkv-Fence");
     }
     if (op->kind == OP_SESSION && body_is(response, "{\"ID\":\"")) {
-        memcpy(op->session, response->body.data + 7, SESSION_ID_TEXT_SIZE - 1);
+        memcpy(op->session, response->body.data + 7, RK_UUID_TEXT_SIZE - 1);
     }
     op->accepted = body_is(response, "true") ||
                    ((op->kind == OP_TXN || op->kind == OP_SESSION || op->kind == OP_RENEW) &&

@@ -11,17 +11,17 @@
 
 enum { NS_PER_MS = 1000000 };
 
-static struct session_model *find(struct world *world, const struct session_id *id)
+static struct session_model *find(struct world *world, const struct rk_uuid *id)
 {
     for (uint32_t i = 0; i < world->sessions_count; i++) {
-        if (session_id_equal(&world->sessions[i].id, id)) {
+        if (rk_uuid_equal(&world->sessions[i].id, id)) {
             return &world->sessions[i];
         }
     }
     return NULL;
 }
 
-static struct session_model *find_alive(struct world *world, const struct session_id *id)
+static struct session_model *find_alive(struct world *world, const struct rk_uuid *id)
 {
     struct session_model *session = find(world, id);
 
@@ -108,7 +108,7 @@ static void lock(struct world *world, const struct rk_frame *frame, const struct
     entry->fence = entry->accepted ? world->lock_fence : 0;
 }
 
-static void renew(struct world *world, const struct rk_frame *frame, const struct session_id *id)
+static void renew(struct world *world, const struct rk_frame *frame, const struct rk_uuid *id)
 {
     struct session_model *session = find_alive(world, id);
 
@@ -119,7 +119,7 @@ static void renew(struct world *world, const struct rk_frame *frame, const struc
     }
 }
 
-static void destroy(struct world *world, const struct rk_frame *frame, const struct session_id *id)
+static void destroy(struct world *world, const struct rk_frame *frame, const struct rk_uuid *id)
 {
     struct session_model *session = find_alive(world, id);
 
@@ -160,7 +160,7 @@ void oracle_lock_applied(struct host *host, const struct sm_root *root)
     }
     const bool is_locked = sm_kv_get(root, key, &entry) && entry.is_locked;
     if (is_locked != (world->lock_holder != NULL) ||
-        (is_locked && !session_id_equal(&entry.session, &world->lock_holder->id))) {
+        (is_locked && !rk_uuid_equal(&entry.session, &world->lock_holder->id))) {
         world_fail("O14", "n%u has the lock %s at %" PRIu64 ", by the log it is %s",
                    host->number + 1, is_locked ? "held" : "free", root->last_applied,
                    world->lock_holder != NULL ? "held by a session" : "free");
@@ -186,9 +186,9 @@ bool op_is_lock(const struct op *op)
 
 static void renewed(struct world *world, const struct op *op)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
-    if (session_id_parse(op->session, &id) == RK_OK) {
+    if (rk_uuid_parse(op->session, &id) == RK_OK) {
         struct session_model *session = find(world, &id);
         RK_ASSERT(session != NULL);
         session->asked_us = op->since_us > session->asked_us ? op->since_us : session->asked_us;
@@ -197,9 +197,9 @@ static void renewed(struct world *world, const struct op *op)
 
 static void claimed_gone(struct world *world, const struct op *op)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
-    if (session_id_parse(op->session, &id) == RK_OK && find_alive(world, &id) != NULL) {
+    if (rk_uuid_parse(op->session, &id) == RK_OK && find_alive(world, &id) != NULL) {
         world_fail("O14", "operation %u was told that its session is gone, and it lives by the log",
                    op->number);
     }

@@ -214,7 +214,7 @@ struct op {
     struct holder *holder;       /* NULL: of no lock */
     struct announcer *announcer; /* NULL: of no service */
     struct beater *beater;       /* NULL: of no TTL check */
-    char session[SESSION_ID_TEXT_SIZE];
+    char session[RK_UUID_TEXT_SIZE];
     bool is_session_gone; /* says the answer */
     uint64_t fence;
     uint64_t fence_floor; /* greatest one given when it was asked */
@@ -239,7 +239,7 @@ struct client {
 
 /* Who wants the lock. */
 struct holder {
-    char session[SESSION_ID_TEXT_SIZE]; /* "": none */
+    char session[RK_UUID_TEXT_SIZE]; /* "": none */
     uint32_t ttl_ms;
     bool is_lazy; /* renews when it may be too late */
     bool has_lock;
@@ -260,7 +260,7 @@ struct announcement {
 
 /* A session as the committed log has it. */
 struct session_model {
-    struct session_id id;
+    struct rk_uuid id;
     bool is_alive;
     bool is_exact;
     uint64_t ttl_ms;

@@ -333,7 +333,7 @@ END_TEST
 /* A state with a locked key, one that ends by itself, and others around them. */
 static struct sm_root root_with_a_lock(void)
 {
-    const struct session_id id = {.bytes = {1}};
+    const struct rk_uuid id = {.bytes = {1}};
 
     put_keys(2000, "value");
     (void)sm_do(sm, 2001,

@@ -90,11 +90,11 @@ static void expect(const char *key, const char *value, raft_index created, raft_
     ck_assert_uint_eq(entry.modify_index, modified);
 }
 
-static struct session_id id_of(const char *text)
+static struct rk_uuid id_of(const char *text)
 {
-    struct session_id id;
+    struct rk_uuid id;
 
-    ck_assert_int_eq(session_id_parse(text, &id), RK_OK);
+    ck_assert_int_eq(rk_uuid_parse(text, &id), RK_OK);
     return id;
 }
 
@@ -129,8 +129,8 @@ END_TEST
 
 START_TEST(sessions_and_their_locks_are_read)
 {
-    const struct session_id golden = id_of("4ac76db3-b036-1e6c-caf0-cbfbb513fc6e");
-    const struct session_id forever = id_of("a2c1f379-b08d-bcd6-638f-a4ea8bc9321c");
+    const struct rk_uuid golden = id_of("4ac76db3-b036-1e6c-caf0-cbfbb513fc6e");
+    const struct rk_uuid forever = id_of("a2c1f379-b08d-bcd6-638f-a4ea8bc9321c");
     struct sm_session session;
 
     ck_assert(sm_session_get(&root, &golden, &session));

@@ -77,7 +77,7 @@ static struct sm_result acquire(const char *key, uint8_t session)
 static bool session_exists(uint8_t session)
 {
     const struct sm_root root = sm_publish(sm);
-    const struct session_id id = {.bytes = {session}};
+    const struct rk_uuid id = {.bytes = {session}};
     struct sm_session found;
 
     return sm_session_get(&root, &id, &found);

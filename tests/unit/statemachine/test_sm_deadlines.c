@@ -89,7 +89,7 @@ END_TEST
 static bool expiry_decodes(enum sm_command_type type, uint32_t count, uint32_t key_size)
 {
     static uint8_t data[16384];
-    const size_t item_size = type == SM_COMMAND_EXPIRE ? SESSION_ID_SIZE + 8 : 12 + key_size;
+    const size_t item_size = type == SM_COMMAND_EXPIRE ? RK_UUID_SIZE + 8 : 12 + key_size;
 
     memset(data, 0, sizeof(data));
     data[0] = (uint8_t)type;

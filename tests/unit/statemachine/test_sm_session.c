@@ -24,9 +24,9 @@ static void teardown(void)
     sm_free(sm);
 }
 
-static struct session_id id_of(uint8_t first)
+static struct rk_uuid id_of(uint8_t first)
 {
-    return (struct session_id){.bytes = {first}};
+    return (struct rk_uuid){.bytes = {first}};
 }
 
 static struct sm_result session_do(enum sm_command_type type, uint8_t session)
@@ -84,7 +84,7 @@ static bool exists(const char *key)
 static bool session_exists(uint8_t session)
 {
     const struct sm_root root = sm_publish(sm);
-    const struct session_id id = id_of(session);
+    const struct rk_uuid id = id_of(session);
     struct sm_session found;
     return sm_session_get(&root, &id, &found);
 }

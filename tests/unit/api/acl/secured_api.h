@@ -27,7 +27,7 @@ struct secured {
 };
 
 struct uuid {
-    char text[SESSION_ID_TEXT_SIZE];
+    char text[RK_UUID_TEXT_SIZE];
 };
 
 extern struct secured secured;

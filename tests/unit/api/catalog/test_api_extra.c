@@ -209,7 +209,7 @@ END_TEST
 
 START_TEST(queries_are_bounded_and_end_with_their_session)
 {
-    char session[SESSION_ID_TEXT_SIZE] = "";
+    char session[RK_UUID_TEXT_SIZE] = "";
 
     memcpy(session, put("/v1/session/create", "{\"Checks\":[]}")->body + strlen("{\"ID\":\""),
            sizeof(session) - 1);

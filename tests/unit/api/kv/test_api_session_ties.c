@@ -10,7 +10,7 @@
 #define OF_WEB "{\"ServiceChecks\":[{\"ID\":\"service:web\"}]}"
 #define WEB    "{\"Name\":\"web\",\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}}"
 
-static char session[SESSION_ID_TEXT_SIZE];
+static char session[RK_UUID_TEXT_SIZE];
 
 static void does(const char *target, const char *body)
 {

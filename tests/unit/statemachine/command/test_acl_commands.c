@@ -111,7 +111,7 @@ START_TEST(only_a_strict_write_is_authorized_without_case)
     struct rk_buf bytes;
 
     ck_assert_int_eq(apply(deny), SM_DONE);
-    memcpy(outer.guarded.accessor.bytes, ACCESSOR, SESSION_ID_SIZE);
+    memcpy(outer.guarded.accessor.bytes, ACCESSOR, RK_UUID_SIZE);
     rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
     sm_command_encode(&outer, &bytes);
     sm_command_encode(&inner, &bytes);

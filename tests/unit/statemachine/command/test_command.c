@@ -63,9 +63,9 @@ static struct sm_command delete_prefix_command(void)
                                .delete_prefix = {.prefix = bytes_of("a/")}};
 }
 
-static struct session_id id_of(uint8_t first)
+static struct rk_uuid id_of(uint8_t first)
 {
-    return (struct session_id){.bytes = {first, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}};
+    return (struct rk_uuid){.bytes = {first, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}};
 }
 
 static struct sm_command lock_command(void)
@@ -427,18 +427,18 @@ END_TEST
 START_TEST(session_id_is_text_in_one_form_only)
 {
     static const char text[] = "aa010203-0405-0607-0809-0a0b0c0d0e0f";
-    char formatted[SESSION_ID_TEXT_SIZE];
-    const struct session_id id = id_of(0xaa);
-    struct session_id parsed;
+    char formatted[RK_UUID_TEXT_SIZE];
+    const struct rk_uuid id = id_of(0xaa);
+    struct rk_uuid parsed;
 
-    session_id_format(&id, formatted);
+    rk_uuid_format(&id, formatted);
     ck_assert_str_eq(formatted, text);
-    ck_assert_int_eq(session_id_parse(text, &parsed), RK_OK);
-    ck_assert(session_id_equal(&parsed, &id));
-    ck_assert_int_eq(session_id_parse("AA010203-0405-0607-0809-0a0b0c0d0e0f", &parsed), RK_INVALID);
-    ck_assert_int_eq(session_id_parse("aa0102030405-0607-0809-0a0b0c0d0e0f-", &parsed), RK_INVALID);
-    ck_assert_int_eq(session_id_parse("111111111111111111111111111111111111", &parsed), RK_INVALID);
-    ck_assert_int_eq(session_id_parse("", &parsed), RK_INVALID);
+    ck_assert_int_eq(rk_uuid_parse(text, &parsed), RK_OK);
+    ck_assert(rk_uuid_equal(&parsed, &id));
+    ck_assert_int_eq(rk_uuid_parse("AA010203-0405-0607-0809-0a0b0c0d0e0f", &parsed), RK_INVALID);
+    ck_assert_int_eq(rk_uuid_parse("aa0102030405-0607-0809-0a0b0c0d0e0f-", &parsed), RK_INVALID);
+    ck_assert_int_eq(rk_uuid_parse("111111111111111111111111111111111111", &parsed), RK_INVALID);
+    ck_assert_int_eq(rk_uuid_parse("", &parsed), RK_INVALID);
 }
 END_TEST
 

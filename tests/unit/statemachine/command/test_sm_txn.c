@@ -43,9 +43,9 @@ static void add(enum sm_kv_verb verb, const char *key, const char *value, uint64
     ops_count++;
 }
 
-static struct session_id id_of(uint8_t first)
+static struct rk_uuid id_of(uint8_t first)
 {
-    return (struct session_id){.bytes = {first}};
+    return (struct rk_uuid){.bytes = {first}};
 }
 
 static void add_session(enum sm_kv_verb verb, const char *key, uint8_t session)
@@ -460,7 +460,7 @@ static bool are_alike(struct sm *one, struct sm *two)
             memcmp(in_a.key.data, in_b.key.data, in_a.key.size) != 0 ||
             in_a.value.size != in_b.value.size || in_a.flags != in_b.flags ||
             in_a.lock_index != in_b.lock_index || in_a.is_locked != in_b.is_locked ||
-            !session_id_equal(&in_a.session, &in_b.session)) {
+            !rk_uuid_equal(&in_a.session, &in_b.session)) {
             return false;
         }
     }

@@ -153,9 +153,9 @@ static uint64_t random_cas(void)
     return rk_prng_below(&prng, last_index + 1);
 }
 
-static struct session_id random_session(void)
+static struct rk_uuid random_session(void)
 {
-    return (struct session_id){.bytes = {(uint8_t)rk_prng_below(&prng, 6)}};
+    return (struct rk_uuid){.bytes = {(uint8_t)rk_prng_below(&prng, 6)}};
 }
 
 static struct rk_bytes random_node_name(void)
@@ -367,7 +367,7 @@ static void check_answers(struct sm *a, struct sm *b)
         quick_assert(entry_a.modify_index == entry_b.modify_index);
         quick_assert(entry_a.is_locked == entry_b.is_locked);
         quick_assert(entry_a.ttl_ms == entry_b.ttl_ms);
-        quick_assert(session_id_equal(&entry_a.session, &entry_b.session));
+        quick_assert(rk_uuid_equal(&entry_a.session, &entry_b.session));
         quick_assert(sm_kv_index_of_key(&root_a, key) == sm_kv_index_of_key(&root_b, key));
         quick_assert(sm_kv_index_of_prefix(&root_a, key) == sm_kv_index_of_prefix(&root_b, key));
     }

@@ -25,8 +25,8 @@ static struct record records[RECORDS_MAX];
 static uint32_t records_count;
 static uint64_t digest;
 static raft_index at; /* of the last entry */
-static const struct session_id session = {.bytes = {1, 2, 3}};
-static const struct session_id other_session = {.bytes = {9, 9, 9}};
+static const struct rk_uuid session = {.bytes = {1, 2, 3}};
+static const struct rk_uuid other_session = {.bytes = {9, 9, 9}};
 
 /* As the node does, after each entry. */
 static void settle(struct sm **of)
@@ -69,7 +69,7 @@ static void put(struct sm *of, raft_index index, const char *key, const char *va
     sm_do_put(of, index, &(struct sm_command_put){.key = bytes_of(key), .value = bytes_of(value)});
 }
 
-static void make_session(struct sm *of, raft_index index, const struct session_id *id)
+static void make_session(struct sm *of, raft_index index, const struct rk_uuid *id)
 {
     sm_do(of, index,
           &(struct sm_command){
@@ -78,7 +78,7 @@ static void make_session(struct sm *of, raft_index index, const struct session_i
                           .record = {.node = bytes_of("n1"), .ttl_ms = 10000, .is_exact = true}}});
 }
 
-static raft_index lock(struct sm *of, raft_index index, const struct session_id *id)
+static raft_index lock(struct sm *of, raft_index index, const struct rk_uuid *id)
 {
     return sm_do(of, index,
                  &(struct sm_command){.type = SM_COMMAND_KV_OP,
