@@ -22,7 +22,7 @@ static bool is_allowed_origin(const struct api_options *options, const struct ht
     if (list == NULL || !rk_origin_parse(header_of(request, "Origin"), &origin)) {
         return false;
     }
-    while (rk_list_next(&list, &item)) {
+    while (rk_setting_list_next(&list, &item)) {
         if (rk_origin_parse(item, &allowed) && rk_origin_equal(&origin, &allowed)) {
             return true;
         }
@@ -92,7 +92,7 @@ static bool is_own_host(const struct api_options *options, struct rk_bytes host)
     struct rk_authority advertised;
     struct rk_bytes item;
 
-    while (rk_list_next(&list, &item)) {
+    while (rk_setting_list_next(&list, &item)) {
         if (rk_host_equal(item, host)) {
             return true;
         }

@@ -98,7 +98,7 @@ uint16_t rk_origin_default_port(const struct rk_origin *origin)
     return rk_host_equal(origin->scheme, TEXT("https")) ? HTTPS_PORT : 0;
 }
 
-bool rk_list_next(const char **list, struct rk_bytes *ret)
+bool rk_setting_list_next(const char **list, struct rk_bytes *ret)
 {
     static const char separators[] = ", \t";
     const char *item = *list + strspn(*list, separators);

@@ -31,6 +31,6 @@ bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b);
 uint16_t rk_origin_default_port(const struct rk_origin *origin);
 
 /* Takes the next item from a list that is separated by commas or whitespace. Returns false at the end. */
-bool rk_list_next(const char **list, struct rk_bytes *ret);
+bool rk_setting_list_next(const char **list, struct rk_bytes *ret);
 
 #endif

@@ -62,7 +62,7 @@ struct options {
     bool dns_only_passing;
     char datacenter[OPTIONS_NAME_SIZE];
     struct rk_networks trusted_proxies;
-    char allowed_origins[OPTIONS_LIST_SIZE]; /* lists for rk_list_next() */
+    char allowed_origins[OPTIONS_LIST_SIZE]; /* lists for rk_setting_list_next() */
     char allowed_hosts[OPTIONS_LIST_SIZE];
     struct rk_networks check_targets;
     bool check_by_default; /* a TCP check */

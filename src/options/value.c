@@ -222,7 +222,7 @@ static enum rk_status set_origins_or_hosts(const struct options_row *row, const 
     struct rk_authority host;
     struct rk_bytes item;
 
-    for (const char *rest = text; rk_list_next(&rest, &item);) {
+    for (const char *rest = text; rk_setting_list_next(&rest, &item);) {
         const bool is_valid = row->kind == OPTIONS_ORIGINS
                                   ? rk_origin_parse(item, &origin)
                                   : rk_authority_parse(item, &host) && host.port == 0;
