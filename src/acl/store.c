@@ -1,7 +1,7 @@
 #include "acl/store.h"
 
 #include "base/le.h"
-#include "registry/record.h"
+#include "base/list.h"
 
 const struct rk_uuid acl_management_id = {.bytes = {[RK_UUID_SIZE - 1] = 1}};
 const struct rk_uuid acl_anonymous_id = {.bytes = {[RK_UUID_SIZE - 1] = 2}};
@@ -15,7 +15,7 @@ static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 static bool fields_split(struct rk_bytes record, struct acl_item *item)
 {
     for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
-        if (!registry_list_next(&record, &item->fields[i])) {
+        if (!rk_list_next(&record, &item->fields[i])) {
             return false;
         }
     }
@@ -39,7 +39,7 @@ bool acl_record_read(struct rk_bytes record, struct acl_item *item)
 void acl_record_write(const struct acl_item *item, struct rk_buf *record)
 {
     for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
-        registry_list_put(record, item->fields[i]);
+        rk_list_put(record, item->fields[i]);
     }
 }
 

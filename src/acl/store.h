@@ -5,7 +5,7 @@
  *   a b            modified by the last bootstrap
  *   a c            modified by the last change of any of these
  *
- * A record is a list (registry/record.h) of all its fields. IDs are UUIDs.
+ * A record is a list (base/list.h) of all its fields. IDs are UUIDs.
  *
  * Thread: reading any, on a root that somebody holds, and what is lent lives as long; writing the node thread.
  */

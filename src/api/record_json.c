@@ -166,7 +166,7 @@ static bool item_take(struct taking *taking, const struct rk_json_value *value)
     rk_buf_init(&item, RECORD_TEXT_SIZE_MAX);
     const bool is_text = record_text_read(value, &item);
     if (is_text) {
-        registry_list_put(&taking->text, rk_buf_bytes(&item));
+        rk_list_put(&taking->text, rk_buf_bytes(&item));
     }
     rk_buf_done(&item);
     return is_text || record_taking_fault(taking, "must hold texts");

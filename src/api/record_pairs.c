@@ -160,8 +160,8 @@ bool record_pairs_take(struct taking *taking, const struct rk_json_value *value)
 
     const bool is_good = pairs_read(taking, value, &pairs, &texts_count);
     for (uint32_t i = 0; is_good && i < pairs.count; i++) {
-        registry_list_put(&taking->text, pairs.pair[i].key);
-        registry_list_put(&taking->text, pairs.pair[i].value);
+        rk_list_put(&taking->text, pairs.pair[i].key);
+        rk_list_put(&taking->text, pairs.pair[i].value);
     }
     for (uint32_t i = 0; i < texts_count; i++) {
         rk_buf_done(&pairs.text[i]);

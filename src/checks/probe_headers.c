@@ -68,7 +68,7 @@ const char *probe_headers_read(struct curl_slist **headers, struct rk_bytes list
     struct rk_bytes name;
     struct rk_bytes value;
 
-    while (registry_list_next(&list, &name) && registry_list_next(&list, &value)) {
+    while (rk_list_next(&list, &name) && rk_list_next(&list, &value)) {
         if (!probe_is_token(name)) {
             return "a name in Header must be one word";
         }

@@ -39,17 +39,6 @@ uint64_t registry_number(const struct registry_record *record, uint8_t tag)
     return bytes.data == NULL ? fields[record->kind][tag].usual : number_of(bytes);
 }
 
-bool registry_list_next(struct rk_bytes *rest, struct rk_bytes *ret)
-{
-    if (rest->size < 2 || rk_le_u16(rest->data) > rest->size - 2) {
-        return false;
-    }
-    *ret = (struct rk_bytes){.data = rest->data + 2, .size = rk_le_u16(rest->data)};
-    rest->data += 2 + ret->size;
-    rest->size -= 2 + ret->size;
-    return true;
-}
-
 static int compare(struct rk_bytes a, struct rk_bytes b)
 {
     const uint32_t common = a.size < b.size ? a.size : b.size;
@@ -62,7 +51,7 @@ bool registry_list_has(struct rk_bytes list, struct rk_bytes text)
 {
     struct rk_bytes found;
 
-    while (registry_list_next(&list, &found)) {
+    while (rk_list_next(&list, &found)) {
         if (compare(found, text) == 0) {
             return true;
         }
@@ -74,7 +63,7 @@ bool registry_map_get(struct rk_bytes map, struct rk_bytes key, struct rk_bytes 
 {
     struct rk_bytes found;
 
-    while (registry_list_next(&map, &found) && registry_list_next(&map, ret)) {
+    while (rk_list_next(&map, &found) && rk_list_next(&map, ret)) {
         if (compare(found, key) == 0) {
             return true;
         }
@@ -90,7 +79,7 @@ static bool list_is_legal(struct rk_bytes list, bool is_map)
     struct rk_bytes text;
     uint32_t count = 0;
 
-    while (registry_list_next(&list, &text) && text.size <= REGISTRY_TEXT_SIZE_MAX) {
+    while (rk_list_next(&list, &text) && text.size <= REGISTRY_TEXT_SIZE_MAX) {
         if (is_map && count % 2 == 0) {
             if (count > 0 && compare(before, text) >= 0) {
                 return false;
@@ -206,19 +195,6 @@ bool registry_put_number(struct registry_writer *writer, uint8_t tag, uint64_t v
     }
     put(writer->buf, tag, (struct rk_bytes){.data = bytes, .size = size});
     return true;
-}
-
-void registry_list_put(struct rk_buf *list, struct rk_bytes text)
-{
-    uint8_t size[2];
-
-    if (text.size > UINT16_MAX) {
-        list->overflowed = true;
-        return;
-    }
-    rk_le_put_u16(size, (uint16_t)text.size);
-    rk_buf_append(list, size, sizeof(size));
-    rk_buf_append(list, text.data, text.size);
 }
 
 void registry_keep_status(struct rk_bytes record, const struct registry_record *old,

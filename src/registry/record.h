@@ -14,6 +14,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/list.h"
 
 enum registry_kind {
     REGISTRY_NODE,
@@ -163,8 +164,6 @@ static inline struct rk_bytes registry_text(const struct registry_record *record
 {
     return record->fields[tag];
 }
-/* Takes the next text off the front of a list; false: there is none. */
-bool registry_list_next(struct rk_bytes *rest, struct rk_bytes *ret);
 bool registry_list_has(struct rk_bytes list, struct rk_bytes text);
 /* The value of a map's key; false: it has none. */
 bool registry_map_get(struct rk_bytes map, struct rk_bytes key, struct rk_bytes *ret);
@@ -179,7 +178,5 @@ struct registry_writer {
 };
 bool registry_put_text(struct registry_writer *writer, uint8_t tag, struct rk_bytes text);
 bool registry_put_number(struct registry_writer *writer, uint8_t tag, uint64_t value);
-/* One text of a list that registry_put_text() then takes whole. */
-void registry_list_put(struct rk_buf *list, struct rk_bytes text);
 
 #endif

@@ -19,7 +19,7 @@ void registry_tags_add(struct registry_tags *tags, struct rk_bytes list)
 {
     struct rk_bytes tag;
 
-    while (registry_list_next(&list, &tag)) {
+    while (rk_list_next(&list, &tag)) {
         if (tags->size + tag.size <= REGISTRY_TAGS_SIZE_MAX &&
             omap_find(tags->set.root, tag) == NULL) {
             omap_put(&tags->set, &(struct omap_entry){.key = tag});
@@ -59,6 +59,6 @@ void registry_tags_list(const struct registry_tags *tags, struct rk_buf *list)
     for (struct omap_place at = omap_first_after(tags->set.root, start); at.item != NULL;
          at = omap_next(tags->set.root, at)) {
         omap_item_read(at.item, &entry);
-        registry_list_put(list, entry.key);
+        rk_list_put(list, entry.key);
     }
 }

@@ -102,7 +102,7 @@ static bool has_tag(const struct registry_record *service, struct rk_bytes wante
     struct rk_bytes rest = registry_text(service, REGISTRY_SERVICE_TAGS);
     struct rk_bytes tag;
 
-    while (registry_list_next(&rest, &tag)) {
+    while (rk_list_next(&rest, &tag)) {
         if (is_same(tag, wanted)) {
             return true;
         }
@@ -322,7 +322,7 @@ struct names *names_new(const struct options *options, const struct node *node,
                     .instances = instances,
                     .node = node_named,
                     .node_at = node_at,
-                    .next_text = registry_list_next},
+                    .next_text = rk_list_next},
         .node = node,
         .options = options,
         .board = board,

@@ -36,7 +36,7 @@ static bool datacenter_take(struct acl_form *form, const struct rk_json_value *v
 
     rk_buf_init(&name, ACL_NAME_SIZE_MAX);
     const bool is_text = rk_json_read_text(value, &name) == RK_OK;
-    registry_list_put(list, rk_buf_bytes(&name));
+    rk_list_put(list, rk_buf_bytes(&name));
     rk_buf_done(&name);
     return is_text && list->size <= DATACENTERS_SIZE_MAX;
 }

@@ -64,18 +64,18 @@ static void map_join(struct rk_bytes map, const struct registry_record *service,
     rk_le_put_u16(rk_buf_extend(&own, PORT_SIZE),
                   (uint16_t)registry_number(service, REGISTRY_SERVICE_PORT));
     rk_buf_append(&own, address.data, address.size);
-    bool has_key = registry_list_next(&rest, &key) && registry_list_next(&rest, &value);
+    bool has_key = rk_list_next(&rest, &key) && rk_list_next(&rest, &value);
     for (int i = 0; i <= TAGS_COUNT; i++) {
         const struct rk_bytes tag = i < TAGS_COUNT ? text_bytes(tags[i].name) : key;
         while (has_key && (i == TAGS_COUNT || omap_bytes_compare(key, tag) < 0)) {
-            registry_list_put(ret, key);
-            registry_list_put(ret, value);
-            has_key = registry_list_next(&rest, &key) && registry_list_next(&rest, &value);
+            rk_list_put(ret, key);
+            rk_list_put(ret, value);
+            has_key = rk_list_next(&rest, &key) && rk_list_next(&rest, &value);
         }
         if (i < TAGS_COUNT && tags[i].is_v4 == is_v4 &&
             !(has_key && omap_bytes_compare(key, tag) == 0)) {
-            registry_list_put(ret, tag);
-            registry_list_put(ret, rk_buf_bytes(&own));
+            rk_list_put(ret, tag);
+            rk_list_put(ret, rk_buf_bytes(&own));
         }
     }
     rk_buf_done(&own);

@@ -24,7 +24,7 @@ static bool number_take(const struct rk_json_value *value, struct rk_buf *list)
     } else if (value->kind != RK_JSON_NULL) {
         return false;
     }
-    registry_list_put(list, extra_bytes(text));
+    rk_list_put(list, extra_bytes(text));
     return __builtin_isfinite(strtod(text, NULL));
 }
 
@@ -127,7 +127,7 @@ static void number_render(struct rk_json *json, struct rk_bytes *list, const cha
     struct rk_json_value value;
     struct rk_bytes text;
 
-    const bool is_number = registry_list_next(list, &text) &&
+    const bool is_number = rk_list_next(list, &text) &&
                            rk_json_read(text, &value, &fault) == RK_OK &&
                            value.kind == RK_JSON_NUMBER;
     rk_json_number(json, is_number ? value.text : extra_bytes(otherwise));

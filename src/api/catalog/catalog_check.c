@@ -57,7 +57,7 @@ static void header_render(struct rk_json *json, struct rk_bytes list)
 
     rk_json_name(json, "Header");
     rk_json_object_begin(json);
-    while (registry_list_next(&list, &name) && registry_list_next(&list, &value)) {
+    while (rk_list_next(&list, &name) && rk_list_next(&list, &value)) {
         const bool goes_on = before.data != NULL && before.size == name.size &&
                              memcmp(before.data, name.data, name.size) == 0;
         if (!goes_on && before.data != NULL) {

@@ -33,7 +33,7 @@ void catalog_list_render(struct rk_json *json, struct rk_bytes list)
     struct rk_bytes text;
 
     rk_json_array_begin(json);
-    while (registry_list_next(&list, &text)) {
+    while (rk_list_next(&list, &text)) {
         (void)rk_json_bytes(json, text);
     }
     rk_json_array_end(json);
@@ -46,7 +46,7 @@ void catalog_map_render(struct rk_json *json, const char *name, struct rk_bytes 
 
     rk_json_name(json, name);
     rk_json_object_begin(json);
-    while (registry_list_next(&map, &key) && registry_list_next(&map, &value)) {
+    while (rk_list_next(&map, &key) && rk_list_next(&map, &value)) {
         rk_json_name_bytes(json, key);
         (void)rk_json_bytes(json, value);
     }
@@ -102,7 +102,7 @@ void catalog_addresses_render(struct rk_json *json, const char *name, struct rk_
 
     rk_json_name(json, name);
     rk_json_object_begin(json);
-    while (registry_list_next(&map, &key) && registry_list_next(&map, &value) && value.size >= 2) {
+    while (rk_list_next(&map, &key) && rk_list_next(&map, &value) && value.size >= 2) {
         rk_json_name_bytes(json, key);
         rk_json_object_begin(json);
         catalog_member_bytes(json, "Address",

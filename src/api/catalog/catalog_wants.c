@@ -12,8 +12,8 @@ static void values_take(const struct api_call *call, enum api_parameter paramete
     for (uint32_t i = 0; i < call->fields_count; i++) {
         if (strcmp(call->fields[i].name, parameter_name(parameter)) == 0) {
             const char *value = call->fields[i].value;
-            registry_list_put(ret, (struct rk_bytes){.data = (const uint8_t *)value,
-                                                     .size = (uint32_t)strlen(value)});
+            rk_list_put(ret, (struct rk_bytes){.data = (const uint8_t *)value,
+                                               .size = (uint32_t)strlen(value)});
         }
     }
 }
@@ -51,7 +51,7 @@ bool catalog_has_tag(struct rk_bytes tags, struct rk_bytes wanted)
 {
     struct rk_bytes tag;
 
-    while (registry_list_next(&tags, &tag)) {
+    while (rk_list_next(&tags, &tag)) {
         if (is_same_tag(tag, wanted)) {
             return true;
         }
@@ -81,7 +81,7 @@ bool catalog_wants_node(const struct catalog_wants *wants, const struct catalog_
     struct rk_bytes rest = rk_buf_bytes(&wants->node_meta);
     struct rk_bytes wanted;
 
-    while (registry_list_next(&rest, &wanted)) {
+    while (rk_list_next(&rest, &wanted)) {
         if (!has_meta(meta, wanted)) {
             return false;
         }
@@ -96,7 +96,7 @@ bool catalog_wants_instance(const struct catalog_wants *wants, const struct sm_r
     struct rk_bytes rest = rk_buf_bytes(&wants->tags);
     struct rk_bytes wanted;
 
-    while (registry_list_next(&rest, &wanted)) {
+    while (rk_list_next(&rest, &wanted)) {
         if (!catalog_has_tag(tags, wanted)) {
             return false;
         }

@@ -25,7 +25,7 @@ static bool has_tag(struct matcher *matcher, const struct registry_record *servi
     struct rk_bytes tags = registry_text(service, REGISTRY_SERVICE_TAGS);
     struct rk_bytes tag;
 
-    while (registry_list_next(&tags, &tag)) {
+    while (rk_list_next(&tags, &tag)) {
         if (matches(matcher, matcher->tag, tag)) {
             return true;
         }

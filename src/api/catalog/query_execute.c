@@ -30,7 +30,7 @@ static bool has_tags(struct rk_bytes tags, struct rk_bytes wanted)
 {
     struct rk_bytes tag;
 
-    while (registry_list_next(&wanted, &tag)) {
+    while (rk_list_next(&wanted, &tag)) {
         const bool is_excluded = tag.size > 0 && *tag.data == '!';
         tag.data += is_excluded;
         tag.size -= is_excluded;
@@ -47,7 +47,7 @@ static bool has_pairs(struct rk_bytes meta, struct rk_bytes wanted)
     struct rk_bytes value;
     struct rk_bytes found;
 
-    while (registry_list_next(&wanted, &key) && registry_list_next(&wanted, &value)) {
+    while (rk_list_next(&wanted, &key) && rk_list_next(&wanted, &value)) {
         if (!registry_map_get(meta, key, &found) || catalog_bytes_compare(found, value) != 0) {
             return false;
         }

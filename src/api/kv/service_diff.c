@@ -78,13 +78,13 @@ static void pass_end(struct service_diff *diff)
 
 static void names_put(const struct service_cursor *cursor, struct rk_buf *list)
 {
-    registry_list_put(list, cursor->node);
-    registry_list_put(list, cursor->id);
+    rk_list_put(list, cursor->node);
+    rk_list_put(list, cursor->id);
 }
 
 static bool names_take(struct service_cursor *cursor, struct rk_bytes *rest)
 {
-    return registry_list_next(rest, &cursor->node) && registry_list_next(rest, &cursor->id);
+    return rk_list_next(rest, &cursor->node) && rk_list_next(rest, &cursor->id);
 }
 
 /* Makes the list's next entry the step. Returns where that entry ends; 0: there is none. */

@@ -180,7 +180,7 @@ static void header_put(struct registry_writer *writer, const char *const header[
 
     rk_buf_init(&list, REGISTRY_LIST_SIZE_MAX);
     for (int i = 0; i < 2 && header[i] != NULL; i++) {
-        registry_list_put(&list, bytes_of(header[i]));
+        rk_list_put(&list, bytes_of(header[i]));
     }
     (void)registry_put_text(writer, REGISTRY_CHECK_HEADER, rk_buf_bytes(&list));
     rk_buf_done(&list);

@@ -414,7 +414,7 @@ START_TEST(tags_of_a_service_are_listed_once)
         struct registry_writer writer = {.kind = REGISTRY_SERVICE, .buf = &parts.service};
         const char id[2] = {(char)('x' + i)};
         rk_buf_init(&list, 64);
-        registry_list_put(&list, registration_text(tags[i]));
+        rk_list_put(&list, registration_text(tags[i]));
         registration_service(&parts, &it, id, "web", 80);
         ck_assert(registry_put_text(&writer, REGISTRY_SERVICE_TAGS, rk_buf_bytes(&list)));
         it.service_record = rk_buf_bytes(&parts.service);
