@@ -1,5 +1,7 @@
 #include "acl/rights.h"
 
+#include "base/ascii.h"
+
 bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool allows_by_default,
                    struct acl_rights *ret)
 {
@@ -141,7 +143,7 @@ bool acl_allows_some(const struct acl_rights *rights, enum acl_resource resource
 struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room)
 {
     for (uint32_t i = 0; i < name.size; i++) {
-        room[i] = acl_lower(name.data[i]);
+        room[i] = rk_ascii_lower(name.data[i]);
     }
     return (struct rk_bytes){.data = room, .size = name.size};
 }

@@ -5,6 +5,7 @@
  */
 #include "acl/rules.h"
 
+#include "base/ascii.h"
 #include "base/le.h"
 #include "omap/omap.h"
 
@@ -154,7 +155,7 @@ static uint32_t spelling_above(struct rk_bytes name, uint32_t at, uint8_t byte)
     if (at == name.size) {
         return UINT8_MAX + 1;
     }
-    const uint32_t lower = acl_lower(name.data[at]);
+    const uint32_t lower = rk_ascii_lower(name.data[at]);
     const uint32_t upper = lower >= 'a' && lower <= 'z' ? lower - 'a' + 'A' : lower;
     if (byte < upper) {
         return upper;
@@ -198,7 +199,7 @@ bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, str
         }
         uint32_t size = 0;
         while (size < rule.name.size && size < wanted.name.size &&
-               acl_lower(rule.name.data[size]) == acl_lower(wanted.name.data[size])) {
+               rk_ascii_lower(rule.name.data[size]) == rk_ascii_lower(wanted.name.data[size])) {
             size++;
         }
         if (size < rule.name.size) {

@@ -48,11 +48,6 @@ static inline bool acl_rule_overrides(const struct acl_rule *rule, const struct 
                                                : rule->name.size > other->name.size;
 }
 
-static inline uint8_t acl_lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
-}
-
 struct acl_fault {
     uint32_t line;      /* from 1 */
     const char *reason; /* static text */

@@ -2,20 +2,15 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/heap.h"
 
 static const char content_type[] = "Content-Type";
 
-/* ASCII only, whatever the locale: header names are tokens. */
-static char lower(char c)
-{
-    return 'A' <= c && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
-}
-
 static bool names_are_equal(const char *a, const char *b)
 {
-    for (; *a != '\0' && lower(*a) == lower(*b); a++) {
+    for (; *a != '\0' && rk_ascii_lower((uint8_t)*a) == rk_ascii_lower((uint8_t)*b); a++) {
         b++;
     }
     return *a == '\0' && *b == '\0';

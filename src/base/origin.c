@@ -1,20 +1,18 @@
 #include "base/origin.h"
 
+#include "base/ascii.h"
+
 #define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
 enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
-
-static uint8_t lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
-}
 
 /* Takes the longest prefix that consists of the characters in `set`, in either case. */
 static struct rk_bytes take_span(struct rk_bytes *text, const char *set)
 {
     struct rk_bytes span = {.data = text->data, .size = 0};
 
-    while (text->size > 0 && *text->data != '\0' && strchr(set, lower(*text->data)) != NULL) {
+    while (text->size > 0 && *text->data != '\0' &&
+           strchr(set, rk_ascii_lower(*text->data)) != NULL) {
         text->data++;
         text->size--;
         span.size++;
@@ -77,7 +75,8 @@ bool rk_host_equal(struct rk_bytes a, struct rk_bytes b)
 {
     uint32_t i = 0;
 
-    while (a.size == b.size && i < a.size && lower(a.data[i]) == lower(b.data[i])) {
+    while (a.size == b.size && i < a.size &&
+           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
         i++;
     }
     return a.size == b.size && i == a.size;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/parse.h"
 
 enum { NUMBER_SIZE_MAX = 32, UNIT_SIZE_MAX = 8, WORD_SIZE_MAX = 64 };
@@ -39,11 +40,6 @@ static const char *skip_blanks(const char *at)
     return at;
 }
 
-static char lower(char byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (char)(byte - 'A' + 'a') : byte;
-}
-
 /* Reads a run of `allowed` bytes at *at, or of letters if that is NULL, and moves behind it. False:
  * it has no room in `ret`. */
 static bool take(const char **at, const char *allowed, char *ret, size_t ret_size)
@@ -51,7 +47,7 @@ static bool take(const char **at, const char *allowed, char *ret, size_t ret_siz
     size_t size = 0;
 
     for (; **at != '\0'; (*at)++) {
-        const char byte = lower(**at);
+        const char byte = (char)rk_ascii_lower((uint8_t) * *at);
         if (allowed != NULL ? strchr(allowed, byte) == NULL : byte < 'a' || byte > 'z') {
             break;
         }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ascii.h"
 #include "dns/spelling.h"
 
 static const char domain[] = "consul";
@@ -19,7 +20,7 @@ static void join(char *ret, const struct rk_bytes *labels, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t at = 0; at < labels[i].size; at++) {
-            *ret++ = (char)dns_lower(labels[i].data[at]);
+            *ret++ = (char)rk_ascii_lower(labels[i].data[at]);
         }
         if (i + 1 < count) {
             *ret++ = '.';

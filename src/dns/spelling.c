@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
+
 static uint8_t upper(uint8_t byte)
 {
     return byte >= 'a' && byte <= 'z' ? (uint8_t)(byte - ('a' - 'A')) : byte;
@@ -20,7 +22,8 @@ static uint32_t follow(struct dns_spellings *spellings, struct rk_bytes other)
     const struct rk_bytes name = spellings->name;
     uint32_t at = 0;
 
-    for (; at < name.size && at < other.size && dns_lower(other.data[at]) == name.data[at]; at++) {
+    for (; at < name.size && at < other.size && rk_ascii_lower(other.data[at]) == name.data[at];
+         at++) {
         spellings->bytes[at] = other.data[at];
     }
     upper_from(spellings, at);

@@ -20,11 +20,6 @@ struct dns_spellings {
     uint8_t bytes[DNS_NAME_SIZE_MAX];
 };
 
-static inline uint8_t dns_lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte + ('a' - 'A')) : byte;
-}
-
 /* The next spelling that the set may have, lent until the next call. The last is always that in lower case, at
  * the latest as number DNS_SPELLINGS_MAX. False: there are no more. */
 bool dns_spellings_next(struct dns_spellings *spellings, struct rk_bytes *ret);

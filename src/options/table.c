@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/limits.h"
 #include "base/typed.h"
 
@@ -559,7 +560,7 @@ const char *options_nearest(const char *text, const char *const *others)
 
     for (size_t i = 0; text[i] != '\0' && i < sizeof(key) - 1; i++) {
         const char byte = text[i];
-        key[i] = byte == '_' ? '-' : byte >= 'A' && byte <= 'Z' ? (char)(byte - 'A' + 'a') : byte;
+        key[i] = byte == '_' ? '-' : (char)rk_ascii_lower((uint8_t)byte);
     }
     found_distance = (uint32_t)strlen(text) / 4 + 1; /* more is another word */
     for (size_t i = 0; i < rows_count || *others != NULL; i++) {

@@ -4,6 +4,7 @@
  * found through the nodes that have the address. */
 #include "registry/endpoint.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "registry/internal.h"
 
@@ -32,9 +33,7 @@ static void endpoint_key(struct registry_key *key, struct rk_bytes address, uint
     registry_key_add(key, (struct rk_bytes){.data = fixed, .size = sizeof(fixed)});
     registry_key_add(key, address);
     for (uint32_t i = key->size - address.size; i < key->size; i++) {
-        if (key->bytes[i] >= 'A' && key->bytes[i] <= 'Z') {
-            key->bytes[i] += 'a' - 'A';
-        }
+        key->bytes[i] = rk_ascii_lower(key->bytes[i]);
     }
 }
 

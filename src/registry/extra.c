@@ -1,5 +1,6 @@
 #include "registry/extra.h"
 
+#include "base/ascii.h"
 #include "base/le.h"
 #include "registry/internal.h"
 
@@ -89,9 +90,7 @@ static void order_begin(struct registry_key *key, uint8_t tag, struct rk_bytes t
     registry_key_add(key, (struct rk_bytes){.data = head, .size = sizeof(head)});
     registry_key_add(key, text);
     for (uint32_t i = key->size - text.size; i < key->size; i++) {
-        if (key->bytes[i] >= 'A' && key->bytes[i] <= 'Z') {
-            key->bytes[i] = (uint8_t)(key->bytes[i] + 'a' - 'A');
-        }
+        key->bytes[i] = rk_ascii_lower(key->bytes[i]);
     }
 }
 

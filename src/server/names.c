@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/catalog/catalog_checks.h"
+#include "base/ascii.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
@@ -91,7 +92,8 @@ static bool is_same(struct rk_bytes a, struct rk_bytes b)
 {
     uint32_t i = 0;
 
-    while (i < a.size && a.size == b.size && dns_lower(a.data[i]) == dns_lower(b.data[i])) {
+    while (i < a.size && a.size == b.size &&
+           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
         i++;
     }
     return a.size == b.size && i == a.size;

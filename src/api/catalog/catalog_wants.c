@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/catalog/catalog_checks.h"
+#include "base/ascii.h"
 
 /* All values of a parameter that may be given more than once. */
 static void values_take(const struct api_call *call, enum api_parameter parameter,
@@ -32,16 +33,12 @@ void catalog_wants_done(struct catalog_wants *wants)
     rk_buf_done(&wants->node_meta);
 }
 
-static uint8_t lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte + 'a' - 'A') : byte;
-}
-
 static bool is_same_tag(struct rk_bytes a, struct rk_bytes b)
 {
     uint32_t i = 0;
 
-    while (i < a.size && a.size == b.size && lower(a.data[i]) == lower(b.data[i])) {
+    while (i < a.size && a.size == b.size &&
+           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
         i++;
     }
     return a.size == b.size && i == a.size;
