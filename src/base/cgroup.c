@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/min.h"
 #include "base/parse.h"
 
 /* Returns the first or second word of a file as a number, or 0. "No limit" is written "max" or "-1". */
@@ -23,11 +24,6 @@ static uint64_t read_number(const char *directory, const char *name, int index)
     return index < count && rk_parse_u64(words[index], &number) == RK_OK ? number : 0;
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t group_cores(const char *path, bool is_v2)
 {
     const uint64_t quota = read_number(path, is_v2 ? "cpu.max" : "cpu.cfs_quota_us", 0);
@@ -41,7 +37,7 @@ static uint64_t group_memory(const char *path, bool is_v2)
     const uint64_t max = read_number(path, is_v2 ? "memory.max" : "memory.limit_in_bytes", 0);
     const uint64_t high = is_v2 ? read_number(path, "memory.high", 0) : 0;
 
-    return smaller(max > 0 ? max : UINT64_MAX, high > 0 ? high : UINT64_MAX);
+    return rk_min_u64(max > 0 ? max : UINT64_MAX, high > 0 ? high : UINT64_MAX);
 }
 
 struct controller {
@@ -78,7 +74,7 @@ static uint64_t hierarchy_limit(const struct controller *controller, const char 
         *end = '\0';
         if (snprintf(path, sizeof path, "%s/%s%s", mount, is_v2 ? "" : controller->name, line) <
             PATH_MAX) {
-            limit = smaller(limit, controller->read_limit(path, is_v2));
+            limit = rk_min_u64(limit, controller->read_limit(path, is_v2));
         }
     }
     return limit;
@@ -95,7 +91,7 @@ static uint64_t process_limit(const struct controller *controller, const char *g
         return limit;
     }
     while (fgets(line, sizeof line, file) != NULL) {
-        limit = smaller(limit, hierarchy_limit(controller, mount, line));
+        limit = rk_min_u64(limit, hierarchy_limit(controller, mount, line));
     }
     (void)fclose(file);
     return limit;
@@ -105,7 +101,7 @@ uint32_t rk_cpu_quota_read(const char *groups, const char *mount)
 {
     const struct controller cpu = {.name = "cpu", .read_limit = group_cores};
 
-    return (uint32_t)smaller(process_limit(&cpu, groups, mount), RK_CPU_QUOTA_NONE);
+    return (uint32_t)rk_min_u64(process_limit(&cpu, groups, mount), RK_CPU_QUOTA_NONE);
 }
 
 uint32_t rk_cpu_quota_cores(void)

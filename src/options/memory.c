@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/cgroup.h"
+#include "base/min.h"
 
 enum {
     MIB = 1 << 20,
@@ -18,14 +19,9 @@ enum {
     OTHER_THREADS = 7, /* node, disk, snapshots, checks, DNS, log, resolver */
 };
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 uint64_t options_state_size_for(uint64_t memory)
 {
-    const uint64_t mib = (memory - smaller(memory, RESERVED_BYTES)) / STATE_SHARES / MIB;
+    const uint64_t mib = (memory - rk_min_u64(memory, RESERVED_BYTES)) / STATE_SHARES / MIB;
 
     return (mib > STATE_MIB_MIN ? mib : STATE_MIB_MIN) * MIB;
 }
@@ -60,8 +56,8 @@ static uint64_t resource_limit(unsigned resource)
 uint64_t options_memory_usable(uint32_t http_threads)
 {
     const uint64_t mapped = LIBRARY_BYTES + (http_threads + OTHER_THREADS) * stack_size();
-    const uint64_t mappable = smaller(resource_limit(RLIMIT_AS), resource_limit(RLIMIT_DATA));
+    const uint64_t mappable = rk_min_u64(resource_limit(RLIMIT_AS), resource_limit(RLIMIT_DATA));
 
-    return smaller(smaller(ram_size(), rk_cgroup_memory_limit()),
-                   mappable - smaller(mappable, mapped));
+    return rk_min_u64(rk_min_u64(ram_size(), rk_cgroup_memory_limit()),
+                      mappable - rk_min_u64(mappable, mapped));
 }

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/min.h"
 #include "statemachine/sm_internal.h"
 
 enum {
@@ -133,26 +134,21 @@ static uint64_t first_ms(const struct sm *sm, enum sm_deadline_kind kind)
     return sm_deadline_first(sm, kind, &first) ? first.time_ms : UINT64_MAX;
 }
 
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Of a session, or of what goes with the end of sessions. */
 static uint64_t next_but_keys_ms(const struct sm *sm)
 {
     const uint64_t sweep_ms =
-        lesser(first_ms(sm, SM_DEADLINE_DELAY), first_ms(sm, SM_DEADLINE_TOKEN));
+        rk_min_u64(first_ms(sm, SM_DEADLINE_DELAY), first_ms(sm, SM_DEADLINE_TOKEN));
 
-    return lesser(first_ms(sm, SM_DEADLINE_SESSION), sm_time_add(sweep_ms, SWEEP_LATE_MS));
+    return rk_min_u64(first_ms(sm, SM_DEADLINE_SESSION), sm_time_add(sweep_ms, SWEEP_LATE_MS));
 }
 
 uint64_t sm_next_deadline_ms(const struct sm *sm)
 {
     const struct registry_root registry = registry_view(&sm->registry);
 
-    return lesser(lesser(next_but_keys_ms(sm), first_ms(sm, SM_DEADLINE_KEY)),
-                  registry_maintenance_next_ms(&registry));
+    return rk_min_u64(rk_min_u64(next_but_keys_ms(sm), first_ms(sm, SM_DEADLINE_KEY)),
+                      registry_maintenance_next_ms(&registry));
 }
 
 bool sm_find_expired(const struct sm *sm, const struct sm_place *now, struct rk_buf *items,

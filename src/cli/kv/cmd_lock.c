@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/min.h"
 #include "cli/cli.h"
 #include "cli/kv/lock.h"
 #include "cli/kv/lock_hold.h"
@@ -28,11 +29,6 @@ struct waiting {
     int signal;        /* that came meanwhile; 0: none */
     bool is_unguarded; /* something may run on: the lock ends with its session */
 };
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* While nothing runs yet, a signal ends it all. */
 static bool is_signalled(struct waiting *waiting)
@@ -66,7 +62,7 @@ static int session_refused(const struct waiting *waiting)
 static int session_open(struct waiting *waiting)
 {
     struct lock *lock = &waiting->lock;
-    const uint64_t until_ms = min_u64(rk_boottime_ms() + lock->ttl_ms, waiting->until_ms);
+    const uint64_t until_ms = rk_min_u64(rk_boottime_ms() + lock->ttl_ms, waiting->until_ms);
     enum lock_answer answer = lock_open(lock);
 
     while (answer == LOCK_UNCLEAR && rk_boottime_ms() < until_ms && !is_signalled(waiting)) {
@@ -82,14 +78,14 @@ static int session_open(struct waiting *waiting)
 /* Somebody else holds it, or nobody can say. Returns when it is worth to ask again. */
 static void turn_await(const struct waiting *waiting, struct lock *lock, enum lock_answer answer)
 {
-    const uint64_t until_ms = min_u64(lock_renewal_due_ms(lock), waiting->until_ms);
+    const uint64_t until_ms = rk_min_u64(lock_renewal_due_ms(lock), waiting->until_ms);
 
     lock->index = 0;
     const bool is_held = answer == LOCK_NO && lock_look(lock, 0) == LOCK_NO && !lock->is_free;
     const uint64_t now_ms = rk_boottime_ms();
     const uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
     if (!is_held || lock_look(lock, left_ms) == LOCK_UNCLEAR) {
-        (void)lock_rest(lock, min_u64(RETRY_MS, left_ms));
+        (void)lock_rest(lock, rk_min_u64(RETRY_MS, left_ms));
     }
 }
 

@@ -1,6 +1,7 @@
 #include "cli/kv/lock_hold.h"
 
 #include "base/clock.h"
+#include "base/min.h"
 
 enum {
     REST_MS = 500,      /* between two requests of which the first was in vain */
@@ -19,21 +20,16 @@ struct holding {
     const char *advice;
 };
 
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static struct guard_order order_make(const struct holding *holding, int signal, bool is_typed)
 {
     const uint64_t ttl_ms = holding->lock->ttl_ms;
     const uint64_t term_ms = holding->lock->renewed_ms + ttl_ms;
-    const uint64_t kill_ms = term_ms + min_u64(KILL_MS, ttl_ms / 2);
+    const uint64_t kill_ms = term_ms + rk_min_u64(KILL_MS, ttl_ms / 2);
 
     return (struct guard_order){.signal = signal,
                                 .is_typed = is_typed,
                                 .term_ms = term_ms,
-                                .kill_ms = min_u64(kill_ms, holding->stop_until_ms)};
+                                .kill_ms = rk_min_u64(kill_ms, holding->stop_until_ms)};
 }
 
 static void tell(const struct holding *holding, int signal, bool is_typed)

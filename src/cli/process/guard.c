@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/min.h"
 #include "cli/process/descendants.h"
 
 enum {
@@ -36,11 +37,6 @@ struct watch {
     bool has_said;  /* that it waits for those */
     const struct guard_command *command;
 };
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* In the command's process. It dies with the guard, that nothing runs on unguarded. */
 static _Noreturn void command_exec(pid_t guard, const struct guard_command *command,
@@ -113,9 +109,9 @@ static void orders_end(struct watch *watch)
 
     (void)close(watch->line);
     watch->line = -1;
-    order_take(watch,
-               &(struct guard_order){.term_ms = now_ms,
-                                     .kill_ms = min_u64(watch->order.kill_ms, now_ms + ORPHAN_MS)});
+    order_take(watch, &(struct guard_order){
+                          .term_ms = now_ms,
+                          .kill_ms = rk_min_u64(watch->order.kill_ms, now_ms + ORPHAN_MS)});
 }
 
 static void orders_read(struct watch *watch)
@@ -152,13 +148,13 @@ static uint64_t due_ms(struct watch *watch)
     const uint64_t now_ms = rk_boottime_ms();
     const bool is_killing = now_ms >= order->kill_ms;
     const uint64_t due_ms =
-        watch->report.was_cut ? order->kill_ms : min_u64(order->term_ms, order->kill_ms);
+        watch->report.was_cut ? order->kill_ms : rk_min_u64(order->term_ms, order->kill_ms);
 
     if (!watch->has_ended && !is_killing) {
         return due_ms;
     }
-    watch->look_ms = min_u64(watch->look_ms == 0 ? LOOK_MIN_MS : 2 * watch->look_ms, WAIT_MS);
-    return is_killing ? now_ms + watch->look_ms : min_u64(due_ms, now_ms + watch->look_ms);
+    watch->look_ms = rk_min_u64(watch->look_ms == 0 ? LOOK_MIN_MS : 2 * watch->look_ms, WAIT_MS);
+    return is_killing ? now_ms + watch->look_ms : rk_min_u64(due_ms, now_ms + watch->look_ms);
 }
 
 /* Nobody should wonder what it waits for. */

@@ -1,0 +1,12 @@
+/* min.h -- the minimum of two unsigned integers. */
+#ifndef RK_BASE_MIN_H
+#define RK_BASE_MIN_H
+
+#include <stdint.h>
+
+static inline uint64_t rk_min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+#endif
