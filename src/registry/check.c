@@ -36,6 +36,13 @@ bool registry_check_is_of_host(const struct registry_item *check)
     return has(&check->record, REGISTRY_CHECK_ORIGIN) && !registry_check_connects(&check->record);
 }
 
+bool registry_host_check_get(const struct registry_root *root, struct rk_bytes node,
+                             struct registry_item *ret)
+{
+    return registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), ret) &&
+           registry_check_is_of_host(ret);
+}
+
 /* --- the tally --- */
 
 static void tally_key(struct registry_key *key, uint8_t order, enum registry_kind of)

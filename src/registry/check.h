@@ -33,6 +33,9 @@ bool registry_check_is_maintenance(const struct registry_item *check);
 /* The serfHealth that the registry gives a host which is no member; its origin is the host's address. A
  * check that a client calls so is none. */
 bool registry_check_is_of_host(const struct registry_item *check);
+/* Finds that check of the catalog node `node`. Returns false if the node has none. */
+bool registry_host_check_get(const struct registry_root *root, struct rk_bytes node,
+                             struct registry_item *ret);
 /* Instances are removed if it is critical for long: one of an instance but its maintenance, or a host's. */
 bool registry_check_is_vital(const struct registry_item *check);
 

@@ -112,9 +112,7 @@ static bool has_failed(const struct search *search, const struct registry_item *
         }
     }
     /* A host failure says nothing about an instance that was registered after it. */
-    return registry_get(search->root, REGISTRY_CHECK, instance->node,
-                        REGISTRY_BYTES(REGISTRY_HOST_CHECK), &check) &&
-           registry_check_is_of_host(&check) &&
+    return registry_host_check_get(search->root, instance->node, &check) &&
            registry_check_status(&check) == REGISTRY_CRITICAL &&
            check.modify_index > instance->modify_index && check.modify_index < search->index;
 }

@@ -72,20 +72,12 @@ static void node_remove(struct registry *registry, raft_index index,
     item_remove(registry, index, node);
 }
 
-static bool host_check_get(const struct registry *registry, struct rk_bytes node,
-                           struct registry_item *ret)
-{
-    const struct registry_root root = registry_view(registry);
-
-    return registry_get(&root, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), ret) &&
-           registry_check_is_of_host(ret);
-}
-
 void registry_host_check_remove(struct registry *registry, raft_index index, struct rk_bytes node)
 {
+    const struct registry_root root = registry_view(registry);
     struct registry_item check;
 
-    if (host_check_get(registry, node, &check)) {
+    if (registry_host_check_get(&root, node, &check)) {
         item_remove(registry, index, &check);
     }
 }
@@ -97,7 +89,7 @@ static void host_tidy(struct registry *registry, raft_index index, struct rk_byt
 
     if (registry_rows_count(registry, REGISTRY_SERVICE, name) == 0 &&
         registry_rows_count(registry, REGISTRY_CHECK, name) ==
-            (host_check_get(registry, name, &found) ? 1 : 0) &&
+            (registry_host_check_get(&root, name, &found) ? 1 : 0) &&
         registry_get(&root, REGISTRY_NODE, name, nothing, &found) &&
         registry_number(&found.record, REGISTRY_NODE_IS_HOST) != 0) {
         node_remove(registry, index, &found);

@@ -41,8 +41,7 @@ static struct verdict host_verdict(const struct registry_root *root, struct rk_b
 {
     struct registry_item check;
 
-    if (!registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), &check) ||
-        !registry_check_is_of_host(&check)) {
+    if (!registry_host_check_get(root, node, &check)) {
         return (struct verdict){.health = HEALTH_UNKNOWN};
     }
     if (registry_check_status(&check) == REGISTRY_CRITICAL) {

@@ -96,8 +96,7 @@ static void host_check_reset(struct sm *sm, raft_index index,
         }
     }
     if (registry_record_read(REGISTRY_NODE, it->node_record, &caller) &&
-        registry_get(&root, REGISTRY_CHECK, it->node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), &item) &&
-        registry_check_is_of_host(&item) &&
+        registry_host_check_get(&root, it->node, &item) &&
         omap_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_ORIGIN),
                            registry_text(&caller, REGISTRY_NODE_ADDRESS)) == 0) {
         registry_check_set(&sm->registry, index, &item, REGISTRY_PASSING, REGISTRY_BYTES(""));
