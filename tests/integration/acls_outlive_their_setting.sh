@@ -9,12 +9,6 @@ ROOT=5ec2e75e-0000-4000-8000-000000000000
 PYTHON=/usr/bin/python3
 $PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
-# as TOKEN STATUS METHOD NODE PATH [CURL ARGUMENT...]
-as() {
-    http "$3" "$(url "$4")/v1/$5" -H "X-Consul-Token: $1" "${@:6}"
-    expect_status "$2"
-}
-
 # shellcheck disable=SC2317 # wait_for calls it
 dns_says() {
     [[ $($PYTHON "$HERE/naming.py" "$DNS" consul.service.consul A) == "$1"* ]]

@@ -375,6 +375,12 @@ expect_body() {
     esac
 }
 
+# as TOKEN STATUS METHOD NODE PATH [CURL ARGUMENT...]: sends a request with an ACL token and expects STATUS.
+as() {
+    http "$3" "$(url "$4")/v1/$5" -H "X-Consul-Token: $1" "${@:6}"
+    expect_status "$2"
+}
+
 # fetch I PATH [CURL ARGUMENT...]: prints the response body. Unlike `http`, it leaves STATUS and BODY alone.
 fetch() {
     curl -s --noproxy '*' -m $((5 * DEADLINE_FACTOR)) "${@:3}" "$SCHEME://${CLIENT[$1]}$2"

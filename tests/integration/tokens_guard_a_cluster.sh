@@ -10,12 +10,6 @@ NAMES=5ec2e75e-0000-4000-8000-000000000001
 PYTHON=/usr/bin/python3
 $PYTHON -c 'import dns.query' 2>/dev/null || skip "python3-dnspython is not there"
 
-# as TOKEN STATUS METHOD NODE PATH [CURL ARGUMENT...]
-as() {
-    http "$3" "$(url "$4")/v1/$5" -H "X-Consul-Token: $1" "${@:6}"
-    expect_status "$2"
-}
-
 # resolves NODE NAME
 resolves() {
     [[ $($PYTHON "$HERE/naming.py" $((DNS + $1)) "$2.consul" A) == *127.0.0.1* ]]
