@@ -5,10 +5,7 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/browser.h"
-#include "api/catalog/catalog_list.h"
-#include "api/cluster/api_snapshot.h"
 #include "api/error.h"
-#include "api/kv/api_watch.h"
 #include "api/read_options.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -141,7 +138,7 @@ static bool filter_check(const struct api_call *call, struct http_response *resp
     struct filter_fault fault;
     struct filter *filter = NULL;
 
-    if (!catalog_filter_new(call, &filter, &fault)) {
+    if (!request_filter_new(call, &filter, &fault)) {
         answer_text_begin(response, 400);
         rk_buf_append_text(&response->body, "Failed to create boolean expression evaluator: ");
         rk_buf_append_text(&response->body, fault.reason);
@@ -489,7 +486,7 @@ void api_finish_restore(struct api_call *call, enum rk_status status, const char
                         raft_index index, struct http_response *response)
 {
     RK_ASSERT(call->action == API_RESTORE);
-    snapshot_put_finish(status, why, index, response);
+    call->route->finish_restore(status, why, index, response);
     answer_seal(call->request->method, response);
 }
 
@@ -540,7 +537,9 @@ void api_end(struct api_call *call)
     }
     rk_heap_free(call->admin);
     rk_heap_free(call->topic_key);
-    api_events_free(call->events);
+    if (call->events != NULL) {
+        call->events_free(call->events);
+    }
     rk_buf_done(&call->frame);
     rk_buf_done(&call->key);
     rk_buf_done(&call->query);

@@ -82,9 +82,10 @@ struct api_call {
                                     api_finish_read() */
     struct api_events *events; /* owned; not NULL: the body goes on with these, for the server
                                     to render; made by api_finish_read() */
-    struct rk_buf frame;       /* API_PROPOSE: to be taken over by the proposer */
-    struct rk_buf key;         /* decoded rest of the path */
-    struct rk_buf query;       /* decoded query string, its fields point in here */
+    void (*events_free)(struct api_events *events); /* set together with `events` */
+    struct rk_buf frame;                 /* API_PROPOSE: to be taken over by the proposer */
+    struct rk_buf key;                   /* decoded rest of the path */
+    struct rk_buf query;                 /* decoded query string, its fields point in here */
     uint8_t key_room[API_KEY_ROOM_SIZE]; /* theirs as long as they are small */
     uint8_t query_room[API_QUERY_ROOM_SIZE];
     struct http_field

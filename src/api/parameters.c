@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "api/api.h"
-#include "api/kv/api_kv.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/parse.h"

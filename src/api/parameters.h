@@ -26,6 +26,8 @@
 
 #include "base/buf.h"
 
+enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
+
 /* The flags that most requests have come first: they are found first. */
 #define API_PARAMETERS(ROW)                                         \
     ROW(raw, "raw", FLAG)                                           \

@@ -257,3 +257,28 @@ void request_encode_query(const struct api_call *call, struct rk_buf *buf)
         encode_text(fields[i].value, buf);
     }
 }
+
+bool request_filter_new(const struct api_call *call, struct filter **ret,
+                        struct filter_fault *fault)
+{
+    const char *text = call->parameters.filter;
+
+    *ret = NULL;
+    if (call->route->filter == NULL || text == NULL || text[0] == '\0') {
+        return true;
+    }
+    *ret =
+        filter_new((struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)},
+                   call->route->filter, fault);
+    return *ret != NULL;
+}
+
+struct filter *request_filter_of(const struct api_call *call)
+{
+    struct filter_fault fault;
+    struct filter *filter = NULL;
+
+    const bool is_read = request_filter_new(call, &filter, &fault);
+    RK_ASSERT(is_read);
+    return filter;
+}

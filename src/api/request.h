@@ -13,6 +13,7 @@
 
 #include "api/api.h"
 #include "base/bytes.h"
+#include "filter/filter.h"
 #include "statemachine/session.h"
 
 /* What can be wrong with a target; each has its text in answer.c. */
@@ -61,5 +62,11 @@ struct rk_bytes request_strip_slashes(struct rk_bytes text);
 
 /* The decoded key, or the name where the route has one; lent while the call lives. */
 struct rk_bytes request_key(const struct api_call *call);
+
+/* Compiles ?filter=. *ret is NULL if the request has no filter. Returns false and sets *fault on a syntax error. */
+bool request_filter_new(const struct api_call *call, struct filter **ret,
+                        struct filter_fault *fault);
+/* The same for a call whose filter api_begin() has validated. The caller frees the filter. */
+struct filter *request_filter_of(const struct api_call *call);
 
 #endif

@@ -47,6 +47,8 @@ struct api_route {
                         bool *ret_streams);
     void (*finish_admin)(struct api_call *call, const struct admin_outcome *outcome,
                          const struct node_view *node, struct http_response *response);
+    void (*finish_restore)(enum rk_status status, const char *why, raft_index index,
+                           struct http_response *response);
 };
 
 /* One table a resource, in the file of that name; a row without a path ends it. */

@@ -7,6 +7,7 @@
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
 #include "api/extra.h"
+#include "api/request.h"
 #include "api/router.h"
 #include "base/parse.h"
 
@@ -108,7 +109,7 @@ static bool member_is_wanted(const struct api_call *call, const struct node_view
 static enum api_action agent_members_begin(struct api_call *call, const struct node_view *node,
                                            struct http_response *response)
 {
-    struct filter *filter = catalog_filter_of(call);
+    struct filter *filter = request_filter_of(call);
     struct rk_json json;
 
     answer_json_begin(call, response, &json);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/heap.h"
@@ -36,7 +37,7 @@ void catalog_list_init(struct catalog_list *list, const struct api_call *call,
     list->root = *catalog_root(call, root);
     memcpy(list->datacenter, call->options->datacenter, sizeof(list->datacenter));
     catalog_wants_init(&list->wants, call);
-    list->filter = catalog_filter_of(call);
+    list->filter = request_filter_of(call);
     list->has_members = true;
     answer_list_begin(&list->list, call, response);
 }
@@ -74,31 +75,6 @@ void catalog_list_finish(struct catalog_list *list, const struct api_call *call,
 }
 
 /* --- the filter --- */
-
-bool catalog_filter_new(const struct api_call *call, struct filter **ret,
-                        struct filter_fault *fault)
-{
-    const char *text = call->parameters.filter;
-
-    *ret = NULL;
-    if (call->route->filter == NULL || text == NULL || text[0] == '\0') {
-        return true;
-    }
-    *ret =
-        filter_new((struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)},
-                   call->route->filter, fault);
-    return *ret != NULL;
-}
-
-struct filter *catalog_filter_of(const struct api_call *call)
-{
-    struct filter_fault fault;
-    struct filter *filter = NULL;
-
-    const bool is_read = catalog_filter_new(call, &filter, &fault);
-    RK_ASSERT(is_read);
-    return filter;
-}
 
 void catalog_item_begin(struct catalog_list *list)
 {

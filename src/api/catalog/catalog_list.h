@@ -60,11 +60,6 @@ void catalog_list_finish(struct catalog_list *list, const struct api_call *call,
 void catalog_headers(const struct api_call *call, const struct node_view *node, raft_index index,
                      struct http_response *response);
 
-/* What ?filter= says; *ret NULL: nothing. False: it cannot be read, *fault says why. */
-bool catalog_filter_new(const struct api_call *call, struct filter **ret,
-                        struct filter_fault *fault);
-/* The same of a call that api_begin() has let through; the caller frees it. */
-struct filter *catalog_filter_of(const struct api_call *call);
 /* Around the rendering of one item, its name included: it is taken back if the filter does not take it. */
 void catalog_item_begin(struct catalog_list *list);
 void catalog_item_end(struct catalog_list *list);

@@ -64,8 +64,8 @@ static void refuse(enum rk_status status, const char *why, struct http_response 
     }
 }
 
-void snapshot_put_finish(enum rk_status status, const char *why, raft_index index,
-                         struct http_response *response)
+static void snapshot_put_finish(enum rk_status status, const char *why, raft_index index,
+                                struct http_response *response)
 {
     if (status == RK_OK) {
         response->status = 200;
@@ -88,12 +88,14 @@ const struct api_route snapshot_routes[] = {
      .path = "/v1/snapshot",
      .needs = NEEDS(ACL, WRITE),
      .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
-     .begin = snapshot_put_begin},
+     .begin = snapshot_put_begin,
+     .finish_restore = snapshot_put_finish},
     /* Older versions ignore a parameter that they do not know, but they reject this path. */
     {.method = HTTP_PUT,
      .path = "/v1/snapshot/restore",
      .needs = NEEDS(ACL, WRITE),
      .parameters = PARAMETERS_LOCAL | PARAMETER(keep_tokens),
-     .begin = snapshot_put_begin},
+     .begin = snapshot_put_begin,
+     .finish_restore = snapshot_put_finish},
     {.path = NULL},
 };

@@ -8,10 +8,6 @@
 
 #include "api/api.h"
 
-/* Answers API_RESTORE: see api_finish_restore(). */
-void snapshot_put_finish(enum rk_status status, const char *why, raft_index index,
-                         struct http_response *response);
-
 /* Whether the request's body is a backup, which may be large. */
 bool snapshot_takes_body(const struct http_request *request);
 

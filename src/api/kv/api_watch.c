@@ -100,14 +100,12 @@ static struct api_events *events_new(const struct api_call *call)
     return events;
 }
 
-void api_events_free(struct api_events *events)
+static void events_free(struct api_events *events)
 {
-    if (events != NULL) {
-        service_watch_free(events->service);
-        rk_buf_done(&events->prefix);
-        rk_buf_done(&events->listed);
-        rk_heap_free(events);
-    }
+    service_watch_free(events->service);
+    rk_buf_done(&events->prefix);
+    rk_buf_done(&events->listed);
+    rk_heap_free(events);
 }
 
 /* Makes the head of the response and call->events, for the server to go on with. */
@@ -115,6 +113,7 @@ static void stream_begin(struct api_call *call, const struct node_view *node, ra
                          struct http_response *response)
 {
     call->events = events_new(call);
+    call->events_free = events_free;
     http_response_header_static(response, "Content-Type", "text/event-stream");
     http_response_header_static(response, "Cache-Control", "no-cache");
     readable_header_stream(call, response);

@@ -51,6 +51,4 @@ void api_events_end(const char *reason, struct rk_buf *chunk);
 /* The bytes that it holds to remember what its reader has. */
 size_t api_events_memory(const struct api_events *events);
 
-void api_events_free(struct api_events *events); /* NULL is allowed */
-
 #endif

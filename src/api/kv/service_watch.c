@@ -46,7 +46,7 @@ struct service_watch *service_watch_new(const struct api_call *call, struct sm_e
 
     watch->service = access_topic(call->access, SM_TOPIC_SERVICE, request_key(call)).key;
     watch->datacenter = call->options->datacenter;
-    watch->filter = catalog_filter_of(call);
+    watch->filter = request_filter_of(call);
     watch->index = since.index;
     watch->since_digest = since.sequence;
     catalog_wants_init(&watch->wants, call);
