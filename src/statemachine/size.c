@@ -2,7 +2,8 @@
 
 #include "base/assert.h"
 #include "statemachine/command.h"
-#include "statemachine/image/image_tables.h"
+#include "statemachine/result.h"
+#include "statemachine/tables.h"
 
 enum {
     /* Every table but that of the keys has indexes, of about its own size. */
@@ -42,18 +43,12 @@ static uint64_t excess(uint64_t size, uint64_t allowed)
 
 uint64_t sm_size(const struct sm_root *root)
 {
-    uint64_t size =
-        excess(omap_total(root->tombstones).size + omap_total(root->tombstones_old).size,
-               SM_SIZE_FREE_TOMBSTONES);
+    struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1];
 
-    for (uint32_t i = 0; i < IMAGE_TABLES_COUNT; i++) {
-        const struct sm_image_table *table = &sm_image_tables[i];
-        const uint64_t weight = table_weight(table->type);
-        if (weight > 0) {
-            size += weight * omap_total(sm_image_table_root(table, root)).size;
-        }
-    }
-    return size;
+    sm_table_totals(root, totals);
+    return sm_size_of_image(totals) +
+           excess(totals[SM_IMAGE_TOMBSTONES].size + totals[SM_IMAGE_TOMBSTONES_OLD].size,
+                  SM_SIZE_FREE_TOMBSTONES);
 }
 
 uint64_t sm_size_of_image(const struct omap_total *totals)

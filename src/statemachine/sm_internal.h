@@ -64,14 +64,6 @@ struct sm {
 enum { SM_MAPS_COUNT = 15 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
-/* sm_displace.c: address reuse. */
-/* Before a registration is applied: whether its instance is new, or changes its name, address or port. */
-bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it);
-/* Afterwards: deregisters the failed instances at the address and port of `new_id`, as far as sm->caller may. Appends
- * the node and the ID of each, both followed by a 0. */
-void sm_displace(struct sm *sm, raft_index index, const struct registry_registration *it,
-                 struct rk_bytes new_id, struct rk_buf *ret_displaced);
-
 /* sm_kv.c: keys. */
 /* What is stored about the key; false: nothing, and *ret is all zero. */
 bool sm_kv_find(const struct sm *sm, struct rk_bytes key, struct omap_entry *ret);

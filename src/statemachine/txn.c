@@ -16,7 +16,6 @@
 
 #include "base/assert.h"
 #include "base/le.h"
-#include "statemachine/command/txn_internal.h"
 
 enum {
     OPTION_LOCKED = 1,

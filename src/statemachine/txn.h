@@ -28,6 +28,14 @@ struct sm_txn_error {
     struct rk_uuid session;  /* SM_SESSION_DIFFERS: who holds the key; all zero: nobody */
 };
 
+/* Append one entry or error to a body. */
+void sm_txn_entry_append(const struct sm_kv_entry *entry, bool has_value, struct rk_buf *buf);
+/* The result of an operation on the registry: the key and the record of its row. */
+void sm_txn_registered_append(const struct sm_kv_entry *row, struct rk_buf *buf);
+void sm_txn_error_append(const struct sm_txn_error *error, struct rk_buf *buf);
+/* Returns an upper bound of an entry's size in the JSON response. */
+uint64_t sm_txn_cost(uint32_t key_size, uint32_t value_size);
+
 /* Takes one off the front of a body; false: there are no more. What is lent points into it. A body
  * that comes from another node is checked on the way: what is no entry ends the walk. */
 bool sm_txn_entry_next(struct rk_bytes *rest, struct sm_kv_entry *ret, bool *ret_has_value);

@@ -14,6 +14,7 @@
  */
 #include "registry/sidecar.h"
 #include "statemachine/catalog.h"
+#include "statemachine/command/displace.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 

@@ -3,7 +3,7 @@
  *    4 u32 count
  *    8 the operations: kv_op.c
  */
-#include "statemachine/command/txn_internal.h"
+#include "statemachine/command/txn_check.h"
 #include "statemachine/command/txn_registry.h"
 #include "statemachine/command_kind.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
-#include "statemachine/command/txn_internal.h"
+#include "statemachine/command/txn_check.h"
 #include "statemachine/command/txn_registry.h"
 
 enum { REGISTRY_COST = 1024 }; /* the names of all members of a service, rendered */

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "statemachine/catalog.h"
-#include "statemachine/command/txn_internal.h"
+#include "statemachine/command/txn_check.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 

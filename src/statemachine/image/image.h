@@ -26,27 +26,7 @@
 #include "statemachine/image/history_image.h"
 #include "statemachine/query.h"
 #include "statemachine/sm.h"
-
-/* Types of records, in the order in which they stand; the history is last. Values on disk: never
- * renumber. */
-enum sm_image_type {
-    SM_IMAGE_NUMBERS = 1,
-    SM_IMAGE_KV = 2,
-    SM_IMAGE_TOMBSTONES = 3,
-    SM_IMAGE_TOMBSTONES_OLD = 4,
-    SM_IMAGE_LOCKS = 5,
-    SM_IMAGE_DELAYS = 6,
-    SM_IMAGE_SESSIONS = 7,
-    SM_IMAGE_TOKENS = 8,
-    SM_IMAGE_TTLS = 9,
-    SM_IMAGE_CATALOG = 10,
-    SM_IMAGE_FEATURE_LEVEL = 11,
-    SM_IMAGE_HISTORY = 12,
-    SM_IMAGE_REGISTRY = 13,
-
-    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_REGISTRY, /* from SM_IMAGE_KV on these hold entries, but for
-                                                    the level and the history */
-};
+#include "statemachine/tables.h"
 
 enum {
     SM_IMAGE_RECORD_SIZE_TARGET = 64 * 1024, /* a record takes entries until it has so many bytes */
@@ -87,10 +67,6 @@ RK_MUST_USE enum rk_status sm_image_read(struct sm_image_reader *reader, uint8_t
 RK_MUST_USE enum rk_status sm_image_finish(struct sm_image_reader *reader, struct sm **ret);
 
 /* --- looking at an image without building the state --- */
-
-/* sm_digest() of a state whose tables come to `totals`, by type; of the root only the numbers count. */
-uint64_t sm_digest_of(const struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1],
-                      const struct sm_root *numbers);
 
 struct sm_image_summary {
     raft_index last_applied;

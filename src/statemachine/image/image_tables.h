@@ -1,4 +1,4 @@
-/* image_tables.h -- which tables an image has, and what stands in each; for image*.c and size.c. Byte
+/* image_tables.h -- which tables an image has, and what stands in each; for image*.c. Byte
  * layout: head of image.c.
  */
 #ifndef RK_STATEMACHINE_IMAGE_IMAGE_TABLES_H

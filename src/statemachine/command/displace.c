@@ -1,5 +1,5 @@
-/* sm_displace.c -- a new instance displaces the failed instances at its address and port. Otherwise their checks
- * would reach the new process and pass again. */
+#include "statemachine/command/displace.h"
+
 #include "registry/check.h"
 #include "registry/endpoint.h"
 #include "registry/sidecar.h"
