@@ -1,5 +1,6 @@
 #include "registry/sidecar.h"
 
+#include "base/assert.h"
 #include "registry/internal.h"
 
 struct registry_registration registry_sidecar_of(const struct registry_registration *registration)
@@ -17,9 +18,7 @@ bool registry_register_with_sidecar(struct registry *registry, raft_index index,
                                     const struct registry_registration *registration,
                                     struct registry_fault *ret_fault)
 {
-    if (registration->sidecar.id.size == 0) {
-        return registry_register(registry, index, registration, ret_fault);
-    }
+    RK_ASSERT(registration->sidecar.id.size > 0);
     /* The first registry_register() sees to it that there is room for two instances. */
     const struct registry_registration sidecar = registry_sidecar_of(registration);
     return registry_may_register(registry, &sidecar, ret_fault) &&

@@ -13,7 +13,7 @@
 /* That of the sidecar alone, with the same node and options. */
 struct registry_registration registry_sidecar_of(const struct registry_registration *registration);
 
-/* registry_register() of an instance and of its sidecar, if it has one: both, or neither. */
+/* Registers an instance and its sidecar atomically. The registration must have a sidecar. */
 bool registry_register_with_sidecar(struct registry *registry, raft_index index,
                                     const struct registry_registration *registration,
                                     struct registry_fault *ret_fault);

@@ -99,17 +99,15 @@ static bool sidecar_take(struct registration *sidecar, const struct registration
 }
 
 enum api_action agent_sidecar_propose(struct api_call *call, const struct registration *parent,
-                                      const struct rk_json_value *body,
+                                      const struct rk_json_value *given,
                                       const struct registry_registration *options)
 {
-    const struct rk_json_value connect = record_pick(body, "Connect", NULL);
-    const struct rk_json_value given = record_pick(&connect, "SidecarService", "sidecar_service");
     struct registry_registration both = *options;
     enum api_action action = API_RESPOND;
     struct registration sidecar;
 
     registration_init(&sidecar, parent->response);
-    if (given.kind == RK_JSON_NULL || sidecar_take(&sidecar, parent, &given)) {
+    if (sidecar_take(&sidecar, parent, given)) {
         both.sidecar = (struct registry_sidecar){.id = rk_buf_bytes(&sidecar.service_id),
                                                  .record = rk_buf_bytes(&sidecar.service_record),
                                                  .checks = rk_buf_bytes(&sidecar.checks)};

@@ -8,10 +8,10 @@
 
 #include "api/catalog/registration.h"
 
-/* registration_propose() of the instance that was taken from `body`, with its sidecar if that names one.
- * API_RESPOND: the registration's response says what is wrong. */
+/* Proposes `parent` together with the sidecar that `given`, the value of SidecarService, defines. If it returns
+ * API_RESPOND, the parent's response describes the error. */
 enum api_action agent_sidecar_propose(struct api_call *call, const struct registration *parent,
-                                      const struct rk_json_value *body,
+                                      const struct rk_json_value *given,
                                       const struct registry_registration *options);
 
 #endif

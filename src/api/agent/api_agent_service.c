@@ -64,7 +64,12 @@ static enum api_action service_register_begin(struct api_call *call, const struc
     agent_host_take(&registration, &host);
     if (registration_take_service(&registration, &body, "Name") &&
         agent_addresses_take(&registration) && agent_service_checks_take(&registration, &body)) {
-        action = agent_sidecar_propose(call, &registration, &body, &options);
+        const struct rk_json_value connect = record_pick(&body, "Connect", NULL);
+        const struct rk_json_value sidecar =
+            record_pick(&connect, "SidecarService", "sidecar_service");
+        action = sidecar.kind == RK_JSON_NULL
+                     ? registration_propose(call, &registration, &options)
+                     : agent_sidecar_propose(call, &registration, &sidecar, &options);
     }
     registration_done(&registration);
     return action;

@@ -176,7 +176,11 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
         it.member_address = sm_node_registry_address(&member);
     }
     say_replaced(&root, &it, &ret->body);
-    if (registry_register_with_sidecar(&sm->registry, place->index, &it, &fault)) {
+    const bool is_registered =
+        it.sidecar.id.size == 0
+            ? registry_register(&sm->registry, place->index, &it, &fault)
+            : registry_register_with_sidecar(&sm->registry, place->index, &it, &fault);
+    if (is_registered) {
         ret->modify_index = place->index;
     } else {
         rk_buf_reset(&ret->body);
@@ -184,14 +188,20 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
     }
 }
 
+static bool sidecar_is_new(const struct sm *sm, const struct registry_registration *it)
+{
+    const struct registry_registration sidecar = registry_sidecar_of(it);
+
+    return sm_displace_is_new(sm, &sidecar);
+}
+
 static void register_displacing_apply(struct sm *sm, const struct sm_place *place,
                                       const struct sm_command *command, struct sm_result *ret)
 {
     static const uint8_t nothing_replaced[4] = {0};
     const struct registry_registration *it = &command->registration;
-    const struct registry_registration sidecar = registry_sidecar_of(it);
     const bool is_new = sm_displace_is_new(sm, it);
-    const bool is_sidecar_new = sm_displace_is_new(sm, &sidecar);
+    const bool is_sidecar_new = it->sidecar.id.size > 0 && sidecar_is_new(sm, it);
 
     register_apply(sm, place, command, ret);
     if (ret->reason != SM_DONE) {

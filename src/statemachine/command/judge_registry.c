@@ -186,7 +186,8 @@ bool sm_judge_registration(const struct sm_judge *judge, const struct registry_r
     const bool is_of_node = (it->service_id.size == 0 && it->checks.size == 0) ||
                             registry_defines_node(&judge->root->registry, &placed) ||
                             makes_denied_node(judge, it->node);
-    return parts_judge(&whole, *it) && parts_judge(&whole, registry_sidecar_of(it)) &&
+    return parts_judge(&whole, *it) &&
+           (it->sidecar.id.size == 0 || parts_judge(&whole, registry_sidecar_of(it))) &&
            (!is_of_node || sm_judge_name(judge, ACL_NODE, it->node, ACL_WRITE));
 }
 
