@@ -67,7 +67,7 @@ static bool times_are_good(const struct registry_record *check, struct http_resp
     return is_run || is_alias || has_ttl || invalid(response, "TTL must be > 0 for TTL checks");
 }
 
-bool agent_check_admit(const struct registration *registration, struct registry_record *check)
+static bool check_admit(const struct registration *registration, struct registry_record *check)
 {
     struct http_response *response = registration->response;
 
@@ -81,6 +81,19 @@ bool agent_check_admit(const struct registration *registration, struct registry_
     }
     return registry_check_is_script(check) ? script_admit(registration, check)
                                            : is_spoken_here(check, response);
+}
+
+bool agent_check_take(struct registration *registration, const struct rk_json_value *check,
+                      const struct registration_check *with)
+{
+    struct registry_record record;
+
+    if (!registration_parse_check(registration, check, with, &record) ||
+        !check_admit(registration, &record)) {
+        return false;
+    }
+    registration_add_check(registration, rk_buf_bytes(&registration->check_id), &record);
+    return true;
 }
 
 /* --- the host --- */

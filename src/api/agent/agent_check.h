@@ -8,9 +8,10 @@
 #include "api/catalog/host.h"
 #include "api/catalog/registration.h"
 
-/* Whether a check says one thing to look at, and how often; a script that is kept is made critical. False: the
- * response says what is wrong. */
-bool agent_check_admit(const struct registration *registration, struct registry_record *check);
+/* Parses a check, validates it by the agent's rules (one target, an interval or a TTL) and adds it to the
+ * registration. A script check that is kept becomes critical. On failure the response describes the error. */
+bool agent_check_take(struct registration *registration, const struct rk_json_value *check,
+                      const struct registration_check *with);
 
 /* The checks in a service's registration; without any, that of check-by-default. */
 bool agent_service_checks_take(struct registration *registration, const struct rk_json_value *body);

@@ -80,9 +80,8 @@ static bool check_take(struct registration *registration, const struct rk_json_v
         .default_id = rk_buf_bytes(&numbering->id),
         .default_name = rk_buf_bytes(&numbering->name),
         .service_id = rk_buf_bytes(&registration->service_id),
-        .admit = agent_check_admit,
     };
-    return registration_take_check(registration, check, &with);
+    return agent_check_take(registration, check, &with);
 }
 
 static bool checks_take(struct registration *registration, const struct rk_json_value *one,

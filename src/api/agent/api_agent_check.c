@@ -72,11 +72,11 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
         !head_check(&body, response)) {
         return API_RESPOND;
     }
-    const struct registration_check with = {.definition = &body, .admit = agent_check_admit};
+    const struct registration_check with = {.definition = &body};
     registration_init(&registration, response);
     registration_set_caller(&registration, call, node);
     agent_host_take(&registration, &host);
-    if (registration_take_check(&registration, &body, &with)) {
+    if (agent_check_take(&registration, &body, &with)) {
         action = registration_propose(call, &registration, &options);
     }
     registration_done(&registration);

@@ -79,6 +79,7 @@ void registration_init(struct registration *registration, struct http_response *
     rk_buf_init(&registration->service_record, REGISTRY_RECORD_SIZE_MAX);
     rk_buf_init(&registration->checks, RK_COMMAND_SIZE_MAX);
     rk_buf_init(&registration->check_id, PART_SIZE_MAX);
+    rk_buf_init(&registration->check_record, REGISTRY_RECORD_SIZE_MAX);
 }
 
 void registration_done(struct registration *registration)
@@ -89,6 +90,7 @@ void registration_done(struct registration *registration)
     rk_buf_done(&registration->service_record);
     rk_buf_done(&registration->checks);
     rk_buf_done(&registration->check_id);
+    rk_buf_done(&registration->check_record);
 }
 
 void registration_set_caller(struct registration *registration, const struct api_call *call,
@@ -282,29 +284,29 @@ void registration_add_check(struct registration *registration, struct rk_bytes i
     rk_buf_done(&record);
 }
 
+bool registration_parse_check(struct registration *registration, const struct rk_json_value *check,
+                              const struct registration_check *with, struct registry_record *ret)
+{
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &registration->check_record};
+    struct http_response *response = registration->response;
+
+    rk_buf_reset(writer.buf);
+    return check_id_take(registration, check, with) &&
+           check_write(check, with, &writer, response) &&
+           (registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret) ||
+            record_fault(response, "Check", "is too long"));
+}
+
 bool registration_take_check(struct registration *registration, const struct rk_json_value *check,
                              const struct registration_check *with)
 {
-    struct http_response *response = registration->response;
-    struct registry_record legal;
-    struct rk_buf record;
+    struct registry_record record;
 
-    if (!check_id_take(registration, check, with)) {
+    if (!registration_parse_check(registration, check, with, &record)) {
         return false;
     }
-    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
-    bool is_good = check_write(check, with, &writer, response);
-    if (is_good && !registry_record_read(REGISTRY_CHECK, rk_buf_bytes(&record), &legal)) {
-        is_good = record_fault(response, "Check", "is too long");
-    }
-    if (is_good && (with->admit == NULL || with->admit(registration, &legal))) {
-        registration_add_check(registration, rk_buf_bytes(&registration->check_id), &legal);
-    } else {
-        is_good = false;
-    }
-    rk_buf_done(&record);
-    return is_good;
+    registration_add_check(registration, rk_buf_bytes(&registration->check_id), &record);
+    return true;
 }
 
 /* --- the command --- */

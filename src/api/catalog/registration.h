@@ -19,7 +19,8 @@ struct registration {
     struct rk_buf service_id; /* empty: none */
     struct rk_buf service_record;
     struct rk_buf checks;
-    struct rk_buf check_id;            /* of the last one that was taken */
+    struct rk_buf check_id; /* these two: the check that was parsed last */
+    struct rk_buf check_record;
     const struct api_options *options; /* these two: registration_set_caller() */
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };
@@ -45,9 +46,11 @@ struct registration_check {
     struct rk_bytes default_id;   /* empty: its name */
     struct rk_bytes default_name; /* may be empty */
     struct rk_bytes service_id;   /* whose it is; empty: it says so itself */
-    /* Whether it may be registered, perhaps changed; if not, the response says why. NULL: any may. */
-    bool (*admit)(const struct registration *registration, struct registry_record *check);
 };
+/* Parses a check without adding it. *ret and registration->check_id are valid until the next check is parsed. */
+bool registration_parse_check(struct registration *registration, const struct rk_json_value *check,
+                              const struct registration_check *with, struct registry_record *ret);
+/* Parses a check and adds it. */
 bool registration_take_check(struct registration *registration, const struct rk_json_value *check,
                              const struct registration_check *with);
 /* Adds one that is legal. */
