@@ -8,7 +8,7 @@
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/le.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/access/authorize.h"
 
 enum { SECRET_SIZE = RK_UUID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
 
@@ -277,7 +277,7 @@ bool access_next_key(const struct api_access *access, struct sm_kv_cursor *curso
                      struct sm_kv_entry *ret)
 {
     return access == NULL ? sm_kv_cursor_next(cursor, ret)
-                          : sm_judge_next_key(&access->token.rights, cursor, ret);
+                          : sm_authorize_next_key(&access->token.rights, cursor, ret);
 }
 
 static bool shows_all(const struct api_access *access, enum acl_resource resource,
@@ -353,8 +353,9 @@ bool access_may_look_up(struct api_access *access, enum acl_resource resource, s
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command)
 {
-    return access == NULL || sm_judge_command(&(struct sm_judge){.rights = &access->token.rights,
-                                                                 .root = root,
-                                                                 .why = &access->why},
-                                              command);
+    return access == NULL ||
+           sm_authorize_command(&(struct sm_authorizer){.rights = &access->token.rights,
+                                                        .root = root,
+                                                        .why = &access->why},
+                                command);
 }

@@ -15,7 +15,7 @@ struct api_needs {
         API_SCOPE_WHOLE,   /* a resource without a name; of `agent`, this node */
         API_SCOPE_REST,    /* what the path names; of a listing of keys, each */
         API_SCOPE_EACH,    /* the handler asks about every item that it shows (access.h) */
-        API_SCOPE_COMMAND, /* all that the command touches (statemachine/command/judge.h) */
+        API_SCOPE_COMMAND, /* all that the command touches (statemachine/access/authorize.h) */
     } scope;
     enum acl_resource resource; /* of the last two, the chief one: tests hold the handlers to it */
     enum acl_level level;

@@ -6,7 +6,7 @@
 #include "node/acl_reset.h"
 #include "node/propose.h"
 #include "node/requests.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/command/command_guarded.h"
 
 struct renewal {
     struct renewal *next;

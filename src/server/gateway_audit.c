@@ -13,7 +13,7 @@
 #include "base/log_file.h"
 #include "http/listener.h"
 #include "server/gateway_internal.h"
-#include "statemachine/command/subjects.h"
+#include "statemachine/access/subjects.h"
 
 /* Anybody can be refused as often as they like, and must not fill the disk by it. */
 enum { REFUSALS_PER_TICK_MAX = 100 };

@@ -18,7 +18,7 @@ struct call {
     struct client_request request; /* first: the completion is the call */
     struct api_call api;
     struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
-    struct rk_buf subjects;         /* for its audit lines: statemachine/command/subjects.h */
+    struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* it has begun again, after api.wants_refresh */
     struct client_request *give_up; /* submitted, too: the client went while it waited */
     uint32_t completions_due;       /* of both */

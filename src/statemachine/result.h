@@ -36,7 +36,7 @@ enum sm_reason {
     SM_CHECK_UNKNOWN = 21,
     SM_TOO_MANY_SERVICES = 22, /* or checks: registry/registry.h */
     SM_CHECK_HAS_NO_TTL = 23,
-    SM_DENIED = 24, /* to the ACL token: judge.h */
+    SM_DENIED = 24, /* to the ACL token: access/authorize.h */
     SM_REASONS_COUNT,
 };
 

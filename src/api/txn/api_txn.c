@@ -11,7 +11,7 @@
 #include "api/router.h"
 #include "api/txn/api_txn_registry.h"
 #include "base/assert.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/access/authorize.h"
 #include "statemachine/txn.h"
 
 enum {
@@ -421,7 +421,7 @@ static void txn_read_finish(struct api_call *call, const struct sm_root *root,
     sm_result_init(&result);
     sm_txn_read(root, &command.txn, &result);
     if (call->access != NULL) {
-        sm_judge_result(&call->access->token.rights, &result);
+        sm_authorize_result(&call->access->token.rights, &result);
         trees_note(call->access, command.txn.ops);
     }
     answer_standing_headers(response, node);

@@ -4,8 +4,9 @@
  *    2 u16 options; bit 0: allows_by_default; bit 1, from feature level 5: is_strict
  *    4 accessor          20 the other command
  */
+#include "statemachine/command/command_guarded.h"
 #include "base/heap.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/access/authorize.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -63,11 +64,11 @@ static bool admits(const struct sm *sm, const struct acl_rights *rights,
                    const struct sm_command *command, struct sm_result *ret)
 {
     const struct sm_root root = sm_view(sm);
-    const struct sm_judge judge = {.rights = rights, .root = &root, .why = &ret->body};
+    const struct sm_authorizer auth = {.rights = rights, .root = &root, .why = &ret->body};
 
     if (rights == NULL) {
         rk_buf_append_text(&ret->body, ACL_NOT_FOUND);
-    } else if (sm_judge_command(&judge, command)) {
+    } else if (sm_authorize_command(&auth, command)) {
         return true;
     }
     ret->reason = SM_DENIED;
@@ -140,7 +141,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     sm_apply_command(sm, place, &inner, ret);
     sm->caller = NULL;
     if (judged->type == SM_COMMAND_TXN || judged->type == SM_COMMAND_TXN_REGISTRY) {
-        sm_judge_result(rights, ret);
+        sm_authorize_result(rights, ret);
     }
 }
 

@@ -3,7 +3,7 @@
 #include "registry/check.h"
 #include "registry/endpoint.h"
 #include "registry/sidecar.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/access/authorize.h"
 #include "statemachine/sm_internal.h"
 
 enum {
@@ -47,8 +47,8 @@ static bool is_authorized(const struct sm *sm, struct rk_bytes node, struct rk_b
     struct acl_rights rights = *sm->caller;
     rights.is_strict = true;
     rk_buf_init(&denial, DENIAL_SIZE_MAX);
-    const bool is_allowed = sm_judge_command(
-        &(struct sm_judge){.rights = &rights, .root = &root, .why = &denial}, &command);
+    const bool is_allowed = sm_authorize_command(
+        &(struct sm_authorizer){.rights = &rights, .root = &root, .why = &denial}, &command);
     rk_buf_done(&denial);
     return is_allowed;
 }

@@ -5,7 +5,7 @@ from pathlib import Path
 from operators import Mutant, mutants_of
 
 WHOLE_FILE = ""
-AUTHORIZATION = r"access|ACL_|acl_|rights|is_guarded|judge"
+AUTHORIZATION = r"access|ACL_|acl_|rights|is_guarded|judge|authoriz"
 ACL_SCRIPTS = "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"
 TTL = r"(?<![a-z])ttl|TTL|deadline|renew|expir"
 
@@ -33,7 +33,7 @@ AREAS = [
     Area("authorization", {
         "api/access*.c api/acl/*.c server/gateway_acl.c": WHOLE_FILE,
         "api/browser.c api/readable.c statemachine/readable.c": WHOLE_FILE,
-        "statemachine/**/judge*.c statemachine/**/command_acl.c": WHOLE_FILE,
+        "statemachine/**/authorize*.c statemachine/**/command_acl.c": WHOLE_FILE,
         "statemachine/**/command_guarded.c": WHOLE_FILE,
         "api/**/*.c statemachine/**/*.c": AUTHORIZATION,
     }, ACL_SCRIPTS),

@@ -5,7 +5,7 @@
 
 #include "base/frame.h"
 #include "base/log.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/access/authorize.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/acl/secured_api.h"
@@ -388,8 +388,8 @@ START_TEST(no_token_may_send_the_commands_of_the_cluster)
     struct rk_buf why;
 
     rk_buf_init(&why, 64);
-    ck_assert(!sm_judge_command(&(struct sm_judge){.rights = &rights, .why = &why},
-                                &(struct sm_command){.type = SM_COMMAND_EXPIRE}));
+    ck_assert(!sm_authorize_command(&(struct sm_authorizer){.rights = &rights, .why = &why},
+                                    &(struct sm_command){.type = SM_COMMAND_EXPIRE}));
     ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&why), bytes_of("Permission denied")), 0);
     rk_buf_done(&why);
 }

@@ -4,7 +4,7 @@
 
 #include "base/frame.h"
 #include "registry/check.h"
-#include "statemachine/command/judge.h"
+#include "statemachine/command/command_guarded.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 #include "support/run.h"

@@ -2,8 +2,8 @@
  *
  * Thread: any; no state.
  */
-#ifndef RK_STATEMACHINE_COMMAND_SUBJECTS_H
-#define RK_STATEMACHINE_COMMAND_SUBJECTS_H
+#ifndef RK_STATEMACHINE_ACCESS_SUBJECTS_H
+#define RK_STATEMACHINE_ACCESS_SUBJECTS_H
 
 #include "base/buf.h"
 

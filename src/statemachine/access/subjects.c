@@ -1,4 +1,4 @@
-#include "statemachine/command/subjects.h"
+#include "statemachine/access/subjects.h"
 
 #include "statemachine/command_kind.h"
 #include "statemachine/txn.h"
