@@ -11,7 +11,7 @@
 #include "base/heap.h"
 #include "base/queue.h"
 #include "base/thread.h"
-#include "http/lobby.h"
+#include "http/overflow.h"
 #include "http/quotas.h"
 #include "http/secure.h"
 
@@ -57,7 +57,7 @@ struct loop {
 struct http_loops {
     struct http_loops_options options;
     struct http_listener *listener; /* the first loop's, once started */
-    struct http_lobby *lobby;       /* the same */
+    struct http_overflow *overflow; /* the same */
     uint16_t port;
     _Atomic int phase;
     _Atomic uint64_t stop_at_ms;
@@ -97,7 +97,7 @@ static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
     struct loop *loop = loop_for_next(loops);
 
     if (loop == NULL || rk_queue_push(loop->inbox, &socket, 1) != RK_OK) {
-        http_lobby_enter(loops->lobby, socket, now_ms);
+        http_overflow_enter(loops->overflow, socket, now_ms);
         return;
     }
     loop->assigned_count++;
@@ -177,10 +177,10 @@ static bool is_accepting(const struct loop *loop)
 static int wait_ms(struct loop *loop, uint64_t now_ms)
 {
     uint64_t until_ms = http_server_deadline_ms(loop->server, now_ms);
-    const uint64_t lobby_ms =
-        is_first(loop) ? http_lobby_deadline_ms(loop->loops->lobby) : UINT64_MAX;
+    const uint64_t overflow_ms =
+        is_first(loop) ? http_overflow_deadline_ms(loop->loops->overflow) : UINT64_MAX;
 
-    until_ms = lobby_ms < until_ms ? lobby_ms : until_ms;
+    until_ms = overflow_ms < until_ms ? overflow_ms : until_ms;
     if (loop->stop_at_ms != 0 && now_ms + STOP_WAIT_MS_MAX < until_ms) {
         until_ms = now_ms + STOP_WAIT_MS_MAX;
     }
@@ -221,7 +221,7 @@ static void loop_turn(struct loop *loop)
         accept_waiting(loop->loops, now_ms);
     }
     if (is_first(loop)) {
-        http_lobby_run(loop->loops->lobby, now_ms);
+        http_overflow_run(loop->loops->overflow, now_ms);
     }
     inbox_take(loop);
     http_server_run(loop->server, now_ms);
@@ -263,7 +263,7 @@ static bool is_quiet_for(const struct loop *loop, uint64_t now_ms, uint64_t want
 static bool is_empty(const struct loop *loop)
 {
     return http_server_counts(loop->server).connections == 0 && rk_queue_count(loop->inbox) == 0 &&
-           (!is_first(loop) || http_lobby_count(loop->loops->lobby) == 0);
+           (!is_first(loop) || http_overflow_count(loop->loops->overflow) == 0);
 }
 
 /* Until nobody asks any more, whoever comes is answered. Whether all is over. */
@@ -333,7 +333,7 @@ static bool loop_open(struct http_loops *loops, uint32_t index)
            watch(loop, http_server_fd(loop->server), loop) &&
            watch(loop, rk_queue_fd(loop->inbox), loop) &&
            (index > 0 || (watch(loop, http_listener_fd(loops->listener), loops) &&
-                          watch(loop, http_lobby_fd(loops->lobby), loop)));
+                          watch(loop, http_overflow_fd(loops->overflow), loop)));
 }
 
 struct http_loops *http_loops_new(const struct http_loops_options *options,
@@ -349,15 +349,15 @@ struct http_loops *http_loops_new(const struct http_loops_options *options,
     loops->listener = *listener;
     *listener = NULL;
     loops->port = http_listener_port(loops->listener);
-    loops->lobby =
-        http_lobby_new(options->on_health,
-                       options->contexts == NULL ? options->server.context : options->contexts[0],
-                       &options->server.trusted_proxies);
-    if (loops->lobby == NULL) {
+    loops->overflow = http_overflow_new(options->on_health,
+                                        options->contexts == NULL ? options->server.context
+                                                                  : options->contexts[0],
+                                        &options->server.trusted_proxies);
+    if (loops->overflow == NULL) {
         http_loops_free(loops);
         return NULL;
     }
-    http_lobby_accept_tls(loops->lobby, options->server.tls);
+    http_overflow_accept_tls(loops->overflow, options->server.tls);
     for (uint32_t i = 0; i < count; i++) {
         loops->count++;
         if (!loop_open(loops, i)) {
@@ -444,7 +444,7 @@ void http_loops_free(struct http_loops *loops)
         }
     }
     http_listener_close(loops->listener);
-    http_lobby_free(loops->lobby);
+    http_overflow_free(loops->overflow);
     http_quotas_free(loops->options.server.quotas);
     rk_heap_free(loops);
 }
@@ -474,7 +474,7 @@ uint64_t http_loops_turned_at_ms(const struct http_loops *loops, uint32_t loop)
 struct http_server_counts http_loops_counts(const struct http_loops *loops)
 {
     struct http_server_counts sum = {.refused = atomic_load(&loops->turned_away) +
-                                                http_lobby_refused_count(loops->lobby)};
+                                                http_overflow_refused_count(loops->overflow)};
 
     for (uint32_t i = 0; i < loops->count; i++) {
         const struct loop *loop = &loops->loops[i];

@@ -1,7 +1,7 @@
 /* loops.h -- the client side's HTTP threads: N loops, each with one http_server.
  *
  * The first loop also accepts, and hands every socket to the loop that holds the fewest. A
- * connection stays on its loop for life. Those past the maximum are in its lobby (lobby.h).
+ * connection stays on its loop for life. Those past the maximum go to its overflow pool (overflow.h).
  *
  * Life: new -> start -> drain -> stop -> free. Between new and start nothing is served, so that
  * the callbacks' contexts can learn of their servers.
@@ -16,7 +16,7 @@
 #include "base/meter.h"
 #include "base/status.h"
 #include "http/listener.h"
-#include "http/lobby.h"
+#include "http/overflow.h"
 #include "http/server.h"
 
 enum { HTTP_LOOPS_MAX = 64 };
@@ -30,7 +30,7 @@ struct http_loops_options {
     void *const *contexts;
     /* On the first loop, with its context: health is answered there when connections_max is reached. NULL:
      * it is not. */
-    http_lobby_answer on_health;
+    http_overflow_answer on_health;
     uint32_t client_connections_max; /* from one address; 0: no limit */
     uint32_t client_requests_max;    /* a second, from one address; 0: no limit */
     uint32_t loops_count;            /* 1 .. HTTP_LOOPS_MAX */

@@ -4,7 +4,7 @@
 #include <sys/resource.h>
 
 #include "dns/streams.h"
-#include "http/lobby.h"
+#include "http/overflow.h"
 #include "http/shards.h"
 
 enum {
@@ -26,7 +26,7 @@ static uint64_t own_count(const struct options *options)
 {
     const uint64_t dns = options->dns_listen[0] != '\0' ? DNS_STREAMS_MAX + PER_LOOP_COUNT : 0;
 
-    return OWN_COUNT + CHECKER_COUNT + HTTP_LOBBY_SIZE +
+    return OWN_COUNT + CHECKER_COUNT + HTTP_OVERFLOW_SIZE +
            (uint64_t)options->http_threads * PER_LOOP_COUNT + dns;
 }
 

@@ -11,8 +11,8 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/queue.h"
-#include "http/lobby.h"
 #include "http/loops.h"
+#include "http/overflow.h"
 #include "support/run.h"
 
 enum { DEADLINE_MS = 10000, LOOPS_COUNT = 3, ANSWER_SIZE = 4096 };
@@ -343,11 +343,11 @@ static void expect_of_one_more(const char *target, const char *text)
     expect_closed(fd);
 }
 
-/* Clients hold every connection and more than the lobby has room for, silent or in the middle of a head:
+/* Clients hold every connection and more than the overflow pool has room for, silent or in the middle of a head:
  * a probe that comes anew each time is answered, everybody else hears why not. */
 START_TEST(health_is_answered_past_the_limit)
 {
-    enum { EXTRA_COUNT = 2 * HTTP_LOBBY_SIZE };
+    enum { EXTRA_COUNT = 2 * HTTP_OVERFLOW_SIZE };
     int fds[EXTRA_COUNT];
 
     options.server.connections_max = 1;
@@ -586,7 +586,8 @@ static void answer_nobody(void *context, const struct http_request *request,
 START_TEST(question_that_is_too_long_is_refused_at_once)
 {
     static const char start[] = "GET /healthz HTTP/1.1\r\nX: ";
-    struct http_lobby *lobby = http_lobby_new(answer_nobody, NULL, &(struct rk_networks){0});
+    struct http_overflow *overflow =
+        http_overflow_new(answer_nobody, NULL, &(struct rk_networks){0});
     char head[ANSWER_SIZE];
     int ends[2];
 
@@ -594,10 +595,10 @@ START_TEST(question_that_is_too_long_is_refused_at_once)
     memcpy(head, start, strlen(start));
     ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
     ck_assert_int_eq(write(ends[0], head, sizeof(head)), sizeof(head));
-    http_lobby_enter(lobby, ends[1], 0);
-    http_lobby_run(lobby, 0);
-    ck_assert_uint_eq(http_lobby_refused_count(lobby), 1);
-    http_lobby_free(lobby);
+    http_overflow_enter(overflow, ends[1], 0);
+    http_overflow_run(overflow, 0);
+    ck_assert_uint_eq(http_overflow_refused_count(overflow), 1);
+    http_overflow_free(overflow);
     ck_assert_int_eq(close(ends[0]), 0);
 }
 END_TEST

@@ -1,7 +1,7 @@
 /* The PROXY protocol: who the caller is, and what becomes of connections that do not get that far. */
 #include <poll.h>
 
-#include "http/lobby.h"
+#include "http/overflow.h"
 #include "support/run.h"
 #include "unit/http/http_session.h"
 
@@ -156,16 +156,16 @@ START_TEST(full_node_tells_a_proxy_its_health)
     int socket = -1;
 
     open_trusting("127.0.0.1");
-    struct http_lobby *lobby =
-        http_lobby_new(answer_health, NULL, &fixture.options.trusted_proxies);
+    struct http_overflow *overflow =
+        http_overflow_new(answer_health, NULL, &fixture.options.trusted_proxies);
     raw_text(client, V1 "GET /healthz HTTP/1.1\r\n\r\n");
     (void)poll(&(struct pollfd){.fd = http_listener_fd(fixture.listener), .events = POLLIN}, 1, -1);
     ck_assert_int_eq(http_listener_accept(fixture.listener, &socket), RK_OK);
-    http_lobby_enter(lobby, socket, 0);
-    (void)poll(&(struct pollfd){.fd = http_lobby_fd(lobby), .events = POLLIN}, 1, -1);
-    http_lobby_run(lobby, 0);
+    http_overflow_enter(overflow, socket, 0);
+    (void)poll(&(struct pollfd){.fd = http_overflow_fd(overflow), .events = POLLIN}, 1, -1);
+    http_overflow_run(overflow, 0);
     await_text(&fixture, client, "HTTP/1.1 200 ");
-    http_lobby_free(lobby);
+    http_overflow_free(overflow);
 }
 END_TEST
 

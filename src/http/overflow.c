@@ -1,4 +1,4 @@
-#include "http/lobby.h"
+#include "http/overflow.h"
 
 #include <errno.h>
 #include <stdatomic.h>
@@ -11,73 +11,73 @@
 #include "base/heap.h"
 #include "http/answer.h"
 #include "http/caller.h"
-#include "http/lobby_tls.h"
+#include "http/overflow_tls.h"
 #include "tls/first_bytes.h"
 
 enum {
     PATIENCE_MS = 1000,
-    HEAD_SIZE_MAX = HTTP_LOBBY_HEAD_SIZE_MAX,
+    HEAD_SIZE_MAX = HTTP_OVERFLOW_HEAD_SIZE_MAX,
     ANSWER_SIZE_MAX = 4096,
     READS_PER_TURN_MAX = 64,
 };
 
 struct guest {
     int socket;
-    struct http_lobby_tls *tls; /* owned; NULL: plain, as far as is known */
+    struct http_overflow_tls *tls; /* owned; NULL: plain, as far as is known */
     bool awaits_proxy_header;
     bool is_answered; /* what comes now is read and forgotten */
     bool is_gone;     /* the peer has closed */
     uint64_t deadline_ms;
 };
 
-struct http_lobby {
-    http_lobby_answer answer;
+struct http_overflow {
+    http_overflow_answer answer;
     void *context;
     struct rk_networks proxies;
     struct tls_state *tls;
     int epoll;
     uint32_t count;
-    struct guest guests[HTTP_LOBBY_SIZE]; /* by their deadlines */
+    struct guest guests[HTTP_OVERFLOW_SIZE]; /* by their deadlines */
     _Atomic uint64_t refused_count;
 };
 
-struct http_lobby *http_lobby_new(http_lobby_answer answer, void *context,
-                                  const struct rk_networks *proxies)
+struct http_overflow *http_overflow_new(http_overflow_answer answer, void *context,
+                                        const struct rk_networks *proxies)
 {
-    struct http_lobby *lobby = rk_heap_zalloc(1, sizeof *lobby);
+    struct http_overflow *overflow = rk_heap_zalloc(1, sizeof *overflow);
 
-    lobby->answer = answer;
-    lobby->context = context;
-    lobby->proxies = *proxies;
-    lobby->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (lobby->epoll < 0) {
-        rk_heap_free(lobby);
+    overflow->answer = answer;
+    overflow->context = context;
+    overflow->proxies = *proxies;
+    overflow->epoll = epoll_create1(EPOLL_CLOEXEC);
+    if (overflow->epoll < 0) {
+        rk_heap_free(overflow);
         return NULL;
     }
-    return lobby;
+    return overflow;
 }
 
-void http_lobby_accept_tls(struct http_lobby *lobby, struct tls_state *tls)
+void http_overflow_accept_tls(struct http_overflow *overflow, struct tls_state *tls)
 {
-    lobby->tls = tls;
+    overflow->tls = tls;
 }
 
 static void guest_close(const struct guest *guest)
 {
-    http_lobby_tls_free(guest->tls);
+    http_overflow_tls_free(guest->tls);
     (void)close(guest->socket);
 }
 
-void http_lobby_free(struct http_lobby *lobby)
+void http_overflow_free(struct http_overflow *overflow)
 {
-    if (lobby == NULL) {
+    if (overflow == NULL) {
         return;
     }
-    for (uint32_t i = 0; i < lobby->count; i++) {
-        guest_close(&lobby->guests[i]);
+    for (uint32_t i = 0; i < overflow->count; i++) {
+        guest_close(&overflow->guests[i]);
     }
-    (void)close(lobby->epoll);
-    rk_heap_free(lobby);
+    (void)close(overflow->epoll);
+    rk_heap_free(overflow);
 }
 
 /* ---- answers ---- */
@@ -91,7 +91,7 @@ static void say(struct guest *guest, const struct http_response *response, bool 
     http_answer_write(response, &bytes);
     const size_t size = has_body ? bytes.size : bytes.size - response->body.size;
     if (guest->tls != NULL) {
-        http_lobby_tls_send(guest->tls, bytes.data, size);
+        http_overflow_tls_send(guest->tls, bytes.data, size);
     } else {
         const ssize_t sent = send(guest->socket, bytes.data, size, MSG_NOSIGNAL | MSG_DONTWAIT);
         RK_MAYBE(sent < 0);
@@ -101,7 +101,7 @@ static void say(struct guest *guest, const struct http_response *response, bool 
     guest->is_answered = true;
 }
 
-static void refuse(struct http_lobby *lobby, struct guest *guest)
+static void refuse(struct http_overflow *overflow, struct guest *guest)
 {
     struct http_response response;
 
@@ -109,7 +109,7 @@ static void refuse(struct http_lobby *lobby, struct guest *guest)
     http_response_text(&response, 429, "too many connections are open; retry with backoff\r\n");
     http_response_header_static(&response, "Retry-After", "1");
     http_response_header_static(&response, "X-Raftkv-Outcome", "not-done");
-    atomic_fetch_add(&lobby->refused_count, 1);
+    atomic_fetch_add(&overflow->refused_count, 1);
     say(guest, &response, true);
     http_response_done(&response);
 }
@@ -137,7 +137,7 @@ static enum question question_of(const char *head, size_t size)
 }
 
 /* `head` is whole; its first line is taken apart in place. */
-static void answer_health(struct http_lobby *lobby, struct guest *guest, char *head)
+static void answer_health(struct http_overflow *overflow, struct guest *guest, char *head)
 {
     char *target = strchr(head, ' ') + 1;
     const bool is_get = head[0] == 'G';
@@ -149,18 +149,18 @@ static void answer_health(struct http_lobby *lobby, struct guest *guest, char *h
     struct http_response response;
 
     target[strcspn(target, " \r\n")] = '\0';
-    lobby->answer(lobby->context, &request, &response);
+    overflow->answer(overflow->context, &request, &response);
     say(guest, &response, is_get);
     http_response_done(&response);
 }
 
 /* Until its question is whole, what the guest says is only looked at. Whether there may be more to read. */
-static bool listen_to(struct http_lobby *lobby, struct guest *guest)
+static bool listen_to(struct http_overflow *overflow, struct guest *guest)
 {
     char head[HEAD_SIZE_MAX + 1];
     const int how = guest->is_answered ? MSG_DONTWAIT : MSG_DONTWAIT | MSG_PEEK;
     const ssize_t size = guest->tls != NULL && !guest->is_answered
-                             ? http_lobby_tls_peek(guest->tls, head)
+                             ? http_overflow_tls_peek(guest->tls, head)
                              : recv(guest->socket, head, HEAD_SIZE_MAX, how);
 
     if (size <= 0) {
@@ -172,50 +172,50 @@ static bool listen_to(struct http_lobby *lobby, struct guest *guest)
     }
     head[size] = '\0';
     const enum question question =
-        lobby->answer == NULL ? QUESTION_OTHER : question_of(head, (size_t)size);
+        overflow->answer == NULL ? QUESTION_OTHER : question_of(head, (size_t)size);
     if (question == QUESTION_HEALTH) {
-        answer_health(lobby, guest, head);
+        answer_health(overflow, guest, head);
     } else if (question == QUESTION_OTHER || size == HEAD_SIZE_MAX) {
-        refuse(lobby, guest);
+        refuse(overflow, guest);
     }
     return guest->is_answered;
 }
 
 /* ---- who comes and goes ---- */
 
-static void enter(struct http_lobby *lobby, struct guest guest, uint64_t now_ms)
+static void enter(struct http_overflow *overflow, struct guest guest, uint64_t now_ms)
 {
     guest.deadline_ms = now_ms + PATIENCE_MS;
-    lobby->guests[lobby->count] = guest;
-    lobby->count++;
+    overflow->guests[overflow->count] = guest;
+    overflow->count++;
 }
 
-static void leave(struct http_lobby *lobby, uint32_t at)
+static void leave(struct http_overflow *overflow, uint32_t at)
 {
-    lobby->count--;
-    memmove(&lobby->guests[at], &lobby->guests[at + 1],
-            (lobby->count - at) * sizeof lobby->guests[0]);
+    overflow->count--;
+    memmove(&overflow->guests[at], &overflow->guests[at + 1],
+            (overflow->count - at) * sizeof overflow->guests[0]);
 }
 
-void http_lobby_enter(struct http_lobby *lobby, int socket, uint64_t now_ms)
+void http_overflow_enter(struct http_overflow *overflow, int socket, uint64_t now_ms)
 {
     /* Told once of what is new: what is only looked at stays readable. */
     struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data = {.fd = socket}};
-    struct guest first = lobby->guests[0];
+    struct guest first = overflow->guests[0];
 
-    if (epoll_ctl(lobby->epoll, EPOLL_CTL_ADD, socket, &event) != 0) {
+    if (epoll_ctl(overflow->epoll, EPOLL_CTL_ADD, socket, &event) != 0) {
         (void)close(socket);
         return;
     }
-    if (lobby->count == HTTP_LOBBY_SIZE) {
+    if (overflow->count == HTTP_OVERFLOW_SIZE) {
         if (!first.is_answered) {
-            refuse(lobby, &first);
+            refuse(overflow, &first);
         }
-        leave(lobby, 0);
+        leave(overflow, 0);
         guest_close(&first);
     }
-    const bool is_proxy = http_caller_is_among(socket, &lobby->proxies);
-    enter(lobby, (struct guest){.socket = socket, .awaits_proxy_header = is_proxy}, now_ms);
+    const bool is_proxy = http_caller_is_among(socket, &overflow->proxies);
+    enter(overflow, (struct guest){.socket = socket, .awaits_proxy_header = is_proxy}, now_ms);
 }
 
 /* ---- a turn ---- */
@@ -232,85 +232,88 @@ static bool skip_proxy_header(struct guest *guest)
 }
 
 /* False: more must come first. */
-static bool tell_tls_from_plain(const struct http_lobby *lobby, struct guest *guest)
+static bool tell_tls_from_plain(const struct http_overflow *overflow, struct guest *guest)
 {
-    if (guest->tls != NULL || guest->is_answered || !tls_is_accepted(lobby->tls, TLS_CLIENT_PORT)) {
+    if (guest->tls != NULL || guest->is_answered ||
+        !tls_is_accepted(overflow->tls, TLS_CLIENT_PORT)) {
         return true;
     }
     const enum tls_first_bytes first = tls_first_bytes_peek(guest->socket);
     if (first == TLS_FIRST_RECORD) {
-        guest->tls = http_lobby_tls_new(lobby->tls, guest->socket);
+        guest->tls = http_overflow_tls_new(overflow->tls, guest->socket);
     }
     return first == TLS_FIRST_RECORD || first == TLS_FIRST_PLAIN;
 }
 
 /* Who was just answered has a whole second more to read that. */
-static void attend(struct http_lobby *lobby, uint32_t at, uint64_t now_ms)
+static void attend(struct http_overflow *overflow, uint32_t at, uint64_t now_ms)
 {
-    if (!skip_proxy_header(&lobby->guests[at]) || !tell_tls_from_plain(lobby, &lobby->guests[at])) {
+    if (!skip_proxy_header(&overflow->guests[at]) ||
+        !tell_tls_from_plain(overflow, &overflow->guests[at])) {
         return;
     }
-    struct guest guest = lobby->guests[at];
+    struct guest guest = overflow->guests[at];
     const bool was_answered = guest.is_answered;
 
-    for (int i = 0; i < READS_PER_TURN_MAX && listen_to(lobby, &guest); i++) {
+    for (int i = 0; i < READS_PER_TURN_MAX && listen_to(overflow, &guest); i++) {
         /* an answered one is read to its end */
     }
     if (guest.is_gone) {
-        leave(lobby, at);
+        leave(overflow, at);
         guest_close(&guest);
     } else if (guest.is_answered && !was_answered) {
-        leave(lobby, at);
-        enter(lobby, guest, now_ms);
+        leave(overflow, at);
+        enter(overflow, guest, now_ms);
     }
 }
 
-static void attend_to_socket(struct http_lobby *lobby, int socket, uint64_t now_ms)
+static void attend_to_socket(struct http_overflow *overflow, int socket, uint64_t now_ms)
 {
-    for (uint32_t i = 0; i < lobby->count; i++) {
-        if (lobby->guests[i].socket == socket) {
-            attend(lobby, i, now_ms);
+    for (uint32_t i = 0; i < overflow->count; i++) {
+        if (overflow->guests[i].socket == socket) {
+            attend(overflow, i, now_ms);
             return;
         }
     }
 }
 
-void http_lobby_run(struct http_lobby *lobby, uint64_t now_ms)
+void http_overflow_run(struct http_overflow *overflow, uint64_t now_ms)
 {
-    struct epoll_event events[HTTP_LOBBY_SIZE];
-    const int count = lobby->count == 0 ? 0 : epoll_wait(lobby->epoll, events, HTTP_LOBBY_SIZE, 0);
+    struct epoll_event events[HTTP_OVERFLOW_SIZE];
+    const int count =
+        overflow->count == 0 ? 0 : epoll_wait(overflow->epoll, events, HTTP_OVERFLOW_SIZE, 0);
 
     for (int i = 0; i < count; i++) {
-        attend_to_socket(lobby, events[i].data.fd, now_ms);
+        attend_to_socket(overflow, events[i].data.fd, now_ms);
     }
-    while (lobby->count > 0 && lobby->guests[0].deadline_ms <= now_ms) {
-        struct guest first = lobby->guests[0];
-        leave(lobby, 0);
+    while (overflow->count > 0 && overflow->guests[0].deadline_ms <= now_ms) {
+        struct guest first = overflow->guests[0];
+        leave(overflow, 0);
         if (first.is_answered) {
             guest_close(&first);
         } else {
-            refuse(lobby, &first);
-            enter(lobby, first, now_ms);
+            refuse(overflow, &first);
+            enter(overflow, first, now_ms);
         }
     }
 }
 
-int http_lobby_fd(const struct http_lobby *lobby)
+int http_overflow_fd(const struct http_overflow *overflow)
 {
-    return lobby->epoll;
+    return overflow->epoll;
 }
 
-uint64_t http_lobby_deadline_ms(const struct http_lobby *lobby)
+uint64_t http_overflow_deadline_ms(const struct http_overflow *overflow)
 {
-    return lobby->count == 0 ? UINT64_MAX : lobby->guests[0].deadline_ms;
+    return overflow->count == 0 ? UINT64_MAX : overflow->guests[0].deadline_ms;
 }
 
-uint32_t http_lobby_count(const struct http_lobby *lobby)
+uint32_t http_overflow_count(const struct http_overflow *overflow)
 {
-    return lobby->count;
+    return overflow->count;
 }
 
-uint64_t http_lobby_refused_count(const struct http_lobby *lobby)
+uint64_t http_overflow_refused_count(const struct http_overflow *overflow)
 {
-    return atomic_load(&lobby->refused_count);
+    return atomic_load(&overflow->refused_count);
 }

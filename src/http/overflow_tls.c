@@ -1,4 +1,4 @@
-#include "http/lobby_tls.h"
+#include "http/overflow_tls.h"
 
 #include <errno.h>
 #include <string.h>
@@ -8,17 +8,17 @@
 #include "http/caller.h"
 #include "tls/session.h"
 
-struct http_lobby_tls {
+struct http_overflow_tls {
     struct tls_session session;
     bool has_moved;
     bool is_open; /* the handshake is over */
     size_t size;
-    char head[HTTP_LOBBY_HEAD_SIZE_MAX];
+    char head[HTTP_OVERFLOW_HEAD_SIZE_MAX];
 };
 
-struct http_lobby_tls *http_lobby_tls_new(struct tls_state *state, int socket)
+struct http_overflow_tls *http_overflow_tls_new(struct tls_state *state, int socket)
 {
-    struct http_lobby_tls *tls = rk_heap_zalloc(1, sizeof *tls);
+    struct http_overflow_tls *tls = rk_heap_zalloc(1, sizeof *tls);
 
     tls->session = (struct tls_session){
         .state = state, .port = TLS_CLIENT_PORT, .socket = socket, .has_moved = &tls->has_moved};
@@ -29,7 +29,7 @@ struct http_lobby_tls *http_lobby_tls_new(struct tls_state *state, int socket)
     return tls;
 }
 
-void http_lobby_tls_free(struct http_lobby_tls *tls)
+void http_overflow_tls_free(struct http_overflow_tls *tls)
 {
     if (tls != NULL) {
         gnutls_deinit(tls->session.gnutls);
@@ -39,7 +39,7 @@ void http_lobby_tls_free(struct http_lobby_tls *tls)
 }
 
 /* Returns what GnuTLS said last. */
-static ssize_t read_all(struct http_lobby_tls *tls)
+static ssize_t read_all(struct http_overflow_tls *tls)
 {
     ssize_t result = tls->is_open ? 0 : gnutls_handshake(tls->session.gnutls);
 
@@ -55,7 +55,7 @@ static ssize_t read_all(struct http_lobby_tls *tls)
     return result;
 }
 
-ssize_t http_lobby_tls_peek(struct http_lobby_tls *tls, char ret[HTTP_LOBBY_HEAD_SIZE_MAX])
+ssize_t http_overflow_tls_peek(struct http_overflow_tls *tls, char ret[HTTP_OVERFLOW_HEAD_SIZE_MAX])
 {
     const ssize_t result = read_all(tls);
 
@@ -70,7 +70,7 @@ ssize_t http_lobby_tls_peek(struct http_lobby_tls *tls, char ret[HTTP_LOBBY_HEAD
     return tls->size == 0 && result < 0 ? -1 : (ssize_t)tls->size;
 }
 
-void http_lobby_tls_send(struct http_lobby_tls *tls, const void *data, size_t size)
+void http_overflow_tls_send(struct http_overflow_tls *tls, const void *data, size_t size)
 {
     if (tls->is_open && gnutls_record_send(tls->session.gnutls, data, size) > 0) {
         (void)gnutls_bye(tls->session.gnutls, GNUTLS_SHUT_WR);
