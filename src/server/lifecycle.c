@@ -24,11 +24,11 @@
 #include "server/burst.h"
 #include "server/checking.h"
 #include "server/descriptors.h"
+#include "server/dns_catalog.h"
 #include "server/gateway.h"
-#include "server/names.h"
+#include "server/heap_trim.h"
 #include "server/notifier.h"
 #include "server/scraping.h"
-#include "server/spare.h"
 #include "server/threads.h"
 #include "storage/data_dir.h"
 #include "storage/high_water.h"
@@ -57,7 +57,7 @@ struct lifecycle {
     struct node *node;
     struct gateway *gateway;
     struct http_loops *loops;
-    struct names *names;
+    struct dns_source *dns_source;
     struct dns_server *dns;
     struct checking *checking;
     struct scraping *scraping;
@@ -192,10 +192,11 @@ static enum rk_status open_dns(struct lifecycle *life)
     if (options->dns_listen[0] == '\0') {
         return RK_OK;
     }
-    life->names = names_new(options, life->node, life->board, slots_of_loops(options) + SLOT_DNS);
+    life->dns_source =
+        dns_source_new(options, life->node, life->board, slots_of_loops(options) + SLOT_DNS);
     const struct dns_server_options dns = {
         .address = options->dns_listen,
-        .catalog = names_catalog(life->names),
+        .catalog = dns_source_catalog(life->dns_source),
         .ttl_s = options->dns_ttl_ms / 1000,
     };
     return dns_server_start(&dns, &life->dns, life->message);
@@ -285,7 +286,7 @@ static void stop_all(struct lifecycle *life)
     gateway_free(life->gateway);
     scraping_free(life->scraping);
     checking_free(life->checking);
-    names_free(life->names);
+    dns_source_free(life->dns_source);
     node_free(life->node);
     root_board_free(life->board);
     snap_store_close(life->snaps);
@@ -412,7 +413,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
 {
     const struct timespec second = {.tv_sec = 1};
     struct burst burst = {0};
-    struct spare spare = {0};
+    struct heap_trim trim = {0};
     int64_t next_warning_s = 0;
 
     while (true) {
@@ -423,7 +424,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
             gateway_audit_tick(life->gateway);
             poll_dns_token(life);
             give_memory_back(&burst);
-            spare_give_back(spare_found(&spare, node_state_bytes(life->node)));
+            heap_trim_start(heap_trim_due(&trim, node_state_bytes(life->node)));
         }
         if (number == SIGTERM || number == SIGINT) {
             rk_log(RK_LOG_INFO, "node", "stopping",

@@ -1,4 +1,4 @@
-#include "server/spare.h"
+#include "server/heap_trim.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -19,19 +19,19 @@ struct block {
     struct block *next;
 };
 
-uint64_t spare_found(struct spare *spare, uint64_t state_bytes)
+uint64_t heap_trim_due(struct heap_trim *trim, uint64_t state_bytes)
 {
-    const bool is_shrinking = state_bytes < spare->last;
+    const bool is_shrinking = state_bytes < trim->last;
 
-    spare->last = state_bytes;
-    if (state_bytes > spare->greatest) {
-        spare->greatest = state_bytes;
+    trim->last = state_bytes;
+    if (state_bytes > trim->greatest) {
+        trim->greatest = state_bytes;
     }
-    if (is_shrinking || spare->greatest - state_bytes < WORTH_BYTES) {
+    if (is_shrinking || trim->greatest - state_bytes < WORTH_BYTES) {
         return 0;
     }
-    const uint64_t found = spare->greatest - state_bytes;
-    spare->greatest = state_bytes;
+    const uint64_t found = trim->greatest - state_bytes;
+    trim->greatest = state_bytes;
     return found;
 }
 
@@ -79,7 +79,7 @@ static void *sweep_and_pass_on(void *context)
     sweep(sweeps->bytes);
     sweeps->left_count--;
     if (sweeps->left_count > 0 &&
-        rk_thread_start(&next, "rk-spare", sweep_and_pass_on, sweeps) == RK_OK) {
+        rk_thread_start(&next, "rk-trim", sweep_and_pass_on, sweeps) == RK_OK) {
         (void)pthread_join(next, NULL);
     } else {
         rk_heap_free(sweeps);
@@ -96,7 +96,7 @@ static bool may_grow(uint64_t bytes)
 }
 
 /* Where no thread is to be had, the heap keeps it. */
-void spare_give_back(uint64_t bytes)
+void heap_trim_start(uint64_t bytes)
 {
     if (bytes < BLOCK_SIZE || !may_grow(RK_HEAP_ARENAS * bytes)) {
         return;
@@ -104,7 +104,7 @@ void spare_give_back(uint64_t bytes)
     struct sweeps *sweeps = rk_heap_alloc(sizeof(*sweeps));
     pthread_t thread;
     *sweeps = (struct sweeps){.bytes = bytes, .left_count = RK_HEAP_ARENAS};
-    if (rk_thread_start(&thread, "rk-spare", sweep_and_pass_on, sweeps) == RK_OK) {
+    if (rk_thread_start(&thread, "rk-trim", sweep_and_pass_on, sweeps) == RK_OK) {
         (void)pthread_detach(thread);
     } else {
         rk_heap_free(sweeps);

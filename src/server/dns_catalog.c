@@ -1,4 +1,4 @@
-#include "server/names.h"
+#include "server/dns_catalog.h"
 
 #include <string.h>
 
@@ -24,7 +24,7 @@ enum {
 
 #define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
-struct names {
+struct dns_source {
     struct dns_catalog catalog;
     const struct node *node;
     struct root_board *board;
@@ -41,12 +41,12 @@ struct names {
     uint64_t next_log_ms;
 };
 
-static void log_invalid_token(struct names *names)
+static void log_invalid_token(struct dns_source *source)
 {
     const uint64_t now_ms = rk_monotonic_ms();
 
-    if (now_ms >= names->next_log_ms) {
-        names->next_log_ms = now_ms + TOKEN_LOG_INTERVAL_MS;
+    if (now_ms >= source->next_log_ms) {
+        source->next_log_ms = now_ms + TOKEN_LOG_INTERVAL_MS;
         rk_log(RK_LOG_ERROR, "dns", "token_invalid",
                RK_TEXT("meaning",
                        "the DNS token is unknown, deleted or expired; queries get SERVFAIL"),
@@ -56,13 +56,13 @@ static void log_invalid_token(struct names *names)
 
 /* An invalid token may read nothing, but NXDOMAIN would tell clients that their services are gone. After
  * SERVFAIL they keep their addresses or try another server. */
-static bool follow_token(struct names *names)
+static bool follow_token(struct dns_source *source)
 {
-    options_dns_token_update(names->options, &names->secret_generation, names->secret);
-    names->access->secret = names->secret[0] != '\0' ? names->secret : NULL;
-    access_follow(names->access, names->root);
-    if (names->access->secret != NULL && !names->access->token.exists) {
-        log_invalid_token(names);
+    options_dns_token_update(source->options, &source->secret_generation, source->secret);
+    source->access->secret = source->secret[0] != '\0' ? source->secret : NULL;
+    access_follow(source->access, source->root);
+    if (source->access->secret != NULL && !source->access->token.exists) {
+        log_invalid_token(source);
         return false;
     }
     return true;
@@ -70,20 +70,20 @@ static bool follow_token(struct names *names)
 
 static bool hold(void *context)
 {
-    struct names *names = context;
-    const bool has_caught_up = node_has_caught_up(names->node);
+    struct dns_source *source = context;
+    const bool has_caught_up = node_has_caught_up(source->node);
 
-    names->root = root_acquire(names->board, names->slot);
-    names->access = names->awaits_tokens && names->root->acl_index == 0 ? NULL : names->token;
-    return has_caught_up && (names->access == NULL || follow_token(names));
+    source->root = root_acquire(source->board, source->slot);
+    source->access = source->awaits_tokens && source->root->acl_index == 0 ? NULL : source->token;
+    return has_caught_up && (source->access == NULL || follow_token(source));
 }
 
 static void release(void *context)
 {
-    struct names *names = context;
+    struct dns_source *source = context;
 
-    root_release(names->board, names->slot);
-    names->root = NULL;
+    root_release(source->board, source->slot);
+    source->root = NULL;
 }
 
 /* ---- services ---- */
@@ -146,29 +146,30 @@ static struct dns_instance instance_of(const struct catalog_instance *instance, 
     };
 }
 
-static uint64_t spelling_index(const struct names *names, struct rk_bytes service)
+static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes service)
 {
     bool is_absent = false;
-    const raft_index index = sm_service_index(names->root, service, &is_absent);
+    const raft_index index = sm_service_index(source->root, service, &is_absent);
 
-    if (is_absent || !access_shows(names->access, ACL_SERVICE, service)) {
+    if (is_absent || !access_shows(source->access, ACL_SERVICE, service)) {
         return 0;
     }
-    return index > names->root->acl_index ? index : names->root->acl_index; /* rights choose too */
+    return index > source->root->acl_index ? index
+                                           : source->root->acl_index; /* rights choose too */
 }
 
 static bool service_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
 {
-    const struct names *names = context;
+    const struct dns_source *source = context;
 
-    return registry_service_next(&names->root->registry, name, ret);
+    return registry_service_next(&source->root->registry, name, ret);
 }
 
 /* A spelling that comes or changes has the latest index, and one that goes lowers the count. Another
  * token may see other instances at the same index. */
 static uint64_t service_index(void *context, struct rk_bytes service)
 {
-    const struct names *names = context;
+    const struct dns_source *source = context;
     struct dns_spellings spellings = {.name = service, .after = service_after, .context = context};
     uint64_t latest = 0;
     uint64_t count = 0;
@@ -178,7 +179,7 @@ static uint64_t service_index(void *context, struct rk_bytes service)
         latest = index > latest ? index : latest;
         count += index != 0;
     }
-    const uint64_t generation = (uint64_t)names->secret_generation << GENERATION_SHIFT;
+    const uint64_t generation = (uint64_t)source->secret_generation << GENERATION_SHIFT;
     return count == 0 ? 0 : generation + latest * DNS_SPELLINGS_MAX + count;
 }
 
@@ -190,32 +191,32 @@ struct search {
     uint32_t taken;
 };
 
-static void instance_offer(const struct names *names, const struct catalog_instance *instance,
+static void instance_offer(const struct dns_source *source, const struct catalog_instance *instance,
                            struct search *search)
 {
-    const uint64_t status = catalog_instance_status(names->root, instance);
+    const uint64_t status = catalog_instance_status(source->root, instance);
     const bool is_healthy =
-        status == REGISTRY_PASSING || (status == REGISTRY_WARNING && !names->only_passing);
+        status == REGISTRY_PASSING || (status == REGISTRY_WARNING && !source->only_passing);
 
-    if (is_healthy && access_shows(names->access, ACL_NODE, instance->service.node) &&
-        access_shows_service(names->access, &instance->service)) {
+    if (is_healthy && access_shows(source->access, ACL_NODE, instance->service.node) &&
+        access_shows_service(source->access, &instance->service)) {
         const struct dns_instance found = instance_of(instance, status);
         search->take(search->of, &found);
         search->taken++;
     }
 }
 
-static void spelling_search(const struct names *names, struct rk_bytes service,
+static void spelling_search(const struct dns_source *source, struct rk_bytes service,
                             struct search *search)
 {
     struct catalog_instances walk;
     struct catalog_instance instance;
 
-    catalog_instances_begin(&walk, names->root, service);
+    catalog_instances_begin(&walk, source->root, service);
     while (search->taken < DNS_SERVICE_INSTANCES_MAX && search->walked++ < WALKED_MAX &&
-           catalog_instances_next(&walk, names->root, &instance)) {
+           catalog_instances_next(&walk, source->root, &instance)) {
         if (has_tag(&instance.service.record, search->tag)) {
-            instance_offer(names, &instance, search);
+            instance_offer(source, &instance, search);
         }
     }
 }
@@ -235,9 +236,9 @@ static void instances(void *context, struct rk_bytes service, struct rk_bytes ta
 
 /* ---- nodes ---- */
 
-static void node_show(const struct names *names, struct dns_node *ret)
+static void node_show(const struct dns_source *source, struct dns_node *ret)
 {
-    const struct registry_item *item = &names->found.item;
+    const struct registry_item *item = &source->found.item;
 
     *ret = (struct dns_node){
         .name = item->node,
@@ -248,22 +249,22 @@ static void node_show(const struct names *names, struct dns_node *ret)
 
 static bool node_find(void *context, struct rk_bytes name, struct dns_node *ret)
 {
-    struct names *names = context;
+    struct dns_source *source = context;
 
-    if (!catalog_node_get(names->root, name, &names->found) ||
-        !access_shows(names->access, ACL_NODE, name)) {
+    if (!catalog_node_get(source->root, name, &source->found) ||
+        !access_shows(source->access, ACL_NODE, name)) {
         return false;
     }
-    node_show(names, ret);
+    node_show(source, ret);
     return true;
 }
 
 static bool node_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
 {
-    struct names *names = context;
-    const bool is_there = catalog_node_next(names->root, name, &names->found);
+    struct dns_source *source = context;
+    const bool is_there = catalog_node_next(source->root, name, &source->found);
 
-    *ret = names->found.item.node;
+    *ret = source->found.item.node;
     return is_there;
 }
 
@@ -283,16 +284,16 @@ static bool node_named(void *context, struct rk_bytes name, struct dns_node *ret
 /* A host that was never named has its address as its name. */
 static bool node_at(void *context, struct rk_bytes address, struct dns_node *ret)
 {
-    struct names *names = context;
+    struct dns_source *source = context;
     struct rk_bytes after = {.data = NULL, .size = 0};
 
     if (node_find(context, address, ret)) {
         return true;
     }
-    for (uint32_t i = 0; i < SCANNED_MAX && catalog_node_next(names->root, after, &names->found);
+    for (uint32_t i = 0; i < SCANNED_MAX && catalog_node_next(source->root, after, &source->found);
          i++) {
-        node_show(names, ret);
-        if (is_same(ret->address, address) && access_shows(names->access, ACL_NODE, ret->name)) {
+        node_show(source, ret);
+        if (is_same(ret->address, address) && access_shows(source->access, ACL_NODE, ret->name)) {
             return true;
         }
         after = ret->name;
@@ -310,13 +311,13 @@ static struct api_access *access_new(const struct options *options)
     return access;
 }
 
-struct names *names_new(const struct options *options, const struct node *node,
-                        struct root_board *board, uint32_t slot)
+struct dns_source *dns_source_new(const struct options *options, const struct node *node,
+                                  struct root_board *board, uint32_t slot)
 {
-    struct names *names = rk_heap_alloc(sizeof(*names));
+    struct dns_source *source = rk_heap_alloc(sizeof(*source));
 
-    *names = (struct names){
-        .catalog = {.context = names,
+    *source = (struct dns_source){
+        .catalog = {.context = source,
                     .datacenter = options->datacenter,
                     .hold = hold,
                     .release = release,
@@ -333,19 +334,19 @@ struct names *names_new(const struct options *options, const struct node *node,
         .token = options->acl != OPTIONS_ACL_OFF ? access_new(options) : NULL,
         .only_passing = options->dns_only_passing,
     };
-    return names;
+    return source;
 }
 
-void names_free(struct names *names)
+void dns_source_free(struct dns_source *source)
 {
-    if (names != NULL && names->token != NULL) {
-        rk_heap_free(names->token->guard);
-        rk_heap_free(names->token);
+    if (source != NULL && source->token != NULL) {
+        rk_heap_free(source->token->guard);
+        rk_heap_free(source->token);
     }
-    rk_heap_free(names);
+    rk_heap_free(source);
 }
 
-const struct dns_catalog *names_catalog(const struct names *names)
+const struct dns_catalog *dns_source_catalog(const struct dns_source *source)
 {
-    return &names->catalog;
+    return &source->catalog;
 }

@@ -1,5 +1,5 @@
 /* A state that shrank leaves its memory to the system, not to the heap. */
-#include "server/spare.h"
+#include "server/heap_trim.h"
 
 #include <dirent.h>
 #include <malloc.h>
@@ -14,23 +14,23 @@
 
 enum { MIB = 1 << 20, ITEMS = 200 * 1000, ITEM_SIZE = 300, PATIENCE_MS = 20000 };
 
-static struct spare spare;
+static struct heap_trim trim;
 
 START_TEST(what_was_deleted_is_told_once_and_when_all_is_gone)
 {
-    ck_assert_uint_eq(spare_found(&spare, 300 * (uint64_t)MIB), 0);
-    ck_assert_uint_eq(spare_found(&spare, 200 * (uint64_t)MIB), 0);
-    ck_assert_uint_eq(spare_found(&spare, 100 * (uint64_t)MIB), 0);
-    ck_assert_uint_eq(spare_found(&spare, 100 * (uint64_t)MIB), 200 * (uint64_t)MIB);
-    ck_assert_uint_eq(spare_found(&spare, 100 * (uint64_t)MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 300 * (uint64_t)MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 200 * (uint64_t)MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 100 * (uint64_t)MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 100 * (uint64_t)MIB), 200 * (uint64_t)MIB);
+    ck_assert_uint_eq(heap_trim_due(&trim, 100 * (uint64_t)MIB), 0);
 }
 END_TEST
 
 START_TEST(little_that_was_deleted_is_not_worth_it)
 {
-    ck_assert_uint_eq(spare_found(&spare, 30 * MIB), 0);
-    ck_assert_uint_eq(spare_found(&spare, 15 * MIB), 0);
-    ck_assert_uint_eq(spare_found(&spare, 15 * MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 30 * MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 15 * MIB), 0);
+    ck_assert_uint_eq(heap_trim_due(&trim, 15 * MIB), 0);
 }
 END_TEST
 
@@ -63,7 +63,7 @@ START_TEST(memory_between_what_is_in_use_goes_back)
     }
     const uint64_t before = resident_bytes();
     if (mallinfo2().fordblks >= (size_t)ITEMS * ITEM_SIZE) { /* else it is a sanitizer's heap */
-        spare_give_back((uint64_t)ITEMS * ITEM_SIZE);
+        heap_trim_start((uint64_t)ITEMS * ITEM_SIZE);
         while (resident_bytes() > before / 2 && rk_monotonic_ms() < until_ms) {
             (void)poll(NULL, 0, 1);
         }
@@ -98,7 +98,7 @@ START_TEST(process_that_may_not_grow_keeps_its_memory_and_goes_on)
     if (mallinfo2().arena > 0) { /* else it is a sanitizer's heap, which needs far more */
         const uint32_t threads_before = threads_count(); /* qemu-user has one of its own */
         ck_assert_int_eq(setrlimit(RLIMIT_AS, &little), 0);
-        spare_give_back(1024 * (uint64_t)MIB);
+        heap_trim_start(1024 * (uint64_t)MIB);
         while (threads_count() > threads_before && rk_monotonic_ms() < until_ms) {
             (void)poll(NULL, 0, 1);
         }
@@ -109,10 +109,10 @@ END_TEST
 
 static void set_up(void)
 {
-    spare = (struct spare){0};
+    trim = (struct heap_trim){0};
 }
 
-TEST_SUITE(spare)
+TEST_SUITE(heap_trim)
 {
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, what_was_deleted_is_told_once_and_when_all_is_gone);
