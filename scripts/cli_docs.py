@@ -32,7 +32,7 @@ GENERATED = re.compile(r"(<!-- generated: (.*?) -->\n).*?(<!-- end -->)", re.S)
 
 
 def read_help(*command: str) -> tuple[str, dict[str, Entries]]:
-    """Returns the usage lines and the sections of a help text in the layout of src/base/wrap.h."""
+    """Returns the usage lines and the sections of a help text in the layout of src/base/text/wrap.h."""
     text = subprocess.check_output(command, text=True)
     sections = {}
     for heading, body in re.findall(r"^([A-Z].*):\n((?:  .*\n)+)", text, re.M):

@@ -2,7 +2,7 @@
 
 #include "acl/rights.h"
 #include "base/heap.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 
 bool acl_draft_fail(struct acl_draft *draft, struct rk_bytes word, const char *reason)
 {

@@ -1,6 +1,6 @@
 /* Rules as JSON: {"key_prefix":{"app/":{"policy":"write"}},"operator":"read"}. */
 #include "acl/draft.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 
 typedef bool member_parser(struct acl_draft *draft, struct rk_bytes name,
                            const struct rk_json_value *value);

@@ -8,7 +8,7 @@
 
 #include "api/api.h"
 #include "api/request.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 
 /* The ceiling of a body that is made whole: one entry with the greatest key, every byte of it
  * escaped, and the greatest value in base64; a longer listing is streamed. */

@@ -10,7 +10,7 @@
 #define RK_API_ANSWER_LIST_H
 
 #include "api/api.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 
 enum { ANSWER_ELEMENT_SIZE_MAX = 48 << 20 }; /* what one step may render */
 

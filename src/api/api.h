@@ -18,8 +18,8 @@
 #include "api/node_port.h"
 #include "api/parameters.h"
 #include "base/buf.h"
-#include "base/http.h"
-#include "base/network.h"
+#include "base/net/http.h"
+#include "base/net/network.h"
 #include "statemachine/query.h"
 #include "statemachine/result.h"
 

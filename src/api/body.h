@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "api/api.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 
 /* Gives what the body says. False: it is no JSON, and the response is a 400 that says why. */
 RK_MUST_USE bool body_read(const struct api_call *call, struct http_response *response,

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "api/extra.h"
-#include "base/origin.h"
+#include "base/net/origin.h"
 
 enum { HTTP_PORT = 80 }; /* browsers omit it from Host */
 

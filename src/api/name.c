@@ -3,7 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "base/network.h"
+#include "base/net/network.h"
 #include "base/utf8.h"
 #include "registry/read.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/limits.h"
 #include "base/meter.h"
-#include "base/tls_modes.h"
+#include "base/net/tls_modes.h"
 #include "raft/types.h"
 
 enum { NODE_REASON_SIZE = 1024 }; /* names two addresses */

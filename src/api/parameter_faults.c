@@ -3,7 +3,7 @@
 #include "api/answer.h"
 #include "api/parameters.h"
 #include "api/request.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 static void max_stale_say(const struct api_call *call, const char *value,
                           struct http_response *response)

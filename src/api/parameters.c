@@ -6,7 +6,7 @@
 #include "api/api.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "statemachine/command.h"
 
 enum { NS_PER_MS = 1000000 };

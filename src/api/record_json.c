@@ -4,7 +4,7 @@
 
 #include "api/answer.h"
 #include "api/name.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum { NS_PER_S = 1000000000 };
 

@@ -8,8 +8,8 @@
 #ifndef RK_API_RECORD_JSON_H
 #define RK_API_RECORD_JSON_H
 
-#include "base/http.h"
-#include "base/json_read.h"
+#include "base/net/http.h"
+#include "base/text/json_read.h"
 #include "registry/record.h"
 
 enum record_type {

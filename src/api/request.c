@@ -5,7 +5,7 @@
 #include "api/reserve.h"
 #include "api/router.h"
 #include "base/assert.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 static const char *skip_scheme(const char *target)
 {

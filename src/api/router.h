@@ -15,7 +15,7 @@
 #include "api/api.h"
 #include "api/needs.h"
 #include "base/buf.h"
-#include "base/http.h"
+#include "base/net/http.h"
 
 /* What is not said is not there. */
 struct api_route {

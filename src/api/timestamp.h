@@ -2,7 +2,7 @@
 #ifndef RK_API_TIMESTAMP_H
 #define RK_API_TIMESTAMP_H
 
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 
 /* Fractions of a second are dropped. False: it is none, or not after 1970; *ret_ms is then undefined. */
 bool timestamp_parse(const char *text, uint64_t *ret_ms);

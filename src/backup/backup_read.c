@@ -5,7 +5,7 @@
 #include "backup/gzip.h"
 #include "base/assert.h"
 #include "base/heap.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 
 enum { PACKED_PIECE_SIZE = 64 * 1024, TEXT_SIZE_MAX = 256, GZIP_FIRST_BYTE = 0x1f };
 

@@ -3,7 +3,7 @@
 #include "backup/gzip.h"
 #include "base/assert.h"
 #include "base/heap.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "statemachine/image/image.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
 #include "registry/report.h"

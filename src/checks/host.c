@@ -1,7 +1,7 @@
 /* host.c -- see host.h. */
 #include "checks/host.h"
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "registry/check.h"
 
 #define PORT_TEXT REGISTRY_HOST_PORT_TEXT

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "base/utf8.h"
 #include "checks/probe_grpc.h"
 #include "registry/check.h"

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "checks/connector.h"
 
 enum { NAMES_KEPT_MS = 5000 };

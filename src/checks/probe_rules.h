@@ -8,7 +8,7 @@
 #ifndef RK_CHECKS_PROBE_RULES_H
 #define RK_CHECKS_PROBE_RULES_H
 
-#include "base/resolver.h"
+#include "base/net/resolver.h"
 #include "checks/probe.h"
 
 struct probe_listener {

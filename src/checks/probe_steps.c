@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "checks/connector.h"
 #include "checks/probe_internal.h"
 #include "registry/check.h"

@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "base/assert.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 static const char *fault_of(CURLUcode code)
 {

@@ -1,7 +1,7 @@
 /* target.h -- where a health check may connect to.
  *
  * A check makes the cluster send a request where a client says, and shows the answer. So every address is
- * judged before it is connected to. Addresses are those of base/network.h, where an IPv4 address and its
+ * judged before it is connected to. Addresses are those of base/net/network.h, where an IPv4 address and its
  * IPv4-mapped form are the same bytes.
  *
  * Thread: any. Pure: nothing is allocated, resolved or opened.
@@ -9,8 +9,8 @@
 #ifndef RK_CHECKS_TARGET_H
 #define RK_CHECKS_TARGET_H
 
-#include "base/network.h"
-#include "base/resolver.h"
+#include "base/net/network.h"
+#include "base/net/resolver.h"
 
 /* A port on which a member of the cluster listens. */
 struct target_own_port {

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/assert.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "cli/lookup.h"
 #include "cli/transfer.h"
 

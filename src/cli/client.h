@@ -15,7 +15,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
-#include "base/network.h"
+#include "base/net/network.h"
 #include "base/status.h"
 #include "cli/credentials.h"
 #include "cli/nodes.h"

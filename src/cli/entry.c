@@ -1,6 +1,6 @@
 #include "cli/entry.h"
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "cli/output.h"
 
 enum { VALUE_SIZE_MAX = 1 << 20 };

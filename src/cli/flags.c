@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/parse.h"
-#include "base/typed.h"
+#include "base/text/parse.h"
+#include "base/text/typed.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/signals.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/wrap.h"
+#include "base/text/wrap.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/name_cache.h"
+#include "base/net/name_cache.h"
 
 enum {
     FIRST_WAIT_MS = 10 * 1000,

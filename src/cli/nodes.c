@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum { PORT_MAX = 65535, HTTP_PORT = 80, HTTPS_PORT = 443 };
 

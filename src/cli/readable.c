@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "cli/advice.h"
 #include "cli/output.h"
 

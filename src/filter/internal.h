@@ -3,7 +3,7 @@
 #define RK_FILTER_INTERNAL_H
 
 #include "base/buf.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 #include "filter/filter.h"
 #include "filter/regexp.h"
 

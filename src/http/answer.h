@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "base/http.h"
+#include "base/net/http.h"
 
 struct MHD_Response;
 

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/http.h"
+#include "base/net/http.h"
 
 struct http_answer;
 

@@ -5,7 +5,7 @@
 #ifndef RK_HTTP_CALLER_H
 #define RK_HTTP_CALLER_H
 
-#include "base/http.h"
+#include "base/net/http.h"
 #include "http/proxy_header.h"
 
 /* As http_request.peer has it; all zero: not known, as when the peer is gone. */

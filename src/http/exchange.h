@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #include "base/buf.h"
-#include "base/http.h"
 #include "base/limits.h"
+#include "base/net/http.h"
 #include "http/compat.h"
 #include "http/quotas.h"
 #include "http/reaper.h"

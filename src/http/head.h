@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/http.h"
+#include "base/net/http.h"
 
 struct http_head {
     const char *version; /* "HTTP/1.1" */

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/busy_poll.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/os/busy_poll.h"
 #include "base/queue.h"
 #include "base/thread.h"
 #include "http/overflow.h"

@@ -14,8 +14,8 @@
 
 #include <stdint.h>
 
-#include "base/http.h"
-#include "base/network.h"
+#include "base/net/http.h"
+#include "base/net/network.h"
 #include "tls/state.h"
 
 enum { HTTP_OVERFLOW_SIZE = 64 }; /* connections */

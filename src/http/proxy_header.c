@@ -1,6 +1,6 @@
 #include "http/proxy_header.h"
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum { V1_SIZE_MAX = 107 };
 enum { V2_COMMAND_AT = 12, V2_FAMILY_AT = 13, V2_SIZE_AT = 14, V2_FIXED_SIZE = 16 };

@@ -7,7 +7,7 @@
 #define RK_HTTP_PROXY_HEADER_H
 
 #include "base/bytes.h"
-#include "base/network.h"
+#include "base/net/network.h"
 
 enum { HTTP_PROXY_HEADER_SIZE_MAX = 4096 };
 

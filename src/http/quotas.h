@@ -6,7 +6,7 @@
 #ifndef RK_HTTP_QUOTAS_H
 #define RK_HTTP_QUOTAS_H
 
-#include "base/network.h"
+#include "base/net/network.h"
 
 enum { HTTP_QUOTA_EXCESS_MAX = 16 }; /* connections past the limit that are kept to be told so */
 

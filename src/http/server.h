@@ -19,8 +19,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/http.h"
-#include "base/network.h"
+#include "base/net/http.h"
+#include "base/net/network.h"
 #include "base/status.h"
 #include "tls/state.h"
 

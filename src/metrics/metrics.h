@@ -6,7 +6,7 @@
 #define RK_METRICS_METRICS_H
 
 #include "base/buf.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "metrics/port.h"
 
 /* Appends the text format 0.0.4. A family without series still has its HELP and TYPE. */

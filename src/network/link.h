@@ -26,7 +26,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
-#include "base/resolver.h"
+#include "base/net/resolver.h"
 #include "base/status.h"
 
 enum link_class {

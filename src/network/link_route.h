@@ -11,7 +11,7 @@
 #include <curl/curl.h>
 
 #include "base/limits.h"
-#include "base/name_cache.h"
+#include "base/net/name_cache.h"
 #include "network/link.h"
 
 /* Zero at first. Belongs to one easy handle, which points into it. */

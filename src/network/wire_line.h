@@ -20,8 +20,8 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
-#include "base/json_write.h"
 #include "base/status.h"
+#include "base/text/json_write.h"
 #include "network/wire.h"
 
 enum { WIRE_LINE_SIZE_MAX = 8192 };

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/log.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 /* Returns 0, or an errno. */
 static int text_read(const char *path, char *text, size_t size)

@@ -5,7 +5,7 @@
 #define RK_NODE_ADMIN_JOB_H
 
 #include "api/api.h"
-#include "base/http.h"
+#include "base/net/http.h"
 #include "network/wire.h"
 #include "raft/types.h"
 

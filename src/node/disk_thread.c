@@ -4,9 +4,9 @@
 #include <stdatomic.h>
 
 #include "base/assert.h"
-#include "base/busy_poll.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/os/busy_poll.h"
 #include "base/thread.h"
 
 enum { BATCH_MAX = 256, IDLE_WAIT_MS = 1000 };

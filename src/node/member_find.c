@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 const struct member *member_find_at(const struct membership *membership, const char *peer_address)
 {

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/busy_poll.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/busy_poll.h"
 #include "base/thread.h"
 #include "http/listener.h"
 #include "node/internal.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "base/typed.h"
+#include "base/text/typed.h"
 #include "node/internal.h"
 #include "statemachine/size.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/typed.h"
+#include "base/text/typed.h"
 #include "options/table.h"
 
 enum { ROWS_MAX = 128 };

@@ -2,7 +2,7 @@
  * reference pages, so it must not depend on the machine or on the configuration. */
 #include <inttypes.h>
 
-#include "base/wrap.h"
+#include "base/text/wrap.h"
 #include "options/table.h"
 
 struct unit {

@@ -4,8 +4,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "base/cgroup.h"
 #include "base/min.h"
+#include "base/os/cgroup.h"
 
 enum {
     MIB = 1 << 20,

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/cgroup.h"
+#include "base/os/cgroup.h"
 #include "base/utf8.h"
 #include "options/dns_token.h"
 #include "options/file.h"

@@ -21,9 +21,9 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
-#include "base/network.h"
+#include "base/net/network.h"
+#include "base/net/tls_modes.h"
 #include "base/status.h"
-#include "base/tls_modes.h"
 
 enum {
     OPTIONS_NAME_SIZE = RK_NODE_NAME_SIZE_MAX + 1,  /* with its NUL */

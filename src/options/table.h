@@ -54,7 +54,7 @@ void options_say_unknown(const char *what, const char *prefix, const char *text,
                          const char *const *others, char *why, size_t why_size);
 
 /* Reads `text` into the row's field of *options: as people write it, with blanks or a pair of quotes
- * around it, with units as in base/typed.h, choices in capitals. Errors: RK_INVALID; `why` then holds a clause
+ * around it, with units as in base/text/typed.h, choices in capitals. Errors: RK_INVALID; `why` then holds a clause
  * without the key's place: what is wrong and what is allowed. */
 RK_MUST_USE enum rk_status options_row_set(const struct options_row *row, const char *text,
                                            struct options *options, char *why, size_t why_size);

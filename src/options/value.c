@@ -5,9 +5,9 @@
 #include <strings.h>
 
 #include "base/assert.h"
-#include "base/origin.h"
-#include "base/parse.h"
-#include "base/typed.h"
+#include "base/net/origin.h"
+#include "base/text/parse.h"
+#include "base/text/typed.h"
 
 static bool is_name_byte(char byte)
 {

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "dns/spelling.h"
 #include "options/dns_token.h"
 #include "server/gateway.h"

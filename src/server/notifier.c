@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum {
     STATUS_SIZE = NODE_REASON_SIZE + 16,

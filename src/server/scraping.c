@@ -2,10 +2,10 @@
 #include "server/scraping.h"
 
 #include "api/router.h"
-#include "base/busy_poll.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/os/busy_poll.h"
 #include "metrics/metrics.h"
 
 struct scraping {

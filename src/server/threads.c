@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/busy_poll.h"
-#include "base/cgroup.h"
 #include "base/log.h"
+#include "base/os/busy_poll.h"
+#include "base/os/cgroup.h"
 #include "base/thread.h"
 #include "http/loops.h"
 

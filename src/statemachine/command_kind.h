@@ -5,8 +5,8 @@
 #define RK_STATEMACHINE_COMMAND_KIND_H
 
 #include "base/assert.h"
-#include "base/json_write.h"
 #include "base/le.h"
+#include "base/text/json_write.h"
 #include "statemachine/command.h"
 #include "statemachine/result.h"
 #include "statemachine/sm.h"

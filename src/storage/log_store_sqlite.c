@@ -11,7 +11,7 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/limits.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "storage/files.h"
 #include "storage/log_db.h"
 

@@ -18,7 +18,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "storage/files.h"
 #include "storage/snap_store.h"
 

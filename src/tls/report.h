@@ -2,7 +2,7 @@
 #ifndef RK_TLS_REPORT_H
 #define RK_TLS_REPORT_H
 
-#include "base/network.h"
+#include "base/net/network.h"
 #include "tls/state.h"
 
 enum { TLS_TIME_SIZE = 32 };

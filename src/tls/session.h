@@ -5,7 +5,7 @@
 #ifndef RK_TLS_SESSION_H
 #define RK_TLS_SESSION_H
 
-#include "base/network.h"
+#include "base/net/network.h"
 #include "tls/verify.h"
 
 enum { TLS_READ_AHEAD_SIZE = 768 };

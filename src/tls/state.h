@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/net/tls_modes.h"
 #include "base/status.h"
-#include "base/tls_modes.h"
 
 /* The DNS name in the certificate of every node, and of nothing else. */
 #define TLS_PEER_ROLE "server.raftkv"

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/frame.h"
 #include "base/heap.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm.h"
 

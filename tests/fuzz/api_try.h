@@ -3,7 +3,7 @@
 #ifndef RK_FUZZ_API_TRY_H
 #define RK_FUZZ_API_TRY_H
 
-#include "base/http.h"
+#include "base/net/http.h"
 
 /* Asks, and lets the node do what comes of it: a write is applied to a state of its own, a read is
  * answered from a few keys. Aborts where the answer is not whole, not JSON where it says so, or the

@@ -1,7 +1,7 @@
 /* fuzz_acl_json.c -- rules in JSON are refused, or compile to the same bytes as they do when written in HCL. */
 #include "acl/rules.h"
 #include "base/assert.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "fuzz/fuzz.h"
 #include "omap/omap.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 #include "fuzz/fuzz.h"
 
 /* A member's value is `theirs` if no later member has its name. */

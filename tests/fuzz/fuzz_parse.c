@@ -4,9 +4,9 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
-#include "base/json_write.h"
-#include "base/parse.h"
-#include "base/typed.h"
+#include "base/text/json_write.h"
+#include "base/text/parse.h"
+#include "base/text/typed.h"
 #include "base/utf8.h"
 #include "fuzz/fuzz.h"
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "sim/small_worlds.h"
 
 struct small_bounds small_bounds;

@@ -6,7 +6,7 @@
 #define RK_API_ACL_ACL_JSON_H
 
 #include "api/access.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 
 /* What stands for a secret in every answer but the first. */
 #define ACL_HIDDEN "<hidden>"

@@ -6,7 +6,7 @@
 #include "api/timestamp.h"
 #include "base/clock.h"
 #include "base/le.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum { WORD_SIZE = ACL_NAME_SIZE_MAX + 1, NS_PER_MS = 1000000 };
 

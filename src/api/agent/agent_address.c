@@ -5,7 +5,7 @@
 #include "api/answer.h"
 #include "base/assert.h"
 #include "base/le.h"
-#include "base/network.h"
+#include "base/net/network.h"
 
 enum { PORT_SIZE = 2 };
 

@@ -9,7 +9,7 @@
 #include "api/extra.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 /* As serf numbers them; the others do not occur. */
 enum member_status { MEMBER_ALIVE = 1, MEMBER_FAILED = 4 };

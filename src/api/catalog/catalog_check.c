@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "api/catalog/catalog_render.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "registry/check.h"
 
 enum { NS_PER_MS = 1000000, DURATION_SIZE = 32 };

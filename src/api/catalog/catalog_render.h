@@ -7,7 +7,7 @@
 #define RK_API_CATALOG_CATALOG_RENDER_H
 
 #include "api/catalog/catalog_view.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 
 /* "passing", "warning", "critical" */
 const char *catalog_status_text(uint64_t status);

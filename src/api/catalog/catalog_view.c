@@ -4,7 +4,7 @@
 
 #include "base/buf.h"
 #include "base/le.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 #define TEXT(text)                                                \
     {                                                             \

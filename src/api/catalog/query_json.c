@@ -2,7 +2,7 @@
 
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 static const struct record_member members[] = {
     {REGISTRY_QUERY_NAME, RECORD_TEXT, "Name", NULL, NULL},

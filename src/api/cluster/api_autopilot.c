@@ -6,8 +6,8 @@
 #include "api/answer.h"
 #include "api/body.h"
 #include "api/router.h"
-#include "base/json_read.h"
-#include "base/parse.h"
+#include "base/text/json_read.h"
+#include "base/text/parse.h"
 
 enum { CONFIGURATION_INDEX = 1, NS_PER_MS = 1000000, TEXT_SIZE_MAX = 256 };
 

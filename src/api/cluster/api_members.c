@@ -8,7 +8,7 @@
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/heap.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "statemachine/membership.h"
 
 enum { BODY_SIZE_MAX = 64 * 1024 };

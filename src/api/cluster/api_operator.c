@@ -5,7 +5,7 @@
 #include "api/answer.h"
 #include "api/cluster/api_members.h"
 #include "api/router.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 /* -- JSON of this family: Go's names, ids as texts -- */
 

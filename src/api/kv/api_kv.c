@@ -11,7 +11,7 @@
 #include "api/reserve.h"
 #include "api/router.h"
 #include "base/assert.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "statemachine/command.h"
 
 /* Of a rendered entry: names, five numbers; more is legal, but slow. */

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "api/api.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 
 /* The listing of a GET with `keys` or `recurse` (api_kv_list.c). True: entries, or an empty list at the root;
  * false: nothing below the prefix, the response is untouched. A listing that does not fit

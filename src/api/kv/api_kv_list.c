@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/limits.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 /* Rendered a slice at a time: no turn of the loop depends on how many keys there are. */
 struct kv_list {

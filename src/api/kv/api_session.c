@@ -10,8 +10,8 @@
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/json_read.h"
-#include "base/parse.h"
+#include "base/text/json_read.h"
+#include "base/text/parse.h"
 #include "registry/check.h"
 
 enum {

@@ -5,7 +5,7 @@
 #ifndef RK_API_KV_API_SESSION_H
 #define RK_API_KV_API_SESSION_H
 
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "statemachine/query.h"
 
 /* One element of an answer, as the contract spells it. */

@@ -13,7 +13,7 @@
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/heap.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "statemachine/command.h"
 
 enum phase {

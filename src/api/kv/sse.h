@@ -5,7 +5,7 @@
 #ifndef RK_API_KV_SSE_H
 #define RK_API_KV_SSE_H
 
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "statemachine/query.h"
 
 /* The line "id: INDEX", or "id: INDEX.SEQUENCE". */

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "api/api.h"
-#include "base/json_read.h"
+#include "base/text/json_read.h"
 #include "statemachine/command.h"
 
 /* One operation of the body (api_txn_parse.c). */

@@ -5,7 +5,7 @@
 #include "api/txn/api_txn.h"
 #include "api/txn/api_txn_registry.h"
 #include "base/assert.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum { TEXTS_SIZE_MAX = 64 * 1024, FAULT_SIZE_MAX = 64 * 1024 };
 

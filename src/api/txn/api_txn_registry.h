@@ -6,7 +6,7 @@
 #define RK_API_TXN_API_TXN_REGISTRY_H
 
 #include "api/txn/api_txn.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "statemachine/query.h"
 #include "statemachine/txn.h"
 

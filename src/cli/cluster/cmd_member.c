@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/json_write.h"
 #include "base/limits.h"
+#include "base/text/json_write.h"
 #include "cli/change.h"
 #include "cli/cluster/exposure.h"
 #include "cli/output.h"

@@ -1,6 +1,6 @@
 /* raftkv recover: one node's directory becomes a cluster of its own, when the others are gone for good. */
 #include "backup/recover.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "cli/cli.h"
 #include "cli/output.h"
 

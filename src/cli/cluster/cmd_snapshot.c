@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "backup/backup_file.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "cli/cli.h"
 #include "cli/cluster/backup_disk.h"
 #include "cli/output.h"

@@ -1,8 +1,8 @@
 /* raftkv status: a survey of the members as a table or as JSON, once or every second. */
 #include <string.h>
 
-#include "base/json_write.h"
-#include "base/typed.h"
+#include "base/text/json_write.h"
+#include "base/text/typed.h"
 #include "cli/cluster/exposure.h"
 #include "cli/cluster/survey.h"
 #include "cli/output.h"

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "cli/input.h"
 #include "cli/kv/kv_file.h"
 #include "cli/progress.h"

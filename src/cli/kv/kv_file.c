@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 enum {
     ELEMENT_SIZE_MAX = 2 << 20,

@@ -12,8 +12,8 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
-#include "base/json_read.h"
 #include "base/status.h"
+#include "base/text/json_read.h"
 
 enum { KV_FILE_REASON_SIZE = 256 };
 

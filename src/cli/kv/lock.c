@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/json_write.h"
 #include "base/limits.h"
+#include "base/text/json_write.h"
 #include "cli/kv/kv_file.h"
 #include "cli/reply.h"
 

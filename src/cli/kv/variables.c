@@ -5,7 +5,7 @@
 
 #include "base/heap.h"
 #include "base/limits.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "cli/output.h"
 
 enum {

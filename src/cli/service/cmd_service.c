@@ -1,7 +1,7 @@
 /* raftkv service: register, deregister, maintenance. */
 #include <string.h>
 
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "cli/change.h"
 #include "cli/service/registration.h"
 #include "cli/service/service_node.h"

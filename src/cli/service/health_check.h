@@ -9,7 +9,7 @@
 #ifndef RK_CLI_SERVICE_HEALTH_CHECK_H
 #define RK_CLI_SERVICE_HEALTH_CHECK_H
 
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "cli/args.h"
 
 /* Why `text` is no check of the instance that `args` describes, a static text; NULL: it is one. */

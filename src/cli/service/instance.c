@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "cli/reply.h"
 #include "cli/service/registration.h"
 

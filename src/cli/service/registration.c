@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "base/json_write.h"
+#include "base/text/json_write.h"
 #include "cli/service/health_check.h"
 
 enum { DNS_LABEL_SIZE = 63 };

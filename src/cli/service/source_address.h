@@ -8,7 +8,7 @@
 #ifndef RK_CLI_SERVICE_SOURCE_ADDRESS_H
 #define RK_CLI_SERVICE_SOURCE_ADDRESS_H
 
-#include "base/network.h"
+#include "base/net/network.h"
 
 enum {
     SOURCE_ADDRESS_STREAK = 3,    /* consecutive updates from one new address */

@@ -5,7 +5,7 @@
 #ifndef RK_TESTS_SIM_NODE_BEATERS_H
 #define RK_TESTS_SIM_NODE_BEATERS_H
 
-#include "base/http.h"
+#include "base/net/http.h"
 #include "statemachine/command.h"
 
 struct op;

@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/buf.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "sim/node/oracles.h"
 
 enum { BURST_MIN = 20, BURST_MAX = 60, RETRY_US = 2 * MS, WAIT_MS_MAX = 20000 };

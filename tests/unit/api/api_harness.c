@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/heap.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 
 struct harness harness;
 

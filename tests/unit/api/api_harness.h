@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "api/api.h"
-#include "base/http.h"
+#include "base/net/http.h"
 #include "statemachine/sm.h"
 
 struct answer {

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/name_cache.h"
+#include "base/net/name_cache.h"
 #include "support/run.h"
 #include "unit/network/link_fixture.h"
 

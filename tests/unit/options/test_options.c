@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/cgroup.h"
+#include "base/os/cgroup.h"
 #include "options/options.h"
 #include "options/table.h"
 #include "support/run.h"

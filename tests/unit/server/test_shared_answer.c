@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/http.h"
+#include "base/net/http.h"
 #include "http/answer.h"
 #include "support/run.h"
 

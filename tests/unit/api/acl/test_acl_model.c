@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/parse.h"
+#include "base/text/parse.h"
 #include "support/run.h"
 #include "unit/api/acl/acl_model.h"
 

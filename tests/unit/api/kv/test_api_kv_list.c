@@ -5,8 +5,8 @@
 
 #include "api/kv/api_kv.h"
 #include "base/heap.h"
-#include "base/json_write.h"
 #include "base/prng.h"
+#include "base/text/json_write.h"
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 

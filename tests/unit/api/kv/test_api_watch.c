@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "base/parse.h"
 #include "base/prng.h"
+#include "base/text/parse.h"
 #include "support/quick.h"
 #include "support/run.h"
 #include "unit/api/api_harness.h"

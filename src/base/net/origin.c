@@ -1,0 +1,109 @@
+#include "base/net/origin.h"
+
+#include "base/ascii.h"
+
+#define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
+
+enum { HTTP_PORT = 80, HTTPS_PORT = 443 };
+
+/* Takes the longest prefix that consists of the characters in `set`, in either case. */
+static struct rk_bytes take_span(struct rk_bytes *text, const char *set)
+{
+    struct rk_bytes span = {.data = text->data, .size = 0};
+
+    while (text->size > 0 && *text->data != '\0' &&
+           strchr(set, rk_ascii_lower(*text->data)) != NULL) {
+        text->data++;
+        text->size--;
+        span.size++;
+    }
+    return span;
+}
+
+static bool take_prefix(struct rk_bytes *text, struct rk_bytes prefix)
+{
+    if (text->size < prefix.size || memcmp(text->data, prefix.data, prefix.size) != 0) {
+        return false;
+    }
+    text->data += prefix.size;
+    text->size -= prefix.size;
+    return true;
+}
+
+static bool take_authority(struct rk_bytes *text, struct rk_authority *ret)
+{
+    const bool is_bracketed = take_prefix(text, TEXT("["));
+    uint32_t port = 0;
+
+    ret->port = 0;
+    ret->host = take_span(text, is_bracketed ? "0123456789abcdef:."
+                                             : "0123456789abcdefghijklmnopqrstuvwxyz._-");
+    if (ret->host.size == 0 || (is_bracketed && !take_prefix(text, TEXT("]")))) {
+        return false;
+    }
+    if (!take_prefix(text, TEXT(":"))) {
+        return true;
+    }
+    const struct rk_bytes digits = take_span(text, "0123456789");
+    for (uint32_t i = 0; i < digits.size && port <= UINT16_MAX; i++) {
+        port = port * 10 + (uint32_t)(digits.data[i] - '0');
+    }
+    ret->port = (uint16_t)port;
+    return port >= 1 && port <= UINT16_MAX;
+}
+
+bool rk_authority_parse(struct rk_bytes text, struct rk_authority *ret)
+{
+    return take_authority(&text, ret) && text.size == 0;
+}
+
+bool rk_origin_parse(struct rk_bytes text, struct rk_origin *ret)
+{
+    ret->scheme = take_span(&text, "0123456789abcdefghijklmnopqrstuvwxyz+.-");
+    if (ret->scheme.size == 0 || !take_prefix(&text, TEXT("://")) ||
+        !take_authority(&text, &ret->authority)) {
+        return false;
+    }
+    if (ret->authority.port == 0) {
+        ret->authority.port = rk_origin_default_port(ret);
+    }
+    (void)take_prefix(&text, TEXT("/"));
+    return text.size == 0;
+}
+
+bool rk_host_equal(struct rk_bytes a, struct rk_bytes b)
+{
+    uint32_t i = 0;
+
+    while (a.size == b.size && i < a.size &&
+           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
+        i++;
+    }
+    return a.size == b.size && i == a.size;
+}
+
+bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b)
+{
+    return rk_host_equal(a->scheme, b->scheme) &&
+           rk_host_equal(a->authority.host, b->authority.host) &&
+           a->authority.port == b->authority.port;
+}
+
+uint16_t rk_origin_default_port(const struct rk_origin *origin)
+{
+    if (rk_host_equal(origin->scheme, TEXT("http"))) {
+        return HTTP_PORT;
+    }
+    return rk_host_equal(origin->scheme, TEXT("https")) ? HTTPS_PORT : 0;
+}
+
+bool rk_setting_list_next(const char **list, struct rk_bytes *ret)
+{
+    static const char separators[] = ", \t";
+    const char *item = *list + strspn(*list, separators);
+    const size_t size = strcspn(item, separators);
+
+    *ret = (struct rk_bytes){.data = (const uint8_t *)item, .size = (uint32_t)size};
+    *list = item + size;
+    return size > 0;
+}

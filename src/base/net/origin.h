@@ -1,0 +1,36 @@
+/* origin.h -- parsers for web origins (RFC 6454), Host header values, and comma-separated lists of them.
+ *
+ * Thread: any. Memory: results point into the parsed text.
+ */
+#ifndef RK_BASE_NET_ORIGIN_H
+#define RK_BASE_NET_ORIGIN_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+struct rk_authority {
+    struct rk_bytes host; /* an IPv6 address has no brackets */
+    uint16_t port;        /* 0: not given */
+};
+
+struct rk_origin {
+    struct rk_bytes scheme;
+    struct rk_authority authority; /* with the default port of http or https filled in */
+};
+
+/* Parses "host" or "host:port". Returns false for anything else; *ret is then undefined. */
+bool rk_authority_parse(struct rk_bytes text, struct rk_authority *ret);
+/* Parses "scheme://host[:port]", with an optional final slash. Returns false for anything else, such as "null". */
+bool rk_origin_parse(struct rk_bytes text, struct rk_origin *ret);
+
+/* Schemes and hosts are compared without regard to case. */
+bool rk_host_equal(struct rk_bytes a, struct rk_bytes b);
+bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b);
+/* Returns the port that the origin's scheme implies, or 0. */
+uint16_t rk_origin_default_port(const struct rk_origin *origin);
+
+/* Takes the next item from a list that is separated by commas or whitespace. Returns false at the end. */
+bool rk_setting_list_next(const char **list, struct rk_bytes *ret);
+
+#endif

@@ -1,0 +1,35 @@
+/* tls_modes.h -- how far a node uses TLS, in the words and order of its settings. Thread: any. */
+#ifndef RK_BASE_NET_TLS_MODES_H
+#define RK_BASE_NET_TLS_MODES_H
+
+#include <stdint.h>
+
+enum rk_client_tls { RK_CLIENT_TLS_OFF, RK_CLIENT_TLS_ACCEPT, RK_CLIENT_TLS_REQUIRE };
+enum rk_client_certs { RK_CLIENT_CERTS_OFF, RK_CLIENT_CERTS_WANT, RK_CLIENT_CERTS_REQUIRE };
+enum rk_peer_tls { RK_PEER_TLS_OFF, RK_PEER_TLS_ACCEPT, RK_PEER_TLS_SEND, RK_PEER_TLS_REQUIRE };
+
+struct rk_tls_modes {
+    enum rk_client_tls client;
+    enum rk_client_certs client_certs;
+    enum rk_peer_tls peer;
+    int64_t
+        expires_s; /* the earliest of the certificates in use and their CAs, since 1970; 0: none */
+    const char *expiring; /* static: the setting whose file holds that certificate */
+};
+
+static inline const char *rk_client_tls_name(enum rk_client_tls mode)
+{
+    return (const char *const[]){"off", "accept", "require"}[mode];
+}
+
+static inline const char *rk_client_certs_name(enum rk_client_certs mode)
+{
+    return (const char *const[]){"off", "want", "require"}[mode];
+}
+
+static inline const char *rk_peer_tls_name(enum rk_peer_tls mode)
+{
+    return (const char *const[]){"off", "accept", "send", "require"}[mode];
+}
+
+#endif

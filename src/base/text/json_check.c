@@ -1,0 +1,362 @@
+/* json_check.c -- whether a document is JSON, and what it is instead: people save files with other
+ * programs, and the reason has to lead them to what is wrong. */
+#include "base/text/json_check.h"
+
+#include <string.h>
+
+#include "base/utf8.h"
+
+static const char no_end[] = "unexpected end of JSON input";
+
+struct scan {
+    struct rk_bytes rest;
+    const char *reason; /* NULL: no fault yet */
+    uint32_t depth;
+    uint32_t element; /* of the outermost array, from 1 */
+};
+
+static void step(struct scan *scan, uint32_t size)
+{
+    scan->rest.data += size;
+    scan->rest.size -= size;
+}
+
+static bool starts_with(const struct scan *scan, const char *text)
+{
+    const size_t size = strlen(text);
+    return scan->rest.size >= size && memcmp(scan->rest.data, text, size) == 0;
+}
+
+static void skip_blanks(struct scan *scan)
+{
+    while (scan->rest.size > 0 && memchr(" \t\r\n", *scan->rest.data, 4) != NULL) {
+        step(scan, 1);
+    }
+}
+
+/* --- what is wrong --- */
+
+/* What stands where JSON has something else, and comes from editors, spreadsheets and other languages. */
+static const struct {
+    const char *text;
+    const char *reason;
+} strangers[] = {
+    {"//", "a comment: JSON has none"},
+    {"/*", "a comment: JSON has none"},
+    {"#", "a comment: JSON has none"},
+    {"'", "a single quote: texts and names stand in double quotes"},
+    {"\xe2\x80\x98", "a typographic quote: texts and names stand in plain double quotes"},
+    {"\xe2\x80\x99", "a typographic quote: texts and names stand in plain double quotes"},
+    {"\xe2\x80\x9c", "a typographic quote: texts and names stand in plain double quotes"},
+    {"\xe2\x80\x9d", "a typographic quote: texts and names stand in plain double quotes"},
+    {"\xe2\x80\x9e", "a typographic quote: texts and names stand in plain double quotes"},
+    {"\xc2\xa0", "a no-break space: JSON's blanks are spaces, tabs and line ends"},
+    {"\xef\xbb\xbf", "a byte-order mark that is not at the beginning: were files joined?"},
+    {"True", "True: JSON writes true"},
+    {"False", "False: JSON writes false"},
+    {"None", "None: JSON writes null"},
+    {"NaN", "NaN: JSON has numbers only"},
+    {"Infinity", "Infinity: JSON has numbers only"},
+    {"```", "the marks of a code block: leave them out"},
+};
+
+/* All return false. The first reason stays. */
+static bool fail_here(struct scan *scan, const char *reason)
+{
+    if (scan->reason == NULL) {
+        scan->reason = scan->rest.size == 0 ? no_end : reason;
+    }
+    return false;
+}
+
+/* Between values, where a stranger may stand. */
+static bool fail(struct scan *scan, const char *reason)
+{
+    for (size_t i = 0; i < sizeof(strangers) / sizeof(strangers[0]); i++) {
+        if (starts_with(scan, strangers[i].text)) {
+            return fail_here(scan, strangers[i].reason);
+        }
+    }
+    return fail_here(scan, reason);
+}
+
+/* --- values --- */
+
+static bool take(struct scan *scan, const char *any)
+{
+    if (scan->rest.size == 0 || *scan->rest.data == 0 || strchr(any, *scan->rest.data) == NULL) {
+        return false;
+    }
+    step(scan, 1);
+    return true;
+}
+
+static bool scan_word(struct scan *scan, const char *word)
+{
+    if (!starts_with(scan, word)) {
+        return fail_here(scan, "invalid literal");
+    }
+    step(scan, (uint32_t)strlen(word));
+    return true;
+}
+
+static uint32_t scan_digits(struct scan *scan)
+{
+    uint32_t count = 0;
+
+    while (take(scan, "0123456789")) {
+        count++;
+    }
+    return count;
+}
+
+static bool scan_number(struct scan *scan)
+{
+    (void)take(scan, "-");
+    const bool has_zero = take(scan, "0");
+    if ((!has_zero && scan_digits(scan) == 0) || (has_zero && scan_digits(scan) > 0)) {
+        return fail_here(scan, "invalid number");
+    }
+    if (take(scan, ".") && scan_digits(scan) == 0) {
+        return fail_here(scan, "invalid number");
+    }
+    if (take(scan, "eE")) {
+        (void)take(scan, "+-");
+        if (scan_digits(scan) == 0) {
+            return fail_here(scan, "invalid number");
+        }
+    }
+    return true;
+}
+
+/* The four digits behind `\u`. */
+static bool scan_code(struct scan *scan, uint32_t *ret)
+{
+    static const char digits[] = "0123456789abcdefABCDEF";
+
+    *ret = 0;
+    for (int i = 0; i < 4; i++) {
+        const char *digit =
+            scan->rest.size == 0 || *scan->rest.data == 0 ? NULL : strchr(digits, *scan->rest.data);
+        if (digit == NULL) {
+            return fail_here(scan, "invalid escape in string");
+        }
+        const uint32_t value = (uint32_t)(digit - digits);
+        *ret = *ret << 4 | (value < 16 ? value : value - 6);
+        step(scan, 1);
+    }
+    return true;
+}
+
+static bool scan_escape(struct scan *scan)
+{
+    uint32_t code = 0;
+    uint32_t low = 0;
+
+    if (take(scan, "\"\\/bfnrt")) {
+        return true;
+    }
+    if (!take(scan, "u")) {
+        return fail_here(scan, "invalid escape in string");
+    }
+    if (!scan_code(scan, &code)) {
+        return false;
+    }
+    if (code < 0xd800 || code >= 0xe000) {
+        return true;
+    }
+    const bool is_pair = code < 0xdc00 && starts_with(scan, "\\u");
+    if (is_pair) {
+        step(scan, 2);
+    }
+    return (is_pair && scan_code(scan, &low) && low >= 0xdc00 && low < 0xe000) ||
+           fail_here(scan, "half of a surrogate pair: alone it is no character");
+}
+
+static bool scan_character(struct scan *scan)
+{
+    const uint32_t size = rk_utf8_size(scan->rest.data, scan->rest.size);
+
+    if (size == 0) {
+        return fail_here(scan, "not UTF-8, but perhaps a code page such as Windows-1252: save the "
+                               "text as UTF-8");
+    }
+    step(scan, size);
+    return true;
+}
+
+static bool scan_text(struct scan *scan)
+{
+    step(scan, 1); /* the quote */
+    while (scan->rest.size > 0) {
+        const uint8_t byte = *scan->rest.data;
+        if (byte < 0x20) {
+            return fail_here(scan, "a control character in a string: write it as an escape");
+        }
+        if (byte >= 0x80) {
+            if (!scan_character(scan)) {
+                return false;
+            }
+            continue;
+        }
+        step(scan, 1);
+        if (byte == '"') {
+            return true;
+        }
+        if (byte == '\\' && !scan_escape(scan)) {
+            return false;
+        }
+    }
+    return fail_here(scan, no_end);
+}
+
+/* --- objects and arrays --- */
+
+static bool scan_value(struct scan *scan);
+
+static bool scan_name(struct scan *scan)
+{
+    if (scan->rest.size == 0 || *scan->rest.data != '"') {
+        return fail(scan, "a member's name in double quotes is missing");
+    }
+    if (!scan_text(scan)) {
+        return false;
+    }
+    skip_blanks(scan);
+    return take(scan, ":") || fail(scan, "a colon is missing after a member's name");
+}
+
+/* Behind a comma. */
+static bool scan_more(struct scan *scan, struct rk_bytes comma)
+{
+    skip_blanks(scan);
+    if (scan->rest.size > 0 && memchr("]}", *scan->rest.data, 2) != NULL) {
+        scan->rest = comma;
+        return fail_here(scan, "a trailing comma: nothing follows it");
+    }
+    return true;
+}
+
+static bool scan_members(struct scan *scan, bool is_object, const char *end)
+{
+    step(scan, 1); /* the bracket */
+    skip_blanks(scan);
+    if (take(scan, end)) {
+        return true;
+    }
+    while (true) {
+        scan->element += !is_object && scan->depth == 1 ? 1 : 0;
+        if ((is_object && !scan_name(scan)) || !scan_value(scan)) {
+            return false;
+        }
+        skip_blanks(scan);
+        const struct rk_bytes comma = scan->rest;
+        if (!take(scan, ",")) {
+            return take(scan, end) || fail(scan, "a comma or the closing bracket is missing");
+        }
+        if (!scan_more(scan, comma)) {
+            return false;
+        }
+    }
+}
+
+static bool scan_nested(struct scan *scan, bool is_object)
+{
+    if (scan->depth == RK_JSON_READ_DEPTH_MAX) {
+        return fail_here(scan, "nested too deep");
+    }
+    scan->depth++;
+    const bool is_whole = scan_members(scan, is_object, is_object ? "}" : "]");
+    scan->depth--;
+    return is_whole;
+}
+
+static bool scan_value(struct scan *scan)
+{
+    skip_blanks(scan);
+    switch (scan->rest.size == 0 ? 0 : *scan->rest.data) {
+    case '{':
+        return scan_nested(scan, true);
+    case '[':
+        return scan_nested(scan, false);
+    case '"':
+        return scan_text(scan);
+    case 't':
+        return scan_word(scan, "true");
+    case 'f':
+        return scan_word(scan, "false");
+    case 'n':
+        return scan_word(scan, "null");
+    default:
+        return scan->rest.size > 0 && memchr("-0123456789", *scan->rest.data, 11) != NULL
+                   ? scan_number(scan)
+                   : fail(scan, "a value is missing");
+    }
+}
+
+/* --- the document --- */
+
+/* JSON begins with ASCII: where it is UTF-16 or UTF-32, one of the first two bytes is a NUL, or there
+ * is a mark. */
+static bool scan_encoding(struct scan *scan)
+{
+    if (starts_with(scan, "\xff\xfe") || starts_with(scan, "\xfe\xff") ||
+        (scan->rest.size >= 2 && (scan->rest.data[0] == 0) != (scan->rest.data[1] == 0))) {
+        return fail_here(scan, "it is UTF-16: save the text as UTF-8");
+    }
+    if (starts_with(scan, "\x1f\x8b")) {
+        return fail_here(scan, "it is packed with gzip: unpack it first");
+    }
+    if (starts_with(scan, "\xef\xbb\xbf")) {
+        step(scan, 3);
+    }
+    return true;
+}
+
+static bool scan_end(struct scan *scan)
+{
+    scan->element = 0;
+    skip_blanks(scan);
+    if (scan->rest.size == 0) {
+        return true;
+    }
+    return fail(scan, memchr("[{", *scan->rest.data, 2) != NULL
+                          ? "a second JSON value follows the first: were files joined?"
+                          : "something follows the end of the JSON value");
+}
+
+uint32_t rk_json_line(struct rk_bytes document, const uint8_t *place)
+{
+    const size_t before = place == document.data ? 0 : (size_t)(place - document.data);
+    uint32_t line = 1;
+
+    for (size_t i = 0; i < before; i++) {
+        const uint8_t next = i + 1 < document.size ? document.data[i + 1] : 0;
+        line += document.data[i] == '\n' || (document.data[i] == '\r' && next != '\n') ? 1 : 0;
+    }
+    return line;
+}
+
+enum rk_status rk_json_check(struct rk_bytes document, struct rk_bytes *ret,
+                             struct rk_json_fault *fault)
+{
+    struct scan scan = {.rest = document};
+    struct rk_bytes text = document;
+    bool is_good = scan_encoding(&scan);
+
+    if (is_good) {
+        skip_blanks(&scan);
+        text = scan.rest;
+        is_good = scan_value(&scan);
+        text.size -= scan.rest.size;
+    }
+    if (is_good && scan_end(&scan)) {
+        *ret = text;
+        return RK_OK;
+    }
+    *fault = (struct rk_json_fault){.offset = document.size - scan.rest.size,
+                                    .line = rk_json_line(document, scan.rest.data),
+                                    .element = scan.element,
+                                    .reason = scan.reason};
+    return RK_INVALID;
+}
