@@ -58,11 +58,11 @@ void sm_show_bytes(struct rk_json *json, const char *name,
 void sm_show_key(struct rk_json *json, struct rk_bytes key); /* whole */
 void sm_show_value(struct rk_json *json, struct rk_bytes value);
 void sm_show_session(struct rk_json *json, const struct rk_uuid *id);
+void sm_kv_op_show(const struct sm_kv_op *op, struct rk_json *json);
 
 /* kv_op.c: operations on a key, which a command has one of and a transaction many. */
 /* Takes one off the front of `rest`. Errors: RK_CORRUPT. */
 RK_MUST_USE enum rk_status sm_kv_op_decode(struct rk_bytes *rest, struct sm_kv_op *ret);
 bool sm_kv_op_is_tree(enum sm_kv_verb verb);
-void sm_kv_op_show(const struct sm_kv_op *op, struct rk_json *json);
 
 #endif
