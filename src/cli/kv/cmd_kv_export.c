@@ -46,7 +46,8 @@ static void entry_write(struct exporting *exporting, const struct kv_file_entry 
 
     rk_buf_init(&value, 2 * RK_VALUE_SIZE_MAX);
     rk_base64_encode(entry->value, &value);
-    fputs(exporting->count > 0 ? ",\n\t{\n\t\t" : "\n\t{\n\t\t", out);
+    /* The array opens with its first entry, so that a rejected request prints nothing. */
+    fputs(exporting->count > 0 ? ",\n\t{\n\t\t" : "[\n\t{\n\t\t", out);
     key_write(out, entry);
     fprintf(out, ",\n\t\t\"flags\": %llu,\n\t\t\"value\": \"", (unsigned long long)entry->flags);
     output_bytes(out, rk_buf_bytes(&value));
@@ -112,7 +113,7 @@ static enum cli_exit export_end(const struct exporting *exporting,
         return CLI_REFUSED;
     }
     cli_omission_tell(cli, "kv export", response);
-    fputs(exporting->count > 0 ? "\n]\n" : "]\n", cli->out);
+    fputs(exporting->count > 0 ? "\n]\n" : "[]\n", cli->out);
     return CLI_DONE;
 }
 
@@ -130,7 +131,6 @@ static enum cli_exit export_run(const struct cli *cli, const char *prefix, const
     exporting.split.on_element = on_element;
     exporting.split.context = &exporting;
     client_response_init(&response);
-    fputc('[', cli->out);
     if (isatty(fileno(cli->out)) == 0) { /* else the line would stand amid the keys */
         progress_begin(&exporting.progress, cli->err, "exporting", "keys", 0);
     }

@@ -190,6 +190,19 @@ START_TEST(export_passes_on_why_not)
 }
 END_TEST
 
+START_TEST(export_that_is_denied_prints_nothing)
+{
+    struct http_stub *node = node_start("HTTP/1.1 403 Forbidden\r\n"
+                                        "Content-Length: 13\r\n\r\nACL not found");
+
+    ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED);
+
+    ck_assert_contains(err_text, "403 ACL not found");
+    ck_assert_str_eq(out_text, "");
+    http_stub_stop(node);
+}
+END_TEST
+
 /* -- import -- */
 
 #define TXN_DONE "HTTP/1.1 200 OK\r\nContent-Length: 29\r\n\r\n{\"Results\":[],\"Errors\":null} "
@@ -446,6 +459,7 @@ void kv_file_tests_add(TCase *tcase)
     tcase_add_test(tcase, export_writes_a_key_as_text_and_as_bytes_where_both_say_it);
     tcase_add_test(tcase, export_from_a_node_that_does_not_say_the_bytes_says_no);
     tcase_add_test(tcase, export_passes_on_why_not);
+    tcase_add_test(tcase, export_that_is_denied_prints_nothing);
     tcase_add_test(tcase, import_writes_what_export_wrote);
     tcase_add_test(tcase, import_takes_a_key_in_bytes);
     tcase_add_test(tcase, import_says_that_leading_slashes_are_left_out);
