@@ -39,7 +39,7 @@ enum rk_status wire_decode_admin(struct rk_bytes body, struct wire_admin *ret, c
     const uint64_t size = WIRE_NUMBER_UP_TO(&line, "target_size", RK_TARGET_SIZE_MAX);
     wire_line_expect_nodes(&line, &ret->envelope);
     if (line.reason == NULL && size > line.rest.size) {
-        wire_line_refuse(&line, "the target is cut short");
+        wire_line_refuse(&line, "the target is truncated");
     }
     *reason = line.reason;
     if (line.reason != NULL) {
@@ -80,7 +80,7 @@ enum rk_status wire_decode_admin_answer(struct rk_bytes body, struct wire_admin_
         wire_line_refuse(&line, "unknown status");
     }
     if (ret->status == RK_OK && ret->http_status < 200) {
-        wire_line_refuse(&line, "no status of an answer");
+        wire_line_refuse(&line, "the HTTP status of the response is missing or invalid");
     }
     wire_line_expect_nodes(&line, &ret->envelope);
     ret->body = line.rest;

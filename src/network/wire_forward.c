@@ -44,7 +44,7 @@ static uint32_t get_count(struct wire_line *line)
     const uint64_t count = WIRE_NUMBER_UP_TO(line, "count", RK_FORWARD_ITEMS_MAX);
 
     if (count == 0) {
-        wire_line_refuse(line, "a batch of nothing");
+        wire_line_refuse(line, "the batch is empty");
     }
     return (uint32_t)count;
 }
@@ -54,12 +54,12 @@ static enum rk_status get_payload(struct wire_line *line, struct rk_bytes *ret)
     struct rk_frame frame;
 
     if (line->rest.size < 4 || rk_le_u32(line->rest.data) > line->rest.size - 4) {
-        wire_line_refuse(line, "a payload is cut short");
+        wire_line_refuse(line, "a payload is truncated");
         return RK_INVALID;
     }
     *ret = (struct rk_bytes){.data = line->rest.data + 4, .size = rk_le_u32(line->rest.data)};
     if (rk_frame_read_payload(*ret, &frame) != RK_OK) {
-        wire_line_refuse(line, "a payload fails its check");
+        wire_line_refuse(line, "a payload has a checksum mismatch");
         return RK_CORRUPT;
     }
     /* Only the leader makes no-ops and configurations. */
@@ -120,7 +120,7 @@ static void get_item(struct wire_line *line, struct wire_forward_item *ret)
 {
     if (line->rest.size < ITEM_HEAD_SIZE ||
         rk_le_u32(line->rest.data + 1) > line->rest.size - ITEM_HEAD_SIZE) {
-        wire_line_refuse(line, "a result is cut short");
+        wire_line_refuse(line, "a result is truncated");
         return;
     }
     ret->result = (struct rk_bytes){.data = line->rest.data + ITEM_HEAD_SIZE,

@@ -184,11 +184,11 @@ static enum raft_message_type get_type(struct wire_line *line, const char *path,
             continue;
         }
         if (kind->is_request != is_request) {
-            wire_line_refuse(line, is_request ? "an answer where a request is expected"
-                                              : "a request where an answer is expected");
+            wire_line_refuse(line, is_request ? "a response where a request is expected"
+                                              : "a request where a response is expected");
         }
         if (path != NULL && strcmp(path, exchange_paths[kind->exchange]) != 0) {
-            wire_line_refuse(line, "the message does not fit the path");
+            wire_line_refuse(line, "the message type does not match the path");
         }
         return (enum raft_message_type)type;
     }
@@ -214,7 +214,8 @@ static void get_vote_request(struct wire_line *line, struct raft_message *messag
     vote->last.term = WIRE_NUMBER(line, "last_term");
     vote->last.index = WIRE_NUMBER(line, "last_index");
     vote->campaign = WIRE_NUMBER(line, "campaign");
-    check_entry_id(line, vote->last, message->term, "the last entry cannot be of that term");
+    check_entry_id(line, vote->last, message->term,
+                   "the last entry's term is inconsistent with its index or the message's term");
 }
 
 static void get_vote_response(struct wire_line *line, struct raft_message *message)
@@ -240,10 +241,11 @@ static void get_append_request(struct wire_line *line, struct wire_message *ret)
         (uint32_t)WIRE_NUMBER_UP_TO(line, "entries_count", RAFT_WRITE_ENTRIES_MAX);
     append->sequence = WIRE_NUMBER(line, "sequence");
     append->entries = ret->entries;
-    check_entry_id(line, append->previous, ret->message.term,
-                   "the previous entry cannot be of that term");
+    check_entry_id(
+        line, append->previous, ret->message.term,
+        "the previous entry's term is inconsistent with its index or the message's term");
     if (append->previous.index == 0 && ret->extra.previous_chain != 0) {
-        wire_line_refuse(line, "a chain before the first entry");
+        wire_line_refuse(line, "the chain checksum must be 0 when the previous index is 0");
     }
     if (append->entries_last != append->previous.index + append->entries_count) {
         wire_line_refuse(line, "entries_last is not previous_index + entries_count");
@@ -359,10 +361,10 @@ static const char *entry_fault(const struct rk_frame *frame, const struct frames
         return "the entries are not contiguous";
     }
     if (frame->term < before->id.term) {
-        return "the terms of the entries fall";
+        return "entry terms must not decrease";
     }
     if (frame->time_ms < before->time_ms) {
-        return "the times of the entries fall";
+        return "entry timestamps must not decrease";
     }
     if (frame->term == 0 || frame->term > message_term) {
         return "an entry's term is 0 or above the message's";
@@ -377,7 +379,7 @@ static enum rk_status get_entry(struct wire_line *line, struct frames_cursor *cu
     uint32_t size;
 
     if (rk_frame_read(line->rest, &frame, &size) != RK_OK) {
-        wire_line_refuse(line, "a frame is cut short or fails its check");
+        wire_line_refuse(line, "a frame is truncated or has a checksum mismatch");
         return RK_CORRUPT;
     }
     const char *fault = entry_fault(&frame, cursor, message_term);

@@ -303,8 +303,9 @@ static void check_protocol(struct wire_line *line, uint32_t protocol)
     static _Thread_local char reason[64];
 
     if (line->reason == NULL && protocol != RK_PROTOCOL_VERSION) {
-        (void)snprintf(reason, sizeof(reason), "protocol version %u there, %d here",
-                       (unsigned)protocol, RK_PROTOCOL_VERSION);
+        (void)snprintf(reason, sizeof(reason),
+                       "the peer uses protocol version %u, this node uses %d", (unsigned)protocol,
+                       RK_PROTOCOL_VERSION);
         wire_line_refuse(line, reason);
     }
 }

@@ -31,13 +31,14 @@ static void check_snapshot(struct wire_line *line, const struct wire_snapshot *s
     }
     if (snapshot->last.term == 0 || snapshot->last.index == 0 ||
         snapshot->last.term > snapshot->term) {
-        wire_line_refuse(line, "the last entry cannot be of that term");
+        wire_line_refuse(
+            line, "the last entry's term is inconsistent with its index or the message's term");
     }
     if (snapshot->config_index > snapshot->last.index) {
         wire_line_refuse(line, "config_index is beyond last_index");
     }
     if (snapshot->size == 0) {
-        wire_line_refuse(line, "a file of no bytes");
+        wire_line_refuse(line, "the snapshot size is 0");
     }
 }
 
@@ -61,11 +62,11 @@ enum rk_status wire_decode_snapshot(struct rk_bytes body, struct wire_snapshot *
     wire_line_expect_nodes(&line, &ret->envelope);
     check_snapshot(&line, ret);
     if (line.reason == NULL && config_size > line.rest.size) {
-        wire_line_refuse(&line, "the configuration is cut short");
+        wire_line_refuse(&line, "the configuration is truncated");
     }
     if (line.reason == NULL &&
         (ret->offset > ret->size || line.rest.size - config_size > ret->size - ret->offset)) {
-        wire_line_refuse(&line, "the piece reaches past the end of the file");
+        wire_line_refuse(&line, "the chunk extends past the end of the snapshot");
     }
     *reason = line.reason;
     if (line.reason != NULL) {

@@ -250,8 +250,8 @@ static const struct refusal {
     {7, "6", "member method is missing or malformed"},
     {8, "true", "member target_size is missing or out of range"},
     {8, "16385", "member target_size is missing or out of range"},
-    {8, "16384", "the target is cut short"},
-    {8, "6", "the target is cut short"},
+    {8, "16384", "the target is truncated"},
+    {8, "6", "the target is truncated"},
     {8, "3,\"target_size\":3", "the first line is not one flat JSON object"},
 };
 static const struct refusal answer_refusals[] = {
@@ -259,8 +259,8 @@ static const struct refusal answer_refusals[] = {
     {7, "99", "unknown status"},
     {7, "true", "member status is missing or out of range"},
     {8, "600", "member http_status is missing or out of range"},
-    {8, "199", "no status of an answer"},
-    {8, "0", "no status of an answer"},
+    {8, "199", "the HTTP status of the response is missing or invalid"},
+    {8, "0", "the HTTP status of the response is missing or invalid"},
     {9, "1", "member is_json is not true or false"},
     {10, "\"false\"", "member is_unknown is not true or false"},
 };

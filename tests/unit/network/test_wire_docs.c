@@ -62,18 +62,19 @@ static const char *refusal(const char *example)
 static const char *expected(const char *example)
 {
     if (is_of(example, "forward")) {
-        return "a payload is cut short";
+        return "a payload is truncated";
     }
     if (is_of(example, "admin")) {
-        return "the target is cut short";
+        return "the target is truncated";
     }
     if (is_of(example, "snapshot")) {
-        return "the configuration is cut short";
+        return "the configuration is truncated";
     }
     if (is_of(example, "forward_answer")) {
-        return "a result is cut short";
+        return "a result is truncated";
     }
-    return is_of(example, "append_request") ? "a frame is cut short or fails its check" : NULL;
+    return is_of(example, "append_request") ? "a frame is truncated or has a checksum mismatch"
+                                            : NULL;
 }
 
 static FILE *open_page(void)

@@ -177,22 +177,22 @@ static const struct refusal {
 } forward_refusals[] = {
     {"{\"type\":\"forward_answer\"," HEAD ",\"count\":1}\n",
      "a message of another type is expected here"},
-    {"{\"type\":\"forward\"," HEAD ",\"count\":0}\n", "a batch of nothing"},
+    {"{\"type\":\"forward\"," HEAD ",\"count\":0}\n", "the batch is empty"},
     {"{\"type\":\"forward\"," HEAD ",\"count\":257}\n", "member count is missing or out of range"},
     {"{\"type\":\"forward\"," HEAD "}\n", "member count is missing or out of range"},
-    {"{\"type\":\"forward\"," HEAD ",\"count\":1}\n", "a payload is cut short"},
-    {"{\"type\":\"forward\"," HEAD ",\"count\":1}\n\xff\xff\xff\xff\x01", "a payload is cut short"},
+    {"{\"type\":\"forward\"," HEAD ",\"count\":1}\n", "a payload is truncated"},
+    {"{\"type\":\"forward\"," HEAD ",\"count\":1}\n\xff\xff\xff\xff\x01", "a payload is truncated"},
 };
 static const struct refusal answer_refusals[] = {
     {"{\"type\":\"forward\"," HEAD ",\"term\":1,\"count\":1}\n",
      "a message of another type is expected here"},
-    {"{\"type\":\"forward_answer\"," HEAD ",\"term\":1,\"count\":0}\n", "a batch of nothing"},
+    {"{\"type\":\"forward_answer\"," HEAD ",\"term\":1,\"count\":0}\n", "the batch is empty"},
     {"{\"type\":\"forward_answer\"," HEAD ",\"count\":1}\n",
      "member term is missing or out of range"},
     {"{\"type\":\"forward_answer\"," HEAD ",\"term\":1,\"count\":1}\n\x01",
-     "a result is cut short"},
+     "a result is truncated"},
     {"{\"type\":\"forward_answer\"," HEAD ",\"term\":1,\"count\":1}\n\x01\x01\x01\x01\x01z",
-     "a result is cut short"},
+     "a result is truncated"},
 };
 static const struct refusal read_index_refusals[] = {
     {"{\"type\":\"identity\"," HEAD ",\"term\":1,\"status\":0,\"read_index\":1}\n",
@@ -311,7 +311,7 @@ START_TEST(a_wrong_result_is_refused_with_the_reason)
     ck_assert_str_eq(reason, "bytes after the end of the message");
     body.data[last + 1] = 2;
     ck_assert_int_eq(read_answer(), RK_INVALID);
-    ck_assert_str_eq(reason, "a result is cut short");
+    ck_assert_str_eq(reason, "a result is truncated");
 }
 END_TEST
 

@@ -387,8 +387,10 @@ static const struct refusal {
     {"{\"\\u0061\":1}\n", NULL, "the first line is not one flat JSON object", false},
     {"{\"a\":\"\t\"}\n", NULL, "the first line is not one flat JSON object", false},
     {"{}\n", NULL, "member protocol is missing or out of range", false},
-    {VOTE_LINE(HEAD_OF("2", "11", "12")), NULL, "protocol version 2 there, 1 here", false},
-    {"{\"protocol\":4000000000}\n", NULL, "protocol version 4000000000 there, 1 here", false},
+    {VOTE_LINE(HEAD_OF("2", "11", "12")), NULL,
+     "the peer uses protocol version 2, this node uses 1", false},
+    {"{\"protocol\":4000000000}\n", NULL,
+     "the peer uses protocol version 4000000000, this node uses 1", false},
     {VOTE_LINE(HEAD_OF("1.0", "11", "12")), NULL, "member protocol is missing or out of range",
      false},
     {VOTE_LINE(HEAD_OF("1", "0", "12")), NULL, "from and to must name a node", false},
@@ -412,23 +414,23 @@ static const struct refusal {
     {"{\"type\":\"vote_request\"," HEAD VOTE "}\n", NULL, "member term is missing or out of range",
      false},
     {"{\"type\":\"timeout_now\"," HEAD ",\"term\":0}\n", NULL, "a request of term 0", false},
-    {VOTE_LINE(HEAD), "/raft/append", "the message does not fit the path", false},
-    {VOTE_LINE(HEAD), "/raft/vote", "a request where an answer is expected", true},
-    {"{\"type\":\"vote_response\"," HEAD TERM "}\n", NULL, "an answer where a request is expected",
+    {VOTE_LINE(HEAD), "/raft/append", "the message type does not match the path", false},
+    {VOTE_LINE(HEAD), "/raft/vote", "a request where a response is expected", true},
+    {"{\"type\":\"vote_response\"," HEAD TERM "}\n", NULL, "a response where a request is expected",
      false},
     {VOTE_LINE(HEAD) "x", NULL, "bytes after the end of the message", false},
     {"{\"type\":\"vote_request\"," HEAD TERM ",\"pre_vote\":1}\n", NULL,
      "member pre_vote is not true or false", false},
     {"{\"type\":\"vote_request\"," HEAD ",\"term\":6" VOTE "}\n", NULL,
-     "the last entry cannot be of that term", false},
+     "the last entry's term is inconsistent with its index or the message's term", false},
     {APPEND_LINE(APPEND_OF("0", "5", CHAIN, "5", "0")), NULL,
-     "the previous entry cannot be of that term", false},
+     "the previous entry's term is inconsistent with its index or the message's term", false},
     {APPEND_LINE(APPEND_OF("5", "0", CHAIN, "0", "0")), NULL,
-     "the previous entry cannot be of that term", false},
+     "the previous entry's term is inconsistent with its index or the message's term", false},
     {APPEND_LINE(APPEND_OF("10", "5", CHAIN, "5", "0")), NULL,
-     "the previous entry cannot be of that term", false},
-    {APPEND_LINE(APPEND_OF("0", "0", CHAIN, "0", "0")), NULL, "a chain before the first entry",
-     false},
+     "the previous entry's term is inconsistent with its index or the message's term", false},
+    {APPEND_LINE(APPEND_OF("0", "0", CHAIN, "0", "0")), NULL,
+     "the chain checksum must be 0 when the previous index is 0", false},
     {APPEND_LINE(APPEND_OF("5", "5", "ff", "5", "0")), NULL,
      "member previous_chain is not 16 hexadecimal digits", false},
     {APPEND_LINE(APPEND_OF("5", "5", CHAIN, "6", "0")), NULL,
@@ -521,7 +523,7 @@ START_TEST(an_entry_out_of_place_is_refused)
     ck_assert_int_eq(decode_one(RAFT_ENTRY_NOOP, (struct raft_entry_id){9, 5}, 0xabc), RK_INVALID);
     ck_assert_str_eq(reason, "the entries are not contiguous");
     ck_assert_int_eq(decode_one(RAFT_ENTRY_NOOP, (struct raft_entry_id){3, 6}, 0xabc), RK_INVALID);
-    ck_assert_str_eq(reason, "the terms of the entries fall");
+    ck_assert_str_eq(reason, "entry terms must not decrease");
     ck_assert_int_eq(decode_one(RAFT_ENTRY_NOOP, (struct raft_entry_id){10, 6}, 0xabc), RK_INVALID);
     ck_assert_str_eq(reason, "an entry's term is 0 or above the message's");
     ck_assert_int_eq(decode_one(4, (struct raft_entry_id){9, 6}, 0xabc), RK_INVALID);
@@ -551,7 +553,7 @@ START_TEST(cluster_time_that_falls_is_refused)
 {
     ck_assert_int_eq(decode_stamped(7000, 7000), RK_OK);
     ck_assert_int_eq(decode_stamped(7000, 6999), RK_INVALID);
-    ck_assert_str_eq(reason, "the times of the entries fall");
+    ck_assert_str_eq(reason, "entry timestamps must not decrease");
 }
 END_TEST
 

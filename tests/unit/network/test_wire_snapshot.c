@@ -104,9 +104,21 @@ static const struct {
     const char *reason;
 } refused[] = {
     {0, {8, 70}, 3, 1000, "a request of term 0"},
-    {9, {0, 70}, 3, 1000, "the last entry cannot be of that term"},
-    {9, {8, 0}, 0, 1000, "the last entry cannot be of that term"},
-    {7, {8, 70}, 3, 1000, "the last entry cannot be of that term"},
+    {9,
+     {0, 70},
+     3,
+     1000,
+     "the last entry's term is inconsistent with its index or the message's term"},
+    {9,
+     {8, 0},
+     0,
+     1000,
+     "the last entry's term is inconsistent with its index or the message's term"},
+    {7,
+     {8, 70},
+     3,
+     1000,
+     "the last entry's term is inconsistent with its index or the message's term"},
     {9, {8, 70}, 71, 1000, "config_index is beyond last_index"},
 };
 
@@ -126,7 +138,7 @@ START_TEST(a_piece_past_the_end_is_refused)
     wire_encode_snapshot(&snapshot, &body);
     rk_buf_append_byte(&body, 0);
     ck_assert_int_eq(read_snapshot(), RK_INVALID);
-    ck_assert_str_eq(reason, "the piece reaches past the end of the file");
+    ck_assert_str_eq(reason, "the chunk extends past the end of the snapshot");
 }
 END_TEST
 
@@ -135,7 +147,7 @@ START_TEST(a_configuration_cut_short_is_refused)
     wire_encode_snapshot(&snapshot, &body);
     body.size -= 6;
     ck_assert_int_eq(read_snapshot(), RK_INVALID);
-    ck_assert_str_eq(reason, "the configuration is cut short");
+    ck_assert_str_eq(reason, "the configuration is truncated");
 }
 END_TEST
 
