@@ -90,7 +90,7 @@ static bool unescape(struct filter_lexer *lexer, uint8_t *from, struct rk_bytes 
 
     if (rk_json_read(quoted, &value, &fault) != RK_OK) {
         lexer->at = from + fault.offset;
-        return lex_fail(lexer, "invalid text in quotes");
+        return lex_fail(lexer, "invalid quoted string");
     }
     const struct rk_bytes text = filter_text_of(lexer->filter, &value);
     memmove(from, text.data, text.size);
@@ -108,7 +108,7 @@ bool lex_quoted(struct filter_lexer *lexer, struct rk_bytes *ret)
     }
     if (!lex_byte(lexer, (char)quote)) {
         lexer->at = from;
-        return lex_fail(lexer, "text in quotes does not end");
+        return lex_fail(lexer, "unterminated quoted string");
     }
     if (quote == '"') {
         return unescape(lexer, from, ret);

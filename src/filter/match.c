@@ -53,7 +53,7 @@ static bool take_index(struct filter_lexer *lexer, struct filter_match *match)
     struct rk_bytes key;
 
     if (lex_peek(lexer) != '"' && lex_peek(lexer) != '`') {
-        return lex_fail(lexer, "expected a text in quotes");
+        return lex_fail(lexer, "expected a quoted string");
     }
     return lex_quoted(lexer, &key) &&
            (lex_byte(lexer, ']') || lex_fail(lexer, "expected a closing ]")) &&
@@ -114,7 +114,7 @@ static bool take_in(struct filter_lexer *lexer, struct filter_match *match, cons
         lexer->at = from;
         return lex_fail(lexer, reason);
     }
-    return (lex_blanks(lexer) || lex_fail(lexer, "expected a blank")) &&
+    return (lex_blanks(lexer) || lex_fail(lexer, "expected a space")) &&
            take_selector(lexer, match);
 }
 
@@ -159,7 +159,7 @@ static bool take_operation(struct filter_lexer *lexer, struct filter_match *matc
     const bool is_contained = lex_next_word(lexer, "contains");
     if (is_contained || lex_next_word(lexer, "matches")) {
         match->operator= is_contained ? FILTER_HOLDS : FILTER_MATCHES;
-        return (lex_blanks(lexer) || lex_fail(lexer, "expected a blank")) &&
+        return (lex_blanks(lexer) || lex_fail(lexer, "expected a space")) &&
                take_value(lexer, &match->value);
     }
     lexer->at = from;

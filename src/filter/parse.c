@@ -87,7 +87,7 @@ static bool take_joined(struct filter_lexer *lexer, bool (*take)(struct filter_l
         last = step_add(lexer->filter, jump, last);
         count++;
         if (!lex_blanks(lexer)) {
-            return lex_fail(lexer, "expected a blank");
+            return lex_fail(lexer, "expected a space");
         }
         if (!take(lexer)) {
             return false;

@@ -53,11 +53,11 @@ static const char *find(struct filter *filter, struct rk_json_value at, struct f
             continue; /* through a list: any of its elements will do */
         }
         if (object.kind != RK_JSON_OBJECT) {
-            return "selector is not valid: there is nothing in a value";
+            return "selector is not valid: a string, number or boolean has no fields";
         }
         const bool is_key = filter_member(filter, &object, any_key, &at);
         if (!is_key && !filter_member(filter, &object, filter->parts[match->parts + i], &at)) {
-            return "selector is not valid: no item has that";
+            return "selector is not valid: no such field";
         }
         match->is_key |= is_key;
         i++;
@@ -87,19 +87,19 @@ static const char *operator_fault(struct filter *filter, const struct rk_json_va
     if (is_set(filter, found)) {
         return match->operator== FILTER_HOLDS || match->operator== FILTER_EMPTY
                    ? NULL
-                   : "a list or map can only be asked what it holds, or whether it is empty";
+                   : "a list or map supports only the operators in, contains and is empty";
     }
     if (found->kind == RK_JSON_ARRAY) {
         return match->operator== FILTER_EMPTY
                    ? NULL
-                   : "a list of objects can only be asked whether it is empty";
+                   : "a list of objects supports only the operator is empty";
     }
     if (match->operator!= FILTER_EQUAL || found->kind == RK_JSON_OBJECT) {
-        return "this cannot be asked of what the selector names";
+        return "the selected field does not support this operator";
     }
     const bool is_read = found->kind == RK_JSON_BOOL ? read_truth(match->value, &match->number)
                                                      : read_number(match->value, &match->number);
-    return is_read ? NULL : "the value is not of the selector's kind";
+    return is_read ? NULL : "the value does not match the type of the selected field";
 }
 
 const char *filter_shape_fault(struct filter *filter, const struct rk_json_value *shape,

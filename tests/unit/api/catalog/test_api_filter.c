@@ -82,9 +82,8 @@ END_TEST
 START_TEST(selector_of_another_list_is_a_fault)
 {
     expect("GET", "/v1/catalog/nodes?filter=Service.Port%20==%2080", "", 400,
-           "Failed to create boolean expression evaluator: selector is not valid: no item has "
-           "that, at "
-           "character 1");
+           "Failed to create boolean expression evaluator: selector is not valid: no such field, "
+           "at character 1");
 }
 END_TEST
 
