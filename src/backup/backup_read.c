@@ -9,14 +9,14 @@
 
 enum { PACKED_PIECE_SIZE = 64 * 1024, TEXT_SIZE_MAX = 256, GZIP_FIRST_BYTE = 0x1f };
 
-static const char no_gzip[] = "it is not gzip, or damaged";
+static const char no_gzip[] = "the file is not in gzip format, or is corrupt";
 static const char cut_off[] = "it is cut off";
-static const char goes_on[] = "something follows its end";
+static const char goes_on[] = "unexpected data after the end of the backup";
 static const char no_backup[] =
-    "it is not a backup of RaftKV, or of a version that this one cannot read";
-static const char damaged[] = "a check in it is wrong: it is damaged, or cut off";
-static const char too_large[] = "it unpacks to more than is allowed";
-static const char unreadable[] = "it cannot be read";
+    "the file is not a RaftKV backup, or this version cannot read its format";
+static const char damaged[] = "checksum mismatch: the backup is corrupt or truncated";
+static const char too_large[] = "the uncompressed backup exceeds the size limit";
+static const char unreadable[] = "the backup cannot be read";
 
 /* The packed bytes, and how far they are unpacked. */
 struct unpacking {

@@ -7,7 +7,7 @@
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 
-static const char not_legal[] = "its records are not those of any state, or its digest is wrong";
+static const char not_legal[] = "the backup contains invalid records, or its digest does not match";
 
 /* Where the packed bytes come from, to be read more than once. */
 struct source {

@@ -55,14 +55,15 @@ static enum rk_status copy_all(struct look *look)
     (void)snprintf(made, sizeof(made), "%s/raftkv-inspect-XXXXXX",
                    directory != NULL ? directory : "/tmp");
     if (mkdtemp(made) == NULL) {
-        return complaint_refuse_errno(&look->complaint, "cannot make a directory for a copy");
+        return complaint_refuse_errno(&look->complaint, "cannot create a temporary directory");
     }
     memcpy(look->copy, made, sizeof(made));
     for (uint32_t i = 0; i < COPIED_COUNT; i++) {
         copy_path(look, copied[i], path);
         const char *from = data_dir_path(look->dir, copied[i]);
         if (files_exists(from) && files_copy(from, path) != RK_OK) {
-            return complaint_refuse_errno(&look->complaint, "cannot copy what is to be read");
+            return complaint_refuse_errno(&look->complaint,
+                                          "cannot copy the database to a temporary directory");
         }
     }
     return RK_OK;
@@ -116,7 +117,7 @@ static void say_mark(struct look *look)
     copy_path(look, "high-water", path);
     rk_json_object_begin(json);
     if (!files_exists(path)) {
-        rk_json_member_text(json, "damage", "it is not there");
+        rk_json_member_text(json, "damage", "the file is missing");
     } else if (high_water_open(path, look->store->identity.incarnation, &water, &is_new, text,
                                sizeof(text)) != RK_OK) {
         rk_json_member_text(json, "damage", text);

@@ -105,7 +105,7 @@ static enum rk_status open_all(struct recovering *recovering, const char *path)
     (void)snprintf(database, sizeof(database), "%s/raft.db", path);
     if (!files_exists(database)) { /* before data_dir_open() makes a directory of it */
         return complaint_refuse(&recovering->complaint, RK_INVALID,
-                                "no data directory: no raft.db");
+                                "not a data directory: raft.db is missing");
     }
     enum rk_status status = data_dir_open(path, &recovering->dir, text, text_size);
     if (status == RK_OK) {
@@ -140,7 +140,8 @@ static enum rk_status check_state(struct recovering *recovering)
         return RK_OK;
     }
     if (differs == DIFFERS_UNREADABLE) {
-        return complaint_refuse_errno(&recovering->complaint, "cannot read its file \"differs\"");
+        return complaint_refuse_errno(&recovering->complaint,
+                                      "cannot read the divergence marker file \"differs\"");
     }
     return complaint_refuse(
         &recovering->complaint, RK_CONFLICT,
@@ -155,19 +156,22 @@ static enum rk_status check(struct recovering *recovering)
     const struct member *self = self_of(recovering);
 
     if (recovering->membership.members_count == 0) {
-        return complaint_refuse(&recovering->complaint, RK_CONFLICT,
-                                "it is of no cluster: its log has no configuration");
+        return complaint_refuse(
+            &recovering->complaint, RK_CONFLICT,
+            "this node never joined a cluster: its log has no cluster configuration");
     }
     cluster_id_format(recovering->membership.cluster, ret->former_cluster);
     if (strcmp(ret->former_cluster, recovering->cluster_id) != 0) {
-        return complaint_refuse(&recovering->complaint, RK_CONFLICT,
-                                "it is of cluster %s, not of the one that was named",
-                                ret->former_cluster);
+        return complaint_refuse(
+            &recovering->complaint, RK_CONFLICT,
+            "the data directory belongs to cluster %s, which does not match --cluster-id",
+            ret->former_cluster);
     }
     if (self == NULL) {
-        return complaint_refuse(&recovering->complaint, RK_CONFLICT,
-                                "its node, %s, is no member of the cluster as its log knows it",
-                                recovering->store->identity.node_name);
+        return complaint_refuse(
+            &recovering->complaint, RK_CONFLICT,
+            "node %s is not a member of the latest cluster configuration in its log",
+            recovering->store->identity.node_name);
     }
     recovering->self = *self;
     (void)snprintf(ret->node, sizeof(ret->node), "%s", self->name);

@@ -60,12 +60,12 @@ static enum rk_status close_directory(const struct complaint *complaint, int fd,
                                       struct stat *status, enum data_access *ret)
 {
     if (fchmod(fd, status->st_mode & S_IRWXU) == 0 && fstat(fd, status) != 0) {
-        return complaint_refuse_errno(complaint, "cannot look at it");
+        return complaint_refuse_errno(complaint, "cannot stat the directory");
     }
     if ((status->st_mode & S_IWOTH) != 0) {
         return complaint_refuse(complaint, RK_INVALID,
-                                "everybody may write to it (mode %04o), and this process cannot "
-                                "change that: chmod it, or mount it with another mode",
+                                "the directory is world-writable (mode %04o), and this process "
+                                "cannot change that: chmod it, or mount it with another mode",
                                 (unsigned)(status->st_mode & 07777));
     }
     *ret = (status->st_mode & S_IWGRP) != 0 ? DATA_ACCESS_GROUP : DATA_ACCESS_CLOSED;
@@ -77,7 +77,7 @@ enum rk_status data_access_close(const struct complaint *complaint, int fd, enum
     struct stat status;
 
     if (fstat(fd, &status) != 0) {
-        return complaint_refuse_errno(complaint, "cannot look at it");
+        return complaint_refuse_errno(complaint, "cannot stat the directory");
     }
     if (!is_owner_trusted(&status, fd)) {
         return complaint_refuse(complaint, RK_INVALID,

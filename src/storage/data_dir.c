@@ -72,7 +72,7 @@ static enum rk_status sync_parents(const struct complaint *complaint, const char
         part[i] = '\0';
         if (!files_sync_directory_of(part) && errno != EACCES && errno != EROFS &&
             errno != EINVAL) {
-            return complaint_refuse_errno(complaint, "cannot sync the directory above");
+            return complaint_refuse_errno(complaint, "cannot sync the parent directory");
         }
         if (path[i] == '\0') {
             return RK_OK;
@@ -123,7 +123,7 @@ static enum rk_status take_lock(const struct complaint *complaint, struct data_d
 {
     dir->lock_fd = openat(dir->fd, "LOCK", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (dir->lock_fd < 0) {
-        return complaint_refuse_errno(complaint, "cannot make LOCK");
+        return complaint_refuse_errno(complaint, "cannot create LOCK");
     }
     if (flock(dir->lock_fd, LOCK_EX | LOCK_NB) != 0) {
         return errno == EWOULDBLOCK ? refuse_locked(complaint, dir->lock_fd)
@@ -297,7 +297,7 @@ static enum rk_status look_at_all(const struct complaint *complaint, struct data
 {
     dir->fd = open(dir->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir->fd < 0 || faccessat(dir->fd, "raft.db", F_OK, 0) != 0) {
-        return complaint_refuse(complaint, RK_INVALID, "no data directory: no raft.db");
+        return complaint_refuse(complaint, RK_INVALID, "not a data directory: raft.db is missing");
     }
     dir->lock_fd = openat(dir->fd, "LOCK", O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (dir->lock_fd < 0 && errno != ENOENT) {

@@ -290,7 +290,7 @@ static enum rk_status load(const struct complaint *complaint, struct high_water 
         whole_count++;
     }
     if (whole_count == 0) {
-        return complaint_refuse(complaint, RK_CORRUPT, "both copies fail their check");
+        return complaint_refuse(complaint, RK_CORRUPT, "both copies have a checksum mismatch");
     }
     if (is_doubtful && write_copy(water) != RK_OK) {
         return complaint_refuse_errno(complaint, "cannot repair");

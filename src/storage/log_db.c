@@ -202,7 +202,8 @@ enum rk_status log_db_connect(const struct complaint *complaint, const char *pat
 static enum rk_status make_file(const struct complaint *complaint, const char *path)
 {
     if (unlink(path) != 0 && errno != ENOENT) {
-        return complaint_refuse_errno(complaint, "cannot remove what was left of a creation");
+        return complaint_refuse_errno(
+            complaint, "cannot remove the files of an interrupted database creation");
     }
     const int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 || close(fd) != 0) {
@@ -242,7 +243,8 @@ enum rk_status log_db_create(const struct complaint *complaint,
     }
     /* SQLite would replay it into the new database. */
     if (access(wal, F_OK) == 0) {
-        return complaint_refuse(complaint, RK_CORRUPT, "missing, although its WAL is there");
+        return complaint_refuse(complaint, RK_CORRUPT,
+                                "the database is missing, but its WAL file exists");
     }
     const enum rk_status status = fill_file(complaint, temporary, options);
     if (status != RK_OK) {
@@ -271,7 +273,7 @@ static enum rk_status apply_settings(const struct complaint *complaint, sqlite3 
                                         "PRAGMA cell_size_check = ON; PRAGMA mmap_size = 0;"
                                         "PRAGMA cache_size = -512;",
                                         NULL, NULL, NULL) != SQLITE_OK) {
-        status = log_db_refuse(complaint, db, "cannot set up");
+        status = log_db_refuse(complaint, db, "cannot configure SQLite");
     }
     if (status == RK_OK) {
         status = expect_text(complaint, db, "PRAGMA wal_autocheckpoint = 0", "0");

@@ -120,7 +120,7 @@ enum rk_status log_db_load_snapshots(const struct complaint *complaint, sqlite3 
     }
     (void)sqlite3_finalize(statement); /* it repeats the error of the last step */
     if (status != RK_OK) {
-        return complaint_refuse(complaint, status, "a stored snapshot fails its check");
+        return complaint_refuse(complaint, status, "a stored snapshot has a checksum mismatch");
     }
     return code == SQLITE_DONE ? RK_OK : log_db_refuse(complaint, db, "cannot read the snapshots");
 }

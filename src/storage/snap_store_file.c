@@ -121,7 +121,7 @@ static enum rk_status open_directory(const struct complaint *complaint,
     }
     return remove_those(self, is_taken, NULL) == RK_OK
                ? RK_OK
-               : complaint_refuse(complaint, RK_IO, "cannot remove what was left in it");
+               : complaint_refuse(complaint, RK_IO, "cannot remove leftover files");
 }
 
 /* Somebody may have removed the directory under us, or put another one in its place. */

@@ -77,11 +77,11 @@ zcat "$WORK/saved" | sed '1s/^RKSN\x01/RKSN\x02/' | gzip >"$WORK/version"
 echo 'no backup' >"$WORK/text"
 head -c $((80 << 20)) /dev/zero | gzip -1 >"$WORK/zeros"
 refused 1 "$WORK/cut" 500 'cut off'
-refused 2 "$WORK/longer" 500 'something follows its end'
-refused "$FOLLOWER" "$WORK/changed" 500 'damaged'
-refused 1 "$WORK/version" 500 'of a version that this one cannot read'
-refused 3 "$WORK/text" 500 'not gzip'
-refused 2 "$WORK/zeros" 500 'not a backup of RaftKV'
+refused 2 "$WORK/longer" 500 'unexpected data after the end of the backup'
+refused "$FOLLOWER" "$WORK/changed" 500 'corrupt'
+refused 1 "$WORK/version" 500 'this version cannot read its format'
+refused 3 "$WORK/text" 500 'not in gzip format'
+refused 2 "$WORK/zeros" 500 'not a RaftKV backup'
 http PUT "$(url 1)/v1/snapshot" -d ''
 expect_status 400
 

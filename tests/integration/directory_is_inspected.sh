@@ -54,6 +54,6 @@ printf 'X' | dd of="$file" bs=1 seek=100 conv=notrunc status=none
 inspects
 [ "$(of '.snapshots[-1].whole')" = false ] || fail "a damaged snapshot is called whole"
 "$RAFTKV" inspect --data-dir "$WORK" 2>"$WORK/err" && fail "no data directory was inspected"
-grep -q 'no raft.db' "$WORK/err" || fail "it said: $(cat "$WORK/err")"
+grep -q 'raft.db is missing' "$WORK/err" || fail "it said: $(cat "$WORK/err")"
 
 finish

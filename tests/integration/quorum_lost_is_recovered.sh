@@ -30,9 +30,9 @@ wait_for 10 "replicas level" nodes_are_level
 cluster=$(node_field 1 .cluster_id)
 refuses 'in use by another process' --data-dir "$WORK/d1" --cluster-id "$cluster"
 nodes_kill 1 2 3
-refuses 'not of the one that was named' --data-dir "$WORK/d1" \
+refuses 'which does not match --cluster-id' --data-dir "$WORK/d1" \
     --cluster-id 00000000000000000000000000000001
-refuses 'no raft.db' --data-dir "$WORK/nothing" --cluster-id "$cluster"
+refuses 'raft.db is missing' --data-dir "$WORK/nothing" --cluster-id "$cluster"
 [ ! -e "$WORK/nothing" ] || fail "a directory was made"
 echo 'differs 64' >"$WORK/d1/differs"
 refuses 'to differ from the others' --data-dir "$WORK/d1" --cluster-id "$cluster"
@@ -41,7 +41,7 @@ rm "$WORK/d1/differs"
 "$RAFTKV" recover --data-dir "$WORK/d1" --cluster-id "$cluster" >"$WORK/out" 2>"$WORK/err" ||
     fail "recover: $(cat "$WORK/err")"
 grep -q 'WARNING: never start the other 2 former members' "$WORK/err" || fail "no warning: $(cat "$WORK/err")"
-refuses 'not of the one that was named' --data-dir "$WORK/d1" --cluster-id "$cluster" # once is enough
+refuses 'which does not match --cluster-id' --data-dir "$WORK/d1" --cluster-id "$cluster" # once is enough
 
 three=$INITIAL
 INITIAL=n1=${PEER[1]}

@@ -270,7 +270,7 @@ START_TEST(what_follows_the_end_is_refused)
     (void)write_backup(BLOCK_SIZE);
     rk_buf_append_byte(&file, 0);
     ck_assert_int_eq(verify(&summary, &why), RK_CORRUPT);
-    ck_assert_str_eq(why, "something follows its end");
+    ck_assert_str_eq(why, "unexpected data after the end of the backup");
 }
 END_TEST
 
@@ -308,7 +308,7 @@ START_TEST(two_backups_joined_are_none)
     (void)write_backup(BLOCK_SIZE);
     (void)write_backup(BLOCK_SIZE);
     ck_assert_int_eq(verify(&summary, &why), RK_CORRUPT);
-    ck_assert_str_eq(why, "something follows its end");
+    ck_assert_str_eq(why, "unexpected data after the end of the backup");
 }
 END_TEST
 
@@ -369,7 +369,7 @@ START_TEST(state_that_cannot_be_is_refused)
     root.sessions = _i == PART_SESSIONS ? NULL : root.sessions;
     write_root(&root, BLOCK_SIZE);
     ck_assert_int_eq(verify(&summary, &why), _i == PART_NONE ? RK_OK : RK_CORRUPT);
-    ck_assert(_i == PART_NONE ? why == NULL : strstr(why, "not those of any state") != NULL);
+    ck_assert(_i == PART_NONE ? why == NULL : strstr(why, "contains invalid records") != NULL);
     sm_free(other);
 }
 END_TEST
@@ -400,7 +400,7 @@ START_TEST(what_is_no_gzip_is_said_to_be_none)
 
     rk_buf_append_text(&file, "{\"not\": \"a backup\"}");
     ck_assert_int_eq(verify(&summary, &why), RK_INVALID);
-    ck_assert_str_eq(why, "it is not gzip, or damaged");
+    ck_assert_str_eq(why, "the file is not in gzip format, or is corrupt");
 }
 END_TEST
 
@@ -413,7 +413,7 @@ START_TEST(gzip_of_something_else_is_said_to_be_no_backup)
 
     pack(text, sizeof(text));
     ck_assert_int_eq(verify(&summary, &why), RK_INVALID);
-    ck_assert(strncmp(why, "it is not a backup of RaftKV", 28) == 0);
+    ck_assert(strstr(why, "not a RaftKV backup") != NULL);
 }
 END_TEST
 
@@ -447,7 +447,7 @@ START_TEST(what_unpacks_to_more_than_is_allowed_is_refused)
     put_keys(3000, "value");
     (void)write_backup(BLOCK_SIZE);
     ck_assert_int_eq(backup_verify(read_file, &file, 10000, &summary, &why), RK_TOO_LARGE);
-    ck_assert_str_eq(why, "it unpacks to more than is allowed");
+    ck_assert_str_eq(why, "the uncompressed backup exceeds the size limit");
 }
 END_TEST
 

@@ -292,7 +292,7 @@ START_TEST(what_cannot_be_closed_is_taken_from_the_group_and_refused_from_all)
     dir = NULL;
     ck_assert_int_eq(chmod(path, 0777), 0);
     ck_assert_int_eq(open_path(path), RK_INVALID);
-    ck_assert_ptr_nonnull(strstr(message, "everybody may write"));
+    ck_assert_ptr_nonnull(strstr(message, "is world-writable"));
 }
 END_TEST
 

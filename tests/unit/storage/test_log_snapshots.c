@@ -317,7 +317,7 @@ START_TEST(a_damaged_row_is_refused)
     close_store();
     execute(damages[_i]);
     ck_assert_int_eq(open_as("n1", 7), RK_CORRUPT);
-    ck_assert_ptr_nonnull(strstr(message, "a stored snapshot fails its check"));
+    ck_assert_ptr_nonnull(strstr(message, "a stored snapshot has a checksum mismatch"));
 }
 END_TEST
 
