@@ -213,7 +213,9 @@ static void scan_end(struct confirm_scan *scan, uint64_t now_ms)
     if (scan->refuted_count > 0 && !scan->was_refuted) {
         rk_log(RK_LOG_WARN, "checks", "targets_out_of_reach",
                RK_U64("unreached", scan->refuted_count),
-               RK_TEXT("meaning", "this member cannot connect to targets that are alive"), RK_END);
+               RK_TEXT("meaning",
+                       "this member cannot connect to check targets that other members can reach"),
+               RK_END);
     } else if (scan->refuted_count == 0 && scan->was_refuted) {
         rk_log(RK_LOG_INFO, "checks", "checks_taken_back", RK_END);
     }

@@ -110,8 +110,11 @@ static void log_shortage(struct runner *runner)
 {
     if (runner->now_ms >= runner->shortage_log_ms) {
         runner->shortage_log_ms = runner->now_ms + SHORTAGE_LOG_MS;
-        rk_log(RK_LOG_WARN, "checks", "no_socket",
-               RK_TEXT("meaning", "out of descriptors: checks keep their status"), RK_END);
+        rk_log(
+            RK_LOG_WARN, "checks", "no_socket",
+            RK_TEXT("meaning",
+                    "out of file descriptors: health checks cannot run and keep their last status"),
+            RK_END);
     }
 }
 

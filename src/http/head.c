@@ -199,7 +199,7 @@ struct http_verdict http_head_judge(const struct http_head *head)
         return refusal(400, "Bad request: control character in the request head");
     }
     if (head->has_gap) {
-        return refusal(400, "Bad request: folded line, NUL or doubled blank in the request head");
+        return refusal(400, "Bad request: folded line, NUL or repeated space in the request head");
     }
     if (!names_are_tokens(head)) {
         return refusal(400, "Bad request: a field's name is not a token");

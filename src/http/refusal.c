@@ -44,7 +44,8 @@ struct http_answer *http_refuse_answer(struct http_exchange *exchange, struct ht
     struct http_response response;
 
     http_answer_drop(answer);
-    refusal_init(exchange, 431, "Request head too large beside the head of its answer", &response);
+    refusal_init(exchange, 431, "Request head too large: no room is left for the response headers",
+                 &response);
     return http_answer_new(&response, true);
 }
 
@@ -124,10 +125,10 @@ static void cut_off_slow_body(struct http_exchange *exchange)
     const uint32_t timeout_s = exchange->connection->server->reaper.body_timeout_ms / 1000;
     char text[SLOW_TEXT_SIZE];
 
-    (void)snprintf(
-        text, sizeof(text),
-        "Request timeout: after %u s a body must have come with 1 KiB/s, and within %u s whole",
-        timeout_s / 6, timeout_s);
+    (void)snprintf(text, sizeof(text),
+                   "Request timeout: after %u s the body must average at least 1 KiB/s, and it "
+                   "must be complete within %u s",
+                   timeout_s / 6, timeout_s);
     const enum MHD_Result over = http_cut_off(exchange, 408, text);
     RK_ASSERT(over == MHD_NO);
 }
@@ -140,7 +141,7 @@ bool http_refuse_late(struct http_connection *connection)
     if (exchange != NULL && exchange->state == EXCHANGE_BODY) {
         cut_off_slow_body(exchange);
     } else if (exchange != NULL && exchange->state == EXCHANGE_HEAD) {
-        cut_off_head(exchange, 408, "Request timeout: the head did not come in time");
+        cut_off_head(exchange, 408, "Request timeout: the request headers did not arrive in time");
     } else {
         return false;
     }

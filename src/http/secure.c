@@ -50,7 +50,8 @@ static void handshake_begin(struct http_secure *secure)
     struct http_handshakes *all = &secure->connection->server->handshakes;
 
     if (all->count == HTTP_HANDSHAKES_MAX) {
-        report(all->open[0]->connection, "too many handshakes are open: the oldest was closed");
+        report(all->open[0]->connection,
+               "too many TLS handshakes are in progress: the oldest was closed");
         (void)shutdown(all->open[0]->session.socket, SHUT_RDWR);
         handshake_end(all->open[0]);
     }
@@ -65,7 +66,7 @@ void http_secure_report_late(const struct http_connection *connection)
                             tls_first_bytes_peek(connection->watch.socket) >= TLS_FIRST_PARTIAL;
 
     if (is_partial || (connection->secure != NULL && connection->secure->is_in_handshake)) {
-        report(connection, "the handshake did not end in time");
+        report(connection, "the TLS handshake timed out");
     }
     if (connection->secure != NULL) {
         handshake_end(connection->secure);

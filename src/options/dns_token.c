@@ -35,7 +35,7 @@ static const char *secret_parse(struct rk_buf *contents, char ret[OPTIONS_NAME_S
     const size_t size = strcspn(text, whitespace);
     const char *end = text + size + strspn(text + size, whitespace);
     if (end != (const char *)contents->data + contents->size - 1 || !options_is_name(text, size)) {
-        return "not a secret; allowed: one line of UTF-8 with the SecretID of a token";
+        return "invalid token; allowed: one line of UTF-8 with the SecretID of a token";
     }
     memcpy(ret, text, size);
     ret[size] = '\0';

@@ -56,7 +56,7 @@ static enum rk_status pair_apply(struct reader *reader, const char *key, const c
     }
     uint32_t *seen = &reader->seen[row - rows];
     if (*seen != 0) {
-        snprintf(why, sizeof(why), "set before, in line %u; allowed: once", (unsigned)*seen);
+        snprintf(why, sizeof(why), "already set in line %u; allowed: once", (unsigned)*seen);
         return refuse(reader, key, value, why);
     }
     *seen = reader->line;

@@ -177,9 +177,9 @@ static enum rk_status derive(const struct options_loading *loading)
     }
     const struct options_peer *self = self_find(options);
     if (options->join[0] != '\0' && options->initial_cluster_count > 0) {
-        return options_loading_refuse(
-            loading, "join", "join", options->join,
-            "contradicts initial-cluster: a node joins a cluster or forms one");
+        return options_loading_refuse(loading, "join", "join", options->join,
+                                      "cannot be combined with initial-cluster: a node either "
+                                      "joins a cluster or bootstraps one");
     }
     if (self == NULL && options->initial_cluster_count > 0) {
         return options_loading_refuse(
@@ -230,10 +230,10 @@ static enum rk_status tls_check(const struct options_loading *loading)
     } rules[] = {
         {has_client_cert != (options->client_tls_key[0] != '\0'),
          has_client_cert ? "client-tls-key" : "client-tls-cert",
-         "not set; client-tls-cert and client-tls-key need each other"},
+         "not set; client-tls-cert and client-tls-key must be set together"},
         {has_check_cert != (options->check_tls_key[0] != '\0'),
          has_check_cert ? "check-tls-key" : "check-tls-cert",
-         "not set; check-tls-cert and check-tls-key need each other"},
+         "not set; check-tls-cert and check-tls-key must be set together"},
         {needs_cert && options->tls_cert[0] == '\0', "tls-cert",
          "not set; client-tls and peer-tls need it"},
         {needs_cert && options->tls_key[0] == '\0', "tls-key",
@@ -270,7 +270,7 @@ static enum rk_status relations_check(const struct options_loading *loading)
     }
     if (options->max_value_size > options->max_request_size) {
         snprintf(why, sizeof(why),
-                 "%u bytes do not fit max-request-size = %u bytes; allowed: at most that",
+                 "%u bytes exceeds max-request-size = %u bytes; allowed: at most max-request-size",
                  (unsigned)options->max_value_size, (unsigned)options->max_request_size);
         return options_loading_refuse(loading, "configuration", "max-value-size", NULL, why);
     }
@@ -289,7 +289,8 @@ static enum rk_status relations_check(const struct options_loading *loading)
  * it. Called before derive(), so that a field that holds anything was set. */
 static enum rk_status dev_check(const struct options_loading *loading)
 {
-    const char *why = "contradicts --dev, which is one node with a throw-away data directory";
+    const char *why =
+        "cannot be combined with --dev, which runs one node with a temporary data directory";
 
     if (loading->options->data_dir[0] != '\0') {
         return options_loading_refuse(loading, "--dev", "data-dir", loading->options->data_dir,

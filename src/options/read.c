@@ -30,7 +30,9 @@ static bool wait_for_text(int file, const char *path, uint32_t silence_ms_max)
         return false;
     }
     rk_log(RK_LOG_WARN, "options", "waits_for_configuration", RK_TEXT("file", path),
-           RK_TEXT("meaning", "nobody has written to it yet"), RK_END);
+           RK_TEXT("meaning",
+                   "the configuration file is a pipe, and nothing has been written to it yet"),
+           RK_END);
     return poll(&wanted, 1, (int)(silence_ms_max - quiet_ms)) != 0;
 }
 
@@ -40,7 +42,7 @@ static enum rk_status read_all(int file, const char *path, uint32_t silence_ms_m
     while (text->size <= OPTIONS_FILE_SIZE_MAX) {
         if (!wait_for_text(file, path, silence_ms_max)) {
             snprintf(why, why_size,
-                     "nobody wrote to it for %u ms; allowed: a file, or a pipe with a writer",
+                     "no data arrived for %u ms; allowed: a file, or a pipe with a writer",
                      (unsigned)silence_ms_max);
             return RK_INVALID;
         }

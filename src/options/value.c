@@ -162,7 +162,7 @@ static const char *peer_conflict(const struct options_peer *peers, uint32_t coun
             return "a node is named twice";
         }
         if (strcmp(peers[i].address, added->address) == 0) {
-            return "two nodes have one address";
+            return "two nodes have the same address";
         }
     }
     return NULL;
@@ -339,7 +339,7 @@ static void say_allowed(const struct options_row *row, const char *text, char *w
                  (int)RK_NODE_NAME_SIZE_MAX);
         break;
     case OPTIONS_SECRET:
-        snprintf(why, why_size, "not a secret; allowed: the SecretID of a token");
+        snprintf(why, why_size, "invalid token; allowed: the SecretID of a token");
         break;
     case OPTIONS_PATH:
         snprintf(why, why_size, "not a path; allowed: 1 to %d bytes", (int)OPTIONS_PATH_SIZE - 1);
@@ -361,7 +361,7 @@ static void say_allowed(const struct options_row *row, const char *text, char *w
                  max);
         break;
     case OPTIONS_PERCENT:
-        snprintf(why, why_size, "not a share in range; allowed: %llu%% to %llu%%", min, max);
+        snprintf(why, why_size, "not a percentage in range; allowed: %llu%% to %llu%%", min, max);
         break;
     case OPTIONS_CHOICE:
     case OPTIONS_SWITCH:
@@ -402,7 +402,7 @@ enum rk_status options_row_set(const struct options_row *row, const char *text,
         return RK_INVALID;
     }
     if (!quotes_take_off(value)) {
-        snprintf(why, why_size, "a quote without its other half");
+        snprintf(why, why_size, "unmatched quote");
         return RK_INVALID;
     }
     /* No value but a path may hold a '#' behind a blank: it is a comment, which files of variables keep,

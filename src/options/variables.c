@@ -101,7 +101,7 @@ void options_log_variables(void)
     for (char **at = environ; *at != NULL; at++) {
         if (unknown_variable(*at, name) != NULL) {
             rk_log(RK_LOG_WARN, "options", "unknown_variable", RK_TEXT("name", name),
-                   RK_TEXT("meaning", "no setting has this name: it changes nothing"), RK_END);
+                   RK_TEXT("meaning", "no setting has this name: the variable is ignored"), RK_END);
         }
     }
 }

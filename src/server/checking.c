@@ -148,7 +148,8 @@ enum rk_status checking_start(const struct checking_options *with, struct checki
     if (status != RK_OK) {
         (void)snprintf(message, message_size, "%s",
                        status == RK_BUSY ? RK_THREAD_REFUSED
-                                         : "no descriptors are left for health checks");
+                                         : "no file descriptors are left for health checks: raise "
+                                           "the limit (ulimit -n, LimitNOFILE)");
         rk_heap_free(checking);
         return status;
     }

@@ -655,7 +655,7 @@ enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret, ch
     };
     *ret = http_loops_new(&options, &listener);
     if (*ret == NULL) {
-        static const char why[] = "no file descriptors or no memory are left";
+        static const char why[] = "out of file descriptors or memory";
         memcpy(error, why, sizeof(why));
         return RK_BUSY;
     }

@@ -77,7 +77,7 @@ static bool render(struct event_stream *events)
     root_release(board, loop->slots_first);
     events->is_over = status == API_EVENTS_CUT;
     if (!memory_note(events, api_events_memory(events->call->api.events)) && !events->is_over) {
-        finish(events, "the node has no room for more watchers of large services");
+        finish(events, "the node has reached its memory limit for watches of large services");
     }
     return status == API_EVENTS_MORE;
 }
@@ -110,7 +110,7 @@ static void wait_for_more(struct event_stream *events)
     http_exchange_pause(exchange);
     http_exchange_watch_hangup(exchange);
     if (node_submit(call->loop->gateway->node, &request, 1) != RK_OK) {
-        finish(events, "the node has no room for those who wait");
+        finish(events, "the node has reached its limit of waiting requests");
         http_server_complete(server, exchange, request);
     }
 }
@@ -124,7 +124,7 @@ static void go_on(struct event_stream *events)
     if (events->chunk.size > 0) {
         call->has_waited = false;
     } else if (http_server_is_draining(call->request.server)) {
-        finish(events, "the node stops");
+        finish(events, "the node is shutting down");
     } else if (has_more) {
         yield(call);
     } else if (call->has_waited && !node_has_caught_up(call->loop->gateway->node)) {

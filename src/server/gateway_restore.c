@@ -46,10 +46,12 @@ static bool sink_write(struct http_sink *sink, const uint8_t *data, size_t size)
         return fail(restore, 500, "The backup was not restored: the disk is nearly full");
     }
     if (restore->is_one_too_many) {
-        return fail(restore, 429, "Other backups are being sent to this node; retry with backoff");
+        return fail(restore, 429,
+                    "Other backups are being uploaded to this node; retry with backoff");
     }
     if (restore->spool == NULL || spool_append(restore->spool, data, size) != RK_OK) {
-        return fail(restore, 500, "The backup was not restored: it could not be kept here");
+        return fail(restore, 500,
+                    "The backup was not restored: this node could not write it to disk");
     }
     return true;
 }

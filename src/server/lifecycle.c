@@ -86,14 +86,16 @@ static void log_access(const struct lifecycle *life)
     const enum data_access access = data_dir_access(life->dir);
 
     if (access == DATA_ACCESS_CLOSED) {
-        rk_log(RK_LOG_INFO, "node", "data_dir_closed_to_others",
-               RK_TEXT("data_dir", life->options->data_dir),
-               RK_TEXT("meaning", "group or others could write to it, and cannot any more"),
-               RK_END);
+        rk_log(
+            RK_LOG_INFO, "node", "data_dir_closed_to_others",
+            RK_TEXT("data_dir", life->options->data_dir),
+            RK_TEXT("meaning", "removed group and world write permission from the data directory"),
+            RK_END);
     } else if (access == DATA_ACCESS_GROUP) {
         rk_log(RK_LOG_WARN, "node", "data_dir_open_to_group",
                RK_TEXT("data_dir", life->options->data_dir),
-               RK_TEXT("meaning", "whoever is in its group can change what this node has stored"),
+               RK_TEXT("meaning", "the data directory is group-writable: users in its group can "
+                                  "modify this node's data"),
                RK_END);
     }
 }
@@ -110,7 +112,8 @@ static enum rk_status open_store(struct lifecycle *life)
         life->store = log_store_mem_new(&memory);
         life->snaps = snap_store_mem_new();
         rk_log(RK_LOG_WARN, "node", "log_store_memory",
-               RK_TEXT("meaning", "nothing survives the end of this process"), RK_END);
+               RK_TEXT("meaning", "all data is kept in memory and is lost when this process exits"),
+               RK_END);
         return RK_OK;
     }
     enum rk_status status =
@@ -311,11 +314,15 @@ static void warn_exposed(const struct options *options, const struct node *node)
     if (!is_loopback(options->client_listen) && !is_guarded) {
         rk_log(RK_LOG_WARN, "node", "client_api_exposed",
                RK_TEXT("address", options->client_listen),
-               RK_TEXT("meaning", "anybody who reaches it reads and writes every key"), RK_END);
+               RK_TEXT("meaning",
+                       "anyone who can connect to this address can read and write every key"),
+               RK_END);
     }
     if (!is_loopback(options->peer_listen) && options->peer_tls != RK_PEER_TLS_REQUIRE) {
         rk_log(RK_LOG_WARN, "node", "peer_api_exposed", RK_TEXT("address", options->peer_listen),
-               RK_TEXT("meaning", "anybody who reaches it can act as a member"), RK_END);
+               RK_TEXT("meaning",
+                       "anyone who can connect to this address can act as a cluster member"),
+               RK_END);
     }
 }
 
@@ -328,7 +335,8 @@ static void warn_advertised(const struct options *options)
     if (listened != NULL && told != NULL && strcmp(listened, told) != 0) {
         rk_log(RK_LOG_WARN, "node", "peer_port_differs", RK_TEXT("listens", options->peer_listen),
                RK_TEXT("advertised", options->peer_advertise),
-               RK_TEXT("meaning", "the others look for this node at the advertised address"),
+               RK_TEXT("meaning", "other members connect to the advertised address, whose port "
+                                  "differs from the listening port"),
                RK_END);
     }
 }
@@ -341,7 +349,7 @@ static void warn_leases(const struct options *options)
         rk_log(RK_LOG_WARN, "node", "reads_trust_the_clock",
                RK_TEXT("meaning",
                        "default-read = lease must not be used in a virtual machine that may be "
-                       "paused, snapshotted or migrated: it would answer with old values"),
+                       "paused, snapshotted or migrated: reads could return stale values"),
                RK_END);
     }
 }

@@ -103,7 +103,7 @@ static bool http_loops_turn(const struct http_loops *loops, char *status)
         const uint64_t now_ms = rk_monotonic_ms();
         if (now_ms > turned_ms + HTTP_LOOP_STUCK_MS) {
             (void)snprintf(status, STATUS_SIZE,
-                           "stuck: an HTTP loop has not turned for %" PRIu64 " ms",
+                           "stuck: an HTTP event loop has made no progress for %" PRIu64 " ms",
                            now_ms - turned_ms);
             return false;
         }
@@ -179,7 +179,7 @@ void notifier_report(struct node *node, const struct http_loops *loops)
 
 void notifier_stopping(void)
 {
-    (void)send_status("STOPPING=1\n", "stopping: answering what is under way");
+    (void)send_status("STOPPING=1\n", "stopping: finishing requests in flight");
 }
 
 void notifier_ended(const char *status)

@@ -21,7 +21,8 @@ static const char *read_open_file(int file, gnutls_datum_t *ret)
     }
     ret->size = (unsigned)status.st_size;
     ret->data = rk_heap_zalloc(1, (size_t)ret->size + 1);
-    return read(file, ret->data, ret->size) == status.st_size ? NULL : "could not be read whole";
+    return read(file, ret->data, ret->size) == status.st_size ? NULL
+                                                              : "could not be read completely";
 }
 
 const char *tls_pem_read_file(const char *path, gnutls_datum_t *ret)

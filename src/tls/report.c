@@ -53,8 +53,8 @@ void tls_report_expiry(struct rk_tls_modes modes, int64_t *next_s)
            is_over ? "certificate_expired" : "certificate_expires_soon",
            RK_TEXT("expires", tls_time_text(modes.expires_s, expires)),
            RK_TEXT("setting", modes.expiring),
-           RK_TEXT("meaning", "from then on new connections fail: renew the certificate in the "
-                              "file of this setting and reload"),
+           RK_TEXT("meaning", "new connections will fail once the certificate expires: renew the "
+                              "certificate that this setting names, then reload"),
            RK_END);
 }
 

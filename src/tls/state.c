@@ -72,7 +72,8 @@ static bool falls_too_far(struct rk_tls_modes old, struct rk_tls_modes new, char
                                                                 : NULL;
 
     if (key != NULL) {
-        (void)snprintf(message, message_size, "%s: a reload lowers it by one step at most", key);
+        (void)snprintf(message, message_size,
+                       "%s: a reload can relax this setting by only one step at a time", key);
     }
     return key != NULL;
 }
@@ -115,7 +116,8 @@ enum rk_status tls_reload(struct tls_state *state, char *message, size_t message
         }
     } else {
         rk_log(RK_LOG_ERROR, "tls", "reload_refused", RK_TEXT("cause", message),
-               RK_TEXT("meaning", "what was in force stays in force"), RK_END);
+               RK_TEXT("meaning", "the previous TLS settings and certificates remain in use"),
+               RK_END);
     }
     (void)pthread_mutex_unlock(&state->reloading);
     return next != NULL ? RK_OK : RK_INVALID;

@@ -25,11 +25,12 @@ static const struct {
      {"the certificate or its CA is not valid yet, or this machine's clock is behind",
       GNUTLS_A_CERTIFICATE_EXPIRED}},
     {GNUTLS_CERT_PURPOSE_MISMATCH,
-     {"the certificate's extended key usage lacks clientAuth, or a node's serverAuth",
+     {"the certificate's extended key usage lacks clientAuth or, for a node, serverAuth",
       GNUTLS_A_UNSUPPORTED_CERTIFICATE}},
     {GNUTLS_CERT_INSECURE_ALGORITHM,
      {"the certificate has a weak key or signature", GNUTLS_A_INSUFFICIENT_SECURITY}},
-    {~0U, {"the certificate is invalid, or breaks its CA's constraints", GNUTLS_A_BAD_CERTIFICATE}},
+    {~0U,
+     {"the certificate is invalid, or violates its CA's constraints", GNUTLS_A_BAD_CERTIFICATE}},
 };
 
 void tls_chain_done(struct tls_chain *chain)

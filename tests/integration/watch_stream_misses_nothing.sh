@@ -42,5 +42,5 @@ curl -sN --noproxy '*' "$(url "$FOLLOWER")/v1/watch/" >"$WORK/stopped" &
 CHILDREN+=($!)
 wait_for 10 "the stream to begin" grep -q 'event: start' "$WORK/stopped"
 node_stop "$FOLLOWER"
-wait_for 10 "the stream to end" grep -q 'the node stops' "$WORK/stopped"
+wait_for 10 "the stream to end" grep -q 'the node is shutting down' "$WORK/stopped"
 finish

@@ -101,7 +101,7 @@ def half_handshakes_cost_little():
     with Node(client_tls="require", http_threads=1, **FILES) as node:
         hold_half_handshakes(node, "half a ClientHello", client_hello()[:100])
         hold_half_handshakes(node, "a ClientHello and no more", client_hello())
-        node.logs("too many handshakes are open")
+        node.logs("too many TLS handshakes are in progress")
 
 
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)

@@ -76,7 +76,7 @@ def all_is_served_beside_half_handshakes():
         for half in halves:
             assert is_closed(half)
             half.close()
-        node.logs("the handshake did not end in time")
+        node.logs("the TLS handshake timed out")
 
 
 def small_responses_do_not_wait_for_the_cork_timer():

@@ -89,7 +89,7 @@ static const struct {
 } late[] = {
     {"PUT /a HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nhalf", "1 KiB/s"},
     {"PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nha", "1 KiB/s"},
-    {"PUT /a HTTP/1.1\r\nHost: x\r\nContent-Le", "the head did not come in time"},
+    {"PUT /a HTTP/1.1\r\nHost: x\r\nContent-Le", "the request headers did not arrive in time"},
 };
 
 START_TEST(request_that_pauses_for_too_long_is_told_so)

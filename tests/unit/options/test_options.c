@@ -432,7 +432,7 @@ static const struct {
     {"--initial-cluster=n1=h", "n1=host:port"},
     {"--initial-cluster==h:1", "n1=host:port"},
     {"--initial-cluster=n1=h:1,n1=h:2", "named twice"},
-    {"--initial-cluster=n1=h:1,n2=h:1", "one address"},
+    {"--initial-cluster=n1=h:1,n2=h:1", "the same address"},
     {"--initial-cluster=a=h:1,b=h:2,c=h:3,d=h:4,e=h:5,f=h:6,g=h:7,h=h:8,i=h:9,j=h:10",
      "more than 9"},
 };

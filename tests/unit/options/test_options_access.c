@@ -53,7 +53,7 @@ START_TEST(dns_token_file_must_hold_one_secret)
     if (_i == 0) {
         ck_assert_int_eq(check("--dns-token-file", path), RK_OK);
     } else {
-        expect_refusal("--dns-token-file", path, "dns-token-file: not a secret");
+        expect_refusal("--dns-token-file", path, "dns-token-file: invalid token");
     }
     ck_assert_int_eq(fclose(file), 0);
 }

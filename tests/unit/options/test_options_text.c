@@ -118,7 +118,7 @@ END_TEST
 START_TEST(half_a_pair_of_quotes_is_refused)
 {
     ck_assert_int_eq(apply("data-dir = \"/srv/c\n", 19), RK_INVALID);
-    ck_assert_says("a quote without its other half");
+    ck_assert_says("unmatched quote");
 }
 END_TEST
 
@@ -218,7 +218,7 @@ START_TEST(pipe_without_a_writer_is_given_up)
     const enum rk_status status = options_file_read(pipe_name, 20, &text, why, sizeof(why));
     unlink(pipe_name);
     ck_assert_int_eq(status, RK_INVALID);
-    ck_assert_msg(strstr(why, "nobody wrote to it for 20 ms") != NULL, "%s", why);
+    ck_assert_msg(strstr(why, "no data arrived for 20 ms") != NULL, "%s", why);
     rk_buf_done(&text);
 }
 END_TEST
