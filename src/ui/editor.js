@@ -20,11 +20,11 @@ function factsOf(entry) {
 /** @param {Entry | null} entry */
 function theirChange(entry) {
   if (!entry) {
-    return [' They deleted the key.'];
+    return [' The key was deleted.'];
   }
   const bytes = bytesOf(entry.Value);
   const text = textOf(bytes);
-  return [` At index ${number(entry.ModifyIndex)} they wrote:`,
+  return [` Its value at index ${number(entry.ModifyIndex)} is:`,
     h('pre', { class: 'output' }, ...text === null ? [`(binary) ${hexDump(bytes)}`] : highlight(text || '(empty)'))];
 }
 
@@ -102,7 +102,7 @@ export class Editor {
 
   /** @param {Entry | null} theirs */
   showConflict(theirs) {
-    fill(this.conflict, notice('warn', h('strong', {}, 'Somebody else was faster.'), ...theirChange(theirs),
+    fill(this.conflict, notice('warn', h('strong', {}, 'Another client changed this key.'), ...theirChange(theirs),
       div('buttons', button('Take theirs', () => this.adopt(theirs)),
         button('Overwrite with mine', () => this.save(theirs)))));
   }
@@ -118,7 +118,7 @@ export class Editor {
 
   /** @param {Entry | null} base */
   async remove(base) {
-    if (await ask('Delete this key?', `${visible(this.key)} cannot be brought back.`, 'Delete')) {
+    if (await ask('Delete this key?', `${visible(this.key)} cannot be recovered after it is deleted.`, 'Delete')) {
       this.change(() => remove(this.key, base), 'Deleted', this.field.area.value);
     }
   }

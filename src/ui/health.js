@@ -34,7 +34,7 @@ function followerHealth(member) {
  */
 export function healthOf(member, leader) {
   if (member.differs_at) {
-    return { tone: 'bad', word: 'Differs', text: `differs from the others at entry ${number(member.differs_at)}.` };
+    return { tone: 'bad', word: 'Differs', text: `has diverged from the other members at entry ${number(member.differs_at)}.` };
   }
   if (!leader) {
     return { tone: 'plain', word: 'Unknown' };

@@ -119,7 +119,7 @@ export class Keys {
   async create() {
     const name = h('input', { 'aria-label': 'Name', class: 'mono', required: true, spellcheck: 'false' });
     name.value = this.folder;
-    if (await ask('New key', 'Its whole name; slashes make folders.', 'Continue', name)) {
+    if (await ask('New key', 'Enter the full key name. Slashes separate folders.', 'Continue', name)) {
       location.hash = keyLink(name.value.replace(/^\/+/, ''));
     }
   }

@@ -14,7 +14,7 @@ const pathOf = ({ Node, Service }) =>
 /** @param {Instance} instance */
 export async function startMaintenance(instance) {
   const reason = h('input', { 'aria-label': 'Reason', placeholder: 'Reason (optional)' });
-  const text = `${nameOf(instance)} is not offered as healthy until you end it.`;
+  const text = `${nameOf(instance)} is reported as unhealthy until you end the maintenance.`;
   if (await ask('Start maintenance', text, 'Start', reason)) {
     report(write('PUT', `${pathOf(instance)}&enable=true&reason=${encodeURIComponent(reason.value)}`),
       'Maintenance started');

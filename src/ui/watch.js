@@ -24,7 +24,7 @@ function changeOf({ type, data }, id) {
 /** @param {ReturnType<typeof changeOf>} change */
 function cellsOf({ type, time, key, cause, index, value }) {
   if (type === 'reset') {
-    return ['Changes were missed here', state('warn', 'gap'), 'The node keeps them no longer.', number(index), time];
+    return ['Changes were missed here', state('warn', 'gap'), 'They are no longer in the history.', number(index), time];
   }
   return [type === 'put' ? h('a', { class: 'mono', href: keyLink(key) }, visible(key)) : span('mono', visible(key)),
     state(type === 'put' ? 'good' : 'bad', cause === type ? type : `${type} · ${cause}`),
