@@ -25,7 +25,7 @@ static bool unquote(struct acl_draft *draft, struct rk_bytes word, struct rk_byt
     if (rk_json_read(word, &value, &fault) != RK_OK ||
         rk_json_read_text(&value, &draft->words) != RK_OK) {
         return acl_draft_fail(draft, word,
-                              "a string is not closed, or has a bad escape or character");
+                              "unterminated string, or invalid escape or character in a string");
     }
     *ret = (struct rk_bytes){.data = draft->room + before,
                              .size = (uint32_t)(draft->words.size - before)};
@@ -69,7 +69,7 @@ bool acl_draft_name(struct acl_draft *draft, struct rk_bytes word)
         return false;
     }
     if (draft->open.resource == ACL_KEY && name->size > 0 && *name->data == '/') {
-        return acl_draft_fail(draft, word, "keys are named without the leading /");
+        return acl_draft_fail(draft, word, "a key name in a rule must not begin with /");
     }
     if (draft->open.resource == ACL_QUERY) {
         if (name->data != copy) { /* it had no quotes */
@@ -94,8 +94,8 @@ bool acl_draft_level(struct acl_draft *draft, struct rk_bytes word)
             return true;
         }
     }
-    return acl_draft_fail(draft, word,
-                          "expected \"read\", \"write\", \"deny\" or, of keys, \"list\"");
+    return acl_draft_fail(
+        draft, word, "expected \"read\", \"write\", \"deny\" or (for key rules only) \"list\"");
 }
 
 /* Intentions are of a service mesh: policies that were written for Consul may name them, to no effect. */

@@ -93,9 +93,10 @@ static bool word_take(struct scanner *scanner, struct rk_bytes *ret)
 
     *ret = (struct rk_bytes){.data = scanner->at, .size = (uint32_t)(end - scanner->at)};
     advance(scanner, end);
-    return ret->size > 0 || acl_draft_fail(scanner->draft, *ret,
-                                           end == scanner->end ? "the text ends inside a rule"
-                                                               : "expected a word or a string");
+    return ret->size > 0 ||
+           acl_draft_fail(scanner->draft, *ret,
+                          end == scanner->end ? "unexpected end of input inside a rule"
+                                              : "expected a word or a string");
 }
 
 static bool attribute_parse(struct scanner *scanner)

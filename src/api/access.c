@@ -212,7 +212,7 @@ const char *access_stream_refusal(struct api_call *call, const struct sm_root *r
         return ACL_NOT_FOUND;
     }
     if (access_is_out_of_date(call->access, node)) {
-        return "no leader has confirmed the token for 30 s";
+        return "the ACL token could not be verified with a leader for 30 s";
     }
     return version == call->access->token.rights.version ? NULL
                                                          : "the token's permissions have changed";

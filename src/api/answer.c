@@ -150,7 +150,8 @@ static void too_large(bool reads, struct http_response *response)
 
     http_response_done(response);
     http_response_init(response, size_max);
-    http_response_text(response, 500, "The answer is too large: ask for a list of it");
+    http_response_text(response, 500,
+                       "The response is too large: request the entries as a list instead");
     if (!reads) {
         http_response_header_static(response, "X-Raftkv-Outcome", "unknown");
     }

@@ -106,7 +106,7 @@ static bool token_check(struct api_call *call, struct http_response *response)
     }
     if (size == 0 || size > SM_TOKEN_SIZE_MAX || token[size] != '\0') {
         answer_text(response, 400,
-                    "Idempotency-Key must be 1 to 128 printable characters without blanks");
+                    "Idempotency-Key must be 1 to 128 printable characters without spaces");
         return false;
     }
     call->token = token;
@@ -219,7 +219,7 @@ static bool get_may_write(const struct api_call *call, struct http_response *res
     if ((site != NULL && strcmp(site, "none") != 0) ||
         http_request_header(call->request, "Origin") != NULL ||
         http_request_header(call->request, "Referer") != NULL) {
-        answer_text(response, 403, "A web page may not write by GET: use PUT");
+        answer_text(response, 403, "Writes from a web page cannot use GET: use PUT");
         return false;
     }
     return true;

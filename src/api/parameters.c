@@ -55,7 +55,7 @@ void parameter_append_legal(enum api_parameter parameter, struct rk_buf *buf)
     const struct parameter *row = &parameters[parameter];
 
     if (row->kind == KIND_KEY) {
-        rk_buf_append_text(buf, "a key without control bytes, and not too long");
+        rk_buf_append_text(buf, "a key within the length limit and without control characters");
         return;
     }
     rk_buf_append_text(buf, "between [");

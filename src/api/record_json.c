@@ -56,7 +56,7 @@ bool record_text_take(const struct rk_json_value *value, const char *name, struc
                       struct http_response *response)
 {
     return record_text_read(value, ret) ||
-           record_fault(response, name, "must be a text, and not too long");
+           record_fault(response, name, "must be a string within the length limit");
 }
 
 /* --- numbers --- */
@@ -147,7 +147,7 @@ static bool text_take(struct taking *taking, const struct rk_json_value *value)
 {
     return record_text_read(value, &taking->text)
                ? record_text_put(taking)
-               : record_taking_fault(taking, "must be a text, and not too long");
+               : record_taking_fault(taking, "must be a string within the length limit");
 }
 
 static bool address_take(struct taking *taking, const struct rk_json_value *value)
@@ -169,7 +169,7 @@ static bool item_take(struct taking *taking, const struct rk_json_value *value)
         rk_list_put(&taking->text, rk_buf_bytes(&item));
     }
     rk_buf_done(&item);
-    return is_text || record_taking_fault(taking, "must hold texts");
+    return is_text || record_taking_fault(taking, "must contain only strings");
 }
 
 static bool texts_take(struct taking *taking, const struct rk_json_value *value)
@@ -201,7 +201,7 @@ static bool fields_take(struct taking *taking, const struct rk_json_value *value
     while (rk_json_walk_member(&members, &name, &member)) {
         const struct rk_json_value quoted = {.kind = RK_JSON_TEXT, .text = name};
         if (member.kind != RK_JSON_ARRAY) {
-            return record_taking_fault(taking, "must hold arrays of texts");
+            return record_taking_fault(taking, "must contain only arrays of strings");
         }
         rk_json_walk_begin(&values, &member);
         while (rk_json_walk_element(&values, &element)) {

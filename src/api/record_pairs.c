@@ -116,7 +116,7 @@ static bool pair_read(struct taking *taking, struct rk_bytes name,
 
     rk_buf_init(text, RECORD_TEXT_SIZE_MAX);
     if (!record_text_read(&quoted, text)) {
-        return record_taking_fault(taking, "has a name that is too long, or holds a NUL");
+        return record_taking_fault(taking, "has a name that is too long or contains a NUL byte");
     }
     const uint32_t key_size = (uint32_t)text->size;
     const bool is_good = taking->member->type == RECORD_ADDRESSES ? address_read(value, text)
@@ -127,7 +127,7 @@ static bool pair_read(struct taking *taking, struct rk_bytes name,
     if (!is_good) {
         return record_taking_fault(taking, taking->member->type == RECORD_ADDRESSES
                                                ? "must hold objects with Address and Port"
-                                               : "must hold texts");
+                                               : "must contain only strings");
     }
     return taking->member->type == RECORD_META ? meta_check(taking, ret) : place_check(taking, ret);
 }

@@ -70,10 +70,10 @@ refused(129, "a warning after critical", 400,
          "Invalid check: FailuresBeforeWarning can't be higher than FailuresBeforeCritical"))
 refused("75a", "a name of 5,000 characters, 10,000 tags, ports out of range, a NUL in a tag", 400,
         ({"name": "n" * 5000}, "Request decode failed: Name is too long"),
-        ({"id": "i" * 5000}, "Request decode failed: ID must be a text, and not too long"),
+        ({"id": "i" * 5000}, "Request decode failed: ID must be a string within the length limit"),
         ({"tags": [f"t{i}" for i in range(10000)]}, "Request decode failed: Tags is too long"),
         ({"tags": [""] * 10000}, "Request decode failed: Tags is too long"),
-        ({"tags": ["a\0"]}, "Request decode failed: Tags must hold texts"),
+        ({"tags": ["a\0"]}, "Request decode failed: Tags must contain only strings"),
         ({"port": 65536}, "Request decode failed: Port is out of range"),
         ({"port": -1}, "Request decode failed: Port must be a whole number that is not negative"))
 

@@ -27,9 +27,9 @@ new() {
 for i in 1 2 3; do
     refused $i 404 'unknown node: "n9"' DELETE $members/n9
     refused $i 404 'unknown node: "n9"' PATCH $members/n9 '{"role": "voter"}'
-    refused $i 409 'name already: "n2"' POST $members "$(new n2 127.0.0.1:1)"
+    refused $i 409 'name already in use: "n2"' POST $members "$(new n2 127.0.0.1:1)"
     refused $i 409 'peer address already' POST $members "$(new n9 "${PEER[2]}")"
-    refused $i 409 'a voter already: "n2"' PATCH $members/n2 '{"role": "voter"}'
+    refused $i 409 'the member is already a voter: "n2"' PATCH $members/n2 '{"role": "voter"}'
     refused $i 409 'another index' DELETE "$members/n2?cas=99999"
     refused $i 400 'host:port' POST $members "$(new n9 nowhere)"
     refused $i 400 'letters, digits' POST $members "$(new 'n 9' 127.0.0.1:1)"
@@ -71,7 +71,7 @@ for i in "${!PID[@]}"; do
     refused "$LEADER" 409 'would lose quorum: of the 2 voters afterwards only 1 could vote' \
         DELETE "$members/n$i"
 done
-refused "$LEADER" 500 'leadership cannot go there' POST \
+refused "$LEADER" 500 'cannot transfer leadership' POST \
     "/v1/operator/raft/transfer-leader?id=n$FOLLOWER"
 node_start "$FOLLOWER"
 cluster_wait

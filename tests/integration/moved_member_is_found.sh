@@ -24,7 +24,7 @@ moved=$FOLLOWER
 other=$((moved % 3 + 1))
 old=${PEER[$moved]} new=127.0.0.1:$fresh
 ! cli "$other" member update "n$moved" "$new" 2>"$WORK/err" || fail "a member that answers was moved"
-grep -q 'still answers at its old address' "$WORK/err" || fail "it says: $(cat "$WORK/err")"
+grep -q 'still running at its old address' "$WORK/err" || fail "it says: $(cat "$WORK/err")"
 
 writers_start moved 4 20 "$(url $other)"
 node_stop "$moved"

@@ -60,7 +60,7 @@ bool acl_form_text(struct acl_form *form, const char *member, enum acl_field fie
         return false;
     }
     if (form->fields[field].size > size_max) {
-        (void)record_fault(form->response, member, "has more bytes than ");
+        (void)record_fault(form->response, member, "exceeds the maximum size in bytes: ");
         rk_buf_append_u64(&form->response->body, size_max);
         return false;
     }

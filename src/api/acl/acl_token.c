@@ -73,7 +73,7 @@ static bool links_take(struct acl_form *form)
     for (uint32_t count = 0; is_good && rk_json_walk_element(&walk, &link); count++) {
         is_good = count < ACL_LINKS_MAX
                       ? link_take(form, &link)
-                      : record_fault(form->response, "Policies", "are at most 32");
+                      : record_fault(form->response, "Policies", "must have at most 32 entries");
     }
     return is_good;
 }
@@ -87,7 +87,8 @@ static bool unsupported_check(struct acl_form *form)
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
         const struct rk_json_value value = record_pick(&form->body, members[i], NULL);
         if (!acl_value_is_empty(&value)) {
-            return record_fault(form->response, members[i], "is not supported: link Policies");
+            return record_fault(form->response, members[i],
+                                "is not supported: use Policies instead");
         }
     }
     return true;
@@ -119,8 +120,9 @@ static bool expiry_read(struct acl_form *form, uint64_t *ret_ms)
     return acl_value_is_empty(&end) ||
            (ttl_ns == 0 && timestamp_parse(word_of(&end, word), ret_ms) &&
             *ret_ms > rk_wall_ms()) ||
-           record_fault(form->response, "ExpirationTime",
-                        "must be a future time of RFC 3339, without ExpirationTTL");
+           record_fault(
+               form->response, "ExpirationTime",
+               "must be an RFC 3339 time in the future, and cannot be combined with ExpirationTTL");
 }
 
 /* Accessors are shown to others and logged. */

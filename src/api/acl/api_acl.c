@@ -111,8 +111,8 @@ static enum api_action bootstrap_begin(struct api_call *call, const struct node_
     if (node->tls.peer != RK_PEER_TLS_REQUIRE && !call->parameters.insecure_peers) {
         return answer_text(
             response, 400,
-            "Whoever reaches a peer port can write without a token: set peer-tls = require on "
-            "every node, or accept that with --insecure-peers (?insecure-peers)");
+            "The peer ports accept writes without an ACL token: set peer-tls = require on every "
+            "node, or accept the risk with --insecure-peers (?insecure-peers)");
     }
     return form_begin(call, SM_COMMAND_ACL_BOOTSTRAP, acl_form_first_token, response);
 }
@@ -134,7 +134,7 @@ static void say_refused(const struct api_call *call, const struct sm_result *res
                         ? "Invalid Token: its AccessorID or SecretID is already in use"
                         : "Invalid Policy: A Policy with this Name already exists");
     } else {
-        answer_text(response, 429, "Too many: at most 8192 tokens and 4096 policies");
+        answer_text(response, 429, "ACL limit reached: at most 8192 tokens and 4096 policies");
     }
 }
 

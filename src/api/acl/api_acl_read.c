@@ -177,7 +177,7 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
     (void)node;
     if (legacy == NULL) {
         return answer_text(response, 400,
-                           "Not supported: there are tokens and policies, but no roles, auth "
+                           "Not supported: RaftKV has ACL tokens and policies, but no roles, auth "
                            "methods, binding rules or agent tokens");
     }
     answer_text_begin(response, 410);

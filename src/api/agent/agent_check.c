@@ -36,7 +36,7 @@ static bool is_spoken_here(const struct registry_record *check, struct http_resp
 {
     if (has(check, REGISTRY_CHECK_UDP) || has(check, REGISTRY_CHECK_H2PING) ||
         has(check, REGISTRY_CHECK_OS_SERVICE)) {
-        return invalid(response, "there are TTL, HTTP, TCP, GRPC and alias checks only");
+        return invalid(response, "only TTL, HTTP, TCP, GRPC and alias checks are supported");
     }
     return true;
 }

@@ -114,7 +114,7 @@ static void fire_finish(struct api_call *call, const struct sm_result *result,
     struct rk_json json;
 
     if (!registry_record_read(REGISTRY_EVENT, rk_buf_bytes(&result->body), &event)) {
-        answer_text(response, 500, "The leader's answer cannot be read");
+        answer_text(response, 500, "Cannot decode the leader's response");
         return;
     }
     answer_json_begin(call, response, &json);

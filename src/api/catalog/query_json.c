@@ -84,7 +84,7 @@ static const char *fault_of(struct rk_bytes record)
     struct registry_record query;
 
     if (!registry_record_read(REGISTRY_QUERY, record, &query)) {
-        return "it is too long";
+        return "the query definition is too large";
     }
     if (registry_text(&query, REGISTRY_QUERY_SERVICE).size == 0) {
         return "Must provide a Service name to query";
@@ -95,7 +95,7 @@ static const char *fault_of(struct rk_bytes record)
     }
     const struct rk_bytes type = registry_text(&query, REGISTRY_QUERY_TEMPLATE);
     if (type.size > 0 && catalog_bytes_compare(type, extra_bytes("name_prefix_match")) != 0) {
-        return "Bad Template.Type: there is only name_prefix_match";
+        return "Bad Template.Type: only name_prefix_match is supported";
     }
     return ttl_is_good(registry_text(&query, REGISTRY_QUERY_DNS_TTL))
                ? NULL

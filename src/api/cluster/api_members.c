@@ -107,7 +107,7 @@ static bool text_take(const struct rk_json_value *values, uint32_t which, char *
     }
     answer_text_begin(response, 400);
     answer_append_quoted(&response->body, names[which]);
-    rk_buf_append_text(&response->body, " must be a text of 1 to ");
+    rk_buf_append_text(&response->body, " must be a string of 1 to ");
     rk_buf_append_u64(&response->body, size_max);
     rk_buf_append_text(&response->body, " bytes");
     return false;
@@ -150,7 +150,7 @@ static bool new_take(const struct rk_json_value *values, struct admin_item *item
     memcpy(member.name, item->name, sizeof(member.name));
     memcpy(member.peer_address, "-", 2);
     if (!member_texts_are_legal(&member)) {
-        answer_text(response, 400, "\"name\" may have letters, digits and . _ - only");
+        answer_text(response, 400, "\"name\" may contain only letters, digits and . _ -");
         return false;
     }
     return address_take(values, item, response);
@@ -293,8 +293,9 @@ static bool update_take(const struct rk_json_value *object, struct admin_request
         return true;
     }
     if (!has_address || values[ROLE].kind != RK_JSON_NULL) {
-        answer_text(response, 400,
-                    "\"role\" must be \"voter\", or \"peer_address\" alone be given");
+        answer_text(
+            response, 400,
+            "the body must have either \"role\": \"voter\" or \"peer_address\", but not both");
         return false;
     }
     admin->type = ADMIN_MOVE;
@@ -352,8 +353,8 @@ static void append_in_flight(const struct admin_outcome *outcome, struct rk_buf 
     if (outcome->who[0] != '\0') {
         rk_buf_append_text(text, ": ");
         answer_append_quoted(text, outcome->who);
-        rk_buf_append_text(text, " is catching up or being replaced; removing the newcomer gives "
-                                 "the change up");
+        rk_buf_append_text(
+            text, " is catching up or being replaced; remove the new member to cancel that change");
     }
 }
 
@@ -378,13 +379,13 @@ static void append_refusal(const struct admin_outcome *outcome, struct rk_buf *t
         append_about("unknown node: ", outcome, text);
         return;
     case ADMIN_NAME_TAKEN:
-        append_about("a member has this name already: ", outcome, text);
+        append_about("member name already in use: ", outcome, text);
         return;
     case ADMIN_ADDRESS_TAKEN:
-        append_about("a member has this peer address already: ", outcome, text);
+        append_about("peer address already in use: ", outcome, text);
         return;
     case ADMIN_ALREADY_VOTER:
-        append_about("a voter already: ", outcome, text);
+        append_about("the member is already a voter: ", outcome, text);
         return;
     case ADMIN_STILL_ANSWERS:
         append_about("the member still answers at this address; stop it and empty its data "
@@ -392,10 +393,9 @@ static void append_refusal(const struct admin_outcome *outcome, struct rk_buf *t
                      outcome, text);
         return;
     case ADMIN_NOT_MOVED:
-        append_about(
-            "the member still answers at its old address; stop it, and start it with its data "
-            "directory at the new one: ",
-            outcome, text);
+        append_about("the member is still running at its old address; stop it, then start it with "
+                     "the same data directory at the new address: ",
+                     outcome, text);
         return;
     case ADMIN_NOT_CAUGHT_UP:
         append_not_caught_up(outcome, text);
@@ -413,13 +413,15 @@ static void append_refusal(const struct admin_outcome *outcome, struct rk_buf *t
         append_quorum(outcome, text);
         return;
     case ADMIN_NOT_TRANSFERABLE:
-        rk_buf_append_text(text, "leadership cannot go there: not another voter that answers");
+        rk_buf_append_text(text, "cannot transfer leadership: the target must be a reachable voter "
+                                 "other than the leader");
         return;
     case ADMIN_DOES_NOT_DIFFER:
-        append_about("nothing to repair: no difference is known of ", outcome, text);
+        append_about("nothing to repair: no divergence has been detected on ", outcome, text);
         return;
     case ADMIN_TRANSFER_FAILED:
-        rk_buf_append_text(text, "leadership was not taken over within an election timeout");
+        rk_buf_append_text(text, "leadership transfer failed: the target did not become leader "
+                                 "within an election timeout");
         return;
     case ADMIN_ALLOWED:
         break;

@@ -37,7 +37,7 @@ static enum api_action snapshot_put_begin(struct api_call *call, const struct no
     (void)node;
     if (call->request->sink == NULL) {
         return answer_text(response, 400,
-                           "The body must be a backup, as GET /v1/snapshot gives it");
+                           "The request body must be a backup, as returned by GET /v1/snapshot");
     }
     return API_RESTORE;
 }
@@ -52,10 +52,12 @@ static void refuse(enum rk_status status, const char *why, struct http_response 
     }
     if (status == RK_CONFLICT) {
         answer_text(response, 500,
-                    "The restore was interrupted, by a new leader or a pause: nothing was changed");
+                    "The restore was interrupted by a leader change or a stall: nothing was "
+                    "changed; try again");
     } else if (status == RK_IO) {
-        answer_text(response, 500,
-                    "The backup could not be kept or read here: nothing was changed");
+        answer_text(
+            response, 500,
+            "The backup could not be stored on this node's disk or read back: nothing was changed");
     } else {
         answer_text(response, error_http_status(status), error_write_text(status));
     }

@@ -94,7 +94,8 @@ static enum api_action rename_begin(struct api_call *call, struct http_response 
         PARAMETER(flags) | PARAMETER(acquire) | PARAMETER(release) | PARAMETER(ttl_ns);
 
     if ((given->given & others) != 0 || call->request->body.size > 0) {
-        return answer_text(response, 400, "rename goes with cas alone, and without a value");
+        return answer_text(response, 400,
+                           "?rename takes no request body and can be combined only with ?cas");
     }
     return propose(call, &command, (size_t)command.rename.key.size + given->rename.size);
 }
@@ -134,7 +135,9 @@ static enum api_action prefix_delete_begin(struct api_call *call, struct http_re
                                        .delete_prefix = {.prefix = request_key(call)}};
 
     if (call->key.size > 0 && request_key(call).size == 0) { /* it is not said that all are meant */
-        return answer_text(response, 400, "No key begins with a slash; all keys have no prefix");
+        return answer_text(
+            response, 400,
+            "Keys cannot begin with a slash; to select all keys, use an empty prefix");
     }
     return propose(call, &command, command.delete_prefix.prefix.size);
 }

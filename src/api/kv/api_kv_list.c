@@ -244,8 +244,8 @@ bool kv_list_finish(struct api_call *call, const struct sm_root *root,
     }
     if (call->parameters.limit > 0 && !continuation_say(call, root, response)) {
         (void)answer_text(response, 400,
-                          "the page ends with too long a key to be named beside this request: ask "
-                          "with another limit or prefix");
+                          "the last key of this page is too long for a continuation header: retry "
+                          "with a different limit or prefix");
         return true;
     }
     struct kv_list *list = list_new(call, root);

@@ -122,7 +122,7 @@ static bool text_take(struct creation *creation, const struct rk_json_value *val
     rk_buf_append_byte(&creation->texts, '\0');
     RK_ASSERT(rk_buf_status(&creation->texts) == RK_OK);
     if (ret->size > size_max || (ret->size > 0 && memchr(ret->data, '\0', ret->size) != NULL)) {
-        return decode_fault(creation, member, " is too long, or holds a NUL");
+        return decode_fault(creation, member, " is too long or contains a NUL byte");
     }
     return true;
 }

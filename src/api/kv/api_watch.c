@@ -299,9 +299,9 @@ static enum api_events_status follow(struct api_events *events, const struct sm_
     struct sm_event event;
 
     if (!sm_events_seek(&cursor, root, events->place)) {
-        api_events_end(
-            "what comes next is not kept any more: too slow, or the node took over a snapshot",
-            chunk);
+        api_events_end("the next events are no longer in the history: the client read too slowly, "
+                       "or the node installed a snapshot",
+                       chunk);
         return API_EVENTS_CUT;
     }
     while (chunk->size < API_EVENTS_SLICE_SIZE) {

@@ -55,7 +55,7 @@ static enum api_action too_large(struct http_response *response, uint64_t size)
     rk_buf_append_text(&response->body, " > ");
     rk_buf_append_u64(&response->body, SM_TXN_SIZE_MAX);
     rk_buf_append_text(&response->body,
-                       " bytes): keys and values, and 20 to 44 bytes for each operation");
+                       " bytes): the size counts keys, values and 20 to 44 bytes per operation");
     return API_RESPOND;
 }
 
@@ -282,7 +282,7 @@ static void what_make(struct rk_buf *what, const struct txn_op *op,
         key_append(what, "", op->op.key, " exists");
         break;
     case SM_RESULT_TOO_LARGE:
-        rk_buf_append_text(what, "the answer would be too large");
+        rk_buf_append_text(what, "the response would be too large");
         break;
     case SM_DONE:
     case SM_TOO_MANY_SESSIONS:

@@ -84,7 +84,7 @@ bool txn_parser_begin(struct txn_parser *parser, struct rk_bytes body)
     }
     if (value.kind != RK_JSON_ARRAY) {
         (void)fault_begin(parser);
-        rk_buf_append_text(&parser->fault, "it is no array");
+        rk_buf_append_text(&parser->fault, "expected a JSON array of operations");
         return false;
     }
     rk_json_walk_begin(&parser->walk, &value);
@@ -161,12 +161,12 @@ static bool key_take(struct txn_parser *parser, const struct rk_json_value *text
                                  .size = (uint32_t)(parser->texts.size - begin)};
         return true;
     }
-    if (!text_take(parser, text, "Key is not a text, or too long", ret)) {
+    if (!text_take(parser, text, "Key is not a string, or too long", ret)) {
         return false;
     }
     const bool is_given = ret->size > 0;
     *ret = request_strip_slashes(*ret);
-    return !is_given || ret->size > 0 || op_fault(parser, "Key is nothing but slashes");
+    return !is_given || ret->size > 0 || op_fault(parser, "Key must not consist only of slashes");
 }
 
 static bool members_take(struct txn_parser *parser, const struct rk_json_value *object,
@@ -180,14 +180,14 @@ static bool members_take(struct txn_parser *parser, const struct rk_json_value *
     rk_json_pick(object, names, COUNT, values);
     /* What the caller counts on may not be left out in silence; other names are nobody's. */
     if (values[TTL].kind != RK_JSON_NULL) {
-        return op_fault(parser, "TTL is not taken in a transaction");
+        return op_fault(parser, "TTL is not supported in a transaction");
     }
-    return text_take(parser, &values[VERB], "Verb is not a text", &op->verb) &&
+    return text_take(parser, &values[VERB], "Verb must be a string", &op->verb) &&
            key_take(parser, &values[KEY], &values[KEY_BYTES], &op->op.key) &&
            value_take(parser, &values[VALUE]) &&
            number_take(parser, &values[FLAGS], "Flags is not an unsigned integer", &op->op.flags) &&
            number_take(parser, &values[INDEX], "Index is not an unsigned integer", &op->op.index) &&
-           text_take(parser, &values[SESSION], "Session is not a text", &op->session);
+           text_take(parser, &values[SESSION], "Session must be a string", &op->session);
 }
 
 /* -- what an operation must have -- */
@@ -222,7 +222,7 @@ static bool op_finish(struct txn_parser *parser, struct txn_op *op)
         return op_fault(parser, "Key is missing");
     }
     if (!is_legal_key(parser, op->op.key)) {
-        return op_fault(parser, "Key is too long, or has control bytes");
+        return op_fault(parser, "Key is too long or contains control characters");
     }
     if (parser->value.size > parser->options->value_size_max) {
         return value_too_large(parser, op->op.key);
@@ -288,7 +288,7 @@ bool txn_parser_next(struct txn_parser *parser, struct txn_op *ret)
         return false;
     }
     if (element.kind != RK_JSON_OBJECT) {
-        return op_fault(parser, "it is no object");
+        return op_fault(parser, "expected a JSON object");
     }
     const char *kind = txn_registered_kind(&element, &inner);
     if (kind != NULL) {

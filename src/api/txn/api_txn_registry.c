@@ -225,7 +225,7 @@ void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
     } else if (error->reason == SM_TOO_MANY_SERVICES) {
         rk_buf_append_text(what, "Too many services or checks");
     } else if (error->reason == SM_RESULT_TOO_LARGE) {
-        rk_buf_append_text(what, "the answer would be too large");
+        rk_buf_append_text(what, "the response would be too large");
     } else {
         rk_buf_append_text(what, error->reason == SM_SERVICE_UNKNOWN
                                      ? "Missing service registration"

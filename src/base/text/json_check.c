@@ -41,23 +41,23 @@ static const struct {
     const char *text;
     const char *reason;
 } strangers[] = {
-    {"//", "a comment: JSON has none"},
-    {"/*", "a comment: JSON has none"},
-    {"#", "a comment: JSON has none"},
-    {"'", "a single quote: texts and names stand in double quotes"},
-    {"\xe2\x80\x98", "a typographic quote: texts and names stand in plain double quotes"},
-    {"\xe2\x80\x99", "a typographic quote: texts and names stand in plain double quotes"},
-    {"\xe2\x80\x9c", "a typographic quote: texts and names stand in plain double quotes"},
-    {"\xe2\x80\x9d", "a typographic quote: texts and names stand in plain double quotes"},
-    {"\xe2\x80\x9e", "a typographic quote: texts and names stand in plain double quotes"},
-    {"\xc2\xa0", "a no-break space: JSON's blanks are spaces, tabs and line ends"},
+    {"//", "JSON does not allow comments"},
+    {"/*", "JSON does not allow comments"},
+    {"#", "JSON does not allow comments"},
+    {"'", "single quote: JSON strings and names need double quotes"},
+    {"\xe2\x80\x98", "typographic quote: JSON strings and names need plain double quotes"},
+    {"\xe2\x80\x99", "typographic quote: JSON strings and names need plain double quotes"},
+    {"\xe2\x80\x9c", "typographic quote: JSON strings and names need plain double quotes"},
+    {"\xe2\x80\x9d", "typographic quote: JSON strings and names need plain double quotes"},
+    {"\xe2\x80\x9e", "typographic quote: JSON strings and names need plain double quotes"},
+    {"\xc2\xa0", "no-break space: JSON allows only spaces, tabs and line breaks as whitespace"},
     {"\xef\xbb\xbf", "a byte-order mark that is not at the beginning: were files joined?"},
-    {"True", "True: JSON writes true"},
-    {"False", "False: JSON writes false"},
-    {"None", "None: JSON writes null"},
-    {"NaN", "NaN: JSON has numbers only"},
-    {"Infinity", "Infinity: JSON has numbers only"},
-    {"```", "the marks of a code block: leave them out"},
+    {"True", "True must be written as true in JSON"},
+    {"False", "False must be written as false in JSON"},
+    {"None", "None must be written as null in JSON"},
+    {"NaN", "NaN is not a valid JSON number"},
+    {"Infinity", "Infinity is not a valid JSON number"},
+    {"```", "Markdown code fence: remove the backticks"},
 };
 
 /* All return false. The first reason stays. */
@@ -217,13 +217,13 @@ static bool scan_value(struct scan *scan);
 static bool scan_name(struct scan *scan)
 {
     if (scan->rest.size == 0 || *scan->rest.data != '"') {
-        return fail(scan, "a member's name in double quotes is missing");
+        return fail(scan, "expected a field name in double quotes");
     }
     if (!scan_text(scan)) {
         return false;
     }
     skip_blanks(scan);
-    return take(scan, ":") || fail(scan, "a colon is missing after a member's name");
+    return take(scan, ":") || fail(scan, "expected a colon after the field name");
 }
 
 /* Behind a comma. */
@@ -232,7 +232,7 @@ static bool scan_more(struct scan *scan, struct rk_bytes comma)
     skip_blanks(scan);
     if (scan->rest.size > 0 && memchr("]}", *scan->rest.data, 2) != NULL) {
         scan->rest = comma;
-        return fail_here(scan, "a trailing comma: nothing follows it");
+        return fail_here(scan, "JSON does not allow a trailing comma");
     }
     return true;
 }
@@ -302,10 +302,10 @@ static bool scan_encoding(struct scan *scan)
 {
     if (starts_with(scan, "\xff\xfe") || starts_with(scan, "\xfe\xff") ||
         (scan->rest.size >= 2 && (scan->rest.data[0] == 0) != (scan->rest.data[1] == 0))) {
-        return fail_here(scan, "it is UTF-16: save the text as UTF-8");
+        return fail_here(scan, "the input is UTF-16: save it as UTF-8");
     }
     if (starts_with(scan, "\x1f\x8b")) {
-        return fail_here(scan, "it is packed with gzip: unpack it first");
+        return fail_here(scan, "the input is gzip-compressed: decompress it first");
     }
     if (starts_with(scan, "\xef\xbb\xbf")) {
         step(scan, 3);
@@ -322,7 +322,7 @@ static bool scan_end(struct scan *scan)
     }
     return fail(scan, memchr("[{", *scan->rest.data, 2) != NULL
                           ? "a second JSON value follows the first: were files joined?"
-                          : "something follows the end of the JSON value");
+                          : "unexpected data after the JSON value");
 }
 
 uint32_t rk_json_line(struct rk_bytes document, const uint8_t *place)

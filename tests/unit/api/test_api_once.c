@@ -118,7 +118,7 @@ END_TEST
 START_TEST(token_that_is_none_is_400)
 {
     static const char text[] =
-        "Idempotency-Key must be 1 to 128 printable characters without blanks";
+        "Idempotency-Key must be 1 to 128 printable characters without spaces";
     char longest[SM_TOKEN_SIZE_MAX + 2];
     memset(longest, 'x', sizeof(longest));
     longest[SM_TOKEN_SIZE_MAX + 1] = '\0';

@@ -48,9 +48,9 @@ static const char *compile(const char *text, size_t size)
     return shown;
 }
 
-#define BAD_STRING "1: a string is not closed, or has a bad escape or character"
+#define BAD_STRING "1: unterminated string, or invalid escape or character in a string"
 #define BAD_WORD   "1: expected a word or a string"
-#define BAD_LEVEL  "1: expected \"read\", \"write\", \"deny\" or, of keys, \"list\""
+#define BAD_LEVEL  "1: expected \"read\", \"write\", \"deny\" or (for key rules only) \"list\""
 #define BAD_RESOURCE                                                                            \
     "1: expected key, session, service, node, agent, event or query, with or without _prefix; " \
     "or acl, operator or keyring"
@@ -69,7 +69,7 @@ static const char *const texts[][2] = {
     {"key a {policy=deny policy=read} key b {policy=read policy=write}", "key:a=deny key:b=write "},
     {"key a {policy=read} key a {policy=deny} key a {policy=write}", "key:a=deny "},
     {"key {a {policy=deny} b {policy=read}}", "key:a=deny key:b=read "},
-    {"key \"/\" {policy=read}", "1: keys are named without the leading /"},
+    {"key \"/\" {policy=read}", "1: a key name in a rule must not begin with /"},
     {"node \"/\" {policy=read}", "node:/=read "},
     {"key AZ {policy=read} query AZ {policy=read} query_prefix \"@AZ[\" {policy=deny} query B "
      "{policy=read}",
@@ -83,7 +83,7 @@ static const char *const texts[][2] = {
     {"key a {policy=\"\"}", BAD_LEVEL},
     {"acl=reads", BAD_LEVEL},
     {"acl=}", BAD_WORD},
-    {"acl=", "1: the text ends inside a rule"},
+    {"acl=", "1: unexpected end of input inside a rule"},
     {"key_prefiz a {policy=read}", BAD_RESOURCE},
     {"\"\\x\" a {policy=read}", BAD_STRING},
     {"key \"\\x\" {policy=read}", BAD_STRING},
@@ -94,7 +94,7 @@ static const char *const texts[][2] = {
     {"{\"keys\":{},\"acl\":\"read\"}", BAD_RESOURCE},
     {"{\"acl\":\"all\"}", BAD_LEVEL},
     {"{\"key\":{\"a\":{}}}", "1: the rule has no policy"},
-    {"{\"key\":{\"/\":{\"policy\":\"read\"}}}", "1: keys are named without the leading /"},
+    {"{\"key\":{\"/\":{\"policy\":\"read\"}}}", "1: a key name in a rule must not begin with /"},
     {"{\"key\":{\"a\":{\"policy\":\"read\",\"x\":1}}}", "1: expected policy"},
     {"{\"key\":[1,{}]}", "1: expected an object"},
     {"{\"key\":[{\"a\":{\"policy\":\"read\"}},{\"b\":{\"policy\":\"deny\"}}]}",

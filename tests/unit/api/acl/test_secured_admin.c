@@ -13,7 +13,9 @@
 #define NO_POLICY       "Requested policy does not exist: ACL not found"
 #define DECODE          "Request decode failed: "
 #define NOT_A_DURATION  DECODE "ExpirationTTL must be a duration such as '24h'"
-#define NOT_A_TIME      DECODE "ExpirationTime must be a future time of RFC 3339, without ExpirationTTL"
+#define NOT_A_TIME                                                                               \
+    DECODE "ExpirationTime must be an RFC 3339 time in the future, and cannot be combined with " \
+           "ExpirationTTL"
 #define INVALID_NAME \
     "Invalid Policy: invalid Name. Only alphanumeric characters, '-' and '_' are allowed"
 #define BUILTIN \
@@ -49,7 +51,7 @@ static const struct {
 } errors[] = {
     {"PUT acl/token", "[]", 400, DECODE "the body must be an object"},
     {"PUT acl/token", "{'Description':1}", 400,
-     DECODE "Description must be a text, and not too long"},
+     DECODE "Description must be a string within the length limit"},
     {"PUT acl/token", "{'AccessorID':'x'}", 400,
      DECODE "AccessorID is not a valid UUID in lower case"},
     {"PUT acl/token", "{'AccessorID':11}", 400,
@@ -74,8 +76,8 @@ static const struct {
      "No such ACL policy with ID 'x'"},
     {"PUT acl/token", "{'Policies':[{'ID':'" ACCESSOR "'}]}", 500,
      "No such ACL policy with ID '" ACCESSOR "'"},
-    {"PUT acl/token", "{'Roles':[1]}", 400, DECODE "Roles is not supported: link Policies"},
-    {"PUT acl/token", "{'Rules':'x'}", 400, DECODE "Rules is not supported: link Policies"},
+    {"PUT acl/token", "{'Roles':[1]}", 400, DECODE "Roles is not supported: use Policies instead"},
+    {"PUT acl/token", "{'Rules':'x'}", 400, DECODE "Rules is not supported: use Policies instead"},
     {"PUT acl/token", "{'ExpirationTTL':'soon'}", 400, NOT_A_DURATION},
     {"PUT acl/token", "{'ExpirationTTL':-1}", 400, NOT_A_DURATION},
     {"PUT acl/token", "{'ExpirationTime':'2030-01-01T00:00:00Z'}", 400, NOT_A_TIME},
@@ -100,7 +102,7 @@ static const struct {
     {"PUT acl/policy", "{'Name':'q','ID':'" ACCESSOR "'}", 400,
      DECODE "ID cannot be specified when creating a policy"},
     {"PUT acl/policy", "{'Name':'q','Rules':1}", 400,
-     DECODE "Rules must be a text, and not too long"},
+     DECODE "Rules must be a string within the length limit"},
     {"PUT acl/policy", "{'Name':'q','Rules':'\\nkey a {}'}", 500,
      "Failed to parse ACL rules: line 2: the rule has no policy"},
     {"PUT acl/policy", "{'Name':'q','Datacenters':'dc1'}", 400,
@@ -118,8 +120,8 @@ static const struct {
     {"GET acl/info/" SECRET, "", 410, LEGACY("info")},
     {"GET acl/list", "", 410, LEGACY("list")},
     {"POST acl/login", "", 400,
-     "Not supported: there are tokens and policies, but no roles, auth methods, binding rules or "
-     "agent tokens"},
+     "Not supported: RaftKV has ACL tokens and policies, but no roles, auth methods, binding rules "
+     "or agent tokens"},
 };
 
 START_TEST(invalid_request_is_rejected_with_its_cause)
@@ -309,7 +311,7 @@ START_TEST(token_links_at_most_32_distinct_policies)
                    "00031'}]");
     secured_expect(SECRET, "GET acl/tokens", "", 200, "");
     expect_exactly("PUT acl/token", formatted("{'Policies':[%s," MANAGEMENT_LINK "]}", links), 400,
-                   DECODE "Policies are at most 32");
+                   DECODE "Policies must have at most 32 entries");
 }
 END_TEST
 
@@ -326,12 +328,12 @@ START_TEST(sizes_are_limited)
                    formatted("{'Name':'b','Datacenters':[%s,'%0127d']}", seven, 7), 400, "short");
     secured_do("PUT acl/policy", formatted("{'Name':'c','Rules':'%32768s'}", ""));
     expect_exactly("PUT acl/policy", formatted("{'Name':'d','Rules':'%32769s'}", ""), 400,
-                   DECODE "Rules has more bytes than 32768");
+                   DECODE "Rules exceeds the maximum size in bytes: 32768");
     expect_exactly("PUT acl/policy", formatted("{'Name':'%0129d'}", 0), 400,
-                   DECODE "Name has more bytes than 128");
+                   DECODE "Name exceeds the maximum size in bytes: 128");
     secured_do("PUT acl/token", formatted("{'Description':'%1024s'}", ""));
     expect_exactly("PUT acl/token", formatted("{'Description':'%1025s'}", ""), 400,
-                   DECODE "Description has more bytes than 1024");
+                   DECODE "Description exceeds the maximum size in bytes: 1024");
     secured_do("PUT acl/token", formatted("%262144s", "{}"));
     expect_exactly("PUT acl/token", formatted("%262145s", "{}"), 413,
                    "Request body too large: at most 262144 bytes");
@@ -350,7 +352,7 @@ START_TEST(there_are_at_most_4096_policies)
     }
     secured_do(formatted("PUT acl/policy/%s", secured_uuid("ID").text), "{'Name':'renamed'}");
     expect_exactly("PUT acl/policy", "{'Name':'more'}", 429,
-                   "Too many: at most 8192 tokens and 4096 policies");
+                   "ACL limit reached: at most 8192 tokens and 4096 policies");
     secured_expect(ROOT_SECRET, "GET acl/policies", "", 200, "'renamed'");
 }
 END_TEST

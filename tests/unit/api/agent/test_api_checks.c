@@ -151,7 +151,7 @@ START_TEST(old_clients_write_by_get_but_web_pages_do_not)
     does(REGISTER, "{\"Name\":\"s\"}");
     harness.headers_count = 1;
     for (harness.headers = of_pages; harness.headers < of_pages + 3; harness.headers++) {
-        expect("GET", target, "", 403, "A web page may not write by GET: use PUT");
+        expect("GET", target, "", 403, "Writes from a web page cannot use GET: use PUT");
     }
     harness.headers_count = 0;
     harness.options.refuses_get_writes = true;
@@ -179,7 +179,7 @@ START_TEST(answer_that_outgrows_its_body_is_an_error)
         does("/v1/catalog/register", body);
     }
     expect("GET", "/v1/agent/health/service/id/s?node=h", "", 500,
-           "The answer is too large: ask for a list of it");
+           "The response is too large: request the entries as a list instead");
 }
 END_TEST
 

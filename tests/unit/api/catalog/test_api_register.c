@@ -254,7 +254,7 @@ START_TEST(what_is_missing_or_wrong_is_said_and_nothing_is_registered)
             "Invalid Service Meta: Couldn't load metadata pair ('a.b', 'v'): Key contains invalid "
             "characters");
     refused("{\"Node\":\"n\\u0000\",\"Address\":\"h\"}", 400,
-            "Request decode failed: Node must be a text, and not too long");
+            "Request decode failed: Node must be a string within the length limit");
     refused("[]", 400, "Request decode failed: the body must be an object");
     expect("PUT", "/v1/catalog/deregister", "{}", 500, "Must provide node");
 }

@@ -42,10 +42,11 @@ END_TEST
 
 static const char *const no_keys[][2] = {
     {SET_BYTES("!"), "KeyBytes is not base64, or too long"},
-    {SET_BYTES("YQo="), "Key is too long, or has control bytes"},
+    {SET_BYTES("YQo="), "Key is too long or contains control characters"},
     {SET_BYTES(""), "Key is missing"},
-    {"[{\"KV\":{\"Verb\":\"set\",\"Key\":\"/\"}}]", "Key is nothing but slashes"},
-    {"[{\"KV\":{\"Verb\":\"delete-tree\",\"Key\":\"//\"}}]", "Key is nothing but slashes"},
+    {"[{\"KV\":{\"Verb\":\"set\",\"Key\":\"/\"}}]", "Key must not consist only of slashes"},
+    {"[{\"KV\":{\"Verb\":\"delete-tree\",\"Key\":\"//\"}}]",
+     "Key must not consist only of slashes"},
 };
 
 START_TEST(what_is_no_key_is_refused)
@@ -87,9 +88,9 @@ START_TEST(slash_is_not_taken_for_all_keys_when_they_are_deleted)
 {
     (void)put("/v1/kv/a", "x");
     expect("DELETE", "/v1/kv//?recurse", "", 400,
-           "No key begins with a slash; all keys have no prefix");
+           "Keys cannot begin with a slash; to select all keys, use an empty prefix");
     expect("DELETE", "/v1/kv/%2F?recurse", "", 400,
-           "No key begins with a slash; all keys have no prefix");
+           "Keys cannot begin with a slash; to select all keys, use an empty prefix");
     expect("GET", "/v1/kv/?keys", "", 200, "[\"a\"]");
     expect("DELETE", "/v1/kv/?recurse", "", 200, "true");
     expect("GET", "/v1/kv/?keys", "", 200, "[]");

@@ -231,8 +231,9 @@ START_TEST(rename_says_why_not)
     expect("PUT", "/v1/kv/a?rename=a", "", 409, "the new key exists");
     expect("PUT", "/v1/kv/a?rename=c&cas=1", "", 200, "false");
     expect("PUT", "/v1/kv/a?rename=c&flags=1", "", 400,
-           "rename goes with cas alone, and without a value");
-    expect("PUT", "/v1/kv/a?rename=c", "z", 400, "rename goes with cas alone, and without a value");
+           "?rename takes no request body and can be combined only with ?cas");
+    expect("PUT", "/v1/kv/a?rename=c", "z", 400,
+           "?rename takes no request body and can be combined only with ?cas");
     ck_assert_uint_eq(put("/v1/kv/a?rename=", "")->status, 400);
     snprintf(session, sizeof(session), "%s",
              put("/v1/session/create", "")->body + strlen("{\"ID\":\""));
@@ -462,10 +463,10 @@ static const struct failure write_failures[] = {
     {RK_NOT_LEADER, 500, "No cluster leader", "not-done"},
     {RK_BUSY, 429, "a queue is full; retry with backoff", "not-done"},
     {RK_FULL, 500, "the disk is nearly full", "not-done"},
-    {RK_TOO_LARGE, 413, "a stated limit would be exceeded", "not-done"},
+    {RK_TOO_LARGE, 413, "the request would exceed a limit", "not-done"},
     {RK_UNKNOWN, 500, "outcome unknown: no answer came in time", "unknown"},
     {RK_IO, 500, "storage failed", "unknown"},
-    {RK_CORRUPT, 500, "stored or received bytes fail their check", "unknown"},
+    {RK_CORRUPT, 500, "corrupt data: stored or received bytes failed verification", "unknown"},
 };
 
 START_TEST(case_64_a_failed_write_says_what_became_of_it)

@@ -178,8 +178,8 @@ START_TEST(page_after_a_long_key_that_ends_with_another_is_refused)
     put("/v1/kv/%FF", "v");
     (void)snprintf(target, sizeof(target), "/v1/kv/?keys&limit=1&start-after=%s", first);
     expect("GET", target, "", 400,
-           "the page ends with too long a key to be named beside this request: ask with another "
-           "limit or prefix");
+           "the last key of this page is too long for a continuation header: retry with a "
+           "different limit or prefix");
     (void)snprintf(target, sizeof(target), "/v1/kv/?recurse&limit=2&start-after=%s", first);
     ck_assert_uint_eq(get(target)->status, 200);
 }

@@ -246,8 +246,8 @@ START_TEST(reader_that_falls_behind_is_cut_off_with_the_reason)
     ck_assert_int_eq(slice(), API_EVENTS_CUT);
     ck_assert_str_eq(
         (char *)text.data,
-        "event: end\ndata: {\"Reason\":\"what comes next is not kept any more: too slow, or "
-        "the node took over a snapshot\"}\n\n");
+        "event: end\ndata: {\"Reason\":\"the next events are no longer in the history: the client "
+        "read too slowly, or the node installed a snapshot\"}\n\n");
     connect_with("/v1/watch/", "2");
     ck_assert_ptr_nonnull(strstr(sent(), "event: reset"));
     rk_heap_free(value);

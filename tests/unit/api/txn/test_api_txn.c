@@ -136,8 +136,8 @@ static const struct {
     {"[{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"},\"Node\":{\"Verb\":\"delete\"}}]",
      "Failed to parse body: operation 0: only KV, Node, Service and Check operations are "
      "supported"},
-    {"{}", "Failed to parse body: it is no array"},
-    {"[7]", "Failed to parse body: operation 0: it is no object"},
+    {"{}", "Failed to parse body: expected a JSON array of operations"},
+    {"[7]", "Failed to parse body: operation 0: expected a JSON object"},
     {"[{}]", "Failed to parse body: operation 0: only KV, Node, Service and Check operations are "
              "supported"},
     {"[{\"Node\":{\"Verb\":\"get\"}}]", "Failed to parse body: operation 0: Request decode failed: "
@@ -146,15 +146,15 @@ static const struct {
     {"[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\",\"Value\":\"!\"}}]",
      "Failed to parse body: operation 0: Value is not base64, or too large"},
     {"[{\"KV\":{\"Verb\":\"delete\",\"Key\":\"a\"}},{\"KV\":{\"Verb\":7}}]",
-     "Failed to parse body: operation 1: Verb is not a text"},
+     "Failed to parse body: operation 1: Verb must be a string"},
     {"[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\",\"Flags\":-1}}]",
      "Failed to parse body: operation 0: Flags is not an unsigned integer"},
     {"[{\"KV\":{\"Verb\":\"cas\",\"Key\":\"a\",\"Index\":\"5\"}}]",
      "Failed to parse body: operation 0: Index is not an unsigned integer"},
     {"[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\\nb\"}}]",
-     "Failed to parse body: operation 0: Key is too long, or has control bytes"},
+     "Failed to parse body: operation 0: Key is too long or contains control characters"},
     {"[{\"KV\":{\"Verb\":\"set\",\"Key\":\"a\",\"TTL\":\"30s\"}}]",
-     "Failed to parse body: operation 0: TTL is not taken in a transaction"},
+     "Failed to parse body: operation 0: TTL is not supported in a transaction"},
 };
 
 START_TEST(case_52_body_that_is_none_is_400)
@@ -296,10 +296,9 @@ START_TEST(transaction_has_a_size_and_is_told_it)
     ck_assert_uint_eq(SM_TXN_SIZE_MAX, 1048320);
     ck_assert_uint_eq(set_many(4, fits)->status, 200);
     ck_assert_uint_eq(set_many(4, fits + 3)->status, 413);
-    ck_assert_str_eq(
-        harness.answer.body,
-        "Transaction is too large (1048332 > 1048320 bytes): keys and values, and 20 to "
-        "44 bytes for each operation");
+    ck_assert_str_eq(harness.answer.body,
+                     "Transaction is too large (1048332 > 1048320 bytes): the size counts keys, "
+                     "values and 20 to 44 bytes per operation");
 }
 END_TEST
 

@@ -80,24 +80,24 @@ static const struct {
     const char *reason;
 } told[] = {
     {"[1]\n[2]", 2, 0, "a second JSON value follows the first: were files joined?"},
-    {"{} x", 1, 0, "something follows the end of the JSON value"},
+    {"{} x", 1, 0, "unexpected data after the JSON value"},
     {"[1]\xef\xbb\xbf[2]", 1, 0, "a byte-order mark that is not at the beginning"},
     {"[1,\n2,\n]", 2, 2, "a trailing comma"},
     {"{\"a\":1,\r\"b\":2,\r}", 2, 0, "a trailing comma"},
-    {"[1,\r\n// no\r\n2]", 2, 2, "a comment"},
-    {"[1 /* no */]", 1, 1, "a comment"},
-    {"# no\n[]", 1, 0, "a comment"},
-    {"['a']", 1, 1, "a single quote"},
-    {"{'a':1}", 1, 0, "a single quote"},
+    {"[1,\r\n// no\r\n2]", 2, 2, "JSON does not allow comments"},
+    {"[1 /* no */]", 1, 1, "JSON does not allow comments"},
+    {"# no\n[]", 1, 0, "JSON does not allow comments"},
+    {"['a']", 1, 1, "single quote"},
+    {"{'a':1}", 1, 0, "single quote"},
     {"[\xe2\x80\x9c"
      "a\xe2\x80\x9d]",
-     1, 1, "a typographic quote"},
+     1, 1, "typographic quote"},
     {"[\xc2\xa0"
      "1]",
-     1, 1, "a no-break space"},
-    {"[True]", 1, 1, "JSON writes true"},
-    {"{\"a\":NaN}", 1, 0, "JSON has numbers only"},
-    {"```json\n[]\n```", 1, 0, "the marks of a code block"},
+     1, 1, "no-break space"},
+    {"[True]", 1, 1, "must be written as true"},
+    {"{\"a\":NaN}", 1, 0, "not a valid JSON number"},
+    {"```json\n[]\n```", 1, 0, "Markdown code fence"},
     {"[1,\n{\"a\":\"gr\xf6\"}]", 2, 2, "not UTF-8"},
     {"[\"\xed\xa0\x80\"]", 1, 1, "not UTF-8"},
     {"[\"\t\"]", 1, 1, "a control character in a string"},
@@ -108,7 +108,7 @@ static const struct {
     {"[\"\\ude00\\ud83d\"]", 1, 1, "half of a surrogate pair"},
     {"\xff\xfe[", 1, 0, "UTF-16"},
     {"\xfe\xff", 1, 0, "UTF-16"},
-    {"\x1f\x8b\x08", 1, 0, "packed with gzip"},
+    {"\x1f\x8b\x08", 1, 0, "gzip-compressed"},
 };
 
 START_TEST(reason_names_what_is_there_and_its_line)
