@@ -10,8 +10,8 @@ enum {
 };
 
 static const char need_certificate[] =
-    "the node wants a client certificate from its CA: give --cert and --key; "
-    "`raftkv tls cert --client NAME` makes them";
+    "the node requires a client certificate signed by its CA: pass --cert and --key; `raftkv tls "
+    "cert --client NAME` creates them";
 
 /* libcurl has one code for many causes; its text tells them apart. The first row that fits counts. */
 static const struct {
@@ -25,18 +25,19 @@ static const struct {
     {CURLE_PEER_FAILED_VERIFICATION, "not yet valid",
      "the node's certificate is not valid yet: check this host's clock"},
     {CURLE_PEER_FAILED_VERIFICATION, "subject name",
-     "the node's certificate is not for this host: ask by a name that it has, or make one with "
-     "`raftkv tls cert NODE=HOST`"},
+     "the node's certificate is not valid for this host name: connect by a name that the "
+     "certificate lists, or issue a new one with `raftkv tls cert NODE=HOST`"},
     {CURLE_PEER_FAILED_VERIFICATION, "purpose",
-     "the node shows a client's certificate: make its own with `raftkv tls cert`, without "
-     "--client"},
+     "the node presents a client certificate: issue a node certificate with `raftkv tls cert`, "
+     "without --client"},
     {CURLE_PEER_FAILED_VERIFICATION, "",
-     "the node's certificate is not from a trusted CA: give the cluster's ca.pem with --ca or "
+     "the node's certificate is not from a trusted CA: pass the cluster's ca.pem with --ca or "
      "RAFTKV_CA"},
     {CURLE_SSL_CACERT_BADFILE, "",
      "--ca or RAFTKV_CA must name a CA's certificate in PEM, such as ca.pem"},
     {CURLE_SSL_CERTPROBLEM, "",
-     "--cert and --key must name a certificate and its own key, in PEM and without a password"},
+     "--cert and --key must name a certificate and its matching key, in PEM and without a "
+     "password"},
     {CURLE_OK, "alert certificate expired",
      "the certificate of --cert has expired or is not valid yet: check the node's clock, or make "
      "another with `raftkv tls cert --client NAME`"},
@@ -87,7 +88,7 @@ static const char *forbidden_advice(const struct client_response *response,
                "acl-bootstrap-reset in the leader's data directory and bootstrap again";
     }
     if (says(response, "ACL not found") && credentials_token_names_file(credentials)) {
-        return "what was sent as the token is the name of a file: give that with --token-file or "
+        return "the token value is a file name: pass the file with --token-file or "
                "RAFTKV_TOKEN_FILE";
     }
     if (says(response, "ACL not found")) {
@@ -103,8 +104,8 @@ void advice_missing_right(struct client_response *response, const struct credent
     response->lacks_right = true;
     response->advice =
         credentials->token[0] != '\0'
-            ? "use another token, or grant that in one of its policies; `raftkv acl token read` "
-              "names them"
+            ? "use another token, or grant the permission in one of this token's policies; `raftkv "
+              "acl token read` lists them"
             : "no token was sent: give one with --token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
 }
 
@@ -115,7 +116,7 @@ static void refusal_advise(struct client_response *response, const struct creden
     } else if (response->status == STATUS_FORBIDDEN) {
         response->advice = forbidden_advice(response, credentials);
     } else if (response->status == STATUS_UNAUTHORIZED && says(response, "ACL support disabled")) {
-        response->advice = "tokens are off: start every node with acl = on";
+        response->advice = "ACLs are disabled: start every node with acl = on";
     } else if (response->status == STATUS_BAD_REQUEST && says(response, "HTTPS server")) {
         response->advice =
             "the node requires TLS: give --ca or RAFTKV_CA, and an address without http://";

@@ -37,7 +37,8 @@ static enum rk_status flag_unknown(const char *argument, char *message, size_t m
 {
     const size_t size = strcspn(argument, "=");
 
-    snprintf(message, message_size, "unknown flag %.*s (what is no flag goes behind --)",
+    snprintf(message, message_size,
+             "unknown flag %.*s (put arguments that begin with a dash after --)",
              size < 100 ? (int)size : 100, argument);
     return RK_INVALID;
 }
@@ -96,7 +97,7 @@ enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message
                 return RK_INVALID;
             }
         } else if (args.words_count == ARGS_WORDS_MAX) {
-            snprintf(message, message_size, "too many words");
+            snprintf(message, message_size, "too many arguments");
             return RK_INVALID;
         } else {
             args.words[args.words_count++] = argument;

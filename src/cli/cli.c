@@ -73,7 +73,7 @@ static enum cli_exit command_check(const struct cli *cli, const struct command *
     }
     for (size_t i = 0; i < sizeof(conflicts) / sizeof(conflicts[0]); i++) {
         if ((args->given & conflicts[i].flags) == conflicts[i].flags) {
-            return usage(cli, "flags that exclude each other: ", conflicts[i].names);
+            return usage(cli, "these flags cannot be combined: ", conflicts[i].names);
         }
     }
     if (operands < command->operands_min || operands > command->operands_max) {
@@ -109,7 +109,7 @@ static enum cli_exit unknown(const struct cli *cli, const struct args *args)
     }
     rk_buf_append_byte(&words, '\0');
     const enum cli_exit result = words.size > 1
-                                     ? usage(cli, "one of these is missing: ", (char *)words.data)
+                                     ? usage(cli, "expected a subcommand: ", (char *)words.data)
                                      : usage(cli, "unknown command: ", word_unknown(args));
     rk_buf_done(&words);
     return result;
@@ -123,9 +123,10 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
     }
     if (nodes_parse(chosen, credentials_want_tls(&cli->credentials), &cli->nodes) != RK_OK) {
         return usage(cli,
-                     args->addr != NULL
-                         ? "--addr: not an address (host or host:port, several with commas): "
-                         : "RAFTKV_ADDR: not an address (host or host:port, several with commas): ",
+                     args->addr != NULL ? "--addr: invalid address (expected host or host:port, or "
+                                          "a comma-separated list): "
+                                        : "RAFTKV_ADDR: invalid address (expected host or "
+                                          "host:port, or a comma-separated list): ",
                      chosen);
     }
     client_choose(&cli->nodes, &cli->credentials);
@@ -178,9 +179,9 @@ static const char *unwritten_why(int error)
     case EDQUOT:
         return ": the disk is full";
     case EFBIG:
-        return ": the file may not grow so large";
+        return ": the file size limit was exceeded";
     case EPIPE:
-        return ": nobody reads it";
+        return ": broken pipe";
     case EBADF:
         return ": it is closed";
     default:
@@ -219,7 +220,7 @@ static const char *outcome_text(enum client_outcome outcome)
     case CLIENT_OUTCOME_NOT_DONE:
         return " (nothing was written)";
     case CLIENT_OUTCOME_UNKNOWN:
-        return " (outcome unknown: it may have been written, look before trying again)";
+        return " (outcome unknown: the write may have been applied; check before retrying)";
     case CLIENT_OUTCOME_NONE:
         break;
     }

@@ -100,7 +100,7 @@ static size_t upload_give(char *data, size_t size, size_t count, void *context)
     const size_t given = upload->read(upload->context, (uint8_t *)data, size * count);
 
     if (given == 0) {
-        uploading->transfer->own_fault = "what is to be sent cannot be read any more";
+        uploading->transfer->own_fault = "cannot read the data to upload";
         return CURL_READFUNC_ABORT;
     }
     return given;
@@ -148,7 +148,7 @@ static size_t stream_take(char *data, size_t size, size_t count, void *context)
     }
     const struct rk_bytes bytes = {.data = (const uint8_t *)data, .size = (uint32_t)(size * count)};
     if (!stream->on_bytes(stream->context, bytes)) {
-        streaming->transfer->own_fault = "the rest was not taken";
+        streaming->transfer->own_fault = "the command stopped reading the response";
         return 0;
     }
     return size * count;
@@ -165,7 +165,7 @@ static size_t stream_header_take(char *data, size_t size, size_t count, void *co
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     if (is_last && status == STATUS_OK && stream->on_head != NULL &&
         !stream->on_head(stream->context, transfer->response)) {
-        transfer->own_fault = "the body was not read";
+        transfer->own_fault = "the response body was not read";
         return 0;
     }
     return transfer_header_take(data, size, count, transfer->response);

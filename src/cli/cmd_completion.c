@@ -220,6 +220,6 @@ enum cli_exit cmd_completion(struct cli *cli, const struct args *args)
             return CLI_DONE;
         }
     }
-    fputs("raftkv: completion: bash, zsh or fish\n", cli->err);
+    fputs("raftkv: completion: the shell must be bash, zsh or fish\n", cli->err);
     return CLI_USAGE;
 }

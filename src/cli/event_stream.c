@@ -68,7 +68,7 @@ static void on_event(void *context, const char *name, struct rk_bytes data)
                                 JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 
     if (!json_is_object(object)) {
-        fprintf(watch->cli->err, "raftkv: %s: an event that is no JSON object is left out\n",
+        fprintf(watch->cli->err, "raftkv: %s: skipped an event that is not a JSON object\n",
                 watch->kind->what);
     } else if (watch->json) {
         print_json(watch, name, data);
@@ -101,7 +101,8 @@ static void rights_check(struct watch *watch, struct client_response *response)
 
     if (stream_rights_verify(&watch->rights, watch->cli, watch->name, response)) {
         fprintf(watch->cli->err,
-                "raftkv: %s: the token's rules have changed, and grant '%s:read' only in part\n",
+                "raftkv: %s: the token's rules have changed and now grant '%s:read' on only part "
+                "of the watched data\n",
                 watch->kind->what, now.resource);
         client_response_reset(response);
     } else if (response->lacks_right && watch->has_begun && !watch->lacks_right) {
@@ -156,7 +157,7 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
         return true;
     }
     if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->is_over) {
-        fprintf(watch->cli->err, "raftkv: %s: %s fell silent or went away, trying on\n",
+        fprintf(watch->cli->err, "raftkv: %s: lost the connection to %s, reconnecting\n",
                 watch->kind->what, response->node);
     }
     return response->status == STATUS_OK;

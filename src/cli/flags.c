@@ -104,7 +104,8 @@ static const struct flag_type a_day_count = {days_store, "a number of days, from
 static const struct flag_type a_time = {time_store, "a time such as 30s or 5m"};
 static const struct flag_type a_signal = {signal_store,
                                           "one of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH"};
-static const struct flag_type a_list = {list_store, "taken: the flag may be given 64 times"};
+static const struct flag_type a_list = {list_store,
+                                        "accepted: the flag can be given at most 64 times"};
 
 #define FIELD(type, field) &(type), offsetof(struct args, field)
 #define BIT_ONLY           NULL, 0

@@ -75,7 +75,7 @@ enum rk_status input_read_text(const struct cli *cli, const char *what, const ch
         return status;
     }
     if (!input_is_text(rk_buf_bytes(buf))) {
-        fprintf(cli->err, "raftkv: %s: %s is not text in UTF-8; save it as that\n", what,
+        fprintf(cli->err, "raftkv: %s: %s is not UTF-8 text; save it as UTF-8\n", what,
                 strcmp(path, "-") != 0 ? path : "standard input");
         return RK_INVALID;
     }

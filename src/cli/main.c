@@ -23,7 +23,7 @@ int main(int argc, char **argv)
 
     closed_streams_fill();
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        fputs("raftkv: libcurl does not start\n", stderr);
+        fputs("raftkv: cannot initialize libcurl\n", stderr);
         return CLI_REFUSED;
     }
     const enum cli_exit result = cli_run(&cli, getenv("RAFTKV_ADDR"), argc, argv);

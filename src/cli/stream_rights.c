@@ -103,8 +103,8 @@ bool stream_rights_verify(struct stream_rights *rights, const struct cli *cli, c
     if (now.extent == CLIENT_READS_NONE || had_all_keys || rights->has_overflowed) {
         readable_deny(cli, name, response);
         if (now.extent != CLIENT_READS_NONE && rights->has_overflowed) {
-            response->advice = "the rules have changed, and more than 65536 names are too many to "
-                               "check: restart the command";
+            response->advice = "the token's rules have changed, and the command cannot recheck "
+                               "more than 65536 names: restart the command";
         }
         return false;
     }

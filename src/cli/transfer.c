@@ -56,10 +56,10 @@ static const char *header_value(const char *data, size_t size, const char *name)
 static void omission_take(const char *data, size_t size, struct client_response *response)
 {
     if (header_value(data, size, "X-Consul-Results-Filtered-By-ACLs: true") != NULL) {
-        response->omission = "what the token may not read is left out";
+        response->omission = "results that the token may not read are omitted";
     } else if (credentials->token[0] == '\0' &&
                header_value(data, size, "X-Consul-Default-ACL-Policy: deny") != NULL) {
-        response->omission = "no token was sent, so all that needs one is left out";
+        response->omission = "no token was sent, so results that require one are omitted";
     }
 }
 
@@ -251,7 +251,7 @@ static void failure_take(struct transfer *transfer, CURLcode code)
     transfer->is_unsent = sent == 0;
     transfer->is_refused = code == CURLE_COULDNT_CONNECT && error == ECONNREFUSED;
     if (rk_buf_status(&response->body) != RK_OK) {
-        transfer->own_fault = "the answer is too large to be held";
+        transfer->own_fault = "the response is too large";
     }
     if (transfer->own_fault != NULL) {
         response->node = "";

@@ -47,9 +47,9 @@ done
 
 says 1 'requires TLS' kv get a --ca= --cert= --key=
 says 1 'not from a trusted CA' service run web --port 1 --ca other/ca.pem -- true
-says 1 'nothing was written.*wants a client certificate' kv put a b --cert= --key=
-says 1 'its own key' kv get a --key n1-key.pem
-says 1 'not for this host' kv get a --addr "other.localhost:${CLIENT[1]#*:}"
+says 1 'nothing was written.*requires a client certificate' kv put a b --cert= --key=
+says 1 'its matching key' kv get a --key n1-key.pem
+says 1 'not valid for this host' kv get a --addr "other.localhost:${CLIENT[1]#*:}"
 says 1 'no token was sent' kv get a
 says 0 'operator:read.*n3 +require' status
 
@@ -69,7 +69,7 @@ must acl policy create app app.hcl --description 'the shop'
 must acl token create --policy app --expires-in 1h >app.token
 must kv put app/a b --token-file app.token
 must kv put other b
-says 0 'may not read is left out' kv export --token-file app.token
+says 0 'may not read are omitted' kv export --token-file app.token
 says 1 'no token was sent' kv export --token=
 says 1 'no token was sent' env app --once --token= -- true
 says 1 'key:write.*use another token' kv put a b --token-file app.token

@@ -150,7 +150,7 @@ prints "lock keeps what its command writes there" new kv get locked
 says "lock with a TTL that is refused" 1 "--ttl 1s: must be from" lock l --ttl 1s -- true
 says "lock without a command" 2 "usage: lock NAME" lock l
 says "lock without a name" 2 "usage: lock NAME" lock -- echo ran
-says "lock without the dashes before a command's flags" 2 "goes behind --" lock l sh -c true
+says "lock without the dashes before a command's flags" 2 "with a dash after --" lock l sh -c true
 session=$(curl -s -X PUT "$RAFTKV_ADDR/v1/session/create" -d '{"Name":"mine","TTL":"1h"}' | jq -r .ID)
 run 0 session list
 [[ $OUT == *"$session"*mine* ]] || fail "session list: $OUT"
@@ -216,7 +216,7 @@ fi
 prints "--addr goes before RAFTKV_ADDR" "from standard input" kv get in --addr "$(url 3)"
 RAFTKV_ADDR=http://127.0.0.1:1 says "nobody listens: a read" 1 "Failed to connect" kv get in
 RAFTKV_ADDR=http://127.0.0.1:1 says "nobody listens: a write was not done" 1 "(nothing was written)" kv put in x
-says "an address that is none" 2 "not an address" status --addr ftp://x
+says "an address that is none" 2 "invalid address" status --addr ftp://x
 says "an unknown command" 2 "unknown command: nope" nope
 says "an unknown flag" 2 "--nope" status --nope
 says "no command" 2 "no command"

@@ -155,7 +155,8 @@ static enum standing watch_refused(struct watch *watch, const struct client_resp
 
     if (response->is_denied) {
         progress_end(&watch->progress);
-        (void)cli_refused(watch->cli, "the member was added, but cannot be followed", response);
+        (void)cli_refused(watch->cli, "the member was added, but its progress cannot be read",
+                          response);
         return STANDING_DENIED;
     }
     rk_buf_init(&buf, NOTE_SIZE * 2);
@@ -197,7 +198,8 @@ static enum standing learner_note(struct watch *watch, const json_t *member)
     if (!json_is_true(json_object_get(member, "seen"))) {
         snprintf(progress, sizeof(progress), "waiting for %s to come up", watch->name);
     } else if (progress[0] == '\0') {
-        snprintf(progress, sizeof(progress), "waiting for the leader to hear from %s", watch->name);
+        snprintf(progress, sizeof(progress), "waiting for %s to respond to the leader",
+                 watch->name);
     } else if (strstr(progress, "too slow") == NULL && learner_show(watch, member)) {
         memcpy(watch->note, progress, sizeof(watch->note)); /* so it gets no line of its own */
     }
@@ -275,14 +277,14 @@ static enum cli_exit watch_run(struct watch *watch)
         return CLI_REFUSED;
     }
     if (standing == STANDING_GONE) {
-        fprintf(watch->cli->err, "raftkv: %s: %s was removed before it voted\n", watch->what,
-                watch->name);
+        fprintf(watch->cli->err, "raftkv: %s: %s was removed before it became a voter\n",
+                watch->what, watch->name);
         return CLI_REFUSED;
     }
     if (standing == STANDING_LEARNS) {
         fprintf(watch->cli->err,
-                "raftkv: %s: %s does not vote after %llu ms (%s); it goes on, and "
-                "`raftkv member list` shows it\n",
+                "raftkv: %s: %s is not yet a voter after %llu ms (%s); the change continues in the "
+                "background, see `raftkv member list`\n",
                 watch->what, watch->name, (unsigned long long)watch->timeout_ms, watch->note);
         return CLI_REFUSED;
     }
@@ -302,7 +304,7 @@ static enum cli_exit newcomer_take(struct watch *watch, const struct client_resp
     reply_take_text(member, "name", watch->name, sizeof(watch->name));
     json_decref(answer);
     if (watch->id == 0) {
-        fprintf(watch->cli->err, "raftkv: %s: the answer does not name the new member\n",
+        fprintf(watch->cli->err, "raftkv: %s: the response does not name the new member\n",
                 watch->what);
         return CLI_REFUSED;
     }

@@ -237,7 +237,7 @@ static enum cli_exit keep(const struct cli *cli, const struct args *args, struct
     const char *why = NULL;
 
     if (disk_verify(cli, &saving->disk, &summary, &why) != RK_OK) {
-        return cannot(cli, "save", "what came is no backup, nothing was kept", why);
+        return cannot(cli, "save", "the download is not a valid backup and was discarded", why);
     }
     if (backup_disk_publish(&saving->disk) != RK_OK) {
         return cannot(cli, "save", args->words[2], strerror(errno));
@@ -255,7 +255,8 @@ enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
     enum cli_exit result = CLI_REFUSED;
 
     if (strcmp(args->words[2], "-") == 0 && isatty(fileno(cli->out)) != 0) {
-        return cannot(cli, "save", "-", "a backup is no text for a terminal: name a file");
+        return cannot(cli, "save", "-",
+                      "refusing to write a binary backup to a terminal: name a file");
     }
     client_response_init(&response);
     if (backup_disk_create(&saving.disk, args->words[2], cli->out) != RK_OK) {
@@ -297,7 +298,8 @@ static size_t restore_bytes(void *context, uint8_t *to, size_t size)
     restoring->sent += given;
     progress_show(&restoring->progress, restoring->sent);
     if (restoring->sent == restoring->disk.size) {
-        progress_say(&restoring->progress, "sent; the cluster checks and installs the backup");
+        progress_say(&restoring->progress,
+                     "uploaded; the cluster is verifying and installing the backup");
     }
     return given;
 }
@@ -324,8 +326,9 @@ static enum cli_exit restore_send(const struct cli *cli, const struct args *args
     if (response.status == 200) {
         report(cli, args, ": restored: ", summary);
         if (!keeps_tokens && cli->credentials.token[0] != '\0') {
-            fputs("raftkv: snapshot restore: if the backup has tokens, they now count: those made "
-                  "since are gone, those deleted since work again\n",
+            fputs("raftkv: snapshot restore: if the backup contains ACL tokens, they replace the "
+                  "current ones: tokens created after the backup are gone, and tokens deleted "
+                  "after it are valid again\n",
                   cli->err);
         }
     } else {

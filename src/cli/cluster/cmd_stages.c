@@ -81,7 +81,7 @@ static enum cli_exit stages_print(const struct cli *cli, const struct client_res
 
     if (!json_is_object(recent)) {
         json_decref(stages);
-        fputs("raftkv: stages: the answer has no stages\n", cli->err);
+        fputs("raftkv: stages: the response contains no stage timings\n", cli->err);
         return CLI_REFUSED;
     }
     reply_take_text(stages, "node", name, sizeof(name));

@@ -24,11 +24,11 @@ uint32_t exposure_find(const struct survey *survey, const struct survey_row *row
         return 0;
     }
     if (row->acl == SURVEY_ACL_OFF) {
-        ret[count++] = "does not enforce tokens, so anyone may do everything through it: restart "
-                       "it with acl = on";
-    } else if (row->acl < wanted) {
         ret[count++] =
-            "allows by default what other members deny: give all the same acl-default-policy";
+            "does not enforce tokens, so its clients have full access: restart it with acl = on";
+    } else if (row->acl < wanted) {
+        ret[count++] = "allows by default what other members deny: set the same acl-default-policy "
+                       "on every member";
     }
     if (strcmp(row->tls.peer, "require") != 0) {
         ret[count++] = "accepts peers without TLS, and peers need no token: set peer-tls = require";
@@ -50,7 +50,7 @@ void exposure_warn(const struct cli *cli, const char *what, const struct survey 
         }
         if (must_answer && row->id == newcomer && row->why[0] != '\0') {
             fprintf(cli->err,
-                    "raftkv: %s: warning: %s cannot be asked whether it enforces tokens (%s); see "
+                    "raftkv: %s: warning: cannot check whether %s enforces tokens (%s); see "
                     "`raftkv status`\n",
                     what, row->name, row->why);
         }

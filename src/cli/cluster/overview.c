@@ -122,7 +122,7 @@ static void member_judge(const struct subject *subject, uint64_t now_s)
     if ((has_answered && row->differs_at > 0) ||
         reply_take_number(subject->listed, "differs_at") > 0) {
         blame(subject, OVERVIEW_BAD, "differs",
-              "differs from the others: see `raftkv member repair`", "");
+              "has diverged from the other members: see `raftkv member repair`", "");
     }
     if (subject->listed != NULL && strcmp(row->name, subject->overview->leader) != 0) {
         contact_judge(subject);
@@ -133,7 +133,7 @@ static void member_judge(const struct subject *subject, uint64_t now_s)
         expiry_judge(subject, now_s);
     } else if (!subject->member->is_down) {
         blame(subject, subject->listed != NULL ? OVERVIEW_WARNING : OVERVIEW_BAD, "no answer",
-              "cannot be asked from here: ", row->why);
+              "cannot be queried from this host: ", row->why);
     }
 }
 

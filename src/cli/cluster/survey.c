@@ -93,7 +93,7 @@ static void status_take(struct survey_row *row, const struct client_response *re
         row_fail(row, "unreachable", response->advice);
     } else if (status == NULL) {
         row_fail(row, "unreachable",
-                 response->status == 0 ? response->error : "its answer is no status");
+                 response->status == 0 ? response->error : "its response is not a node status");
     } else {
         reply_take_text(status, "node", name, sizeof(name));
         if (row->name[0] == '\0') {
@@ -101,7 +101,7 @@ static void status_take(struct survey_row *row, const struct client_response *re
         }
         facts_take(row, status);
         if (strcmp(row->name, name) != 0) {
-            row_fail(row, "unknown", "another node answers there");
+            row_fail(row, "unknown", "a different node responds at its address");
         }
     }
     json_decref(status);

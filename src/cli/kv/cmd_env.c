@@ -29,7 +29,7 @@ static bool prefix_take(struct env *env, const char *typed)
 static bool command_start(struct env *env)
 {
     if (json_array_size(env->keys.entries) == 0) {
-        fprintf(env->child.cli->err, "raftkv: env: there are no keys below \"%s\"\n", env->prefix);
+        fprintf(env->child.cli->err, "raftkv: env: there are no keys under \"%s\"\n", env->prefix);
     }
     (void)variables_take(&env->variables, env->keys.entries);
     env->child.command.environment = variables_environment(&env->variables);

@@ -74,7 +74,8 @@ static void unread_input_warn(const struct cli *cli)
 
     if (isatty(fileno(cli->in)) == 0 && ioctl(fileno(cli->in), FIONREAD, &waiting) == 0 &&
         waiting > 0) {
-        fputs("raftkv: kv put: the value is empty: standard input is read only where it is -\n",
+        fputs("raftkv: kv put: the value is empty: to read it from standard input, pass - as the "
+              "value\n",
               cli->err);
     }
 }
@@ -168,7 +169,7 @@ static enum cli_exit keys_print(const struct cli *cli, struct rk_bytes body, boo
 
     if (!json_is_array(keys)) {
         json_decref(keys);
-        fputs("raftkv: kv list: the answer is not a list of keys\n", cli->err);
+        fputs("raftkv: kv list: the response is not a list of keys\n", cli->err);
         return CLI_REFUSED;
     }
     for (size_t i = 0; i < json_array_size(keys); i++) {

@@ -71,9 +71,10 @@ static bool on_element(void *context, struct rk_bytes element)
     rk_buf_append_byte(&document, ']');
     if (kv_file_begin(&file, rk_buf_bytes(&document)) != RK_OK ||
         kv_file_next(&file, &entry, &has) != RK_OK || !has) {
-        exporting->fault = "the answer is not a list of entries";
+        exporting->fault = "the response is not a list of entries";
     } else if (has_lost_bytes(&entry)) {
-        exporting->fault = "a key is not UTF-8, and the node is too old to say its bytes";
+        exporting->fault = "a key is not valid UTF-8, and this node's version cannot return such "
+                           "keys exactly: upgrade the node";
     } else {
         entry_write(exporting, &entry);
     }
@@ -108,7 +109,9 @@ static enum cli_exit export_end(const struct exporting *exporting,
         return cli_refused(cli, "kv export", response);
     }
     if (response->status == STATUS_OK && !exporting->split.is_closed) {
-        fprintf(cli->err, "raftkv: kv export: %s: the listing broke off after %llu keys\n",
+        fprintf(cli->err,
+                "raftkv: kv export: %s: the response was cut off after %llu keys; the export is "
+                "incomplete\n",
                 response->node, (unsigned long long)exporting->count);
         return CLI_REFUSED;
     }

@@ -50,7 +50,7 @@ static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
     const bool is_whole = kv_split_take(&split, listing) && split.is_closed;
     kv_split_done(&split);
     if (!is_whole) {
-        fputs("raftkv: kv get: the answer is not a list of entries\n", cli->err);
+        fputs("raftkv: kv get: the response is not a list of entries\n", cli->err);
         return CLI_REFUSED;
     }
     return CLI_DONE;

@@ -150,8 +150,7 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
         return result;
     }
     if (importing->slashes > 0) {
-        fprintf(cli->err,
-                "raftkv: kv import: keys that begin with a slash, which is left out: %llu\n",
+        fprintf(cli->err, "raftkv: kv import: keys whose leading slash was removed: %llu\n",
                 (unsigned long long)importing->slashes);
     }
     progress_begin(&importing->progress, cli->err, "importing", "keys", importing->total);
@@ -161,7 +160,7 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
     if (result != CLI_DONE) {
         fprintf(
             cli->err,
-            "raftkv: kv import: %llu of %llu keys were written; import the file again to go on\n",
+            "raftkv: kv import: %llu of %llu keys were written; import the file again to finish\n",
             (unsigned long long)importing->written, (unsigned long long)importing->total);
     }
     return result;

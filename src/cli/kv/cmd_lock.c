@@ -119,11 +119,12 @@ static int lock_await(struct waiting *waiting)
             return CLI_DONE;
         }
         if (alive == LOCK_NO) {
-            return (int)cli_refused(waiting->cli, "lock: the session ended while it waited",
+            return (int)cli_refused(waiting->cli,
+                                    "lock: the session was invalidated while waiting for the lock",
                                     &lock->answer);
         }
         if (answer == LOCK_NO && (waiting->is_try || is_late)) {
-            fprintf(waiting->cli->err, "raftkv: lock: somebody else holds %s\n", lock->name);
+            fprintf(waiting->cli->err, "raftkv: lock: another session holds %s\n", lock->name);
             return CLI_BUSY;
         }
         const bool is_denied = lock->answer.is_denied;
@@ -160,8 +161,8 @@ static int command_run(struct waiting *waiting, const char *variable, char **arg
                 waiting->lock.name, held.advice != NULL ? "; " : "",
                 held.advice != NULL ? held.advice : "");
     } else {
-        fprintf(cli->err, "raftkv: lock: the command cannot be watched over: %s\n",
-                status == RK_IO ? strerror(errno) : "its guard was killed");
+        fprintf(cli->err, "raftkv: lock: cannot supervise the command: %s\n",
+                status == RK_IO ? strerror(errno) : "the supervisor process was killed");
     }
     return CLI_REFUSED;
 }
@@ -175,7 +176,8 @@ static int lock_run(struct waiting *waiting, const char *variable, char **argv)
         result = result == CLI_DONE ? command_run(waiting, variable, argv) : result;
         if (!waiting->is_unguarded && !lock_give_back(&waiting->lock)) {
             fprintf(waiting->cli->err,
-                    "raftkv: lock: no node took %s back; it is free when its session ends\n",
+                    "raftkv: lock: could not release %s; it will be released when its session "
+                    "expires\n",
                     waiting->lock.name);
         }
     }

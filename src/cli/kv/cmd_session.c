@@ -27,7 +27,7 @@ static enum cli_exit sessions_print(const struct cli *cli, const struct client_r
 
     if (!json_is_array(sessions)) {
         json_decref(sessions);
-        fputs("raftkv: session: the answer is no list of sessions\n", cli->err);
+        fputs("raftkv: session: the response is not a list of sessions\n", cli->err);
         return CLI_REFUSED;
     }
     rk_buf_init(&buf, TABLE_SIZE_MAX);

@@ -183,7 +183,7 @@ static void outage_note(struct key_watch *watch, bool is_read)
         watch->is_failing = false;
         watch->is_denied = false;
     } else if (!is_read && is_news && client_rest(child->interrupts, 0)) {
-        (void)snprintf(what, sizeof(what), "%s: the keys cannot be read, trying on",
+        (void)snprintf(what, sizeof(what), "%s: cannot read the keys, retrying",
                        child->command.what);
         (void)cli_refused(child->cli, what, &watch->answer);
         watch->is_failing = true;

@@ -81,13 +81,14 @@ static enum rk_status key_check(struct kv_file *file, const struct rk_json_value
                                 const char *member, struct rk_bytes key)
 {
     if (key.size == 0) {
-        return fault(file, value->text.data, member, "is not a text, or empty");
+        return fault(file, value->text.data, member, "must be a non-empty string");
     }
     if (key.size > RK_KEY_SIZE_MAX) {
         return fault(file, value->text.data, member, "is too long");
     }
-    return has_control_byte(key) ? fault(file, value->text.data, member, "has a control byte")
-                                 : RK_OK;
+    return has_control_byte(key)
+               ? fault(file, value->text.data, member, "contains a control character")
+               : RK_OK;
 }
 
 static enum rk_status key_take(struct kv_file *file, const struct rk_json_value *value,
@@ -100,7 +101,7 @@ static enum rk_status key_take(struct kv_file *file, const struct rk_json_value 
     ret->key_size = key.size;
     ret->has_slash = key.size > 0 && *key.data == '/';
     if (ret->has_slash && is_slashes(key)) {
-        return fault(file, value->text.data, "key", "is nothing but slashes");
+        return fault(file, value->text.data, "key", "consists only of slashes");
     }
     return key_check(file, value, "key", key);
 }

@@ -102,7 +102,7 @@ static const char *variable_add(struct taking *taking, size_t name_size)
                                       json_stringn_nocheck(text, taking->text.size));
     taking->room -= taking->text.size + 1 + sizeof(char *);
     if (is_second) {
-        return "replaces an earlier key that gives the same name";
+        return "replaces an earlier key that maps to the same variable name";
     }
     return is_shell_name(taking->text.data, name_size)
                ? NULL
@@ -113,7 +113,7 @@ static const char *key_take(struct taking *taking, const json_t *entry, struct r
 {
     rk_buf_reset(&taking->text);
     if (key.size <= taking->before->prefix_size) {
-        return "is left out: it has no name behind the prefix";
+        return "is left out: it has no name after the prefix";
     }
     if (json_object_get(entry, "KeyBytes") != NULL ||
         !name_append(taking->before, key, &taking->text)) {

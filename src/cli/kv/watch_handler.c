@@ -21,7 +21,7 @@ static int input_open(const struct key_watch *keys)
         pwrite(input, "\n", 1, (off_t)size) == 1) {
         return input;
     }
-    fprintf(keys->child->cli->err, "raftkv: kv watch: the keys cannot be handed over: %s\n",
+    fprintf(keys->child->cli->err, "raftkv: kv watch: cannot pass the keys to the command: %s\n",
             strerror(errno));
     if (input >= 0) {
         (void)close(input);

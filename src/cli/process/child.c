@@ -9,8 +9,8 @@ enum { KILL_TIMEOUT_DEFAULT_MS = 30 * 1000, BY_SIGNAL = 128 };
 
 static void failure_say(const struct child *child, const char *why)
 {
-    fprintf(child->cli->err, "raftkv: %s: the command cannot be watched over: %s\n",
-            child->command.what, why);
+    fprintf(child->cli->err, "raftkv: %s: cannot supervise the command: %s\n", child->command.what,
+            why);
 }
 
 bool child_open(struct child *child, struct cli *cli, const struct args *args,
@@ -67,7 +67,7 @@ int child_wait(struct child *child)
     } while (!child_has_ended(child));
     child->interrupts[1] = 0;
     if (guard_end(&child->guard, &report) != RK_OK) {
-        failure_say(child, "its guard was killed");
+        failure_say(child, "the supervisor process was killed");
         return CLI_REFUSED;
     }
     return report.status;

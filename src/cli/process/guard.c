@@ -164,8 +164,8 @@ static void rest_say(struct watch *watch)
         watch->look_ms == WAIT_MS) {
         watch->has_said = true;
         (void)fprintf(stderr,
-                      "raftkv: lock: %s has ended; the lock is held until all that it left running "
-                      "has, too\n",
+                      "raftkv: lock: %s has exited; the lock is held until its remaining child "
+                      "processes exit\n",
                       watch->command->argv[0]);
     }
 }
@@ -240,8 +240,8 @@ static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
         command_exec(guard, watch->command, mask);
     }
     if (watch->descendants.first < 0) {
-        (void)fprintf(stderr, "raftkv: %s: no process for %s: %s\n", watch->command->what,
-                      watch->command->argv[0], strerror(errno));
+        (void)fprintf(stderr, "raftkv: %s: cannot create a process for %s: %s\n",
+                      watch->command->what, watch->command->argv[0], strerror(errno));
         watch->has_ended = true;
         watch->report.status = NOT_EXECUTABLE;
     }

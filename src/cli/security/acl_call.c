@@ -36,7 +36,8 @@ json_t *acl_ask(const struct cli *cli, const struct acl_call *call)
         answer = json_loadb((const char *)response.body.data, response.body.size,
                             JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
         if (answer == NULL) {
-            fprintf(cli->err, "raftkv: %s: %s: the answer is no JSON\n", call->what, response.node);
+            fprintf(cli->err, "raftkv: %s: %s: the response is not valid JSON\n", call->what,
+                    response.node);
         }
     }
     client_response_done(&response);

@@ -222,7 +222,7 @@ const char *certificate_renew(struct rk_bytes pem, uint64_t days, const struct c
     old.at[0] = old.at[--old.count];
     tls_certs_done(&old);
     if (gnutls_x509_crt_get_ca_status(ret->crt, NULL) > 0) {
-        return "this is a CA's certificate; only those of nodes and clients are renewed";
+        return "this is a CA certificate; only node and client certificates can be renewed";
     }
     return sign(&(struct draft){.crt = ret->crt}, days, ca, NULL);
 }

@@ -142,8 +142,9 @@ bool certificate_files_replace(const struct cli *cli, const struct certificate_f
 static bool ca_read(const struct cli *cli, const char *path, struct rk_buf *pem)
 {
     if (access(path, F_OK) != 0 && errno == ENOENT) {
-        return is_fine(cli, path,
-                       "no such file; `raftkv tls init` makes a CA, --dir says where it is");
+        return is_fine(
+            cli, path,
+            "no such file; create a CA with `raftkv tls init`, or name its directory with --dir");
     }
     return input_read(cli, "tls", path, pem) == RK_OK;
 }

@@ -22,7 +22,9 @@ static bool rules_set(const struct cli *cli, const char *what, const char *path,
         (void)json_object_set_new(policy, "Rules",
                                   json_stringn((const char *)rules.data, rules.size));
     } else if (is_read) {
-        fprintf(cli->err, "raftkv: %s: the rules are empty; {} grants nothing\n", what);
+        fprintf(cli->err,
+                "raftkv: %s: the rules are empty; for a policy that grants nothing, use {}\n",
+                what);
     }
     rk_buf_done(&rules);
     return has_rules;

@@ -22,7 +22,7 @@ static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
     reply_take_text(token, "SecretID", secret, sizeof(secret));
     reply_take_text(token, "AccessorID", accessor, sizeof(accessor));
     if (secret[0] == '\0') {
-        fputs("raftkv: acl: the answer has no SecretID\n", cli->err);
+        fputs("raftkv: acl: the response has no SecretID\n", cli->err);
         return CLI_REFUSED;
     }
     fprintf(cli->err, "made the token with accessor %s; its secret is printed only this once\n",

@@ -68,12 +68,12 @@ enum cli_exit cmd_tls_init(struct cli *cli, const struct args *args)
 static const char *hosts_parse(char *hosts, struct certificate_request *request)
 {
     if (hosts != NULL && request->kind == CERTIFICATE_CLIENT) {
-        return "a client's certificate names no hosts";
+        return "a client certificate cannot have host names";
     }
     while (hosts != NULL) {
         const char *host = strsep(&hosts, ",");
         if (!certificate_is_host(host)) {
-            return "a host is a name or an IP address, without port or brackets";
+            return "a host must be a name or an IP address, without port or brackets";
         }
         if (request->hosts_count == CERTIFICATE_HOSTS_MAX) {
             return "more than 32 hosts";
@@ -93,7 +93,7 @@ static const char *order_parse(const struct args *args, const char *word, struct
     }
     const char *name = strsep(&rest, "=");
     if (!certificate_is_host(name) || strpbrk(name, "*:") != NULL || strlen(name) > NAME_SIZE_MAX) {
-        return "a name is up to 64 letters, digits, dots, dashes and underscores";
+        return "a name must be 1 to 64 letters, digits, dots, dashes and underscores";
     }
     ret->request = (struct certificate_request){
         .kind = (args->given & ARGS_CLIENT) != 0 ? CERTIFICATE_CLIENT : CERTIFICATE_NODE,

@@ -119,7 +119,7 @@ enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
         return cli_usage(cli, args);
     }
     if (!is_on && strcmp(args->words[at], "off") != 0) {
-        fprintf(cli->err, "raftkv: service maintenance: %s is neither on nor off\n",
+        fprintf(cli->err, "raftkv: service maintenance: expected on or off, got %s\n",
                 args->words[at]);
         return CLI_USAGE;
     }

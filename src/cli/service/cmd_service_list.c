@@ -20,7 +20,7 @@ static enum cli_exit judge(const struct cli *cli, const struct args *args,
     const bool is_chosen = (args->given & (ARGS_PASSING | ARGS_TAG | ARGS_TAGS)) != 0;
 
     if (!(change->member != NULL ? json_is_array(answer) : json_is_object(answer))) {
-        fprintf(cli->err, "raftkv: %s: the answer is no list of services\n", change->what);
+        fprintf(cli->err, "raftkv: %s: the response is not a list of services\n", change->what);
         return CLI_REFUSED;
     }
     if (change->member != NULL && json_array_size(answer) == 0 && is_filtered) {

@@ -56,7 +56,7 @@ static void address_follow(struct running *running)
     } else if (!client_may_pass(&instance->answer) && !running->is_move_refused) {
         (void)cli_refused(
             running->child.cli,
-            "service run: this host's address changed, but its node keeps the old one",
+            "service run: this host's address changed, but the catalog node could not be updated",
             &instance->answer);
         running->is_move_refused = true;
     }
@@ -66,8 +66,8 @@ static void replacement_report(const struct running *running)
 {
     fprintf(running->child.cli->err, "raftkv: service run: %s %s\n", running->instance.id,
             running->instance.is_replaced
-                ? "was taken over by another run; the command keeps running"
-                : "was left by the other run, and is taken back");
+                ? "was taken over by another `raftkv service run`; the command keeps running"
+                : "was released by the other `raftkv service run` and is registered again");
 }
 
 static bool is_waiting_to_take_over(struct running *running)
@@ -99,11 +99,11 @@ static void heartbeat(struct running *running)
         running->due_ms = rk_boottime_ms() + REPLACED_POLL_MS;
     } else if (is_taken && running->is_failing) {
         fprintf(running->child.cli->err,
-                "raftkv: service run: %s is registered, and heartbeats arrive\n",
+                "raftkv: service run: %s is registered, and TTL updates are succeeding\n",
                 running->instance.id);
         running->is_failing = false;
     } else if (!is_taken && is_news && client_rest(running->child.interrupts, 0)) {
-        failure_say(running, "service run: a heartbeat failed, trying on");
+        failure_say(running, "service run: a TTL update failed, retrying");
     }
     if (is_taken && !running->instance.is_replaced) {
         address_follow(running);
@@ -155,7 +155,7 @@ static int register_and_run(struct running *running)
         return CLI_REFUSED;
     }
     if (!is_registered) {
-        failure_say(running, "service run: not registered yet, trying on");
+        failure_say(running, "service run: not registered yet, retrying");
     }
     return command_run(running);
 }
@@ -168,11 +168,11 @@ static int run_and_take_over(struct running *running)
     if (child_signal_take(&running->child)) {
         return child_signal_status(&running->child);
     }
-    fprintf(
-        running->child.cli->err,
-        "raftkv: service run: %s is registered and passing already; it is taken over if the "
-        "command still runs in %d s, or when the other run stops (--id makes another instance)\n",
-        running->instance.id, TAKEOVER_MS / 1000);
+    fprintf(running->child.cli->err,
+            "raftkv: service run: %s is already registered and passing; this process takes it over "
+            "if the command is still running in %d s, or when the other `raftkv service run` stops "
+            "(use --id to register a separate instance)\n",
+            running->instance.id, TAKEOVER_MS / 1000);
     running->takeover_ms = rk_boottime_ms() + TAKEOVER_MS;
     return command_run(running);
 }
@@ -184,7 +184,7 @@ static enum cli_exit service_run(struct running *running)
                                                              : register_and_run(running);
 
     if (!instance_deregister(&running->instance)) {
-        failure_say(running, "service run: not deregistered, the instance will expire");
+        failure_say(running, "service run: could not deregister the instance; it will expire");
     }
     return child_close(&running->child, status);
 }

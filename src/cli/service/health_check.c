@@ -66,7 +66,7 @@ const char *health_check_fault(const struct args *args, const char *text)
     if (check.is_url) {
         return url_fault(&check);
     }
-    return args->port == 0 ? "it needs --port" : NULL;
+    return args->port == 0 ? "this check needs --port" : NULL;
 }
 
 /* In a check the cluster takes `localhost` for the host that registered it. */

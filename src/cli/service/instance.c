@@ -58,13 +58,13 @@ static const char *args_take(struct instance *instance, const struct args *args)
         return "the service's name is empty";
     }
     if ((args->given & ARGS_PORT) == 0) {
-        return "--port is missing (0 for a command that listens nowhere)";
+        return "--port is missing (use 0 if the command does not listen on a port)";
     }
     if (!ids_make(instance, args) ||
         (args->node != NULL && strlen(args->node) >= INSTANCE_NAME_SIZE)) {
-        return "the id (NAME-PORT by default) and the node's name may have 255 bytes each";
+        return "the id (NAME-PORT by default) and the node name must each be at most 255 bytes";
     }
-    return instance->ttl_ms < TTL_MIN_MS ? "--ttl must be 1s at least" : NULL;
+    return instance->ttl_ms < TTL_MIN_MS ? "--ttl must be at least 1s" : NULL;
 }
 
 bool instance_init(struct instance *instance, const struct cli *cli, const struct args *args)

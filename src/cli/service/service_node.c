@@ -52,7 +52,7 @@ static void nodes_print(const struct cli *cli, const char *lead, json_t *rows)
     if (json_array_size(rows) > SHOWN_MAX) {
         fprintf(cli->err, " and %zu more", json_array_size(rows) - SHOWN_MAX);
     }
-    fputs("; --node names another\n", cli->err);
+    fputs("; use --node to select another node\n", cli->err);
     json_decref(rows);
 }
 

@@ -443,7 +443,7 @@ START_TEST(status_notices_an_address_of_another_node)
     ck_assert_int_eq(RUN("status"), CLI_DONE);
 
     ck_assert_contains(out_text, "n2    unknown");
-    ck_assert_contains(out_text, "another node answers there");
+    ck_assert_contains(out_text, "a different node responds at its address");
     http_stub_stop(n1);
 }
 END_TEST

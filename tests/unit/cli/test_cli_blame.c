@@ -76,7 +76,7 @@ START_TEST(file_that_ends_early_is_no_failure_of_the_node)
         &response);
     ck_assert_uint_eq(response.status, 0);
     ck_assert_str_eq(response.node, "");
-    ck_assert_str_eq(response.error, "what is to be sent cannot be read any more");
+    ck_assert_str_eq(response.error, "cannot read the data to upload");
     ck_assert_int_eq(response.outcome, CLIENT_OUTCOME_NOT_DONE);
     client_response_done(&response);
     http_stub_stop(node);
@@ -92,7 +92,7 @@ START_TEST(answer_that_cannot_be_held_is_called_so)
     response.body.size_max = 3;
     client_call(&(struct client_request){.method = "GET", .url = "/v1/kv/a", .timeout_ms = 10000},
                 &response);
-    ck_assert_str_eq(response.error, "the answer is too large to be held");
+    ck_assert_str_eq(response.error, "the response is too large");
     client_response_done(&response);
     http_stub_stop(node);
 }

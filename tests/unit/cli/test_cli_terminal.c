@@ -124,7 +124,7 @@ START_TEST(backup_is_not_written_to_a_terminal)
         CLI_REFUSED);
 
     fflush(err);
-    ck_assert_contains(said, "snapshot save: -: a backup is no text for a terminal");
+    ck_assert_contains(said, "snapshot save: -: refusing to write a binary backup to a terminal");
     fclose(err);
     free(said);
     fclose(terminal);
@@ -148,7 +148,7 @@ START_TEST(value_in_a_pipe_that_nobody_reads_is_said)
     ck_assert_int_eq(run_with(in, stdout, err, "put"), CLI_DONE);
 
     fflush(err);
-    ck_assert_contains(said, "standard input is read only where it is -");
+    ck_assert_contains(said, "to read it from standard input, pass -");
     ck_assert_contains(http_stub_request(node), "Content-Length: 0\r\n");
     ck_assert_int_eq(fgetc(in), 'x');
     fclose(in);

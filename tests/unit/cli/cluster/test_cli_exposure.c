@@ -79,7 +79,7 @@ START_TEST(newcomer_that_was_not_asked_is_not_taken_for_closed)
 {
     cluster_start(CLOSED("n1"), "");
     ck_assert_int_eq(RUN("member", "replace", "n0", "n2", "127.0.0.1:1"), CLI_DONE);
-    warning_expect(err_text, "warning: ", "n2 cannot be asked");
+    warning_expect(err_text, "warning: ", "cannot check whether n2");
     ck_assert_int_eq(RUN("member", "add", "n2", "127.0.0.1:1", "--learner", "--token=t"), CLI_DONE);
     ck_assert_contains(err_text, "`raftkv status` warns");
     cluster_stop();

@@ -86,7 +86,7 @@ START_TEST(member_add_gives_up_after_its_timeout)
     ck_assert_int_eq(RUN("member", "add", "n4", "h:4", "--timeout=600ms"), CLI_REFUSED);
 
     ck_assert_str_eq(out_text, "matching 1 of 2\n");
-    ck_assert_contains(err_text, "n4 does not vote after 600 ms (matching 1 of 2)");
+    ck_assert_contains(err_text, "n4 is not yet a voter after 600 ms (matching 1 of 2)");
     http_stub_stop(node);
 }
 END_TEST
@@ -127,7 +127,7 @@ START_TEST(member_add_notices_a_removal)
 
     ck_assert_int_eq(RUN("member", "add", "n4", "h:4"), CLI_REFUSED);
 
-    ck_assert_contains(err_text, "n4 was removed before it voted");
+    ck_assert_contains(err_text, "n4 was removed before it became a voter");
     http_stub_stop(node);
 }
 END_TEST

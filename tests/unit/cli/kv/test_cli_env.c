@@ -43,8 +43,9 @@ START_TEST(env_changes_names_as_it_is_told)
     node_serve(READ, KEYS(1, KEY("db-url", "MQ==") "," KEY("db/", "") "," KEY("db/url", "Mg==")));
     process_prints("DB_URL=2\n");
     ck_assert_int_eq(process_end(), 0);
-    ck_assert_str_eq(err_text,
-                     "raftkv: env: app/db/url replaces an earlier key that gives the same name\n");
+    ck_assert_str_eq(
+        err_text,
+        "raftkv: env: app/db/url replaces an earlier key that maps to the same variable name\n");
 }
 END_TEST
 
@@ -58,7 +59,7 @@ static const struct {
     {KEYS(1, KEY("a", "MQAx")), "", "app/a is left out: its value has a NUL"},
     {KEYS(1, KEY("", "MQ==")), "", "app/ is left out: it has no name"},
     {KEYS(1, KEY("a.b", "/wo=")), "a.b=\xff\n\n", "app/a.b is set, but shells"},
-    {NO_KEYS, "", "there are no keys below \"app/\""},
+    {NO_KEYS, "", "there are no keys under \"app/\""},
 };
 
 START_TEST(env_names_what_cannot_be_a_variable)

@@ -129,7 +129,7 @@ START_TEST(export_that_breaks_off_says_no)
 
     ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED);
 
-    ck_assert_contains(err_text, "broke off after 1 keys");
+    ck_assert_contains(err_text, "cut off after 1 keys");
     ck_assert_ptr_null(strstr(out_text, "\n]"));
     http_stub_stop(node);
 }
@@ -173,7 +173,7 @@ START_TEST(export_from_a_node_that_does_not_say_the_bytes_says_no)
 
     ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED);
 
-    ck_assert_contains(err_text, "not UTF-8");
+    ck_assert_contains(err_text, "not valid UTF-8");
     http_stub_stop(node);
 }
 END_TEST
@@ -247,8 +247,7 @@ START_TEST(import_says_that_leading_slashes_are_left_out)
 
     ck_assert_int_eq(import("[{\"key\":\"/a\"},{\"key\":\"b/\"}]"), CLI_DONE);
 
-    ck_assert_str_eq(err_text,
-                     "raftkv: kv import: keys that begin with a slash, which is left out: 1\n");
+    ck_assert_str_eq(err_text, "raftkv: kv import: keys whose leading slash was removed: 1\n");
     http_stub_stop(node);
 }
 END_TEST
@@ -272,20 +271,21 @@ static const struct {
     {"[\n{\"key\":\"a\"},\n", "line 3, entry 2: unexpected end of JSON input"},
     {"[{\"key\":\"a\"}]\n[{\"key\":\"b\"}]\n",
      "line 2: a second JSON value follows the first: were files joined?"},
-    {"[\n\t{\"key\":\"a\"},\n\t{\"key\":\"b\"},\n]\n", "line 3, entry 2: a trailing comma"},
+    {"[\n\t{\"key\":\"a\"},\n\t{\"key\":\"b\"},\n]\n",
+     "line 3, entry 2: JSON does not allow a trailing comma"},
     {"[\n{\"key\":\"a\"},\n{\"key\":\"gr\xf6\xdf"
      "e\"}]",
      "line 3, entry 2: not UTF-8"},
-    {"\xff\xfe[", "line 1: it is UTF-16: save the text as UTF-8"},
+    {"\xff\xfe[", "line 1: the input is UTF-16: save it as UTF-8"},
     {"{\"key\":\"a\"}", "line 1: not a JSON array of keys"},
     {"[\n\"a\"]", "line 2, entry 1: not an object with key, flags and value"},
     {"[{\"key\":\"a\"},\n{\"flags\":1}]", "line 2, entry 2: key is missing"},
-    {"[{\"key\":\"\"}]", "line 1, entry 1: key is not a text, or empty"},
-    {"[{\"key\":\"//\"}]", "line 1, entry 1: key is nothing but slashes"},
+    {"[{\"key\":\"\"}]", "line 1, entry 1: key must be a non-empty string"},
+    {"[{\"key\":\"//\"}]", "line 1, entry 1: key consists only of slashes"},
     {"[{\"keybytes\":\"!\"}]", "line 1, entry 1: keybytes is not base64"},
-    {"[{\"keybytes\":\"AA==\"}]", "line 1, entry 1: keybytes has a control byte"},
-    {"[{\"key\":7}]", "line 1, entry 1: key is not a text, or empty"},
-    {"[{\"key\":\"a\\u0000\"}]", "line 1, entry 1: key has a control byte"},
+    {"[{\"keybytes\":\"AA==\"}]", "line 1, entry 1: keybytes contains a control character"},
+    {"[{\"key\":7}]", "line 1, entry 1: key must be a non-empty string"},
+    {"[{\"key\":\"a\\u0000\"}]", "line 1, entry 1: key contains a control character"},
     {"[{\"key\":\"a\",\n\"flags\":-1}]",
      "line 2, entry 1: flags is not a whole number from 0 to 2^64-1"},
     {"[{\"key\":\"a\",\"flags\":\"1\"}]", "entry 1: flags is not a whole number from 0 to 2^64-1"},
@@ -356,7 +356,7 @@ START_TEST(import_goes_in_chunks)
                        "\r\n\r\n[{\"KV\":{\"Verb\":\"set\",\"Key\":\"k256\"");
     ck_assert_contains(http_stub_request(node), "\"k299\"");
     ck_assert_contains(err_text, "500 late");
-    ck_assert_contains(err_text, "256 of 300 keys were written; import the file again to go on");
+    ck_assert_contains(err_text, "256 of 300 keys were written; import the file again to finish");
     http_stub_stop(node);
     rk_buf_done(&text);
 }

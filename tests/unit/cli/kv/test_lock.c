@@ -208,7 +208,7 @@ START_TEST(lock_that_is_not_to_be_had_in_time_has_a_status_of_its_own)
                                               {.part = NULL}});
 
     ck_assert_int_eq(RUN("lock", "job", "--try", "--", "true"), CLI_BUSY);
-    ck_assert_str_eq(err_text, "raftkv: lock: somebody else holds job\n");
+    ck_assert_str_eq(err_text, "raftkv: lock: another session holds job\n");
     ck_assert_int_eq(RUN("lock", "job", "--wait", "50ms", "--", "true"), CLI_BUSY);
     ck_assert_ptr_nonnull(strstr(requests, "PUT /v1/session/destroy/" ID));
     ck_assert_int_eq(RUN("lock", "job", "--try", "--wait", "1s", "--", "true"), CLI_USAGE);
@@ -270,7 +270,7 @@ START_TEST(lock_gives_up_waiting_when_its_session_has_ended)
                                               {.part = NULL}});
 
     ck_assert_int_eq(RUN("lock", "job", "--ttl", "2s", "--", "true"), CLI_REFUSED);
-    ck_assert_contains(err_text, "the session ended while it waited");
+    ck_assert_contains(err_text, "the session was invalidated while waiting");
     lock_node_stop(node);
 }
 END_TEST
@@ -488,7 +488,7 @@ START_TEST(lock_without_its_guard_is_not_given_back)
 
     ck_assert_int_eq(RUN("lock", "job", "--", "sh", "-c", "kill -KILL $PPID; tail -f /dev/null"),
                      CLI_REFUSED);
-    ck_assert_contains(err_text, "its guard was killed");
+    ck_assert_contains(err_text, "the supervisor process was killed");
     ck_assert_ptr_null(strstr(requests, "\"unlock\""));
     ck_assert_ptr_null(strstr(requests, "/session/destroy/"));
     lock_node_stop(node);

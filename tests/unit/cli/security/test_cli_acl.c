@@ -189,7 +189,7 @@ END_TEST
 START_TEST(third_word_is_asked_for_explained_and_completed)
 {
     ck_assert_int_eq(RUN("acl"), CLI_USAGE);
-    ck_assert_contains(err_text, "missing: bootstrap, policy, token;");
+    ck_assert_contains(err_text, "expected a subcommand: bootstrap, policy, token;");
     ck_assert_int_eq(RUN("acl", "token", "make"), CLI_USAGE);
     ck_assert_contains(err_text, "unknown command: make;");
     ck_assert_int_eq(RUN("help", "acl", "token", "delete"), CLI_DONE);
@@ -216,7 +216,7 @@ START_TEST(file_given_as_a_token_is_pointed_out)
     struct http_stub *node = node_start(ANSWER("403") "ACL not found");
 
     ck_assert_int_eq(RUN("kv", "get", "a", "--token=/dev/null"), CLI_REFUSED);
-    ck_assert_contains(err_text, "name of a file: give that with --token-file");
+    ck_assert_contains(err_text, "a file name: pass the file with --token-file");
     ck_assert_int_eq(RUN("kv", "get", "a", "--token=/dev/null/none"), CLI_REFUSED);
     ck_assert_contains(err_text, "unknown, deleted or expired");
     http_stub_stop(node);
@@ -277,7 +277,7 @@ START_TEST(restore_says_whose_tokens_count)
     ck_assert_str_eq(err_text, "");
     ck_assert_int_eq(RUN("snapshot", "restore", path, "--token=t"), CLI_DONE);
     ck_assert_int_eq(unlink(path), 0);
-    ck_assert_contains(err_text, "they now count");
+    ck_assert_contains(err_text, "they replace the current ones");
     http_stub_stop(node);
 }
 END_TEST

@@ -106,7 +106,7 @@ START_TEST(key_is_private_and_never_overwritten)
     ck_assert_int_eq(RUN("tls", "init", "--dir", dir), CLI_REFUSED);
     ck_assert_contains(err_text, "ca-key.pem: exists");
     ck_assert_int_eq(RUN("tls", "cert", "n1", "--dir", dir), CLI_REFUSED);
-    ck_assert_contains(err_text, "`raftkv tls init` makes a CA");
+    ck_assert_contains(err_text, "create a CA with `raftkv tls init`");
     ca_remove();
 }
 END_TEST
@@ -148,7 +148,7 @@ END_TEST
 START_TEST(one_bad_name_renews_no_certificate_at_all)
 {
     static const char *const bad[][2] = {
-        {"n2", "No such file"}, {"ca", "a CA's certificate"}, {"n1-key", "holds a private key"}};
+        {"n2", "No such file"}, {"ca", "a CA certificate"}, {"n1-key", "holds a private key"}};
 
     ca_make();
     ck_assert_int_eq(RUN("tls", "cert", "n1", "--days", "1", "--dir", dir), CLI_DONE);

@@ -50,7 +50,7 @@ START_TEST(line_becomes_its_request)
 END_TEST
 
 static const struct line mistakes[] = {
-    {{SERVICE, "register", "w", "--check=tcp"}, "it needs --port"},
+    {{SERVICE, "register", "w", "--check=tcp"}, "this check needs --port"},
     {{SERVICE, "register", "w", "--check=/healthz"}, "expected http:/PATH"},
     {{SERVICE, "register", "w", "--check=http:healthz"}, "expected http:/PATH"},
     {{SERVICE, "register", "w", "--check=http:///a"}, "names no host"},
@@ -58,12 +58,12 @@ static const struct line mistakes[] = {
     {{SERVICE, "register", "w", "--check=tcp:/a"}, "has no path"},
     {{SERVICE, "register", "w", "--interval=1s"}, "needs --check"},
     {{SERVICE, "run", "w", "--", "true"}, "--port is missing"},
-    {{SERVICE, "run", "w", "--port=1", "--ttl=5ms", "--", "true"}, "1s at least"},
+    {{SERVICE, "run", "w", "--port=1", "--ttl=5ms", "--", "true"}, "at least 1s"},
     {{SERVICE, "run", "--port=1", "--", "nice", "true"}, "usage: raftkv service run"},
     {{SERVICE, "maintenance", "on"}, "usage: raftkv service maintenance"},
     {{SERVICE, "maintenance", "w", "off", "--for=1s"}, "usage: raftkv service maintenance"},
-    {{SERVICE, "maintenance", "w", "on", "--host"}, "w is neither on nor off"},
-    {{SERVICE, "maintenance", "w", "on", "--all", "--node=h"}, "exclude each other"},
+    {{SERVICE, "maintenance", "w", "on", "--host"}, "expected on or off, got w"},
+    {{SERVICE, "maintenance", "w", "on", "--all", "--node=h"}, "cannot be combined"},
     {{"raftkv", "env", "--", "nice", "true"}, "usage: raftkv env"},
     {{"raftkv", "env", "a", "--signal=HOP", "--", "true"}, "HOP is not one of HUP"},
     {{"raftkv", "kv", "watch", "a", "true"}, "usage: raftkv kv watch"},
@@ -103,7 +103,7 @@ START_TEST(id_on_another_node_is_pointed_to)
                ANSWER("200") "{\"w\":[]}");
     node_serve("GET /v1/catalog/service/w?filter=ServiceID", ANSWER("200") "[{\"Node\":\"n1\"}]");
     ck_assert_int_eq(process_end(), CLI_REFUSED);
-    ck_assert_contains(err_text, "looked for w1 on node h, but it is on n1; --node");
+    ck_assert_contains(err_text, "looked for w1 on node h, but it is on n1; use --node");
 }
 END_TEST
 
@@ -113,7 +113,7 @@ START_TEST(maintenance_of_a_host_with_nothing_is_refused)
     node_serve("GET /v1/catalog/node/h ", ANSWER("200") "null");
     node_serve("GET /v1/catalog/nodes ", ANSWER("200") "[{\"Node\":\"n1\"},{\"Node\":\"n2\"}]");
     ck_assert_int_eq(process_end(), CLI_REFUSED);
-    ck_assert_contains(err_text, "nothing is registered on node h, but on n1, n2; --node");
+    ck_assert_contains(err_text, "nothing is registered on node h, but on n1, n2; use --node");
 }
 END_TEST
 

@@ -50,7 +50,7 @@ START_TEST(service_maintenance_has_a_reason)
                      "PUT /v1/agent/service/maintenance/web?node=h1&enable=true&reason="
                      "new%20disk%20%26%20more HTTP/1.1\r\n");
     ck_assert_int_eq(RUN("service", "maintenance", "web", "of", "--node", "h1"), CLI_USAGE);
-    ck_assert_contains(err_text, "of is neither on nor off");
+    ck_assert_contains(err_text, "expected on or off, got of");
     http_stub_stop(node);
 }
 END_TEST
@@ -155,7 +155,7 @@ START_TEST(service_list_may_be_empty_but_not_something_else)
     ck_assert_int_eq(RUN("service", "list"), CLI_DONE);
     ck_assert_str_eq(out_text, "NAME\tTAGS\n");
     ck_assert_int_eq(RUN("service", "instances", "web"), CLI_REFUSED);
-    ck_assert_contains(err_text, "the answer is no list of services");
+    ck_assert_contains(err_text, "the response is not a list of services");
     http_stub_stop(node);
 }
 END_TEST
@@ -206,7 +206,7 @@ START_TEST(watch_that_breaks_off_says_so_and_asks_the_next_node)
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u,127.0.0.1:%u", http_stub_port(first),
                    http_stub_port(second));
     ck_assert_int_eq(RUN("service", "watch", "web"), CLI_REFUSED);
-    ck_assert_contains(err_text, "fell silent or went away");
+    ck_assert_contains(err_text, "lost the connection to");
     ck_assert_contains(err_text, "the next node");
     http_stub_stop(first);
     http_stub_stop(second);

@@ -143,7 +143,7 @@ START_TEST(run_registers_again_from_a_new_address_and_outlives_a_refusal)
     }
     serve(PASS, FROM("233.252.0.2"));
     server_end();
-    ck_assert_contains(err_text, "its node keeps the old one");
+    ck_assert_contains(err_text, "the catalog node could not be updated");
     ck_assert_contains(err_text, "address changed, so web-80 is registered again");
 }
 END_TEST
@@ -158,7 +158,7 @@ START_TEST(run_outlives_an_absent_cluster_and_says_so_once)
     serve(PASS, OK);
     server_end();
     ck_assert_contains(err_text, "not registered yet");
-    ck_assert_ptr_null(strstr(err_text, "a heartbeat failed"));
+    ck_assert_ptr_null(strstr(err_text, "a TTL update failed"));
 }
 END_TEST
 
@@ -197,7 +197,7 @@ START_TEST(run_keeps_the_status_when_it_cannot_deregister)
     (void)request_after(true, DEREGISTER);
     node_answer(ANSWER("403"));
     ck_assert_int_eq(process_end(), 0);
-    ck_assert_contains(err_text, "not deregistered");
+    ck_assert_contains(err_text, "could not deregister");
 }
 END_TEST
 
@@ -270,8 +270,8 @@ START_TEST(second_run_that_fails_leaves_the_instance_alone)
     process_type("3\n");
     serve(RELEASE, OK);
     ck_assert_int_eq(process_end(), 3);
-    ck_assert_contains(err_text, "web-80 is registered and passing already");
-    ck_assert_ptr_null(strstr(err_text, "not deregistered"));
+    ck_assert_contains(err_text, "web-80 is already registered and passing");
+    ck_assert_ptr_null(strstr(err_text, "could not deregister"));
 }
 END_TEST
 
@@ -307,7 +307,7 @@ static void stop_during_a_heartbeat(void)
 static void ends_without_deregistering(void)
 {
     ck_assert_int_eq(process_end(), 128 + SIGTERM);
-    ck_assert_ptr_null(strstr(err_text, "not deregistered"));
+    ck_assert_ptr_null(strstr(err_text, "could not deregister"));
 }
 
 START_TEST(old_run_leaves_the_registration_of_its_replacement)
@@ -346,7 +346,7 @@ START_TEST(replaced_run_sends_nothing_until_its_replacement_has_expired)
     node_answer(OK);
     serve(PASS, OK);
     server_end();
-    ck_assert_contains(err_text, "web-80 was taken over by another run");
+    ck_assert_contains(err_text, "web-80 was taken over by another `raftkv service run`");
 }
 END_TEST
 
