@@ -1,5 +1,5 @@
 /* oracles.c -- what must hold of single nodes and of all together, looked at where it can first
- * fail. The numbers are those of the oracles in the table of docs/internals/testing.md. What follows from the
+ * fail. The numbers are those of the oracles in the table of docs/internals/simulators.md. What follows from the
  * committed log is worked out here a second time, without the state machine's code. */
 #include <inttypes.h>
 #include <stdlib.h>

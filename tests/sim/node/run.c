@@ -486,7 +486,7 @@ static void probe(struct world *world)
 
 /* Some took part in forming, and then so many lost what they had not yet written that those left
  * are no majority: whoever is new again cannot be told from one whose disk was lost, and the cluster
- * is not formed without an operator (docs/internals/testing.md). */
+ * is not formed without an operator (docs/internals/simulators.md). */
 static bool is_formation_stuck(struct world *world)
 {
     bool has_new = false;
