@@ -1,5 +1,5 @@
 /* member_port.h -- what an administrator may ask of the leader, and what comes of it: plain data
- * between a resource (api_members.c) and the node (node/members.c).
+ * between a resource (api_members.c) and the node (node/membership/members.c).
  */
 #ifndef RK_API_MEMBER_PORT_H
 #define RK_API_MEMBER_PORT_H

@@ -10,9 +10,9 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/log.h"
-#include "node/forwarded.h"
 #include "node/internal.h"
-#include "node/peer_trust.h"
+#include "node/peer/peer_trust.h"
+#include "node/request/forwarded.h"
 
 /* What a completion of the peer server carries. */
 struct peer_answer {

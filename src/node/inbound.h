@@ -5,7 +5,7 @@
 
 #include "http/server.h"
 #include "network/wire.h"
-#include "node/early.h"
+#include "node/consensus/early.h"
 #include "raft/raft.h"
 
 struct node;

@@ -1,7 +1,7 @@
 /* make.c -- a node without its surroundings: nothing listens, no thread runs, no log is read. */
 #include "base/clock.h"
 #include "base/heap.h"
-#include "node/identity_kept.h"
+#include "node/bootstrap/identity_kept.h"
 #include "node/internal.h"
 
 struct node *node_new(const struct node_start_options *start)

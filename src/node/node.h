@@ -13,8 +13,8 @@
 
 #include "api/node_port.h"
 #include "base/status.h"
-#include "node/client_request.h"
-#include "node/root.h"
+#include "node/common/client_request.h"
+#include "node/common/root.h"
 #include "options/options.h"
 
 struct node;

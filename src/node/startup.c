@@ -9,10 +9,10 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/log.h"
-#include "node/configurations.h"
-#include "node/formation.h"
-#include "node/identity_kept.h"
+#include "node/bootstrap/identity_kept.h"
+#include "node/common/configurations.h"
 #include "node/internal.h"
+#include "node/peer/formation.h"
 
 struct restoring {
     struct node *node;

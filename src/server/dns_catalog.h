@@ -8,8 +8,8 @@
 #define RK_SERVER_DNS_CATALOG_H
 
 #include "dns/catalog.h"
+#include "node/common/root.h"
 #include "node/node.h"
-#include "node/root.h"
 #include "options/options.h"
 
 struct dns_source;

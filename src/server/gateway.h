@@ -9,8 +9,8 @@
 #include "api/access.h"
 #include "api/api.h"
 #include "http/loops.h"
+#include "node/common/root.h"
 #include "node/node.h"
-#include "node/root.h"
 #include "options/options.h"
 
 /* A loop uses one root for a moment per request, and holds one per large answer being streamed. */

@@ -4,7 +4,7 @@
 
 #include "api/access.h"
 #include "base/prng.h"
-#include "node/client_request.h"
+#include "node/common/client_request.h"
 #include "server/gateway.h"
 #include "server/shared_answer.h"
 

@@ -7,8 +7,8 @@
 #define RK_SERVER_SCRAPING_H
 
 #include "http/loops.h"
+#include "node/common/root.h"
 #include "node/node.h"
-#include "node/root.h"
 #include "options/options.h"
 
 /* All are borrowed. */

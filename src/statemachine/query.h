@@ -1,7 +1,7 @@
 /* query.h -- reading the state machine at one published root: no locks, no copies.
  *
  * A root is a value: copy it, hold it as long as somebody keeps its version from being reclaimed
- * (node/root.h), query it on any thread. What a query lends lives as long as the root is held.
+ * (node/common/root.h), query it on any thread. What a query lends lives as long as the root is held.
  */
 #ifndef RK_STATEMACHINE_QUERY_H
 #define RK_STATEMACHINE_QUERY_H

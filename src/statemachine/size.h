@@ -2,7 +2,7 @@
  *
  * The size estimates memory from the replicated tables alone. So it is the same on all replicas and
  * for a backup, and it falls as soon as a deletion is applied. Applying a command never depends on
- * it: the leader uses it to decide what to propose (node/quota.h).
+ * it: the leader uses it to decide what to propose (node/propose/quota.h).
  *
  * Thread: any, on a held root.
  */

@@ -4,7 +4,7 @@
  * what is there as a root that readers hold for as long as they like; commands after it copy the
  * nodes they touch. What a newer version replaced is kept on a list with the version that
  * replaced it until sm_reclaim() is told that nobody holds an older one. There are no refcounts
- * and no atomics here: who holds what is the server's business (node/root.h).
+ * and no atomics here: who holds what is the server's business (node/common/root.h).
  *
  * Tombstones: so that an index never goes back, a deletion leaves its index behind per key (one
  * for a whole prefix). At most SM_TOMBSTONES_MAX are kept; past it the older half is given up and

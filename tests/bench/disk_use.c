@@ -19,7 +19,7 @@
 
 #include "base/assert.h"
 #include "base/frame.h"
-#include "node/disk_work.h"
+#include "node/log/disk_work.h"
 #include "snapshots/work.h"
 #include "statemachine/command.h"
 #include "storage/log_store_sqlite.h"

@@ -38,7 +38,7 @@ struct rk_bytes sim_command(const struct sim *sim, uint32_t at)
     return rk_buf_bytes(&buf);
 }
 
-/* ---- waiters: node/pending.h, used as the node does ---- */
+/* ---- waiters: node/propose/pending.h, used as the node does ---- */
 
 void sim_pending_unknown(struct sim *sim, struct sim_node *node, raft_index from)
 {
@@ -192,7 +192,7 @@ void sim_read_leased(struct sim *sim, struct sim_node *node, uint32_t at)
                   at, node->life);
 }
 
-/* As node/lease.h has it: the clock last. */
+/* As node/common/lease.h has it: the clock last. */
 void sim_read_lease_checked(struct sim *sim, struct sim_node *node, uint32_t at)
 {
     struct sim_op *op = &sim->ops[at];

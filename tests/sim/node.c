@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
-#include "node/lease.h"
+#include "node/common/lease.h"
 #include "sim/sim.h"
 
 struct sim_node *sim_node(struct sim *sim, raft_node_id id)

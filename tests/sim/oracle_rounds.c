@@ -2,7 +2,7 @@
  * what they answered: which heartbeat of their leader they heeded, when, and when it had left. So a
  * read that is confirmed, or a lease that is claimed, too early is seen even when nobody else has
  * committed anything meanwhile. */
-#include "node/lease.h"
+#include "node/common/lease.h"
 #include "sim/sim.h"
 
 static bool is_obeyed(const struct sim_node *node, const struct raft_message *message)

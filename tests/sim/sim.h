@@ -18,8 +18,8 @@
 #include <stdio.h>
 
 #include "base/buf.h"
-#include "node/outbox.h"
-#include "node/pending.h"
+#include "node/log/outbox.h"
+#include "node/propose/pending.h"
 #include "raft/raft.h"
 #include "sim/counts.h"
 #include "sim/tape.h"

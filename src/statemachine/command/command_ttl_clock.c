@@ -1,5 +1,5 @@
 /* command_ttl_clock.c -- records how long the leader of the entry's term has been accepting TTL updates.
- * It does not change the state: members read it as they apply the log (node/check_silence.h).
+ * It does not change the state: members read it as they apply the log (node/leader/check_silence.h).
  *
  *    4 u64 milliseconds
  */

@@ -1,7 +1,7 @@
 /* beaters.h -- instances that keep a TTL check alive with heartbeats, at any node, and now and then fall
  * silent. Oracle O19: none expires, or is removed, within its TTL of a heartbeat that was acknowledged; and
  * each is gone in bounded time after its last one. A term that acknowledges a heartbeat has an entry for its
- * check, which later leaders rely on (node/check_silence.h). */
+ * check, which later leaders rely on (node/leader/check_silence.h). */
 #ifndef RK_TESTS_SIM_NODE_BEATERS_H
 #define RK_TESTS_SIM_NODE_BEATERS_H
 

@@ -1,7 +1,7 @@
 /* doors_disk.c -- the disk of a host: jobs take their time, all writes that wait become one
  * transaction, and a crash leaves of what was under way all or nothing, or, where SQLite does the
  * writing, whatever its file system kept. What is done to the store is production code
- * (node/disk_work.c). */
+ * (node/log/disk_work.c). */
 #include <errno.h>
 #include <sqlite3.h>
 #include <stdlib.h>

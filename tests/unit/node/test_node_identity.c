@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/formation.h"
+#include "node/peer/formation.h"
 #include "support/run.h"
 
 static void answer(const char *name, const struct wire_identity *identity)

@@ -1,0 +1,43 @@
+/* context.c -- what several parts ask of the context. */
+#include "node/common/context.h"
+
+uint64_t context_patience_ms(const struct node_context *context)
+{
+    return (uint64_t)CONTEXT_PATIENCE_TIMEOUTS * context->options->election_timeout_ms;
+}
+
+bool context_is_leader(const struct node_context *context)
+{
+    return context->view.role == RAFT_LEADER && context->membership.members_count > 0;
+}
+
+bool context_has_leader(const struct node_context *context)
+{
+    return context->view.leader != 0 && context->view.leader != context->id;
+}
+
+bool context_leads_firmly(const struct node_context *context)
+{
+    return context_is_leader(context) && context->is_firm;
+}
+
+bool context_leads_in(const struct node_context *context, raft_term term)
+{
+    return context->view.role == RAFT_LEADER && term == context->view.hard_state.term;
+}
+
+bool context_is_joining(const struct node_context *context)
+{
+    return context->options->join[0] != '\0';
+}
+
+bool context_is_under_way(const struct node_context *context, struct raft_entry_id proposed)
+{
+    return proposed.index > context->last_applied && proposed.term == context->view.hard_state.term;
+}
+
+bool context_may_propose(const struct node_context *context, struct raft_entry_id before)
+{
+    return context_is_leader(context) && context->view.is_term_committed &&
+           !context->is_handing_over && !context_is_under_way(context, before);
+}

@@ -1,0 +1,72 @@
+/* check_clock.c -- see check_clock.h. */
+#include "node/leader/check_clock.h"
+
+#include "base/log.h"
+
+enum { STEP_MS_MAX = 2 * CHECK_CLOCK_TICK_MS, SURVEY_SLICE = 1024 };
+
+void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
+{
+    const uint64_t passed_ms = real_ms - clock->real_ms;
+    const uint64_t step_ms = passed_ms < STEP_MS_MAX ? passed_ms : STEP_MS_MAX;
+
+    clock->real_ms = real_ms;
+    clock->now_ms += passed_ms < CHECK_CLOCK_STALL_MS ? step_ms : 0;
+    clock->of_instances.now_ms += clock->of_instances.is_halted ? 0 : step_ms;
+    clock->of_hosts.now_ms += clock->of_hosts.is_halted ? 0 : step_ms;
+    if (passed_ms >= CHECK_CLOCK_STALL_MS) {
+        clock->resumed_ms = clock->now_ms;
+    }
+}
+
+static bool is_many(struct registry_tally tally)
+{
+    return tally.critical >= CHECK_CLOCK_MANY && tally.critical * 3 > tally.checked;
+}
+
+static void halt_by(struct removal_clock *clock, const char *of, struct registry_tally tally,
+                    bool is_network_cleared)
+{
+    const bool is_halted = is_many(tally) && !is_network_cleared;
+
+    if (is_halted != clock->is_halted) {
+        rk_log(is_halted ? RK_LOG_WARN : RK_LOG_INFO, "registry",
+               is_halted ? "removals_halted" : "removals_resumed", RK_TEXT("of", of),
+               RK_U64("critical", tally.critical), RK_U64("checked", tally.checked), RK_END);
+    }
+    clock->is_halted = is_halted;
+}
+
+void check_clock_count(struct check_clock *clock, const struct registry_root *root)
+{
+    const raft_index index = omap_total(root->rows).index_max;
+
+    if ((index == clock->counted_index && !clock->is_surveying) ||
+        clock->now_ms < clock->survey_due_ms) {
+        return;
+    }
+    const struct registry_tally instances = registry_tally(root, REGISTRY_SERVICE);
+    const struct registry_tally hosts = registry_tally(root, REGISTRY_NODE);
+    if (!clock->is_surveying) {
+        clock->counted_index = index;
+        clock->survey = (struct outage_survey){.tally = {.checked = 0}};
+    }
+    if (is_many(instances) || is_many(hosts)) {
+        clock->survey_due_ms = clock->now_ms + CHECK_CLOCK_TICK_MS;
+        clock->is_surveying = !outage_survey_continue(&clock->survey, root, SURVEY_SLICE);
+        if (!clock->is_surveying) {
+            clock->is_network_cleared = !is_many(clock->survey.tally);
+        }
+    } else {
+        clock->is_surveying = false;
+        clock->is_network_cleared = false;
+    }
+    halt_by(&clock->of_instances, "instances", instances, clock->is_network_cleared);
+    halt_by(&clock->of_hosts, "hosts", hosts, clock->is_network_cleared);
+}
+
+const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,
+                                                   const struct registry_item *check)
+{
+    return registry_check_is_of_host(check) ? &clock->of_hosts : &clock->of_instances;
+}

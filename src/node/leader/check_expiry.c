@@ -1,0 +1,403 @@
+/* check_expiry.c -- see check_expiry.h. */
+#include "node/leader/check_expiry.h"
+
+#include "base/log.h"
+#include "node/leader/host_liveness.h"
+#include "registry/report.h"
+
+enum {
+    LOOK_MS =
+        60 * 1000, /* nobody says that a check was removed: each timer is looked at so often */
+    SECOND_MS = 1000,
+    /* The interval between TTL clock entries grows with the term, so they are few, and the next leader misses
+     * at most a ninth of the term. */
+    CLOCK_ENTRY_MS_MIN = 20,
+    CLOCK_ENTRY_DIVISOR = 8,
+};
+
+void check_expiry_open(struct check_expiry *expiry)
+{
+    check_timers_open(&expiry->timers);
+    check_silence_open(&expiry->silence);
+}
+
+void check_expiry_close(struct check_expiry *expiry)
+{
+    check_timers_close(&expiry->timers);
+    check_silence_close(&expiry->silence);
+}
+
+/* --- one check --- */
+
+static struct timed_check timed(struct check_expiry *expiry, const struct node_context *context,
+                                const struct registry_item *item)
+{
+    const struct timed_check check = {.item = item,
+                                      .timer = check_timers_get(&expiry->timers, item),
+                                      .clock = &expiry->clock,
+                                      .reap_after_ms = context->options->reap_critical_after_ms};
+    const raft_term term = context->view.hard_state.term;
+    const bool is_new_term = check.timer->term != term;
+    const bool is_changed = check.timer->modify_index != item->modify_index;
+
+    check_follow(&check, term);
+    if (is_new_term || is_changed || check.timer->is_awaited) {
+        check_timers_set_awaited(&expiry->timers, check.timer,
+                                 check_may_expire(item) &&
+                                     !check_silence_is_logged(&expiry->silence, item, term));
+    }
+    if (is_new_term && check.timer->is_awaited) {
+        check.timer->inherited_ms = check_silence_ms(&expiry->silence, item, term);
+    }
+    return check;
+}
+
+static bool is_revival_due(const struct timed_check *check)
+{
+    return check->timer->is_revived && !check->timer->is_reported;
+}
+
+/* Mere looks fall on whole seconds, so that they share a turn. */
+static void schedule(struct check_expiry *expiry, const struct timed_check *check)
+{
+    const uint64_t now_ms = expiry->clock.now_ms;
+    const uint64_t left_ms =
+        is_revival_due(check) ? 0
+                              : sooner_ms(check_ttl_left_ms(check), check_removal_left_ms(check));
+
+    check_timers_set(&expiry->timers, check->timer,
+                     now_ms + sooner_ms(left_ms, LOOK_MS - now_ms % SECOND_MS));
+}
+
+static void revive_host(struct check_expiry *expiry, const struct node_context *context,
+                        const struct registry_root *root, struct rk_bytes node)
+{
+    struct registry_item item;
+
+    if (host_liveness_find_critical(root, node, &item)) {
+        const struct timed_check check = timed(expiry, context, &item);
+        check.timer->is_revived = true;
+        schedule(expiry, &check);
+    }
+}
+
+bool check_expiry_renew(struct check_expiry *expiry, const struct node_context *context,
+                        const struct sm *sm, const struct sm_command_check *heartbeat,
+                        enum sm_reason *ret_reason)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_item item;
+
+    const bool exists = registry_get(&root, REGISTRY_CHECK, heartbeat->node, heartbeat->id, &item);
+    *ret_reason = !exists ? SM_CHECK_UNKNOWN : check_has_ttl(&item) ? SM_DONE : SM_CHECK_HAS_NO_TTL;
+    if (*ret_reason != SM_DONE) {
+        return false;
+    }
+    check_clock_advance(&expiry->clock, context->now_ms);
+    const struct timed_check check = timed(expiry, context, &item);
+    const bool needs_entry = check_renew(&check, heartbeat);
+    schedule(expiry, &check);
+    revive_host(expiry, context, &root, heartbeat->node);
+    return needs_entry;
+}
+
+void check_expiry_registered(struct check_expiry *expiry, const struct node_context *context,
+                             const struct sm *sm, const struct registry_registration *registration)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_item item;
+    struct rk_bytes record;
+    struct rk_bytes id;
+
+    check_clock_advance(&expiry->clock, context->now_ms);
+    for (struct rk_bytes rest = registration->checks; registry_check_next(&rest, &id, &record);) {
+        if (registry_get(&root, REGISTRY_CHECK, registration->node, id, &item) &&
+            check_needs_timer(&item)) {
+            const struct timed_check check = timed(expiry, context, &item);
+            check_registered(&check);
+        }
+    }
+}
+
+void check_expiry_filter(struct check_expiry *expiry, const struct node_context *context,
+                         const struct sm *sm, struct rk_bytes items, struct rk_buf *kept)
+{
+    const struct registry_root root = sm_registry(sm);
+    const struct host_liveness liveness = {.root = &root,
+                                           .timers = &expiry->timers,
+                                           .clock = &expiry->clock,
+                                           .term = context->view.hard_state.term};
+
+    check_clock_advance(&expiry->clock, context->now_ms);
+    host_liveness_filter(&liveness, items, kept);
+}
+
+/* --- applied entries --- */
+
+static void note_restart(struct check_expiry *expiry, const struct node_context *context,
+                         const struct sm *sm, struct rk_bytes node, struct rk_bytes id)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_item item;
+
+    if (!registry_get(&root, REGISTRY_CHECK, node, id, &item) || !check_has_ttl(&item)) {
+        return;
+    }
+    check_silence_heard(&expiry->silence, &root, &item);
+    if (context_leads_in(context, expiry->silence.applied.term)) {
+        check_clock_advance(&expiry->clock, context->now_ms);
+        const struct timed_check check = timed(expiry, context, &item); /* no longer awaited */
+        check_restart_ttl(&check); /* the entry is acknowledged now, and may have changed no row */
+    }
+}
+
+/* A service that was restarted registers the same again, which changes no row. */
+static void note_registration(struct check_expiry *expiry, const struct node_context *context,
+                              const struct sm *sm, const struct registry_registration *registration)
+{
+    struct rk_bytes record;
+    struct rk_bytes id;
+
+    for (struct rk_bytes rest = registration->checks; registry_check_next(&rest, &id, &record);) {
+        note_restart(expiry, context, sm, registration->node, id);
+    }
+    if (context_leads_in(context, expiry->silence.applied.term)) {
+        check_expiry_registered(expiry, context, sm, registration);
+    }
+}
+
+/* Looks at the type first, so that other writes are not decoded a second time. */
+static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
+{
+    const uint8_t type = *bytes.data;
+
+    if ((type != SM_COMMAND_CHECK_SET && type != SM_COMMAND_REGISTER &&
+         type != SM_COMMAND_REGISTER_DISPLACING && type != SM_COMMAND_TTL_CLOCK &&
+         type != SM_COMMAND_RESTORE_END && type != SM_COMMAND_ONCE) ||
+        sm_command_decode(bytes, ret) != RK_OK) {
+        return false;
+    }
+    return type != SM_COMMAND_ONCE || decode_relevant(ret->once.command, ret);
+}
+
+void check_expiry_applied(struct check_expiry *expiry, const struct node_context *context,
+                          const struct sm *sm, struct raft_entry_id id, struct rk_bytes command)
+{
+    struct sm_command decoded;
+
+    check_silence_applied(&expiry->silence, id);
+    if (command.size == 0 || !decode_relevant(sm_command_unguarded(command), &decoded)) {
+        return;
+    }
+    if (decoded.type == SM_COMMAND_CHECK_SET) {
+        note_restart(expiry, context, sm, decoded.check.node, decoded.check.id);
+    } else if (decoded.type == SM_COMMAND_REGISTER ||
+               decoded.type == SM_COMMAND_REGISTER_DISPLACING) {
+        note_registration(expiry, context, sm, &decoded.registration);
+    } else if (decoded.type == SM_COMMAND_TTL_CLOCK) {
+        check_silence_elapsed(&expiry->silence, decoded.ttl_clock_ms);
+    } else {
+        check_silence_forget(&expiry->silence);
+    }
+}
+
+/* --- what has changed --- */
+
+/* True: there may be more. */
+static bool follow_changes(struct check_expiry *expiry, const struct node_context *context,
+                           const struct registry_root *root)
+{
+    struct registry_item item;
+
+    for (uint32_t i = 0; i < CHECK_EXPIRY_TURN_MAX; i++) {
+        if (!registry_changes_next(&expiry->changes, root, &item)) {
+            return false;
+        }
+        if (check_needs_timer(&item) || check_timers_find(&expiry->timers, &item) != NULL) {
+            const struct timed_check check = timed(expiry, context, &item);
+            schedule(expiry, &check);
+        }
+    }
+    return true;
+}
+
+/* True: there are more. */
+static bool forget_some(struct check_timers *timers)
+{
+    for (uint32_t i = 0; i < CHECK_EXPIRY_TURN_MAX && check_timers_first(timers) != NULL; i++) {
+        check_timers_remove(timers, check_timers_first(timers));
+    }
+    return check_timers_first(timers) != NULL;
+}
+
+/* --- what is over --- */
+
+struct batch {
+    struct rk_buf items;
+    struct check_timer *timers[REGISTRY_REPORT_ITEMS_MAX];
+    uint32_t count;
+};
+
+static void batch_consider(struct batch *batch, const struct timed_check *check)
+{
+    if (is_revival_due(check)) {
+        host_liveness_report(check->item, &batch->items);
+    } else if (check_removal_left_ms(check) == 0) {
+        check_report_removal(check, &batch->items);
+    } else if (check_ttl_left_ms(check) == 0) {
+        check_report_expired(check, &batch->items);
+    } else {
+        return;
+    }
+    check->timer->is_reported = true;
+    batch->timers[batch->count++] = check->timer;
+}
+
+static bool is_due(const struct check_expiry *expiry)
+{
+    const struct check_timer *first = check_timers_first(&expiry->timers);
+
+    return first != NULL && first->due.at_ms <= expiry->clock.now_ms;
+}
+
+static void look_at_first(struct check_expiry *expiry, const struct node_context *context,
+                          const struct registry_root *root, struct batch *batch)
+{
+    struct check_timer *timer = check_timers_first(&expiry->timers);
+    struct registry_item item;
+
+    if (!check_timer_read(timer, root, &item) || !check_needs_timer(&item)) {
+        check_timers_remove(&expiry->timers, timer);
+        return;
+    }
+    const struct timed_check check = timed(expiry, context, &item);
+    batch_consider(batch, &check);
+    schedule(expiry, &check);
+}
+
+static void log_reports(struct rk_bytes items)
+{
+    struct registry_report report;
+
+    while (registry_report_next(&items, &report)) {
+        char host[REGISTRY_NAME_SIZE_MAX + 1] = "";
+        char id[REGISTRY_CHECK_ID_SIZE_MAX + 1] = "";
+        rk_bytes_copy(host, report.node);
+        rk_bytes_copy(id, report.id);
+        const char *event = report.status == REGISTRY_PASSING ? "host_revived" : "ttl_expired";
+        rk_log(RK_LOG_INFO, "registry",
+               report.verb == REGISTRY_REPORT_REAP ? "critical_too_long" : event,
+               RK_TEXT("host", host), RK_TEXT("check", id), RK_END);
+    }
+}
+
+/* What the log does not take now is due again. */
+static void batch_propose(struct check_expiry *expiry, const struct batch *batch, struct node *node)
+{
+    const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT,
+                                       .reports = rk_buf_bytes(&batch->items)};
+
+    expiry->proposed = node_propose_own(node, &command);
+    if (expiry->proposed.index != 0) {
+        log_reports(command.reports);
+        return;
+    }
+    for (uint32_t i = 0; i < batch->count; i++) {
+        batch->timers[i]->is_reported = false;
+        check_timers_set(&expiry->timers, batch->timers[i], expiry->clock.now_ms);
+    }
+}
+
+static void end_due(struct check_expiry *expiry, const struct node_context *context,
+                    const struct registry_root *root, struct node *node)
+{
+    struct batch batch = {.count = 0};
+
+    rk_buf_init(&batch.items, REGISTRY_REPORT_SIZE_MAX);
+    for (uint32_t i = 0;
+         i < CHECK_EXPIRY_TURN_MAX && batch.count < REGISTRY_REPORT_ITEMS_MAX && is_due(expiry);
+         i++) {
+        look_at_first(expiry, context, root, &batch);
+    }
+    if (batch.count > 0) {
+        batch_propose(expiry, &batch, node);
+        const bool is_behind = expiry->proposed.index != 0 && is_due(expiry);
+        expiry->gather_until_ms = context->now_ms + (is_behind ? 0 : CHECK_EXPIRY_GATHER_MS);
+    }
+    rk_buf_done(&batch.items);
+}
+
+/* --- the turn --- */
+
+static void schedule_clock_entry(struct check_expiry *expiry)
+{
+    const uint64_t interval_ms =
+        (expiry->clock.now_ms - expiry->term_began_ms) / CLOCK_ENTRY_DIVISOR;
+
+    expiry->clock_entry_ms = expiry->clock.now_ms +
+                             (interval_ms > CLOCK_ENTRY_MS_MIN ? interval_ms : CLOCK_ENTRY_MS_MIN);
+}
+
+/* Infinite when every running TTL has an entry in this term, which is the steady state. */
+static uint64_t clock_entry_due_ms(const struct check_expiry *expiry)
+{
+    return expiry->timers.awaited_count > 0 ? expiry->clock_entry_ms : UINT64_MAX;
+}
+
+/* An entry that the log rejects is not retried: the next one includes its time. */
+static void propose_clock_entry(struct check_expiry *expiry, struct node *node)
+{
+    const struct sm_command command = {
+        .type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = expiry->clock.now_ms - expiry->term_began_ms};
+
+    expiry->proposed = node_propose_own(node, &command);
+    schedule_clock_entry(expiry);
+}
+
+void check_expiry_turn(struct check_expiry *expiry, const struct node_context *context,
+                       const struct sm *sm, struct node *node)
+{
+    const struct registry_root root = sm_registry(sm);
+
+    if (root.rows == NULL || !context_is_leader(context) ||
+        expiry->silence.applied.term != context->view.hard_state.term) {
+        expiry->has_more = forget_some(&expiry->timers);
+        return;
+    }
+    check_clock_advance(&expiry->clock, context->now_ms);
+    if (expiry->term != context->view.hard_state.term) {
+        expiry->term = context->view.hard_state.term;
+        expiry->changes = (struct registry_changes){.seen = 0};
+        expiry->term_began_ms = expiry->clock.now_ms;
+        schedule_clock_entry(expiry);
+    }
+    check_clock_count(&expiry->clock, &root);
+    expiry->has_more = follow_changes(expiry, context, &root);
+    if (is_due(expiry) && context_may_propose(context, expiry->proposed) &&
+        context->now_ms >= expiry->gather_until_ms) {
+        end_due(expiry, context, &root, node);
+    }
+    if (clock_entry_due_ms(expiry) <= expiry->clock.now_ms &&
+        context_may_propose(context, expiry->proposed)) {
+        propose_clock_entry(expiry, node);
+    }
+}
+
+uint64_t check_expiry_deadline_ms(const struct check_expiry *expiry,
+                                  const struct node_context *context)
+{
+    const struct check_timer *first = check_timers_first(&expiry->timers);
+    const uint64_t tick_ms = context->now_ms + CHECK_CLOCK_TICK_MS;
+
+    if (expiry->has_more || first == NULL) {
+        return expiry->has_more ? context->now_ms : UINT64_MAX;
+    }
+    if (!context_may_propose(context, expiry->proposed)) {
+        return tick_ms;
+    }
+    if (is_due(expiry)) {
+        return expiry->gather_until_ms;
+    }
+    const uint64_t due_ms = sooner_ms(first->due.at_ms, clock_entry_due_ms(expiry));
+    return sooner_ms(tick_ms, context->now_ms + due_ms - sooner_ms(due_ms, expiry->clock.now_ms));
+}

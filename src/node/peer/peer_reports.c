@@ -1,0 +1,89 @@
+/* peer_reports.c -- see peer_reports.h. */
+#include "node/peer/peer_reports.h"
+
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "base/log.h"
+
+enum {
+    BACKOFF_MS_MIN = 20,
+    BACKOFF_MS_MAX = 1000,
+    REASON_SIZE = 160, /* of what a peer says, with its NUL */
+};
+
+static const char lookup_pending[] = "the DNS lookup of its name has not finished";
+static const char lookup_failed[] = "the DNS lookup of its name failed";
+
+/* A peer that is still down once its name has resolved is reported again, with the new reason. */
+static void report_down(struct peer *peer, const char *reason)
+{
+    const bool is_lookup = reason == lookup_pending || reason == lookup_failed;
+
+    if (!peer->health.is_reported_down || peer->health.is_lookup_blamed != is_lookup) {
+        peer->health.is_lookup_blamed = is_lookup;
+        peer->health.is_reported_down = true;
+        rk_log(RK_LOG_WARN, "peer", "unreachable", RK_TEXT("peer", peer->name),
+               RK_TEXT("address", peer->address), RK_TEXT("reason", reason), RK_END);
+    }
+}
+
+const char *node_peer_failure(const struct link_result *result)
+{
+    if (result->lookup != LINK_LOOKUP_OK) {
+        return result->lookup == LINK_LOOKUP_PENDING ? lookup_pending : lookup_failed;
+    }
+    if (result->status == RK_OK) {
+        return "what listens there is no peer: is it an address for clients?";
+    }
+    return result->status == RK_NOT_FOUND ? "nobody listens there" : "no whole answer came in time";
+}
+
+void node_peer_report_down(struct peer *peer, const struct link_result *result)
+{
+    report_down(peer, node_peer_failure(result));
+}
+
+void node_peer_failed(struct peer *peer, uint64_t now_ms, struct rk_prng *prng, const char *reason)
+{
+    peer_health_failure(&peer->health, now_ms, BACKOFF_MS_MIN, BACKOFF_MS_MAX, prng);
+    report_down(peer, reason);
+}
+
+void node_peer_answered(struct peer *peer, uint64_t now_ms)
+{
+    if (peer->health.is_reported_down) {
+        rk_log(RK_LOG_INFO, "peer", "reachable", RK_TEXT("peer", peer->name),
+               RK_TEXT("address", peer->address), RK_END);
+    }
+    peer_health_success(&peer->health, now_ms);
+    peer->refusals_reported = 0;
+}
+
+bool node_peer_is_itself(const struct peer *peer)
+{
+    return !peer->health.is_reported_down && peer->refusals_reported == 0;
+}
+
+bool node_peer_refusal_is_new(struct peer *peer, const char *reason)
+{
+    const uint32_t bit = UINT32_C(1) << (rk_crc32c(0, reason, strlen(reason)) % 32);
+    const bool is_new = (peer->refusals_reported & bit) == 0;
+
+    peer->refusals_reported |= bit;
+    return is_new;
+}
+
+void node_peer_refused(struct peer *peer, struct rk_bytes reason)
+{
+    char text[REASON_SIZE] = "";
+    const uint32_t size = reason.size < REASON_SIZE - 1 ? reason.size : REASON_SIZE - 1;
+
+    if (size > 0) {
+        memcpy(text, reason.data, size);
+    }
+    if (node_peer_refusal_is_new(peer, text)) {
+        rk_log(RK_LOG_WARN, "peer", "refused_by_peer", RK_TEXT("peer", peer->name),
+               RK_TEXT("reason", text), RK_END);
+    }
+}

@@ -1,0 +1,77 @@
+/* restore_gate.c -- see restore_gate.h. */
+#include "node/propose/restore_gate.h"
+
+#include "base/log.h"
+
+enum { IDLE_MS = 5000 };
+
+bool restore_gate_is_closed(const struct restore_gate *gate, const struct node_context *context)
+{
+    return gate->id != 0 && gate->term == context->view.hard_state.term &&
+           context_is_leader(context);
+}
+
+/* A part that was let through while it was closed for another restore would end that. */
+static enum rk_status admit_part(struct restore_gate *gate, const struct node_context *context,
+                                 const struct sm_command *command)
+{
+    const bool is_open = !restore_gate_is_closed(gate, context);
+
+    if (sm_command_begins_restore(command->type) && is_open) {
+        *gate =
+            (struct restore_gate){.id = command->restore.id, .term = context->view.hard_state.term};
+    } else if (is_open) {
+        return command->type == SM_COMMAND_RESTORE_END ? RK_OK : RK_CONFLICT;
+    } else if (gate->id != command->restore.id) {
+        return RK_RESTORING;
+    }
+    gate->heard_ms = context->now_ms;
+    if (command->type == SM_COMMAND_RESTORE_END) {
+        gate->id = 0; /* what is proposed from now on stands behind it */
+    }
+    return RK_OK;
+}
+
+static bool is_part(struct rk_bytes command)
+{
+    return command.size > 0 && (sm_command_begins_restore((enum sm_command_type)command.data[0]) ||
+                                command.data[0] == SM_COMMAND_RESTORE_RECORD ||
+                                command.data[0] == SM_COMMAND_RESTORE_END);
+}
+
+enum rk_status restore_gate_admit(struct restore_gate *gate, const struct node_context *context,
+                                  struct rk_bytes command)
+{
+    struct sm_command decoded;
+
+    if (!is_part(command)) {
+        return restore_gate_is_closed(gate, context) ? RK_RESTORING : RK_OK;
+    }
+    const enum rk_status status = sm_command_decode(command, &decoded);
+    return status == RK_OK ? admit_part(gate, context, &decoded) : status;
+}
+
+uint64_t restore_gate_deadline_ms(const struct restore_gate *gate,
+                                  const struct node_context *context)
+{
+    return restore_gate_is_closed(gate, context) ? gate->heard_ms + IDLE_MS : UINT64_MAX;
+}
+
+void restore_gate_turn(struct restore_gate *gate, const struct node_context *context,
+                       struct node *node)
+{
+    const struct restore_gate before = *gate;
+    const struct sm_command end = {.type = SM_COMMAND_RESTORE_END}; /* of no restore */
+
+    if (context->now_ms < restore_gate_deadline_ms(gate, context)) {
+        return;
+    }
+    rk_log(RK_LOG_WARN, "restore", "given_up",
+           RK_TEXT("meaning", "whoever restored a backup did not go on; nothing was changed"),
+           RK_END);
+    gate->id = 0;
+    if (node_propose_own(node, &end).index == 0) {
+        *gate = before; /* once more, after a while */
+        gate->heard_ms = context->now_ms;
+    }
+}

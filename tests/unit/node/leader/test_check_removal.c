@@ -1,0 +1,289 @@
+/* Instances that have been critical for long are removed, unless a network fault is likely. */
+#include "registry/report.h"
+#include "support/run.h"
+#include "unit/node/leader/expiry_fixture.h"
+
+#define FAILING             "\"TTL\":\"100h\""
+#define PASSING             FAILING ",\"Status\":\"passing\""
+#define REMOVED_AFTER(time) FAILING ",\"DeregisterCriticalServiceAfter\":\"" time "\""
+
+enum { MINUTE_MS = 60 * 1000 };
+
+static void a_goes_after(uint32_t ms)
+{
+    pass_ms(ms);
+    ck_assert(shows("\"ID\":\"a\""));
+    pass_ms(1);
+    ck_assert(!shows("\"ID\":\"a\""));
+}
+
+START_TEST(instance_goes_after_its_own_time_but_not_within_a_minute)
+{
+    options.reap_critical_after_ms = 1000;
+    enrol("a", REMOVED_AFTER("90s"));
+    a_goes_after(90000);
+    enrol("a", REMOVED_AFTER("1s"));
+    a_goes_after(MINUTE_MS);
+    expect("GET", "/v1/catalog/nodes", "", 200, "[]");
+}
+END_TEST
+
+START_TEST(time_of_a_check_in_the_catalog_is_honoured)
+{
+    expect("PUT", "/v1/catalog/register",
+           "{\"Node\":\"x\",\"Address\":\"x\",\"Service\":{\"ID\":\"a\",\"Service\":\"web\"},"
+           "\"Check\":{\"Name\":\"c\","
+           "\"ServiceID\":\"a\",\"Definition\":{\"DeregisterCriticalServiceAfter\":\"2m\"}}}",
+           200, "true");
+    a_goes_after(2 * MINUTE_MS);
+}
+END_TEST
+
+START_TEST(without_a_time_of_its_own_the_setting_counts_and_0_is_never)
+{
+    enrol("a", FAILING);
+    pass_ms(10 * MINUTE_MS);
+    options.reap_critical_after_ms = 15 * MINUTE_MS;
+    a_goes_after(5 * MINUTE_MS);
+}
+END_TEST
+
+START_TEST(recovery_begins_the_time_anew_and_a_note_does_not)
+{
+    enrol("a", REMOVED_AFTER("1m"));
+    pass_ms(50000);
+    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(beat("a", REGISTRY_CRITICAL, ""));
+    pass_ms(50000);
+    ck_assert(beat("a", REGISTRY_CRITICAL, "still"));
+    a_goes_after(10000);
+}
+END_TEST
+
+START_TEST(maintenance_removes_nothing)
+{
+    options.reap_critical_after_ms = 1000;
+    enrol("a", PASSING);
+    expect("PUT", "/v1/agent/service/maintenance/a?node=h&enable=true", "", 200, "");
+    expect("PUT", "/v1/agent/maintenance?node=h&enable=true", "", 200, "");
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(entries, 0);
+}
+END_TEST
+
+/* --- halted removals --- */
+
+#define SILENT "TCP connect localhost:80: timeout: the connection was not accepted"
+
+/* Registers instances PREFIX0, PREFIX1, ..., each on a node of its own, with a TCP check that has this output.
+ * They pass if the output is empty, and are removed after a minute otherwise. */
+static void instances_set(const char *service, const char *prefix, uint32_t first, uint32_t count,
+                          const char *output)
+{
+    char body[512];
+
+    for (uint32_t i = first; i < first + count; i++) {
+        (void)snprintf(body, sizeof(body),
+                       "{\"Node\":\"%s%u\",\"Address\":\"%s%u\",\"Service\":{\"Service\":\"%s\"},"
+                       "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"%s\",\"Status\":\"%s\","
+                       "\"Output\":\"%s\",\"Definition\":{\"TCP\":\"localhost:80\","
+                       "\"DeregisterCriticalServiceAfter\":\"1m\"}}}",
+                       prefix, i, prefix, i, service, service,
+                       *output == '\0' ? "passing" : "critical", output);
+        quick_assert(put("/v1/catalog/register", body)->status == 200);
+    }
+}
+
+static uint64_t instances_count(void)
+{
+    const struct registry_root root = sm_registry(harness.sm);
+
+    return registry_counts(&root).instances;
+}
+
+START_TEST(clock_stands_still_while_three_and_over_a_third_are_silent)
+{
+    instances_set("web", "live", 0, 5, "");
+    instances_set("web", "cut", 0, 2, SILENT);
+    pass_ms(20000);
+    instances_set("web", "cut", 2, 1, SILENT);
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 8);
+    instances_set("db", "ninth", 0, 1, "");
+    pass_ms(39000);
+    ck_assert_uint_eq(instances_count(), 9);
+    pass_ms(2000);
+    ck_assert_uint_eq(instances_count(), 7);
+}
+END_TEST
+
+static const struct {
+    const char *output;
+    bool halts;
+} failures[] = {
+    {SILENT, true},
+    {"TCP connect localhost:80: no route to host", true},
+    {"TCP connect localhost:80: network is unreachable", true},
+    {"TCP connect db:80: timeout: cannot resolve db", true},
+    {"TCP connect localhost:80: connection refused", false},
+    {"HTTP GET http://localhost/: 503 Unavailable Output: db: no route to host", false},
+};
+
+START_TEST(only_failures_without_a_response_halt_removals)
+{
+    instances_set("web", "old", 0, 4, failures[_i].output);
+    pass_ms(2 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), failures[_i].halts ? 4 : 0);
+}
+END_TEST
+
+/* The larger service takes several slices of the survey. */
+START_TEST(replaced_instances_do_not_halt_removals)
+{
+    const uint32_t count = _i == 0 ? 4 : 700;
+
+    instances_set("web", "old", 0, count, "");
+    instances_set("web", "new", 0, count, "");
+    instances_set("web", "old", 0, count, SILENT);
+    pass_ms(MINUTE_MS + 2000);
+    ck_assert_uint_eq(instances_count(), count);
+}
+END_TEST
+
+START_TEST(replacements_end_a_halt_however_many_generations_are_left)
+{
+    instances_set("web", "old", 0, 4, "");
+    for (uint32_t first = 0; first < 12; first += 4) {
+        instances_set("web", "old", first + 4, 4, "");
+        instances_set("web", "old", first, 4, SILENT);
+    }
+    instances_set("web", "old", 12, 4, SILENT);
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 16);
+    instances_set("web", "new", 0, 4, "");
+    pass_ms(MINUTE_MS + 1000);
+    ck_assert_uint_eq(instances_count(), 4);
+}
+END_TEST
+
+START_TEST(survivors_and_other_services_are_no_replacements)
+{
+    for (uint32_t i = 0; i < 6; i++) {
+        instances_set("web", "cut", i, 1, "");
+        instances_set("web", "live", i, 1, "");
+    }
+    instances_set("web", "cut", 0, 6, SILENT);
+    instances_set("db", "new", 0, 4, "");
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 16);
+}
+END_TEST
+
+START_TEST(partition_that_spares_the_two_newest_of_six_halts_removals)
+{
+    instances_set("web", "i", 0, 6, "");
+    instances_set("web", "i", 1, 3, SILENT);
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 6);
+    instances_set("web", "i", 6, 1, "");
+    pass_ms(MINUTE_MS + 1000);
+    ck_assert_uint_eq(instances_count(), 4);
+}
+END_TEST
+
+static void host_report(enum registry_status status, const char *output)
+{
+    const struct registry_root root = sm_registry(harness.sm);
+    struct registry_item check;
+    struct rk_buf items;
+
+    ck_assert(registry_get(&root, REGISTRY_CHECK, bytes_of("h"), bytes_of("serfHealth"), &check));
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                          .node = check.node,
+                                                          .id = check.id,
+                                                          .modify_index = check.modify_index,
+                                                          .status = status,
+                                                          .output = bytes_of(output)});
+    (void)sm_do(
+        harness.sm, ++harness.index,
+        &(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
+    rk_buf_done(&items);
+}
+
+START_TEST(expired_ttls_halt_removals_until_their_host_answers)
+{
+    ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
+    for (char id[] = "a"; *id <= 'c'; (*id)++) {
+        enrol(id,
+              "\"TTL\":\"10s\",\"Status\":\"passing\",\"DeregisterCriticalServiceAfter\":\"1m\"");
+    }
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 3);
+    host_report(REGISTRY_PASSING, "Agent alive and reachable: last answer on port 80");
+    pass_ms(MINUTE_MS + 1000);
+    ck_assert_uint_eq(instances_count(), 0);
+}
+END_TEST
+
+/* --- hosts, registrations and sidecars --- */
+
+START_TEST(dead_host_loses_the_instances_that_have_no_check)
+{
+    options.reap_critical_after_ms = MINUTE_MS;
+    ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
+    expect("PUT", "/v1/agent/service/register?node=h", "{\"Name\":\"web\",\"ID\":\"a\"}", 200, "");
+    host_report(REGISTRY_CRITICAL, "");
+    enrol("b", PASSING);
+    a_goes_after(MINUTE_MS);
+    ck_assert(shows("\"ID\":\"b\""));
+}
+END_TEST
+
+START_TEST(same_registration_again_begins_the_time_anew)
+{
+    struct registry_registration again = {.node = bytes_of("h")};
+    struct rk_buf checks;
+
+    enrol("a", REMOVED_AFTER("1m"));
+    pass_ms(50000);
+    rk_buf_init(&checks, REGISTRY_RECORD_SIZE_MAX);
+    registry_check_put(&checks, bytes_of("a"), bytes_of(""));
+    again.checks = rk_buf_bytes(&checks);
+    check_expiry_registered(&expiry, &context, harness.sm, &again);
+    rk_buf_done(&checks);
+    a_goes_after(MINUTE_MS);
+}
+END_TEST
+
+START_TEST(sidecar_goes_with_its_instance)
+{
+    expect("PUT", "/v1/agent/service/register?node=h",
+           "{\"Name\":\"web\",\"ID\":\"a\",\"Connect\":{\"SidecarService\":{}},"
+           "\"Check\":{" REMOVED_AFTER("1m") "}}",
+           200, "");
+    a_goes_after(MINUTE_MS);
+    expect("GET", "/v1/catalog/nodes", "", 200, "[]");
+}
+END_TEST
+
+TEST_SUITE(check_removal)
+{
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, instance_goes_after_its_own_time_but_not_within_a_minute);
+    tcase_add_test(tcase, time_of_a_check_in_the_catalog_is_honoured);
+    tcase_add_test(tcase, without_a_time_of_its_own_the_setting_counts_and_0_is_never);
+    tcase_add_test(tcase, recovery_begins_the_time_anew_and_a_note_does_not);
+    tcase_add_test(tcase, maintenance_removes_nothing);
+    tcase_add_test(tcase, clock_stands_still_while_three_and_over_a_third_are_silent);
+    tcase_add_loop_test(tcase, only_failures_without_a_response_halt_removals, 0,
+                        sizeof(failures) / sizeof(failures[0]));
+    tcase_add_loop_test(tcase, replaced_instances_do_not_halt_removals, 0, 2);
+    tcase_add_test(tcase, replacements_end_a_halt_however_many_generations_are_left);
+    tcase_add_test(tcase, survivors_and_other_services_are_no_replacements);
+    tcase_add_test(tcase, partition_that_spares_the_two_newest_of_six_halts_removals);
+    tcase_add_test(tcase, expired_ttls_halt_removals_until_their_host_answers);
+    tcase_add_test(tcase, dead_host_loses_the_instances_that_have_no_check);
+    tcase_add_test(tcase, same_registration_again_begins_the_time_anew);
+    tcase_add_test(tcase, sidecar_goes_with_its_instance);
+}
