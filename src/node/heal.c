@@ -135,6 +135,6 @@ enum rk_status node_heal_anew(struct node *node, const struct node_start_options
  * which cluster this node is. */
 enum rk_status node_heal_forget(struct node *node, const struct node_start_options *start)
 {
-    noted_lose_all(&node->snaps.noted, start->store);
+    snapshot_list_lose_all(&node->snaps.list, start->store);
     return log_store_forget(start->store);
 }

@@ -12,7 +12,7 @@
 
 static void flip_a_bit(struct node *node)
 {
-    const struct sm_root root = sm_publish(node->sm);
+    const struct sm_root root = sm_publish(node->context.sm);
     const struct omap_place place =
         omap_first_after(root.kv, (struct omap_cut){.side = OMAP_BEFORE});
     struct omap_entry entry;

@@ -1,196 +1,147 @@
-/* internal.h -- the node, made of parts, for this folder alone. Thread: the node thread, except where a field
- * says otherwise.
- *
- * A part has a struct, a header of its own, and, where it needs them, a turn, a deadline, a question whether
- * it is idle, and a stop: turn.c and stop.c are lists of these. Its fields are its own; others ask its
- * functions. What all of them read is the context, which a part that can stand alone is given const: such a
- * part does not include this header, and its test makes no node. */
+/* internal.h -- struct node, which owns the state of all modules. Only the files in this folder may see
+ * it: a module in a subfolder gets pointers to the modules below it, and returns results to the event loop.
+ * Thread: the node thread, unless a field says otherwise. */
 #ifndef RK_NODE_INTERNAL_H
 #define RK_NODE_INTERNAL_H
 
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "api/api.h"
-#include "base/frame.h"
-#include "base/meter.h"
 #include "base/prng.h"
-#include "http/server.h"
-#include "network/link.h"
-#include "network/peer.h"
-#include "network/wire.h"
-#include "node/bootstrap/identity.h"
+#include "node/bootstrap/bootstrap.h"
 #include "node/common/completions.h"
 #include "node/common/context.h"
-#include "node/common/end.h"
-#include "node/common/lease.h"
+#include "node/common/identity.h"
 #include "node/consensus/apply.h"
-#include "node/consensus/step.h"
-#include "node/inbound.h"
+#include "node/consensus/consensus.h"
+#include "node/consensus/receiver.h"
 #include "node/leader/announce.h"
+#include "node/leader/check_expiry.h"
 #include "node/leader/expire.h"
 #include "node/leader/health.h"
-#include "node/log/disk_thread.h"
-#include "node/log/space.h"
-#include "node/log/tail.h"
+#include "node/log/disk_job.h"
+#include "node/log/log.h"
 #include "node/membership/members.h"
 #include "node/node.h"
-#include "node/peer/catch_up.h"
-#include "node/peer/contacts.h"
-#include "node/peer/member_facts.h"
-#include "node/peer/messages.h"
-#include "node/peer/peer_reports.h"
 #include "node/peer/peers.h"
 #include "node/peer/replica_check.h"
-#include "node/propose/feature.h"
-#include "node/propose/leader.h"
-#include "node/propose/levels.h"
-#include "node/propose/quota.h"
-#include "node/request/propose.h"
+#include "node/peer/transport.h"
+#include "node/propose/proposals.h"
+#include "node/request/blocking_queries.h"
 #include "node/request/reads.h"
-#include "node/request/renewals.h"
-#include "node/request/waits.h"
 #include "node/request/writes.h"
-#include "node/requests.h"
-#include "node/snapshot/restore.h"
 #include "node/snapshot/snapshots.h"
 #include "node/sockets.h"
 #include "node/status/status.h"
-#include "raft/raft.h"
-#include "snapshots/thread.h"
-#include "statemachine/cluster_time.h"
-#include "statemachine/membership.h"
-#include "statemachine/sm.h"
 
-enum {
-    NODE_DISK_JOBS_MAX = DISK_JOBS_MAX / 4, /* with more under way nothing is proposed */
-};
-
-/* The parts that have work while this node leads. */
-struct node_duties {
-    struct node_expiry expiry;
-    struct announcement_state announced;
-    struct renewals renewals;
-    struct check_expiry check_expiry;
-    struct node_health health;
-    struct node_feature feature;
-};
-
+/* From the lowest layer to the highest. */
 struct node {
-    struct node_context context; /* what every part reads */
-    struct data_dir *dir;
-    struct root_board *board;
-    struct disk_thread *disk;
-    struct snap_thread *snap_thread;
-
+    struct node_context context;
     struct node_identity identity;
-    struct node_peers peers;
-
-    /* consensus */
-    struct node_core core;
-    struct tail tail;
-    struct cluster_time time;
-    uint64_t turned_us; /* when this turn began; 0: none yet */
-    struct lease lease; /* any thread looks */
-
-    /* state machine */
-    struct sm *sm;
-    struct node_applier applier;
-    struct node_snapshots snaps;
-    struct node_restore restore;
-    struct node_check check;
-
-    /* requests */
-    struct rk_queue *mailbox; /* struct client_request * */
-    struct node_writes writes;
-    struct node_reads reads;
-    struct node_duties duties;
-    uint64_t acl_warning_ms; /* when acl = off in a cluster with tokens is logged next */
-    uint64_t retry_at_ms;    /* nothing is sent to a leader before, after it took nothing */
-    struct waits waits;
     struct completions completions;
-    uint32_t disk_jobs; /* submitted and not come back */
-    struct node_members members;
-    struct node_space space;
-    struct node_quota quota;
-
-    /* peers */
-    struct node_sockets sockets;
-    struct node_inbound inbound;
     struct rk_prng prng;
 
-    /* the loop */
+    struct node_log log;
+
+    struct node_peers peers;
+    struct node_check check;
+    struct transport transport;
+
+    struct consensus consensus;
+    struct receiver receiver;
+    struct node_applier applier;
+
+    struct node_status status; /* read by other threads */
+    struct proposals proposals;
+
+    struct node_expiry expiry;
+    struct announcement_state announced;
+    struct check_expiry check_expiry;
+    struct node_health health;
+
+    struct node_writes writes;
+    struct node_reads reads;
+    struct blocking_queries blocking_queries;
+
+    struct node_snapshots snaps;
+    struct bootstrap bootstrap;
+    struct node_members members;
+
+    /* The event loop. */
+    struct rk_queue *mailbox; /* of struct client_request *, from other threads */
+    struct node_sockets sockets;
     int epoll;
-    bool is_turn_due; /* something came in after this turn's work was done */
     pthread_t thread;
+    uint64_t turned_us;          /* when this iteration began; 0: none has run */
+    uint64_t acl_warning_ms;     /* when the next warning about unenforced ACLs is due */
     _Atomic uint64_t stop_by_ms; /* 0: running */
-    _Atomic bool is_closed;      /* no turn takes requests any more */
+    _Atomic bool is_closed;      /* requests of clients and peers are refused */
 
 #ifdef RK_TEST_HOOKS
     _Atomic int hook_signal;
     struct rk_buf hook_command;
 #endif
-
-    struct node_status status; /* for other threads */
 };
 
-/* make.c: a node without its surroundings, of which the options and the board count. */
+/* wiring.c: a node without sockets, threads or a log. */
 struct node *node_new(const struct node_start_options *start);
-void node_delete(struct node *node); /* nobody waits any more (asserted) */
+void node_delete(struct node *node); /* no request may be waiting */
 
-/* open.c: all of node_start() but the thread and what wakes it; errors as there. */
+/* open.c: node_start() without the node thread. */
 RK_MUST_USE enum rk_status node_open(const struct node_start_options *start, struct node **ret,
                                      char *message, size_t message_size);
 
-/* turn.c: one turn of the loop, and when, at the latest, the next one is due (on
- * rk_monotonic_ms(); it may have passed). Disk, peers and clients may want one sooner. */
+/* turn.c: one iteration of the event loop, and the latest time at which the next must run. */
 void node_turn(struct node *node);
 uint64_t node_deadline_ms(struct node *node);
 
-/* stop.c: after each turn; true: the node was told to stop, and the loop may end. */
+/* stop.c: call it after each iteration. Returns true when the event loop should exit. */
 bool node_stop_turn(struct node *node);
 
-/* startup.c: what the log says at start. */
+/* results.c: passes the results of the Raft core, and of applied entries, up to the modules that wait for
+ * them. node_apply_read() takes the result of a DISK_READ for apply.h. */
+void node_deliver_results(struct node *node);
+void node_apply(struct node *node);
+void node_apply_read(struct node *node, const struct disk_job *job);
+
+/* clients.c: dispatches the requests in the mailbox, or refuses them after the event loop has exited. */
+void node_requests_turn(struct node *node, uint64_t now_us);
+void node_refuse_mailbox(struct node *node);
+
+/* inbound.c: callbacks for requests and responses from peers. `context` is the node. */
+void node_peer_request(void *context, struct http_exchange *exchange,
+                       const struct http_request *request);
+void node_peer_end(void *context, struct http_exchange *exchange);
+void node_link_result(void *context, const struct link_result *result);
+
+/* startup.c: loads the snapshot and verifies the log. */
 RK_MUST_USE enum rk_status node_startup(struct node *node, const struct node_start_options *start,
                                         char *message, size_t message_size);
 
-/* heal.c: damage found at start. Whoever gives anything up has begun before. */
-/* Makes durable what the log had come to. Errors: RK_CORRUPT (no other voter could refill it), those of
- * high_water_raise(). */
+/* heal.c: corruption found at startup. */
+
+/* Must precede the removal of any data: records in the high-water mark how far the log had reached.
+ * Errors: RK_CORRUPT (no other voter could refill the log), and those of high_water_raise(). */
 RK_MUST_USE enum rk_status node_heal_begin(const struct node *node,
                                            const struct node_start_options *start, const char *what,
                                            raft_index index);
-/* The log ends before `bad_index`, what stands there being whole. Errors: those of a write. */
+/* Truncates the log before `bad_index`. Errors: those of a write. */
 RK_MUST_USE enum rk_status node_heal_cut(const struct node_start_options *start,
                                          raft_index bad_index);
-/* Where no snapshot can be read: who the members were. */
+/* Recovers the configuration when no snapshot is readable. */
 void node_heal_membership(struct node *node, const struct log_store *store);
-/* Gives the log and the list of snapshots up. Errors: those of a write. */
+/* Discards the log and the list of snapshots. Errors: those of a write. */
 RK_MUST_USE enum rk_status node_heal_forget(struct node *node,
                                             const struct node_start_options *start);
-
-/* For a node whose state is wrong although its disk is whole (member repair): to be called first of all
- * in node_startup(), which then finds log and snapshots gone and makes the node recover as from damage.
- * When this has returned RK_OK, what asked for it may go: the directory says the rest. Errors: RK_CORRUPT
- * (no other voter; nothing was changed), RK_IO, RK_FULL. */
+/* For `raftkv member repair`: discards an intact log and all snapshots, so that the node recovers as it does
+ * from corruption. Errors: RK_CORRUPT (no other voter; nothing was changed), RK_IO, RK_FULL. */
 RK_MUST_USE enum rk_status node_heal_anew(struct node *node,
                                           const struct node_start_options *start);
 
-/* Who leads. */
-static inline bool node_has_leader(const struct node *node)
-{
-    return context_has_leader(&node->context);
-}
-
-static inline bool node_is_leader(const struct node *node)
-{
-    return context_is_leader(&node->context);
-}
-
-/* Where this node's state was found to differ; 0: it was not. */
-static inline raft_index node_differs(const struct node *node)
-{
-    return node->check.differs;
-}
+#ifdef RK_TEST_HOOKS
+/* hooks.c: runs after each iteration; returns the command to apply instead of `command`. */
+void node_hook_turn(struct node *node);
+struct rk_bytes node_hook_command(struct node *node, struct rk_bytes command);
+#endif
 
 #endif

@@ -23,11 +23,11 @@ enum rk_status node_open(const struct node_start_options *start, struct node **r
         return status;
     }
     node_sockets_open(node, start->peer_connections_max);
-    node->disk = disk_thread_start(start->store, start->water, start->dir,
-                                   rk_meter_of(node->status.meters, RK_METER_DISK, 0));
-    node->snap_thread = snap_thread_start(start->snaps);
-    node_status_changed(node);
-    node_status_turn(node);
+    node->log.disk = disk_thread_start(start->store, start->water, start->dir,
+                                       rk_meter_of(node->status.meters, RK_METER_DISK, 0));
+    node->snaps.env.thread = snap_thread_start(start->snaps);
+    node->context.is_status_stale = true;
+    status_turn(&node->status);
     *ret = node;
     return RK_OK;
 }
@@ -38,9 +38,8 @@ void node_free(struct node *node)
         return;
     }
     node_sockets_close(node);
-    disk_thread_stop(node->disk); /* not before: until now others could ask after its health */
-    snap_thread_stop(node->snap_thread);
-    node_restore_free(node);
-    link_free(node->sockets.link);
+    disk_thread_stop(node->log.disk); /* not before: until now others could ask after its health */
+    snap_thread_stop(node->snaps.env.thread);
+    link_free(node->transport.link);
     node_delete(node);
 }

@@ -1,4 +1,6 @@
-/* sockets.c -- see sockets.h. Apart from the rest of the node, which tests turn without sockets. */
+/* sockets.c -- kept in a file of its own so that tests can run the event loop without sockets. */
+#include "node/sockets.h"
+
 #include "http/listener.h"
 #include "node/internal.h"
 
@@ -22,7 +24,7 @@ void node_sockets_open(struct node *node, uint32_t connections_max)
     const uint32_t connections = connections_max > 0 ? connections_max : PEER_CONNECTIONS_MAX;
     const struct http_server_options server = {
         .on_request = node_peer_request,
-        .on_complete = node_peer_complete,
+        .on_complete = transport_complete,
         .on_end = node_peer_end,
         .context = node,
         .connections_max = connections,
@@ -46,16 +48,16 @@ void node_sockets_open(struct node *node, uint32_t connections_max)
         .answer_size_max = RK_PEER_BODY_SIZE_MAX,
     };
 
-    node->sockets.server = http_server_new(&server);
-    node->sockets.link = link_new(&link);
+    node->transport.server = http_server_new(&server);
+    node->transport.link = link_new(&link);
 }
 
 void node_sockets_close(struct node *node)
 {
     http_listener_close(node->sockets.listener);
-    if (node->sockets.server != NULL) {
-        http_server_abandon(node->sockets.server);
-        http_server_free(node->sockets.server);
+    if (node->transport.server != NULL) {
+        http_server_abandon(node->transport.server);
+        http_server_free(node->transport.server);
     }
 }
 
@@ -65,30 +67,30 @@ void node_sockets_accept(struct node *node)
         int socket = -1;
         node->sockets.is_listener_ready =
             http_listener_accept(node->sockets.listener, &socket) == RK_OK &&
-            http_server_add(node->sockets.server, socket) == RK_OK;
+            http_server_add(node->transport.server, socket) == RK_OK;
     }
 }
 
-/* The peer side costs a system call even when nothing waits there: it is turned when its
- * descriptor says so, at its deadline, and when something was just handed to it. */
+/* Running the server or the link costs a system call even when it is idle. Each therefore runs only
+ * when its descriptor is ready, its deadline has passed, or it has something new to send. */
 void node_sockets_run(struct node *node)
 {
-    if (node->sockets.is_server_ready || node->sockets.has_answered ||
-        http_server_deadline_ms(node->sockets.server, node->context.now_ms) <=
+    if (node->sockets.is_server_ready || node->transport.has_responses ||
+        http_server_deadline_ms(node->transport.server, node->context.now_ms) <=
             node->context.now_ms) {
         node->sockets.is_server_ready = false;
-        node->sockets.has_answered = false;
-        http_server_run(node->sockets.server, node->context.now_ms);
+        node->transport.has_responses = false;
+        http_server_run(node->transport.server, node->context.now_ms);
     }
     if (node->sockets.is_link_ready ||
-        link_deadline_ms(node->sockets.link) <= node->context.now_ms) {
+        link_deadline_ms(node->transport.link) <= node->context.now_ms) {
         node->sockets.is_link_ready = false;
-        link_run(node->sockets.link, node->context.now_ms);
+        link_run(node->transport.link, node->context.now_ms);
     }
 }
 
 uint64_t node_sockets_deadline_ms(const struct node *node, uint64_t now_ms)
 {
-    return sooner_ms(link_deadline_ms(node->sockets.link),
-                     http_server_deadline_ms(node->sockets.server, now_ms));
+    return sooner_ms(link_deadline_ms(node->transport.link),
+                     http_server_deadline_ms(node->transport.server, now_ms));
 }

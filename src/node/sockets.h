@@ -1,5 +1,5 @@
-/* sockets.h -- where other nodes are heard and spoken to: the listener, the server of what they ask, the
- * link to them. A part of internal.h, for this folder alone. Thread: the node thread. */
+/* sockets.h -- the sockets for peer traffic: the listener, the HTTP server for requests from peers, and
+ * the link for requests to them. Private to this folder. Thread: the node thread. */
 #ifndef RK_NODE_SOCKETS_H
 #define RK_NODE_SOCKETS_H
 
@@ -11,17 +11,14 @@ struct node;
 
 struct node_sockets {
     struct http_listener *listener;
-    struct http_server *server;
-    struct link *link;
-    bool is_listener_ready; /* somebody waits there */
+    bool is_listener_ready; /* epoll has reported the descriptor; likewise below */
     bool is_server_ready;
     bool is_link_ready;
-    bool has_answered; /* answers wait for the server's turn */
 };
 
-/* After the listener; 0: as many connections, each way, as a node has by default. */
+/* Call it after opening the listener. `connections_max` applies to each direction; 0: the default. */
 void node_sockets_open(struct node *node, uint32_t connections_max);
-void node_sockets_close(struct node *node); /* but the link, which others still post to */
+void node_sockets_close(struct node *node); /* leaves the link to node_free() */
 
 void node_sockets_accept(struct node *node);
 void node_sockets_run(struct node *node);

@@ -9,8 +9,6 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/log.h"
-#include "node/bootstrap/identity_kept.h"
-#include "node/common/configurations.h"
 #include "node/internal.h"
 #include "node/peer/formation.h"
 
@@ -55,7 +53,7 @@ static enum rk_status note_config(struct restoring *restoring, const struct raft
         return RK_INVALID; /* whole, and yet not to be read: no leader has a better one */
     }
     if (entry->id.index > node->context.membership_index) { /* the snapshot may be past it */
-        configurations_add(&node->identity, &node->context, &membership, entry->id.index);
+        identity_add_configuration(&node->identity, &node->context, &membership, entry->id.index);
     }
     if (restored->logged_configs_count == 2) {
         restored->logged_configs[0] = restored->logged_configs[1];
@@ -76,7 +74,8 @@ static enum rk_status note_time(struct restoring *restoring, const struct raft_e
     const enum rk_status status = rk_frame_read(entry->frame, &frame, &size);
 
     if (status == RK_OK) {
-        cluster_time_note(&restoring->node->time, frame.time_ms, restoring->node->context.now_ms);
+        cluster_time_note(&restoring->node->log.time, frame.time_ms,
+                          restoring->node->context.now_ms);
     }
     return status;
 }
@@ -95,7 +94,7 @@ static enum rk_status on_entry(void *context, const struct raft_entry *entry)
     struct restoring *restoring = context;
 
     restoring->has_command = restoring->has_command || entry->type == RAFT_ENTRY_COMMAND;
-    restoring->level_above = node_feature_above(restoring->node, entry);
+    restoring->level_above = feature_above(&restoring->node->context, entry);
     if (restoring->level_above > 0) {
         return RK_BEHIND;
     }
@@ -185,8 +184,8 @@ static enum rk_status load_one(struct node *node, const struct log_snapshot *not
     if (status != RK_OK) {
         return status == RK_NOT_FOUND ? RK_CORRUPT : status;
     }
-    sm_free(node->sm);
-    node->sm = sm;
+    sm_free(node->context.sm);
+    node->context.sm = sm;
     return RK_OK;
 }
 
@@ -229,11 +228,11 @@ static void hold(struct node *node, const struct log_store *store, const struct 
     for (uint32_t i = 0; i < store->snapshots_count; i++) {
         const struct log_snapshot *noted = &store->snapshots[i];
         if (noted->id.index >= store->bounds.base.index && noted->id.index < newest->ref.id.index &&
-            noted_decode(noted, &info) == RK_OK) {
-            noted_hold(&node->snaps.noted, &info);
+            snapshot_list_decode(noted, &info) == RK_OK) {
+            snapshot_list_hold(&node->snaps.list, &info);
         }
     }
-    noted_hold(&node->snaps.noted, newest);
+    snapshot_list_hold(&node->snaps.list, newest);
 }
 
 /* Keeps what is held. Only now: where nothing can be read, what is noted down stays as it is, and the
@@ -247,14 +246,14 @@ static enum rk_status retain(const struct node *node, const struct node_start_op
 
     for (uint32_t i = store->snapshots_count; status == RK_OK && i > 0; i--) {
         const struct raft_entry_id id = store->snapshots[i - 1].id;
-        if (noted_find(&node->snaps.noted, id) == NULL) {
+        if (snapshot_list_find(&node->snaps.list, id) == NULL) {
             status = log_store_remove_snapshot(store, id.index);
         }
     }
     if (status != RK_OK) {
         return say_of_database(status, message, message_size);
     }
-    const uint32_t ids_count = noted_ids(&node->snaps.noted, ids);
+    const uint32_t ids_count = snapshot_list_ids(&node->snaps.list, ids);
     status = snap_store_retain(start->snaps, ids, ids_count);
     if (status != RK_OK) {
         (void)snprintf(message, message_size, "snapshots: cannot remove old files: %s",
@@ -293,7 +292,7 @@ static void begin_with(struct node *node, const struct snap_info *info)
 {
     node->context.membership = info->membership;
     node->context.membership_index = info->config_index;
-    apply_set(&node->applier, &node->context, info->ref.id, info->chain);
+    apply_set(&node->context, info->ref.id, info->chain);
     rk_log(RK_LOG_INFO, "snapshot", "loaded", RK_U64("index", info->ref.id.index),
            RK_U64("bytes", info->ref.size), RK_END);
 }
@@ -357,15 +356,16 @@ static enum rk_status reset_log(struct restoring *restoring, struct log_store *s
     rk_log(RK_LOG_WARN, "node", "log_gives_way_to_snapshot",
            RK_U64("last_index", store->bounds.last.index), RK_U64("index", info->ref.id.index),
            RK_END);
-    noted_to_raft(info, &snapshot);
+    snapshot_list_to_raft(info, &snapshot);
     const enum rk_status status = log_store_write(store, writes, 1);
     if (status != RK_OK) {
         return say_of_database(status, message, message_size);
     }
     restoring->restored.runs_count = 0;
     restoring->restored.logged_configs_count = 0;
-    configurations_add(&node->identity, &node->context, &info->membership, info->config_index);
-    configurations_forget(&node->identity);
+    identity_add_configuration(&node->identity, &node->context, &info->membership,
+                               info->config_index);
+    identity_forget_previous(&node->identity);
     return RK_OK;
 }
 
@@ -376,10 +376,10 @@ static enum rk_status read_log(struct restoring *restoring, const struct node_st
     struct log_store *store = start->store;
     enum rk_status status = RK_OK;
 
-    restoring->snapshot = noted_newest(&node->snaps.noted);
+    restoring->snapshot = snapshot_list_newest(&node->snaps.list);
     if (restoring->snapshot != NULL) {
         restoring->is_in_log = store->bounds.base.index == node->context.last_applied &&
-                               store->bounds.base_chain == node_applied_chain(node);
+                               store->bounds.base_chain == node->context.applied_chain;
     }
     if (!restoring->gives_way) {
         status = scan(restoring, start, message, message_size);
@@ -389,9 +389,11 @@ static enum rk_status read_log(struct restoring *restoring, const struct node_st
     }
     if (status == RK_OK && restoring->snapshot != NULL &&
         store->bounds.last.index <= node->context.last_applied) { /* else its last entry is later */
-        cluster_time_note(&node->time, sm_publish(node->sm).time_ms, node->context.now_ms);
+        cluster_time_note(&node->log.time, sm_publish(node->context.sm).time_ms,
+                          node->context.now_ms);
     }
-    log_cut_open(&node->snaps.cut, &store->bounds);
+    node->log.base = (struct log_base){.id = store->bounds.base, .chain = store->bounds.base_chain};
+    compaction_open(&node->snaps.compaction, &store->bounds);
     return status;
 }
 
@@ -408,7 +410,7 @@ static void start_core(struct node *node, struct restoring *restoring, struct lo
     restored->base = store->bounds.base;
     restored->last = store->bounds.last;
     node->status.log_end_at_start = restored->last.index;
-    node->status.started_with_tokens |= sm_view(node->sm).acl_index > 0;
+    node->status.started_with_tokens |= sm_view(node->context.sm).acl_index > 0;
     restored->runs = restoring->runs;
     if (restoring->snapshot != NULL) {
         restored->snapshot = restoring->snapshot->ref.id;
@@ -420,10 +422,10 @@ static void start_core(struct node *node, struct restoring *restoring, struct lo
     if (node->context.standing == STANDING_FORMING) {
         formation_config(node->context.options, &restored->config);
     }
-    tail_init(&node->tail, store->bounds.last, store->bounds.last_chain);
-    node_restart_core(node, restored);
+    tail_init(&node->log.tail, store->bounds.last, store->bounds.last_chain);
+    consensus_start(&node->consensus, restored);
     if (node->context.standing != STANDING_MEMBER) {
-        identity_keep(&node->identity, restored);
+        bootstrap_keep(&node->bootstrap, restored);
     }
     /* Nothing but the scan and that, but an entry by a client is there only because the first
      * configuration was committed before it. */
@@ -450,7 +452,7 @@ static enum rk_status apply_high_water(struct node *node, struct log_store *stor
         return RK_CORRUPT;
     }
     if (!high_water_is_reached(mark, store->bounds.last)) {
-        node->core.recover_to = mark->last;
+        node->consensus.recover_to = mark->last;
         rk_log(RK_LOG_ERROR, "node", "log_shorter_than_high_water",
                RK_U64("last_index", store->bounds.last.index),
                RK_U64("lost_index", mark->last.index), RK_U64("lost_term", mark->last.term),
@@ -471,7 +473,7 @@ static enum rk_status begin_anew(struct node *node, const struct node_start_opti
     const enum rk_status status = node_heal_anew(node, start);
 
     if (status == RK_OK) {
-        replica_check_replaced(&node->check, node);
+        replica_check_replaced(&node->check, &node->context);
     } else {
         (void)snprintf(message, message_size, "repair: %s", rk_status_text(status));
     }
@@ -507,8 +509,9 @@ enum rk_status node_startup(struct node *node, const struct node_start_options *
     if (status == RK_OK) {
         status = read_log(&restoring, start, message, message_size);
     }
-    if (status == RK_OK && !node_feature_is_readable(node)) {
-        say_too_old(node, sm_feature_level(node->sm), message, message_size);
+    if (status == RK_OK &&
+        sm_feature_level(node->context.sm) > node->context.options->feature_level_max) {
+        say_too_old(node, sm_feature_level(node->context.sm), message, message_size);
         status = RK_BEHIND;
     }
     if (status == RK_OK && start->water != NULL) {
@@ -516,7 +519,7 @@ enum rk_status node_startup(struct node *node, const struct node_start_options *
     }
     node->context.view.hard_state = store->hard_state;
     if (status == RK_OK) {
-        status = node_identity_start(node, &reason);
+        status = bootstrap_start(&node->bootstrap, &reason);
         if (status == RK_OK) {
             start_core(node, &restoring, store);
         } else {

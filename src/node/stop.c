@@ -6,8 +6,7 @@
 static bool has_nothing_left(const struct node *node)
 {
     return writes_are_idle(&node->writes) && reads_are_idle(&node->reads) &&
-           renewals_are_idle(&node->duties.renewals) && node_restore_is_idle(node) &&
-           members_are_idle(&node->members);
+           node->snaps.restore.progress.request == NULL && members_are_idle(&node->members);
 }
 
 /* Past the time that a stop is given: what is left is answered with the truth, that nobody knows,
@@ -15,23 +14,23 @@ static bool has_nothing_left(const struct node *node)
 static void answer_the_rest(struct node *node)
 {
     atomic_store(&node->is_closed, true);
-    outgoing_stop(node->peers.outgoings, node);
-    renewals_stop(&node->duties.renewals, node);
-    writes_stop(&node->writes, &node->context, node);
-    reads_stop(&node->reads, &node->context, node);
-    node_restore_stop(node);
-    members_stop(&node->members, node);
+    transport_stop(&node->transport);
+    writes_stop(&node->writes);
+    node_deliver_results(node);
+    reads_stop(&node->reads);
+    restore_stop(&node->snaps.restore);
+    members_stop(&node->members);
     completions_flush(&node->completions);
 }
 
 static void hand_over(struct node *node)
 {
-    if (!node_is_leader(node) || node->context.is_handing_over) {
+    if (!context_is_leader(&node->context) || node->context.is_handing_over) {
         return;
     }
     node->context.is_handing_over = true;
-    const struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .now_ms = node->context.now_ms};
-    if (node_step(node, &event) == RK_OK) {
+    const struct raft_event event = {.type = RAFT_EVENT_TRANSFER};
+    if (consensus_step(&node->consensus, &event) == RK_OK) {
         rk_log(RK_LOG_INFO, "raft", "handing_over", RK_END);
     }
 }
@@ -43,13 +42,13 @@ bool node_stop_turn(struct node *node)
     if (stop_by_ms == 0) {
         return false;
     }
-    waits_stop(&node->waits);
+    blocking_queries_stop(&node->blocking_queries);
     hand_over(node);
-    const bool leads_others = node_is_leader(node) && node->peers.count > 0;
+    node_deliver_results(node);
+    const bool leads_others = context_is_leader(&node->context) && node->peers.count > 0;
     if ((has_nothing_left(node) && !leads_others) || node->context.now_ms >= stop_by_ms) {
         answer_the_rest(node);
-        node->inbound.is_over = true;
-        http_server_run(node->sockets.server,
+        http_server_run(node->transport.server,
                         node->context.now_ms); /* other nodes hear the truth, too */
         return true;
     }

@@ -3,16 +3,29 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "node/bootstrap/handshake.h"
 #include "node/internal.h"
+#include "node/peer/messages.h"
 
 enum {
     RESULTS_TURN_MAX = 256,
 };
 
+static void space_measured(struct node *node, const struct disk_job *job)
+{
+    struct rk_meters *meters = node->status.meters;
+
+    node_log_space_measured(&node->log, job);
+    snapshots_files_checked(&node->snaps, job);
+    rk_figure_set(meters, RK_FIGURE_DISK_FREE_BYTES, job->space.free_bytes);
+    rk_figure_set(meters, RK_FIGURE_DISK_LIMIT_BYTES, job->space.soft_limit_bytes);
+    rk_figure_set(meters, RK_FIGURE_SNAPSHOT_INDEX, snapshot_list_newest_index(&node->snaps.list));
+}
+
 static void take_results(struct node *node)
 {
     struct disk_job *jobs[RESULTS_TURN_MAX];
-    const uint32_t count = rk_queue_pop(disk_results(node->disk), jobs, RESULTS_TURN_MAX);
+    const uint32_t count = rk_queue_pop(disk_results(node->log.disk), jobs, RESULTS_TURN_MAX);
 
     for (uint32_t i = 0; i < count; i++) {
         struct disk_job *job = jobs[i];
@@ -20,36 +33,38 @@ static void take_results(struct node *node)
         case DISK_WRITE:
             /* One commit made a run of writes durable: the last one says it for all. */
             if (job->status != RK_OK || i + 1 == count || jobs[i + 1]->type != DISK_WRITE) {
-                node_persisted(node, job);
+                consensus_persisted(&node->consensus, job);
+                rk_meter_since(node->context.meter, RK_MEASURE_DISK_RESULT, job->done_us,
+                               node->turned_us, 1);
             }
             break;
         case DISK_READ:
             if (job->cookie == 0) {
-                apply_read(&node->applier, &node->context, job, node->turned_us, node);
+                node_apply_read(node, job);
             } else {
-                node_append_read(node, job);
+                messages_entries_read(&node->transport, job);
             }
             break;
         case DISK_SPACE:
-            node_space_told(node, job);
+            space_measured(node, job);
             break;
         case DISK_SNAPSHOT:
-            node_snapshot_noted(node, job);
+            snapshots_recorded(&node->snaps, job);
             break;
         case DISK_COMPACT:
-            log_cut_done(&node->snaps.cut, &node->context, job, node);
+            compaction_done(&node->snaps.compaction, job);
             break;
         }
-        node->disk_jobs--;
-        disk_job_free(job);
+        node_log_finish(&node->log, job);
+        node_deliver_results(node);
     }
 }
 
 static void announce_turn(struct node *node)
 {
-    const raft_index changed = omap_total(sm_registry(node->sm).rows).index_max;
+    const raft_index changed = omap_total(sm_registry(node->context.sm).rows).index_max;
 
-    if (announce_is_due(&node->duties.announced, &node->context, changed, node)) {
+    if (announce_is_due(&node->announced, &node->context, changed)) {
         (void)reads_want_round(&node->reads);
     }
 }
@@ -63,59 +78,82 @@ static void warn_of_open_door(struct node *node)
     if (!options_peer_is_on_loopback(node->context.options) &&
         tls_modes(node->context.options->tls).peer != RK_PEER_TLS_REQUIRE) {
         rk_log(RK_LOG_WARN, "acl", "peer_port_open",
-               RK_TEXT("cause", "the cluster has tokens, but without peer-tls = require "
-                                "whoever reaches the peer port needs none"),
+               RK_TEXT("cause", "the cluster uses ACL tokens, but without peer-tls = require "
+                                "anyone who can reach the peer port can bypass them"),
                RK_END);
     }
     if (node->context.options->acl == OPTIONS_ACL_OFF) {
         rk_log(RK_LOG_ERROR, "acl", "not_enforced",
-               RK_TEXT("cause", "the cluster has tokens, but this node has acl = off and lets "
-                                "everybody do everything"),
+               RK_TEXT("cause", "the cluster uses ACL tokens, but this node has acl = off and "
+                                "allows every request"),
                RK_END);
     }
 }
 
+/* Runs the timers, and starts the work that clients and the leader's duties ask for. */
+static void start_work(struct node *node)
+{
+    consensus_turn(&node->consensus);
+    receiver_turn(&node->receiver);
+    handshake_turn(&node->bootstrap);
+    node_deliver_results(node);
+    node_apply(node);
+
+    expiry_turn(&node->expiry);
+    health_turn(&node->health);
+    restore_turn(&node->snaps.restore);
+    writes_turn(&node->writes);
+    announce_turn(node);
+    reads_turn(&node->reads);
+    members_turn(&node->members);
+    messages_turn(&node->transport);
+    consensus_report_unreachable(&node->consensus);
+    node_deliver_results(node);
+}
+
+/* Applies what has committed, and finishes the work that was waiting for it. */
+static void finish_work(struct node *node)
+{
+    struct node_context *context = &node->context;
+
+    node_apply(node);
+    apply_report(&node->applier);
+    context->is_turn_due |= writes_are_due(&node->writes);
+    replica_check_turn(&node->check, context, &node->peers);
+    snapshots_turn(&node->snaps);
+    node_deliver_results(node);
+
+    reads_applied(&node->reads);
+    write_router_turn(&node->writes.router);
+    check_expiry_turn(&node->check_expiry);
+    node_deliver_results(node);
+    context->is_turn_due |= blocking_queries_turn(&node->blocking_queries);
+}
+
 void node_turn(struct node *node)
 {
+    struct node_context *context = &node->context;
+
     node->turned_us = rk_monotonic_us();
-    node->context.now_ms = node->turned_us / 1000;
+    context->now_ms = node->turned_us / 1000;
     take_results(node);
     node_sockets_accept(node);
     node_sockets_run(node);
+
     const uint64_t now_us = rk_monotonic_us();
-    node->context.now_ms = now_us / 1000;
-    node->is_turn_due = false;
+    context->now_ms = now_us / 1000;
+    context->is_turn_due = false;
     node_requests_turn(node, now_us);
-    node_core_turn(node);
-    node_inbound_turn(node);
-    node_identity_turn(node);
-    apply_turn(&node->applier, &node->context, node);
-    expiry_turn(&node->duties.expiry, &node->context, &node->time, node->sm, node);
-    health_turn(&node->duties.health, &node->context, node->sm, node);
-    node_restore_turn(node);
-    renewals_send(&node->duties.renewals, &node->context, node);
-    writes_turn(&node->writes, &node->context, node);
-    announce_turn(node);
-    reads_turn(&node->reads, &node->context, node);
-    members_turn(&node->members, &node->context, &node->peers, node);
-    appends_turn(&node->peers, &node->context, &node->tail, node);
-    node_standby_turn(node);
-    node_report_unreachable(node);
-    apply_turn(&node->applier, &node->context, node);
-    apply_report(&node->applier, &node->context, node);
-    node->is_turn_due = node->is_turn_due || writes_are_due(&node->writes, &node->context, node);
-    replica_check_turn(&node->check, &node->context, &node->peers, node->sm, node);
-    node_snapshot_turn(node);
-    reads_applied(&node->reads, &node->context);
-    renewals_turn(&node->duties.renewals, &node->context, node->sm, node);
-    check_expiry_turn(&node->duties.check_expiry, &node->context, node->sm, node);
-    node->is_turn_due = waits_turn(&node->waits, &node->context) || node->is_turn_due;
-    if (node->waits.acl_index > 0 && node->context.now_ms >= node->acl_warning_ms) {
+    start_work(node);
+    finish_work(node);
+
+    if (node->blocking_queries.acl_index > 0 && context->now_ms >= node->acl_warning_ms) {
         warn_of_open_door(node);
     }
-    node_space_turn(node);
-    node_quota_turn(node);
-    node_status_turn(node);
+    node_log_turn(&node->log);
+    quota_turn(&node->proposals.quota, context, &node->peers);
+    rk_figure_set(node->status.meters, RK_FIGURE_WATCHERS, node->blocking_queries.deadlines.count);
+    status_turn(&node->status);
     completions_flush(&node->completions);
     node_sockets_run(node);
     rk_meters_keep(node->status.meters, now_us);
@@ -123,30 +161,32 @@ void node_turn(struct node *node)
 
 uint64_t node_deadline_ms(struct node *node)
 {
+    const struct node_context *context = &node->context;
     const uint64_t now_ms = rk_monotonic_ms();
-    uint64_t deadline_ms = node_core_deadline_ms(node);
 
-    if (node->is_turn_due || apply_is_due(&node->applier)) {
+    if (context->is_turn_due || apply_is_due(&node->applier)) {
         return now_ms;
     }
-    deadline_ms = sooner_ms(deadline_ms, node_sockets_deadline_ms(node, now_ms));
-    deadline_ms = sooner_ms(deadline_ms, node_identity_deadline_ms(node));
-    deadline_ms = sooner_ms(deadline_ms, node_space_deadline_ms(node));
-    deadline_ms = sooner_ms(deadline_ms, node_inbound_deadline_ms(node));
-    deadline_ms = sooner_ms(deadline_ms, reads_deadline_ms(&node->reads, node));
-    deadline_ms = sooner_ms(deadline_ms, writes_deadline_ms(&node->writes, node));
-    deadline_ms = sooner_ms(deadline_ms, members_deadline_ms(&node->members, node));
-    deadline_ms = sooner_ms(deadline_ms, appends_deadline_ms(&node->peers));
-    deadline_ms = sooner_ms(deadline_ms, standby_deadline_ms(&node->peers));
-    deadline_ms = sooner_ms(deadline_ms, waits_deadline_ms(&node->waits, &node->context));
-    deadline_ms = sooner_ms(deadline_ms, expiry_deadline_ms(&node->duties.expiry, &node->context,
-                                                            &node->time, node->sm));
-    deadline_ms =
-        sooner_ms(deadline_ms, renewals_deadline_ms(&node->duties.renewals, &node->context));
-    deadline_ms = sooner_ms(deadline_ms,
-                            check_expiry_deadline_ms(&node->duties.check_expiry, &node->context));
-    deadline_ms = sooner_ms(deadline_ms, health_deadline_ms(&node->duties.health, &node->context));
-    deadline_ms = sooner_ms(deadline_ms, node_snapshot_deadline_ms(node));
-    deadline_ms = sooner_ms(deadline_ms, node_restore_deadline_ms(node));
+    const uint64_t deadlines_ms[] = {
+        node_sockets_deadline_ms(node, now_ms),
+        node_log_deadline_ms(&node->log),
+        messages_deadline_ms(&node->transport),
+        consensus_deadline_ms(&node->consensus),
+        receiver_deadline_ms(&node->receiver),
+        expiry_deadline_ms(&node->expiry),
+        check_expiry_deadline_ms(&node->check_expiry),
+        health_deadline_ms(&node->health),
+        writes_deadline_ms(&node->writes),
+        reads_deadline_ms(&node->reads),
+        blocking_queries_deadline_ms(&node->blocking_queries),
+        snapshots_deadline_ms(&node->snaps),
+        restore_deadline_ms(&node->snaps.restore),
+        node->bootstrap.due_ms,
+        members_deadline_ms(&node->members),
+    };
+    uint64_t deadline_ms = UINT64_MAX;
+    for (size_t i = 0; i < sizeof(deadlines_ms) / sizeof(deadlines_ms[0]); i++) {
+        deadline_ms = sooner_ms(deadline_ms, deadlines_ms[i]);
+    }
     return deadline_ms;
 }

@@ -15,9 +15,8 @@
 #include "raft/writes.h"
 
 enum {
-    RAFT_READS_MAX = 1024, /* reads that wait for a confirmation; past it: RK_BUSY */
-    RAFT_BURST_MAX = 16,   /* appends to one peer in one step */
-    RAFT_ROUNDS_MAX = 64,  /* latest heartbeat rounds that a lease can be counted from */
+    RAFT_BURST_MAX = 16,  /* appends to one peer in one step */
+    RAFT_ROUNDS_MAX = 64, /* latest heartbeat rounds that a lease can be counted from */
 };
 
 /* Every peer gets at most a heartbeat and an append when a leader begins; later steps send to all

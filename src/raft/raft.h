@@ -123,6 +123,7 @@ struct raft_event {
 };
 
 enum { RAFT_OUT_MESSAGES_MAX = 128, RAFT_OUT_READS_MAX = 64 };
+enum { RAFT_READS_MAX = 1024 }; /* reads that wait for a confirmation; past it: RK_BUSY */
 
 /* What the node must now do, in field order. Valid until the next raft_step() on this core. */
 struct raft_outputs {

@@ -1,10 +1,10 @@
-/* forming.h -- the rules by which new nodes form a cluster.
+/* forming.h -- the rules by which new nodes bootstrap a cluster. Pure.
  *
- * A node with a new directory asks the others of initial-cluster who they are. If all that answer are as new
- * as itself, and they are a majority with it, it takes part in forming: an ordinary election over the members
- * of initial-cluster, whose winner draws the cluster id and writes the first entry, the configuration, with
- * the incarnation of every node it has heard from. Because that entry is replicated and committed like any
- * other, two clusters cannot come out of it. Pure. */
+ * A node with a new data directory sends handshakes to the other nodes of initial-cluster. If all that respond
+ * are new too, and they are a majority together with this node, it takes part in an ordinary election among the
+ * nodes of initial-cluster. The winner picks the cluster ID and writes the first entry: the configuration, with
+ * the incarnation of every node that it has heard from. That entry is replicated and committed like any other,
+ * so two clusters cannot result. */
 #ifndef RK_NODE_BOOTSTRAP_FORMING_H
 #define RK_NODE_BOOTSTRAP_FORMING_H
 
@@ -12,33 +12,29 @@
 #include "node/common/context.h"
 #include "node/peer/peers.h"
 
-/* One round of asking who is there. */
+/* One round of handshakes. */
 struct forming_round {
-    uint32_t number;  /* 0: none yet */
-    uint32_t answers; /* that came */
-    uint32_t fresh;   /* of them from nodes that are as new as this one */
+    uint32_t number; /* 0: none yet */
+    uint32_t responses;
+    uint32_t new_nodes; /* responses from nodes with a new data directory */
 };
 
-/* The members that start later have had their time. */
+/* Whether the grace period for nodes that start late is over. */
 bool forming_is_late(const struct forming_round *round);
 
-/* Whether the node may take part in forming after that round; `lacks_entries`: its log once held more. */
+/* Whether the node may begin to bootstrap after `round`. `lacks_entries`: its log has lost entries. */
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,
                        bool lacks_entries);
 
-/* A peer with the same initial-cluster, of no cluster, says who it is. True: with it all are there, and nobody
- * else is waited for. */
-bool forming_heard(struct forming_round *round, const struct node_context *context,
-                   struct peer *peer, const struct wire_identity *word);
+/* Counts the response of a peer that has the same initial-cluster and no cluster ID. Returns true if all nodes
+ * have now responded, so that there is no need to wait for the round to end. */
+bool forming_add_response(struct forming_round *round, const struct node_context *context,
+                          struct peer *peer, const struct wire_identity *response);
 
-/* Whether a node that has taken up forming again, after it stopped with a term and no entry, learns by that
- * word that the term is of a cluster that has it under another id, in somebody's place. `kept` as in
- * claim_is_bound(). */
-bool forming_is_over(const struct node_context *context, const struct raft_restored *kept,
-                     const struct wire_identity *word);
-
-/* What the winner writes as the first entry. */
-void forming_configuration(const struct node_context *context, struct node_peers *peers,
-                           struct cluster_id cluster, struct membership *ret);
+/* A node that restarts with a term but no entry resumes bootstrapping. Returns true if `response` shows that
+ * the term came from a cluster in which this node replaces a member, under another ID. `restored` is as for
+ * join_may_change_id(). */
+bool forming_must_abandon(const struct node_context *context, const struct raft_restored *restored,
+                          const struct wire_identity *response);
 
 #endif

@@ -1,9 +1,7 @@
-/* client_request.h -- what an HTTP loop hands to the node: one write or one read, and its answer.
+/* client_request.h -- a client's request as an HTTP loop passes it to the node, and its result.
  *
- * Memory: the HTTP side's; lent to the node from node_submit() until the request comes back
- * through http_server_complete() as the completion of its exchange. Exactly one completion
- * follows every accepted submission.
- */
+ * The HTTP loop owns the memory. The node borrows it from node_submit() until it completes the
+ * request (completions.h), which it does exactly once for every accepted request. */
 #ifndef RK_NODE_COMMON_CLIENT_REQUEST_H
 #define RK_NODE_COMMON_CLIENT_REQUEST_H
 
@@ -25,10 +23,10 @@ struct spool; /* storage/spool.h */
 
 enum client_kind { CLIENT_WRITE = 1, CLIENT_READ, CLIENT_ADMIN, CLIENT_GIVE_UP, CLIENT_RESTORE };
 
-/* CLIENT_ADMIN: what the leader is asked for, and its answer, made here from `outcome` or relayed
- * from another node. */
+/* CLIENT_ADMIN: a membership or leadership operation. The response is either built from `outcome`
+ * or relayed from the leader. */
 struct client_admin {
-    struct api_call *call; /* the HTTP side's; call->admin says what */
+    struct api_call *call; /* owned by the HTTP loop; call->admin is the operation */
     struct admin_outcome outcome;
     bool is_relayed;
     bool is_json;
@@ -37,63 +35,63 @@ struct client_admin {
     struct rk_buf body;
 };
 
-/* CLIENT_RESTORE: a backup, and what became of it. */
+/* CLIENT_RESTORE: the backup to restore, and the result. */
 struct client_restore {
-    struct spool *spool; /* the node takes it over, and leaves NULL */
-    char why[160];       /* what is wrong with it; empty: see the status */
+    struct spool *spool; /* the node takes ownership and sets this to NULL */
+    char why[160];       /* why the backup was rejected; if empty, see the status */
     raft_index index;    /* of the restore */
     bool keeps_tokens;   /* the cluster's ACL tokens and policies replace those of the backup */
 };
 
-/* CLIENT_READ: how long it may wait for a change of what it reads (contract 1.7). */
+/* CLIENT_READ: the consistency mode, and the parameters of a blocking query (contract 1.7). */
 struct client_wait {
-    struct sm_topic topic; /* borrowed with the request; SM_TOPIC_NONE: it does not wait */
+    struct sm_topic topic; /* borrowed; SM_TOPIC_NONE: the read does not block */
     raft_index after;
-    uint64_t until_ms; /* rk_monotonic_ms() */
-    bool is_stale;     /* what this node has will do: no leader is asked, none is needed */
-    bool is_confirmed; /* it already had a read index, so it gets no other; it needs a leader */
-    const struct api_token *token; /* borrowed; it ends too when these rights change. May be NULL */
+    uint64_t until_ms;             /* rk_monotonic_ms() */
+    bool is_stale;                 /* served from local state, even without a leader */
+    bool is_confirmed;             /* already has a read index; still fails without a leader */
+    const struct api_token *token; /* borrowed, or NULL; a change of its rights ends the wait */
 
-    /* The node's own. */
+    /* Private to the node. */
     bool is_given_up;
     struct sm_watcher watcher;
     struct deadline deadline;
-    struct deadline judged; /* with a token: by the acl_index at which its rights last held */
-    struct client_request *previous; /* among those that need a leader */
+    struct deadline judged;          /* with a token: ordered by the acl_index of its last check */
+    struct client_request *previous; /* in the list of the queries that need a leader */
     struct client_request *next;
 };
 
 struct client_request {
     enum client_kind kind;
-    struct http_server *server; /* whose loop completes it */
+    struct http_server *server; /* the HTTP loop that receives the completion */
     struct http_exchange *exchange;
-    /* Instead of those two, for a request of no loop: gives it back, on the node thread or in node_stop().
-     * It must not block. */
+    /* Replaces `server` and `exchange` if the request does not come from an HTTP loop. Called on the
+     * node thread or in node_stop(); must not block. */
     void (*completed)(struct client_request *request);
-    struct client_admin *admin;     /* CLIENT_ADMIN */
-    struct client_restore *restore; /* CLIENT_RESTORE */
-    bool is_restore_part;           /* CLIENT_WRITE: of a restore that the node drives; no loop's */
-    struct client_request *given_up; /* CLIENT_GIVE_UP: the read that shall wait no longer */
+    struct client_admin *admin;      /* CLIENT_ADMIN */
+    struct client_restore *restore;  /* CLIENT_RESTORE */
+    bool is_restore_part;            /* CLIENT_WRITE: made by this node for a restore */
+    struct client_request *given_up; /* CLIENT_GIVE_UP: the blocking query to cancel */
     struct client_wait wait;         /* CLIENT_READ */
-    bool is_strict;      /* CLIENT_READ: linearizable by a round, whatever a lease says */
-    struct rk_buf frame; /* CLIENT_WRITE: one unsealed frame; the node takes the bytes over */
+    bool is_strict;                  /* CLIENT_READ: needs a heartbeat round even under a lease */
+    struct rk_buf frame; /* CLIENT_WRITE: one unsealed frame; the node takes ownership */
 
-    /* The answer. A write: RK_OK with `result`, or why not (api/error.h: which of them mean "not
-     * done"). A read: RK_OK means that the root published now is fresh enough. */
+    /* The result. For a write, RK_OK means that `result` is valid; api/error.h lists the errors that
+     * guarantee that it was not applied. For a read, RK_OK means that the published root is fresh enough. */
     enum rk_status status;
     struct sm_result result;
 
-    /* The node's own. */
+    /* Private to the node. */
     uint64_t give_up_ms;
     struct client_request *next;
 
-    /* Measured (base/meter.h), on rk_monotonic_us(): 0, not at all. */
-    uint64_t began_us;        /* its loop woke for it */
-    uint64_t passed_us;       /* the stage that it is in began */
-    enum rk_measure_id stage; /* the node's own: which one that is */
+    /* Latency metrics (base/meter.h). Times are rk_monotonic_us(); 0: not measured. */
+    uint64_t began_us;        /* when the HTTP loop woke up for this request */
+    uint64_t passed_us;       /* when the current stage began */
+    enum rk_measure_id stage; /* the current stage; private to the node */
 };
 
-/* A list in order of arrival. */
+/* A FIFO queue, linked through `next`. */
 struct client_list {
     struct client_request *first;
     struct client_request *last;
@@ -112,7 +110,7 @@ static inline void client_list_push(struct client_list *list, struct client_requ
     list->count++;
 }
 
-/* NULL: empty. */
+/* Returns NULL if the list is empty. */
 static inline struct client_request *client_list_pop(struct client_list *list)
 {
     struct client_request *request = list->first;
@@ -127,7 +125,7 @@ static inline struct client_request *client_list_pop(struct client_list *list)
     return request;
 }
 
-/* Moves all of `from` behind `list`. */
+/* Appends all requests of `from` to `list`, and leaves `from` empty. */
 static inline void client_list_move(struct client_list *list, struct client_list *from)
 {
     if (from->first == NULL) {

@@ -1,4 +1,3 @@
-/* completions.c -- see completions.h. */
 #include "node/common/completions.h"
 
 #include "base/assert.h"
@@ -9,27 +8,27 @@ void completions_init(struct completions *completions, struct rk_meter *meter)
     completions->meter = meter;
 }
 
-static struct completions_of_loop *of_loop(struct completions *completions,
-                                           struct http_server *server)
+static struct completion_batch *batch_for(struct completions *completions,
+                                          struct http_server *server)
 {
-    for (uint32_t i = 0; i < completions->loops_count; i++) {
-        if (completions->loops[i].server == server) {
-            return &completions->loops[i];
+    for (uint32_t i = 0; i < completions->batches_count; i++) {
+        if (completions->batches[i].server == server) {
+            return &completions->batches[i];
         }
     }
-    RK_ASSERT(completions->loops_count < COMPLETIONS_LOOPS_MAX);
-    struct completions_of_loop *loop = &completions->loops[completions->loops_count];
-    completions->loops_count++;
-    loop->server = server;
-    loop->count = 0;
-    return loop;
+    RK_ASSERT(completions->batches_count < COMPLETIONS_LOOPS_MAX);
+    struct completion_batch *batch = &completions->batches[completions->batches_count];
+    completions->batches_count++;
+    batch->server = server;
+    batch->count = 0;
+    return batch;
 }
 
-/* What was refused or given up took another way. */
-static void measure(struct rk_meter *meter, const struct completions_of_loop *loop, uint64_t now_us)
+/* Failed requests are left out, because they skip stages. */
+static void measure(struct rk_meter *meter, const struct completion_batch *batch, uint64_t now_us)
 {
-    for (uint32_t i = 0; i < loop->count; i++) {
-        struct client_request *request = loop->items[i].completion;
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct client_request *request = batch->items[i].completion;
         if (request->passed_us != 0 && request->status == RK_OK) {
             rk_meter_since(meter, request->stage, request->passed_us, now_us, 1);
         }
@@ -37,12 +36,12 @@ static void measure(struct rk_meter *meter, const struct completions_of_loop *lo
     }
 }
 
-static void flush_loop(struct rk_meter *meter, struct completions_of_loop *loop)
+static void flush_batch(struct rk_meter *meter, struct completion_batch *batch)
 {
-    if (loop->count > 0) {
-        measure(meter, loop, rk_monotonic_us());
-        http_server_complete_many(loop->server, loop->items, loop->count);
-        loop->count = 0;
+    if (batch->count > 0) {
+        measure(meter, batch, rk_monotonic_us());
+        http_server_complete_many(batch->server, batch->items, batch->count);
+        batch->count = 0;
     }
 }
 
@@ -51,27 +50,27 @@ void completions_add(struct completions *completions, struct client_request *req
 {
     request->status = status;
     if (request->completed != NULL) {
-        client_list_push(&completions->of_no_loop, request);
+        client_list_push(&completions->callbacks, request);
         return;
     }
-    struct completions_of_loop *loop = of_loop(completions, request->server);
-    if (loop->count == COMPLETIONS_MAX) {
-        flush_loop(completions->meter, loop);
+    struct completion_batch *batch = batch_for(completions, request->server);
+    if (batch->count == COMPLETIONS_MAX) {
+        flush_batch(completions->meter, batch);
     }
-    loop->items[loop->count] = (struct http_completion){
+    batch->items[batch->count] = (struct http_completion){
         .exchange = request->exchange,
         .completion = request,
     };
-    loop->count++;
+    batch->count++;
 }
 
 void completions_flush(struct completions *completions)
 {
-    for (uint32_t i = 0; i < completions->loops_count; i++) {
-        flush_loop(completions->meter, &completions->loops[i]);
+    for (uint32_t i = 0; i < completions->batches_count; i++) {
+        flush_batch(completions->meter, &completions->batches[i]);
     }
-    while (completions->of_no_loop.first != NULL) {
-        struct client_request *request = client_list_pop(&completions->of_no_loop);
+    while (completions->callbacks.first != NULL) {
+        struct client_request *request = client_list_pop(&completions->callbacks);
         request->completed(request);
     }
 }

@@ -1,4 +1,3 @@
-/* context.c -- what several parts ask of the context. */
 #include "node/common/context.h"
 
 uint64_t context_patience_ms(const struct node_context *context)
@@ -40,4 +39,26 @@ bool context_may_propose(const struct node_context *context, struct raft_entry_i
 {
     return context_is_leader(context) && context->view.is_term_committed &&
            !context->is_handing_over && !context_is_under_way(context, before);
+}
+
+void context_note_leader_commit(struct node_context *context, raft_index commit_index)
+{
+    if (commit_index > context->leader_commit) {
+        context->leader_commit = commit_index;
+    }
+}
+
+void context_retry_later(struct node_context *context)
+{
+    context->retry_at_ms = context->now_ms + NODE_RETRY_MS;
+}
+
+bool context_may_retry(const struct node_context *context)
+{
+    return context->now_ms >= context->retry_at_ms;
+}
+
+uint64_t context_retry_deadline_ms(const struct node_context *context)
+{
+    return context_may_retry(context) ? UINT64_MAX : context->retry_at_ms;
 }

@@ -1,6 +1,5 @@
-/* context.h -- what every part of the node reads: the moment, the options, where this node stands, and
- * what core, log and state say. The parts get it const; the node's loop, identity, step and apply write it.
- * Thread: the node thread. */
+/* context.h -- the node state that all modules read. Each group of fields has one writer, named in
+ * its comment. Thread: the node thread. */
 #ifndef RK_NODE_COMMON_CONTEXT_H
 #define RK_NODE_COMMON_CONTEXT_H
 
@@ -9,38 +8,70 @@
 #include "raft/raft.h"
 #include "statemachine/membership.h"
 
-/* Where this node stands towards the cluster (design: identity). */
+struct completions;
+struct data_dir;
+struct sm;
+
+/* The membership state of this node. */
 enum standing {
-    STANDING_MEMBER,   /* the configuration in the log has this name with this incarnation */
-    STANDING_ASKING,   /* new directory: asking the others whether there is a cluster */
-    STANDING_FORMING,  /* all that answer are as new: electing who makes the first entry */
-    STANDING_CLAIMING, /* a cluster is there and waits for this name: asking to be written down */
-    STANDING_REFUSED,  /* a cluster is there and this directory is not what it knows: waits */
-    STANDING_REMOVED,  /* was a member, and a leader says that it is none any more */
+    STANDING_MEMBER,   /* the configuration has this node's name and incarnation */
+    STANDING_ASKING,   /* new data directory: finding out whether a cluster exists */
+    STANDING_FORMING,  /* bootstrapping: electing the leader that writes the first entry */
+    STANDING_CLAIMING, /* joining: waiting for the leader to record this node's incarnation */
+    STANDING_REFUSED,  /* a cluster exists and does not accept this node; an operator must act */
+    STANDING_REMOVED,  /* a leader has reported that this node is no longer a member */
 };
 
-#define NODE_TERM_MAX (UINT64_C(1) << 52) /* half of what the wire holds */
+#define NODE_TERM_MAX (UINT64_C(1) << 52) /* half of what the wire format can hold */
 
-enum { CONTEXT_PATIENCE_TIMEOUTS = 6 }; /* election timeouts: context_patience_ms() */
+enum {
+    CONTEXT_PATIENCE_TIMEOUTS = 6,  /* election timeouts for which a request waits for a leader */
+    NODE_RETRY_MS = 5,              /* see context_retry_later() */
+    NODE_FORWARD_TIMEOUT_MS = 5000, /* of a request that is forwarded to the leader */
+};
 
 struct node_context {
+    /* Constant. */
     const struct options *options;
-    struct rk_meter *meter; /* the node thread's */
-    uint64_t now_ms;        /* rk_monotonic_ms() */
+    struct data_dir *dir; /* NULL with a memory store */
+    struct rk_meter *meter;
+    struct completions *completions;
+    uint64_t incarnation; /* identifies the data directory */
+
+    /* The event loop. */
+    uint64_t now_ms;      /* rk_monotonic_ms() */
+    bool is_handing_over; /* the node is stopping and transfers its leadership */
+
+    /* identity.h and bootstrap/. */
     enum standing standing;
-    bool is_firm;         /* the cluster id can no longer change: something of it is committed */
-    raft_node_id id;      /* this node's */
-    uint64_t incarnation; /* of its directory */
-    struct membership membership; /* latest in the log; members_count 0: none yet */
+    bool is_firm; /* the cluster ID is committed and can no longer change */
+    raft_node_id id;
+    struct membership membership; /* the latest in the log; members_count 0: none yet */
     raft_index membership_index;
-    struct raft_view view;  /* the core's, after its latest step */
-    uint64_t core_since_ms; /* when the core was made */
+
+    /* consensus.h. */
+    const struct raft *raft;
+    struct raft_view view;  /* after the latest step */
+    uint64_t core_since_ms; /* when the Raft core was initialized */
+    uint64_t led_since_ms;  /* when this node last became leader */
+
+    /* apply.h. A snapshot or a restore may replace `sm`. */
+    struct sm *sm;
     raft_index last_applied;
+    raft_term applied_term;
+    uint64_t applied_chain;
+    raft_index published_index; /* other threads see the state up to this entry */
+
+    /* quota.h. */
     uint64_t state_size;             /* as max-state-size counts it */
     uint64_t state_limit;            /* the smallest max-state-size of all voters; 0: none */
     raft_node_id state_limit_member; /* the voter that has this limit */
-    uint64_t led_since_ms;           /* this node leads */
-    bool is_handing_over;            /* it stops, and gives its leadership away */
+
+    /* Any module may raise these. */
+    raft_index leader_commit; /* the highest commit index that a leader has reported */
+    uint64_t retry_at_ms;     /* see context_retry_later() */
+    bool is_status_stale;     /* the event loop must publish the status again */
+    bool is_turn_due;         /* the event loop must run again without waiting */
 };
 
 static inline uint64_t sooner_ms(uint64_t a, uint64_t b)
@@ -52,16 +83,25 @@ static inline uint64_t sooner_ms(uint64_t a, uint64_t b)
 uint64_t context_patience_ms(const struct node_context *context);
 
 bool context_is_leader(const struct node_context *context);
-bool context_has_leader(const struct node_context *context);   /* another node leads */
-bool context_leads_firmly(const struct node_context *context); /* this one, of a certain cluster */
-/* This node leads in that term still. */
+bool context_has_leader(const struct node_context *context);   /* another node is the leader */
+bool context_leads_firmly(const struct node_context *context); /* leader, and is_firm */
 bool context_leads_in(const struct node_context *context, raft_term term);
-/* This node looks for a cluster that is there, and forms none. */
+
+/* Whether this node was configured to join an existing cluster. */
 bool context_is_joining(const struct node_context *context);
 
-/* `proposed`, of this leader's term, is not applied yet. */
+/* Whether `proposed` is of the current term and not applied yet. */
 bool context_is_under_way(const struct node_context *context, struct raft_entry_id proposed);
-/* This node is a leader that may propose an entry of its own, the one before being applied. */
+
+/* Whether this node is a leader that may propose an entry of its own after the entry `before`. */
 bool context_may_propose(const struct node_context *context, struct raft_entry_id before);
+
+void context_note_leader_commit(struct node_context *context, raft_index commit_index);
+
+/* Call this when a leader, local or remote, could not accept a request. Requests are then held back
+ * for NODE_RETRY_MS, so that retries do not spin. */
+void context_retry_later(struct node_context *context);
+bool context_may_retry(const struct node_context *context);
+uint64_t context_retry_deadline_ms(const struct node_context *context); /* UINT64_MAX: no delay */
 
 #endif

@@ -1,227 +1,217 @@
-/* apply.c -- see apply.h. */
 #include "node/consensus/apply.h"
 
-#include "base/assert.h"
 #include "base/clock.h"
-#include "base/log.h"
-#include "node/common/end.h"
-#include "node/consensus/step.h"
+#include "node/common/fatal.h"
+#include "node/common/root.h"
+#include "node/log/log.h"
+#include "node/log/tail.h"
 #include "node/peer/peers.h"
-#include "node/peer/replica_check.h"
-#include "node/propose/leader.h"
-#include "node/propose/levels.h"
-#include "node/snapshot/snapshots.h"
-#include "node/status/status.h"
+#include "node/peer/transport.h"
 
 enum {
-    APPLY_READ_BYTES = 1 << 20, /* applied in one go */
+    APPLY_READ_BYTES = 1 << 20,
     RECLAIM_BUDGET = 4096,
-    APPLY_CLOCK_BYTES = 64 * 1024, /* between two looks at the clock */
-    APPLY_ENTRY_BYTES = 1024,      /* what the smallest entry counts for */
+    APPLY_CLOCK_BYTES = 64 * 1024, /* applied between two readings of the clock */
+    APPLY_ENTRY_BYTES = 1024,      /* the fixed cost of an entry, in the same unit */
 };
 
-void apply_set(struct node_applier *applier, struct node_context *context, struct raft_entry_id id,
-               uint64_t chain)
+/* -- fetching entries -- */
+
+struct apply_run apply_begin(struct node_applier *applier)
 {
-    context->last_applied = id.index;
-    applier->term = id.term;
-    applier->chain = chain;
+    applier->is_due = false;
+    return (struct apply_run){.began_us = rk_monotonic_us()};
 }
 
-bool apply_is_due(const struct node_applier *applier)
+struct apply_run apply_begin_read(struct node_applier *applier, const struct disk_job *job,
+                                  uint64_t now_us)
 {
-    return applier->is_due || applier->is_reclaim_due;
-}
+    const struct node_context *context = applier->consensus->context;
+    struct apply_run run = {.began_us = now_us, .is_from_disk = true};
 
-/* -- an entry -- */
-
-static void apply_command(struct sm *sm, const struct rk_frame *frame, const struct sm_place *place,
-                          struct sm_result *result, struct node *node)
-{
-#ifdef RK_TEST_HOOKS
-    const struct rk_bytes command = node_hook_command(node, frame->body);
-#else
-    const struct rk_bytes command = frame->body;
-#endif
-
-    if (sm_apply(sm, place, command, result) != RK_OK) {
-        /* What others apply may not be skipped (pitfall 141). */
-        node_end(node, RK_CORRUPT, "command_unknown", place->index);
+    applier->is_reading = false;
+    if (job->first != context->last_applied + 1) {
+        return run; /* a snapshot was installed meanwhile */
     }
-}
-
-static void apply_one(struct node_applier *applier, struct node_context *context,
-                      const struct rk_frame *frame, struct node *node)
-{
-    const struct raft_entry_id id = {.term = frame->term, .index = frame->index};
-    const struct sm_place place = {
-        .term = frame->term, .index = frame->index, .time_ms = frame->time_ms};
-    struct sm_result result;
-
-    sm_result_init(&result);
-    result.index = id.index;
-    if (frame->type == RAFT_ENTRY_COMMAND) {
-        apply_command(*applier->around.sm, frame, &place, &result, node);
-    } else {
-        sm_skip(*applier->around.sm, &place);
-        context->is_firm = true;
-        node_status_changed(node);
+    if (job->status != RK_OK) {
+        node_fatal(context, job->status, "log_read_failed", job->first);
     }
-    apply_set(applier, context, id, frame->chain);
-    node_entry_applied(node, frame, applier->began_us, &result);
-    sm_result_done(&result);
+    run.frames = rk_buf_bytes(&job->frames);
+    return run;
 }
 
-/* Returns its size. */
-static uint32_t apply_frame(struct node_applier *applier, struct node_context *context,
-                            struct rk_bytes bytes, struct node *node)
+static void read_from_disk(struct node_applier *applier)
 {
-    struct rk_frame frame;
-    uint32_t size = 0;
+    const struct node_context *context = applier->consensus->context;
+    struct node_log *log = applier->consensus->log;
 
-    if (rk_frame_read(bytes, &frame, &size) != RK_OK || frame.index != context->last_applied + 1) {
-        node_end(node, RK_CORRUPT, "entry_unreadable", context->last_applied + 1);
-    }
-    apply_one(applier, context, &frame, node);
-    return size;
-}
-
-/* -- older entries, from the disk, a slice at a time -- */
-
-static void ask_for_older(struct node_applier *applier, const struct node_context *context,
-                          struct node *node)
-{
     if (applier->is_reading) {
         return;
     }
     struct disk_job *job = disk_job_new(DISK_READ);
     job->first = context->last_applied + 1;
     job->last = context->view.commit_index;
-    if (job->last >= applier->around.tail->first) {
-        job->last = applier->around.tail->first - 1;
+    if (job->last >= log->tail.first) {
+        job->last = log->tail.first - 1;
     }
     job->bytes_max = APPLY_READ_BYTES;
     applier->is_reading = true;
-    node_disk_submit(node, job);
+    node_log_submit(log, job);
 }
 
-void apply_read(struct node_applier *applier, struct node_context *context,
-                const struct disk_job *job, uint64_t turned_us, struct node *node)
+/* Returns the size of the frame. */
+static uint32_t decode(const struct node_context *context, struct rk_bytes bytes,
+                       struct rk_frame *ret)
 {
-    applier->is_reading = false;
-    applier->began_us = turned_us;
-    if (job->first != context->last_applied + 1) {
-        return; /* a snapshot has come instead */
+    uint32_t size = 0;
+
+    if (rk_frame_read(bytes, ret, &size) != RK_OK || ret->index != context->last_applied + 1) {
+        node_fatal(context, RK_CORRUPT, "entry_unreadable", context->last_applied + 1);
     }
-    if (job->status != RK_OK) {
-        node_end(node, job->status, "log_read_failed", job->first);
-    }
-    struct rk_bytes rest = rk_buf_bytes(&job->frames);
-    while (rest.size > 0) {
-        const uint32_t size = apply_frame(applier, context, rest, node);
-        rest.data += size;
-        rest.size -= size;
-    }
+    return size;
 }
 
-/* -- what readers see -- */
-
-/* Pitfall 141: a version that cannot read what follows must not go on as if it could. */
-static void end_if_too_old(const struct sm *sm, const struct node_context *context,
-                           struct node *node)
+static bool next_from_memory(struct node_applier *applier, struct apply_run *run,
+                             struct rk_frame *ret)
 {
-    if (!node_feature_is_readable(node)) {
+    const struct node_context *context = applier->consensus->context;
+
+    if (context->last_applied >= context->view.commit_index) {
+        return false;
+    }
+    if (run->unclocked_size >= APPLY_CLOCK_BYTES) {
+        run->unclocked_size = 0;
+        if (rk_monotonic_us() > run->began_us + NODE_APPLY_TURN_US) {
+            applier->is_due = true;
+            return false;
+        }
+    }
+    const struct tail_entry *entry =
+        tail_get(&applier->consensus->log->tail, context->last_applied + 1);
+    if (entry == NULL) {
+        read_from_disk(applier);
+        return false;
+    }
+    run->unclocked_size += APPLY_ENTRY_BYTES + decode(context, entry->frame, ret);
+    return true;
+}
+
+bool apply_next(struct node_applier *applier, struct apply_run *run, struct rk_frame *ret)
+{
+    /* Otherwise a write could be resolved against the entry that replaced it. */
+    RK_ASSERT(applier->consensus->results.truncated_from == 0);
+    if (!run->is_from_disk) {
+        return next_from_memory(applier, run, ret);
+    }
+    if (run->frames.size == 0) {
+        return false;
+    }
+    const uint32_t size = decode(applier->consensus->context, run->frames, ret);
+    run->frames.data += size;
+    run->frames.size -= size;
+    return true;
+}
+
+/* -- applying -- */
+
+void apply_set(struct node_context *context, struct raft_entry_id id, uint64_t chain)
+{
+    context->last_applied = id.index;
+    context->applied_term = id.term;
+    context->applied_chain = chain;
+}
+
+void apply_entry(struct node_applier *applier, const struct rk_frame *frame, struct sm_result *ret)
+{
+    struct node_context *context = applier->consensus->context;
+    const struct sm_place place = {
+        .term = frame->term, .index = frame->index, .time_ms = frame->time_ms};
+
+    ret->index = frame->index;
+    if (frame->type != RAFT_ENTRY_COMMAND) {
+        sm_skip(context->sm, &place);
+        context->is_firm = true;
+        context->is_status_stale = true;
+    } else if (sm_apply(context->sm, &place, frame->body, ret) != RK_OK) {
+        /* Skipping an entry that other members apply would make this one diverge (pitfall 141). */
+        node_fatal(context, RK_CORRUPT, "command_unknown", frame->index);
+    }
+    apply_set(context, (struct raft_entry_id){.term = frame->term, .index = frame->index},
+              frame->chain);
+}
+
+/* -- afterwards -- */
+
+bool apply_publish(struct node_applier *applier, struct sm_root *ret)
+{
+    struct node_context *context = applier->consensus->context;
+
+    if (context->last_applied == context->published_index) {
+        return false;
+    }
+    if (sm_feature_level(context->sm) > context->options->feature_level_max) { /* pitfall 141 */
         rk_log(RK_LOG_ERROR, "feature", "this_version_is_too_old",
-               RK_U64("cluster_level", sm_feature_level(sm)),
+               RK_U64("cluster_level", sm_feature_level(context->sm)),
                RK_U64("level", context->options->feature_level_max), RK_END);
-        node_end(node, RK_BEHIND, "version_too_old", context->last_applied);
+        node_fatal(context, RK_BEHIND, "version_too_old", context->last_applied);
     }
+    *ret = sm_publish(context->sm);
+    ret->last_term = context->applied_term;
+    root_publish(applier->board, ret);
+    context->published_index = context->last_applied;
+    applier->is_reclaim_due = true;
+    return true;
 }
 
-static void publish(struct node_applier *applier, const struct node_context *context,
-                    struct node *node)
+void apply_reclaim(struct node_applier *applier, uint64_t pinned_version)
 {
-    const struct apply_surroundings *around = &applier->around;
-    struct sm *sm = *around->sm;
+    struct sm *sm = applier->consensus->context->sm;
 
-    if (context->last_applied != applier->published) {
-        end_if_too_old(sm, context, node);
-        struct sm_root root = sm_publish(sm);
-        root.last_term = applier->term;
-        root_publish(around->board, &root);
-        waits_published(around->waits, &root);
-        applier->published = context->last_applied;
+    if (!applier->is_reclaim_due) {
+        return;
+    }
+    const uint64_t oldest = root_oldest(applier->board);
+    const bool is_pinned = pinned_version < oldest;
+    applier->is_reclaim_due = sm_reclaim(sm, is_pinned ? pinned_version : oldest, RECLAIM_BUDGET);
+    if (is_pinned && sm_reclaim_unpinned(sm, oldest, RECLAIM_BUDGET)) {
         applier->is_reclaim_due = true;
     }
-    if (applier->is_reclaim_due) {
-        const uint64_t held = node_snapshot_oldest_version(node);
-        const uint64_t oldest = root_oldest(around->board);
-        applier->is_reclaim_due = sm_reclaim(sm, held < oldest ? held : oldest, RECLAIM_BUDGET);
-        if (held < oldest && sm_reclaim_unpinned(sm, oldest, RECLAIM_BUDGET)) {
-            applier->is_reclaim_due = true;
-        }
-    }
 }
 
-/* -- a turn -- */
-
-void apply_turn(struct node_applier *applier, struct node_context *context, struct node *node)
+/* The index up to which all peers have the log. Only a leader knows it; a follower uses the commit
+ * index as an estimate. */
+static raft_index replicated_index(const struct node_peers *peers,
+                                   const struct node_context *context)
 {
-    applier->began_us = rk_monotonic_us();
-    const uint64_t until_us = applier->began_us + NODE_APPLY_TURN_US;
-    uint32_t unseen = 0;
-
-    applier->is_due = false;
-    while (context->last_applied < context->view.commit_index) {
-        const struct tail_entry *entry = tail_get(applier->around.tail, context->last_applied + 1);
-        if (entry == NULL) {
-            ask_for_older(applier, context, node);
-            break;
-        }
-        unseen += APPLY_ENTRY_BYTES + apply_frame(applier, context, entry->frame, node);
-        if (unseen < APPLY_CLOCK_BYTES) {
-            continue;
-        }
-        unseen = 0;
-        if (rk_monotonic_us() > until_us) {
-            applier->is_due = context->last_applied < context->view.commit_index;
-            break;
-        }
-    }
-    publish(applier, context, node);
-}
-
-/* No peer lacks what is up to there. Only a leader knows; another node's peers have what is committed,
- * all but a few. */
-static raft_index settled_index(const struct node_peers *peers, const struct node_context *context,
-                                const struct node *node)
-{
-    raft_index settled = context->view.commit_index;
+    raft_index index = context->view.commit_index;
 
     for (uint32_t i = 0; context_is_leader(context) && i < peers->count; i++) {
         struct raft_peer_view progress = {.match_index = 0};
-        const enum rk_status status = node_progress(node, peers->items[i].id, &progress);
+        const enum rk_status status = raft_peer_view(context->raft, peers->items[i].id, &progress);
         RK_MAYBE(status != RK_OK);
-        settled = progress.match_index < settled ? progress.match_index : settled;
+        index = progress.match_index < index ? progress.match_index : index;
     }
-    return settled;
+    return index;
 }
 
-void apply_report(struct node_applier *applier, const struct node_context *context,
-                  struct node *node)
+void apply_report(struct node_applier *applier)
 {
+    struct consensus *consensus = applier->consensus;
+    const struct node_context *context = consensus->context;
+
     if (context->view.last_applied >= context->last_applied) {
         return;
     }
-    const struct raft_event event = {
-        .type = RAFT_EVENT_APPLIED,
-        .now_ms = context->now_ms,
-        .index = context->last_applied,
-    };
-    const enum rk_status status = node_step(node, &event);
+    const struct raft_event event = {.type = RAFT_EVENT_APPLIED, .index = context->last_applied};
+    const enum rk_status status = consensus_step(consensus, &event);
     RK_ASSERT(status == RK_OK);
     const raft_index keep = context->view.durable_index < context->last_applied
                                 ? context->view.durable_index
                                 : context->last_applied;
-    tail_trim(applier->around.tail, keep, settled_index(applier->around.peers, context, node));
+    tail_trim(&consensus->log->tail, keep, replicated_index(consensus->transport->peers, context));
+}
+
+bool apply_is_due(const struct node_applier *applier)
+{
+    return applier->is_due || applier->is_reclaim_due;
 }

@@ -1,22 +1,21 @@
-/* announce.h -- followers are told at once that a change of the registry is committed.
+/* announce.h -- decides when an extra round of Raft heartbeats should announce a committed registry change.
  *
- * They learn of a commit with the next append or heartbeat. In a quiet cluster that is up to a
- * heartbeat-interval later, and so long would their readers and their DNS send callers to an instance that
- * has gone. Thread: the node thread. */
+ * Followers learn of a commit from the next append or heartbeat. In an idle cluster that can take a whole
+ * heartbeat-interval, during which their HTTP and DNS responses would still name a removed instance.
+ * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_ANNOUNCE_H
 #define RK_NODE_LEADER_ANNOUNCE_H
 
 #include "node/common/context.h"
-#include "node/propose/leader.h"
 
-/* Zeroed: nothing was told. */
+/* Starts zeroed. */
 struct announcement_state {
-    raft_index index; /* of the change */
-    uint32_t told;    /* members that had it at the last heartbeat for it */
+    raft_index index;        /* of the latest change */
+    uint32_t notified_count; /* the followers that had this entry at the latest round */
 };
 
-/* Whether a round of heartbeats would tell somebody of the applied change at `index` (0: there is none). */
+/* Whether a round would notify another follower of the applied change at `index`, which is 0 if there is none. */
 bool announce_is_due(struct announcement_state *state, const struct node_context *context,
-                     raft_index index, const struct node *node);
+                     raft_index index);
 
 #endif

@@ -1,4 +1,3 @@
-/* check_clock.c -- see check_clock.h. */
 #include "node/leader/check_clock.h"
 
 #include "base/log.h"
@@ -24,8 +23,8 @@ static bool is_many(struct registry_tally tally)
     return tally.critical >= CHECK_CLOCK_MANY && tally.critical * 3 > tally.checked;
 }
 
-static void halt_by(struct removal_clock *clock, const char *of, struct registry_tally tally,
-                    bool is_network_cleared)
+static void update_halt(struct removal_clock *clock, const char *of, struct registry_tally tally,
+                        bool is_network_cleared)
 {
     const bool is_halted = is_many(tally) && !is_network_cleared;
 
@@ -61,8 +60,8 @@ void check_clock_count(struct check_clock *clock, const struct registry_root *ro
         clock->is_surveying = false;
         clock->is_network_cleared = false;
     }
-    halt_by(&clock->of_instances, "instances", instances, clock->is_network_cleared);
-    halt_by(&clock->of_hosts, "hosts", hosts, clock->is_network_cleared);
+    update_halt(&clock->of_instances, "instances", instances, clock->is_network_cleared);
+    update_halt(&clock->of_hosts, "hosts", hosts, clock->is_network_cleared);
 }
 
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,

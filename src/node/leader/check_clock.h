@@ -1,8 +1,8 @@
-/* check_clock.h -- the time that counts against checks. It never runs ahead of real time.
+/* check_clock.h -- the clocks on which TTLs and DeregisterCriticalServiceAfter are measured. They never run
+ * ahead of real time.
  *
- * While a leader stands still it hears no heartbeat, so that time does not count. And while much of the fleet
- * is silent it is more likely that the network is cut than that all have died: the time towards their
- * removal does not count then.
+ * A stalled leader receives no TTL updates, so a stall does not count towards a TTL. If much of the fleet is
+ * unreachable, a network partition is more likely than a mass failure, so the removal clocks stop.
  *
  * Thread: the node thread.
  */
@@ -13,9 +13,9 @@
 
 enum {
     CHECK_CLOCK_TICK_MS =
-        100, /* it is to be advanced so often; of a longer step, two ticks count */
+        100, /* the interval of steps; a longer step counts as two ticks at most */
     CHECK_CLOCK_STALL_MS = 1000, /* after such a step clients have given up, so TTLs are extended */
-    CHECK_CLOCK_MANY = 3,        /* critical ones that halt removals, if they are over a third */
+    CHECK_CLOCK_MANY = 3, /* this many critical instances or hosts halt removals, if over a third */
 };
 
 struct removal_clock {
@@ -23,23 +23,23 @@ struct removal_clock {
     bool is_halted;
 };
 
-/* Zeroed: it stands at 0. */
+/* Starts zeroed. */
 struct check_clock {
     uint64_t real_ms; /* rk_monotonic_ms() of the last step */
     uint64_t now_ms;
     uint64_t resumed_ms; /* the end of the last stall */
     struct removal_clock of_instances;
     struct removal_clock of_hosts;
-    raft_index counted_index; /* of the registry, when the last survey began */
+    raft_index counted_index; /* the registry's index when the last survey began */
     struct outage_survey survey;
     bool is_surveying;
-    uint64_t survey_due_ms;  /* of its next slice */
+    uint64_t survey_due_ms;  /* when the survey continues */
     bool is_network_cleared; /* the last survey found no evidence of a network fault */
 };
 
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms);
 /* Halts removals while many instances or hosts are critical, unless a survey (registry/outage.h) finds that few of
- * them are silent. Logs each change. Call it at least once per tick. */
+ * them are unreachable. Logs each change. Call it at least once per tick. */
 void check_clock_count(struct check_clock *clock, const struct registry_root *root);
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,
                                                    const struct registry_item *check);

@@ -1,4 +1,3 @@
-/* check_expiry.c -- see check_expiry.h. */
 #include "node/leader/check_expiry.h"
 
 #include "base/log.h"
@@ -6,8 +5,7 @@
 #include "registry/report.h"
 
 enum {
-    LOOK_MS =
-        60 * 1000, /* nobody says that a check was removed: each timer is looked at so often */
+    RECHECK_MS = 60 * 1000, /* the removal of a check is noticed only when its timer is due */
     SECOND_MS = 1000,
     /* The interval between TTL clock entries grows with the term, so they are few, and the next leader misses
      * at most a ninth of the term. */
@@ -15,8 +13,10 @@ enum {
     CLOCK_ENTRY_DIVISOR = 8,
 };
 
-void check_expiry_open(struct check_expiry *expiry)
+void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals)
 {
+    expiry->context = proposals->context;
+    expiry->proposals = proposals;
     check_timers_open(&expiry->timers);
     check_silence_open(&expiry->silence);
 }
@@ -29,9 +29,11 @@ void check_expiry_close(struct check_expiry *expiry)
 
 /* --- one check --- */
 
-static struct timed_check timed(struct check_expiry *expiry, const struct node_context *context,
-                                const struct registry_item *item)
+/* Returns the check with its timer, which is created or brought up to date. */
+static struct timed_check get_timed_check(struct check_expiry *expiry,
+                                          const struct registry_item *item)
 {
+    const struct node_context *context = expiry->context;
     const struct timed_check check = {.item = item,
                                       .timer = check_timers_get(&expiry->timers, item),
                                       .clock = &expiry->clock,
@@ -40,7 +42,7 @@ static struct timed_check timed(struct check_expiry *expiry, const struct node_c
     const bool is_new_term = check.timer->term != term;
     const bool is_changed = check.timer->modify_index != item->modify_index;
 
-    check_follow(&check, term);
+    check_sync_timer(&check, term);
     if (is_new_term || is_changed || check.timer->is_awaited) {
         check_timers_set_awaited(&expiry->timers, check.timer,
                                  check_may_expire(item) &&
@@ -57,7 +59,7 @@ static bool is_revival_due(const struct timed_check *check)
     return check->timer->is_revived && !check->timer->is_reported;
 }
 
-/* Mere looks fall on whole seconds, so that they share a turn. */
+/* Periodic rechecks fall on whole seconds, so that they share an iteration. */
 static void schedule(struct check_expiry *expiry, const struct timed_check *check)
 {
     const uint64_t now_ms = expiry->clock.now_ms;
@@ -66,63 +68,45 @@ static void schedule(struct check_expiry *expiry, const struct timed_check *chec
                               : sooner_ms(check_ttl_left_ms(check), check_removal_left_ms(check));
 
     check_timers_set(&expiry->timers, check->timer,
-                     now_ms + sooner_ms(left_ms, LOOK_MS - now_ms % SECOND_MS));
+                     now_ms + sooner_ms(left_ms, RECHECK_MS - now_ms % SECOND_MS));
 }
 
-static void revive_host(struct check_expiry *expiry, const struct node_context *context,
-                        const struct registry_root *root, struct rk_bytes node)
+static void revive_host(struct check_expiry *expiry, const struct registry_root *root,
+                        struct rk_bytes node)
 {
     struct registry_item item;
 
     if (host_liveness_find_critical(root, node, &item)) {
-        const struct timed_check check = timed(expiry, context, &item);
+        const struct timed_check check = get_timed_check(expiry, &item);
         check.timer->is_revived = true;
         schedule(expiry, &check);
     }
 }
 
-bool check_expiry_renew(struct check_expiry *expiry, const struct node_context *context,
-                        const struct sm *sm, const struct sm_command_check *heartbeat,
+bool check_expiry_renew(struct check_expiry *expiry, const struct sm_command_check *update,
                         enum sm_reason *ret_reason)
 {
-    const struct registry_root root = sm_registry(sm);
+    const struct node_context *context = expiry->context;
+    const struct registry_root root = sm_registry(context->sm);
     struct registry_item item;
 
-    const bool exists = registry_get(&root, REGISTRY_CHECK, heartbeat->node, heartbeat->id, &item);
+    const bool exists = registry_get(&root, REGISTRY_CHECK, update->node, update->id, &item);
     *ret_reason = !exists ? SM_CHECK_UNKNOWN : check_has_ttl(&item) ? SM_DONE : SM_CHECK_HAS_NO_TTL;
     if (*ret_reason != SM_DONE) {
         return false;
     }
     check_clock_advance(&expiry->clock, context->now_ms);
-    const struct timed_check check = timed(expiry, context, &item);
-    const bool needs_entry = check_renew(&check, heartbeat);
+    const struct timed_check check = get_timed_check(expiry, &item);
+    const bool needs_entry = check_renew(&check, update);
     schedule(expiry, &check);
-    revive_host(expiry, context, &root, heartbeat->node);
+    revive_host(expiry, &root, update->node);
     return needs_entry;
 }
 
-void check_expiry_registered(struct check_expiry *expiry, const struct node_context *context,
-                             const struct sm *sm, const struct registry_registration *registration)
+void check_expiry_filter(struct check_expiry *expiry, struct rk_bytes items, struct rk_buf *kept)
 {
-    const struct registry_root root = sm_registry(sm);
-    struct registry_item item;
-    struct rk_bytes record;
-    struct rk_bytes id;
-
-    check_clock_advance(&expiry->clock, context->now_ms);
-    for (struct rk_bytes rest = registration->checks; registry_check_next(&rest, &id, &record);) {
-        if (registry_get(&root, REGISTRY_CHECK, registration->node, id, &item) &&
-            check_needs_timer(&item)) {
-            const struct timed_check check = timed(expiry, context, &item);
-            check_registered(&check);
-        }
-    }
-}
-
-void check_expiry_filter(struct check_expiry *expiry, const struct node_context *context,
-                         const struct sm *sm, struct rk_bytes items, struct rk_buf *kept)
-{
-    const struct registry_root root = sm_registry(sm);
+    const struct node_context *context = expiry->context;
+    const struct registry_root root = sm_registry(context->sm);
     const struct host_liveness liveness = {.root = &root,
                                            .timers = &expiry->timers,
                                            .clock = &expiry->clock,
@@ -134,35 +118,40 @@ void check_expiry_filter(struct check_expiry *expiry, const struct node_context 
 
 /* --- applied entries --- */
 
-static void note_restart(struct check_expiry *expiry, const struct node_context *context,
-                         const struct sm *sm, struct rk_bytes node, struct rk_bytes id)
+/* The applied entry was a TTL update or a registration of this check. It restarts the timer even if it changed
+ * no row, as when a restarted service repeats its registration, because it is acknowledged only now. */
+static void restart_applied(struct check_expiry *expiry, struct rk_bytes node, struct rk_bytes id,
+                            bool is_registration)
 {
-    const struct registry_root root = sm_registry(sm);
+    const struct registry_root root = sm_registry(expiry->context->sm);
     struct registry_item item;
 
-    if (!registry_get(&root, REGISTRY_CHECK, node, id, &item) || !check_has_ttl(&item)) {
+    if (!registry_get(&root, REGISTRY_CHECK, node, id, &item) ||
+        !(is_registration ? check_needs_timer(&item) : check_has_ttl(&item))) {
         return;
     }
-    check_silence_heard(&expiry->silence, &root, &item);
-    if (context_leads_in(context, expiry->silence.applied.term)) {
-        check_clock_advance(&expiry->clock, context->now_ms);
-        const struct timed_check check = timed(expiry, context, &item); /* no longer awaited */
-        check_restart_ttl(&check); /* the entry is acknowledged now, and may have changed no row */
+    if (check_has_ttl(&item)) {
+        check_silence_restarted(&expiry->silence, &root, &item);
+    }
+    if (context_leads_in(expiry->context, expiry->silence.applied.term)) {
+        check_clock_advance(&expiry->clock, expiry->context->now_ms);
+        const struct timed_check check = get_timed_check(expiry, &item); /* no longer awaited */
+        if (is_registration) {
+            check_registered(&check);
+        } else {
+            check_restart_ttl(&check);
+        }
     }
 }
 
-/* A service that was restarted registers the same again, which changes no row. */
-static void note_registration(struct check_expiry *expiry, const struct node_context *context,
-                              const struct sm *sm, const struct registry_registration *registration)
+static void registration_applied(struct check_expiry *expiry,
+                                 const struct registry_registration *registration)
 {
     struct rk_bytes record;
     struct rk_bytes id;
 
     for (struct rk_bytes rest = registration->checks; registry_check_next(&rest, &id, &record);) {
-        note_restart(expiry, context, sm, registration->node, id);
-    }
-    if (context_leads_in(context, expiry->silence.applied.term)) {
-        check_expiry_registered(expiry, context, sm, registration);
+        restart_applied(expiry, registration->node, id, true);
     }
 }
 
@@ -180,8 +169,8 @@ static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
     return type != SM_COMMAND_ONCE || decode_relevant(ret->once.command, ret);
 }
 
-void check_expiry_applied(struct check_expiry *expiry, const struct node_context *context,
-                          const struct sm *sm, struct raft_entry_id id, struct rk_bytes command)
+void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
+                          struct rk_bytes command)
 {
     struct sm_command decoded;
 
@@ -190,10 +179,10 @@ void check_expiry_applied(struct check_expiry *expiry, const struct node_context
         return;
     }
     if (decoded.type == SM_COMMAND_CHECK_SET) {
-        note_restart(expiry, context, sm, decoded.check.node, decoded.check.id);
+        restart_applied(expiry, decoded.check.node, decoded.check.id, false);
     } else if (decoded.type == SM_COMMAND_REGISTER ||
                decoded.type == SM_COMMAND_REGISTER_DISPLACING) {
-        note_registration(expiry, context, sm, &decoded.registration);
+        registration_applied(expiry, &decoded.registration);
     } else if (decoded.type == SM_COMMAND_TTL_CLOCK) {
         check_silence_elapsed(&expiry->silence, decoded.ttl_clock_ms);
     } else {
@@ -201,11 +190,10 @@ void check_expiry_applied(struct check_expiry *expiry, const struct node_context
     }
 }
 
-/* --- what has changed --- */
+/* --- changes of the registry --- */
 
-/* True: there may be more. */
-static bool follow_changes(struct check_expiry *expiry, const struct node_context *context,
-                           const struct registry_root *root)
+/* Returns true if more changes may remain. */
+static bool follow_changes(struct check_expiry *expiry, const struct registry_root *root)
 {
     struct registry_item item;
 
@@ -214,15 +202,15 @@ static bool follow_changes(struct check_expiry *expiry, const struct node_contex
             return false;
         }
         if (check_needs_timer(&item) || check_timers_find(&expiry->timers, &item) != NULL) {
-            const struct timed_check check = timed(expiry, context, &item);
+            const struct timed_check check = get_timed_check(expiry, &item);
             schedule(expiry, &check);
         }
     }
     return true;
 }
 
-/* True: there are more. */
-static bool forget_some(struct check_timers *timers)
+/* Returns true if timers remain. */
+static bool drop_some_timers(struct check_timers *timers)
 {
     for (uint32_t i = 0; i < CHECK_EXPIRY_TURN_MAX && check_timers_first(timers) != NULL; i++) {
         check_timers_remove(timers, check_timers_first(timers));
@@ -230,7 +218,7 @@ static bool forget_some(struct check_timers *timers)
     return check_timers_first(timers) != NULL;
 }
 
-/* --- what is over --- */
+/* --- due timers --- */
 
 struct batch {
     struct rk_buf items;
@@ -249,6 +237,7 @@ static void batch_consider(struct batch *batch, const struct timed_check *check)
     } else {
         return;
     }
+    RK_ASSERT(batch->count < REGISTRY_REPORT_ITEMS_MAX);
     check->timer->is_reported = true;
     batch->timers[batch->count++] = check->timer;
 }
@@ -260,8 +249,8 @@ static bool is_due(const struct check_expiry *expiry)
     return first != NULL && first->due.at_ms <= expiry->clock.now_ms;
 }
 
-static void look_at_first(struct check_expiry *expiry, const struct node_context *context,
-                          const struct registry_root *root, struct batch *batch)
+static void examine_first(struct check_expiry *expiry, const struct registry_root *root,
+                          struct batch *batch)
 {
     struct check_timer *timer = check_timers_first(&expiry->timers);
     struct registry_item item;
@@ -270,7 +259,7 @@ static void look_at_first(struct check_expiry *expiry, const struct node_context
         check_timers_remove(&expiry->timers, timer);
         return;
     }
-    const struct timed_check check = timed(expiry, context, &item);
+    const struct timed_check check = get_timed_check(expiry, &item);
     batch_consider(batch, &check);
     schedule(expiry, &check);
 }
@@ -291,13 +280,13 @@ static void log_reports(struct rk_bytes items)
     }
 }
 
-/* What the log does not take now is due again. */
-static void batch_propose(struct check_expiry *expiry, const struct batch *batch, struct node *node)
+/* If the entry is rejected, its timers become due again. */
+static void batch_propose(struct check_expiry *expiry, const struct batch *batch)
 {
     const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT,
                                        .reports = rk_buf_bytes(&batch->items)};
 
-    expiry->proposed = node_propose_own(node, &command);
+    expiry->proposed = proposals_add_own(expiry->proposals, &command);
     if (expiry->proposed.index != 0) {
         log_reports(command.reports);
         return;
@@ -308,8 +297,7 @@ static void batch_propose(struct check_expiry *expiry, const struct batch *batch
     }
 }
 
-static void end_due(struct check_expiry *expiry, const struct node_context *context,
-                    const struct registry_root *root, struct node *node)
+static void propose_due(struct check_expiry *expiry, const struct registry_root *root)
 {
     struct batch batch = {.count = 0};
 
@@ -317,17 +305,17 @@ static void end_due(struct check_expiry *expiry, const struct node_context *cont
     for (uint32_t i = 0;
          i < CHECK_EXPIRY_TURN_MAX && batch.count < REGISTRY_REPORT_ITEMS_MAX && is_due(expiry);
          i++) {
-        look_at_first(expiry, context, root, &batch);
+        examine_first(expiry, root, &batch);
     }
     if (batch.count > 0) {
-        batch_propose(expiry, &batch, node);
+        batch_propose(expiry, &batch);
         const bool is_behind = expiry->proposed.index != 0 && is_due(expiry);
-        expiry->gather_until_ms = context->now_ms + (is_behind ? 0 : CHECK_EXPIRY_GATHER_MS);
+        expiry->batch_until_ms = expiry->context->now_ms + (is_behind ? 0 : CHECK_EXPIRY_BATCH_MS);
     }
     rk_buf_done(&batch.items);
 }
 
-/* --- the turn --- */
+/* --- the event loop --- */
 
 static void schedule_clock_entry(struct check_expiry *expiry)
 {
@@ -345,23 +333,23 @@ static uint64_t clock_entry_due_ms(const struct check_expiry *expiry)
 }
 
 /* An entry that the log rejects is not retried: the next one includes its time. */
-static void propose_clock_entry(struct check_expiry *expiry, struct node *node)
+static void propose_clock_entry(struct check_expiry *expiry)
 {
     const struct sm_command command = {
         .type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = expiry->clock.now_ms - expiry->term_began_ms};
 
-    expiry->proposed = node_propose_own(node, &command);
+    expiry->proposed = proposals_add_own(expiry->proposals, &command);
     schedule_clock_entry(expiry);
 }
 
-void check_expiry_turn(struct check_expiry *expiry, const struct node_context *context,
-                       const struct sm *sm, struct node *node)
+void check_expiry_turn(struct check_expiry *expiry)
 {
-    const struct registry_root root = sm_registry(sm);
+    const struct node_context *context = expiry->context;
+    const struct registry_root root = sm_registry(context->sm);
 
     if (root.rows == NULL || !context_is_leader(context) ||
         expiry->silence.applied.term != context->view.hard_state.term) {
-        expiry->has_more = forget_some(&expiry->timers);
+        expiry->has_more = drop_some_timers(&expiry->timers);
         return;
     }
     check_clock_advance(&expiry->clock, context->now_ms);
@@ -372,20 +360,20 @@ void check_expiry_turn(struct check_expiry *expiry, const struct node_context *c
         schedule_clock_entry(expiry);
     }
     check_clock_count(&expiry->clock, &root);
-    expiry->has_more = follow_changes(expiry, context, &root);
+    expiry->has_more = follow_changes(expiry, &root);
     if (is_due(expiry) && context_may_propose(context, expiry->proposed) &&
-        context->now_ms >= expiry->gather_until_ms) {
-        end_due(expiry, context, &root, node);
+        context->now_ms >= expiry->batch_until_ms) {
+        propose_due(expiry, &root);
     }
     if (clock_entry_due_ms(expiry) <= expiry->clock.now_ms &&
         context_may_propose(context, expiry->proposed)) {
-        propose_clock_entry(expiry, node);
+        propose_clock_entry(expiry);
     }
 }
 
-uint64_t check_expiry_deadline_ms(const struct check_expiry *expiry,
-                                  const struct node_context *context)
+uint64_t check_expiry_deadline_ms(const struct check_expiry *expiry)
 {
+    const struct node_context *context = expiry->context;
     const struct check_timer *first = check_timers_first(&expiry->timers);
     const uint64_t tick_ms = context->now_ms + CHECK_CLOCK_TICK_MS;
 
@@ -396,7 +384,7 @@ uint64_t check_expiry_deadline_ms(const struct check_expiry *expiry,
         return tick_ms;
     }
     if (is_due(expiry)) {
-        return expiry->gather_until_ms;
+        return expiry->batch_until_ms;
     }
     const uint64_t due_ms = sooner_ms(first->due.at_ms, clock_entry_due_ms(expiry));
     return sooner_ms(tick_ms, context->now_ms + due_ms - sooner_ms(due_ms, expiry->clock.now_ms));

@@ -1,4 +1,3 @@
-/* check_silence.c -- see check_silence.h. */
 #include "node/leader/check_silence.h"
 
 enum { SWEEP_STEPS = 2 }; /* more than one per insertion, so removed checks do not accumulate */
@@ -53,8 +52,8 @@ static void sweep_step(struct check_silence *silence, const struct registry_root
     }
 }
 
-void check_silence_heard(struct check_silence *silence, const struct registry_root *root,
-                         const struct registry_item *check)
+void check_silence_restarted(struct check_silence *silence, const struct registry_root *root,
+                             const struct registry_item *check)
 {
     struct registry_key key;
 
@@ -114,7 +113,7 @@ bool check_silence_is_logged(const struct check_silence *silence, const struct r
 uint64_t check_silence_ms(const struct check_silence *silence, const struct registry_item *check,
                           raft_term term)
 {
-    const raft_index heard_index = last_entry_of(silence, check);
+    const raft_index restart_index = last_entry_of(silence, check);
     uint64_t sum_ms = 0;
 
     if (silence->applied.term != term) {
@@ -122,7 +121,7 @@ uint64_t check_silence_ms(const struct check_silence *silence, const struct regi
     }
     for (uint64_t age = 0; age < silence->terms_count && age < CHECK_SILENCE_TERMS_MAX; age++) {
         const struct silence_term *past = &silence->terms[slot_of(silence, age)];
-        if (past->first_index <= heard_index) {
+        if (past->first_index <= restart_index) {
             break;
         }
         sum_ms += past->first_index < silence->first_index ? past->elapsed_ms : 0;

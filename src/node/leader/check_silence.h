@@ -47,8 +47,8 @@ void check_silence_close(struct check_silence *silence);
 /* Must be called for every applied entry, before the three functions that describe what the entry did. */
 void check_silence_applied(struct check_silence *silence, struct raft_entry_id id);
 /* The entry restarted the check's TTL. */
-void check_silence_heard(struct check_silence *silence, const struct registry_root *root,
-                         const struct registry_item *check);
+void check_silence_restarted(struct check_silence *silence, const struct registry_root *root,
+                             const struct registry_item *check);
 /* The entry is an SM_COMMAND_TTL_CLOCK. */
 void check_silence_elapsed(struct check_silence *silence, uint64_t elapsed_ms);
 /* The entry replaced the state with a backup. */

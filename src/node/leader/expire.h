@@ -1,26 +1,24 @@
-/* expire.h -- what has come to its end in cluster time is ended by an entry that the leader proposes, and
- * nobody else: one entry at a time. Thread: the node thread. */
+/* expire.h -- expiry of sessions, keys and other state that has a deadline in cluster time.
+ *
+ * State expires only through a log entry, which only the leader proposes (pitfalls 117, 123). At most one
+ * such entry is in flight, and it is never forwarded to another node (pitfall 124). Thread: the node thread. */
 #ifndef RK_NODE_LEADER_EXPIRE_H
 #define RK_NODE_LEADER_EXPIRE_H
 
-#include "node/common/context.h"
-#include "node/propose/leader.h"
+#include "node/propose/proposals.h"
 #include "statemachine/cluster_time.h"
-#include "statemachine/sm.h"
 
-enum { EXPIRY_RETRY_MS = 50 }; /* between two entries, unless what they end is late */
+enum { EXPIRY_RETRY_MS = 50 }; /* the interval between entries, unless there is a backlog */
 
-/* Zeroed: none was proposed. */
 struct node_expiry {
-    struct raft_entry_id proposed; /* the last entry of it that this leader proposed */
-    uint64_t retry_ms;             /* none is proposed before */
+    struct proposals *proposals; /* borrowed, like `time` */
+    const struct cluster_time *time;
+    struct raft_entry_id proposed; /* the latest entry */
+    uint64_t retry_ms;             /* the earliest time for the next entry */
 };
 
-/* Proposes the end of what is over, as much of it as one entry may end. */
-void expiry_turn(struct node_expiry *expiry, const struct node_context *context,
-                 const struct cluster_time *time, const struct sm *sm, struct node *node);
-/* When there is something to propose; UINT64_MAX: not before something else has happened. */
-uint64_t expiry_deadline_ms(const struct node_expiry *expiry, const struct node_context *context,
-                            const struct cluster_time *time, const struct sm *sm);
+/* Proposes to expire as many of the overdue items as fit into one entry. */
+void expiry_turn(struct node_expiry *expiry);
+uint64_t expiry_deadline_ms(const struct node_expiry *expiry); /* UINT64_MAX: none */
 
 #endif

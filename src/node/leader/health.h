@@ -1,29 +1,32 @@
-/* health.h -- the leader writes down who the cluster's nodes are and how they do (statemachine/catalog.h).
+/* health.h -- the leader's failure detector for members. It keeps the catalog's table of nodes
+ * (statemachine/catalog.h) in line with the configuration and with the members' reachability.
+ *
+ * Only differences are proposed, so a healthy cluster writes nothing, and a new leader continues the work of
+ * the previous one. A member becomes critical after `health-timeout` without a response to this leader. That
+ * time starts with the leadership at the earliest, so an election, a restart or a short network outage
+ * invalidates no session.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_HEALTH_H
 #define RK_NODE_LEADER_HEALTH_H
 
-#include "node/common/context.h"
-#include "node/propose/leader.h"
-#include "statemachine/sm.h"
+#include "node/propose/proposals.h"
 
 enum {
-    HEALTH_LOOK_MS = 200,  /* between two looks at how the nodes do */
-    HEALTH_LATE_MS = 1000, /* later than that, the node itself stood still */
+    HEALTH_SCAN_MS = 200,   /* the interval between scans of the members */
+    HEALTH_STALL_MS = 1000, /* an iteration that is later than this means that this node stalled */
 };
 
-/* Zeroed: nothing was proposed, and a look is due. */
 struct node_health {
-    struct raft_entry_id proposed;
-    uint64_t due_ms;    /* of the next look */
-    uint64_t turned_ms; /* of the last turn */
-    uint64_t since_ms;  /* when this node last stood still: nobody counts as silent for longer */
+    struct proposals *proposals;   /* borrowed */
+    struct raft_entry_id proposed; /* the latest entry */
+    uint64_t due_ms;               /* the time of the next scan */
+    uint64_t last_turn_ms;
+    uint64_t resumed_ms; /* the end of this node's latest stall */
 };
 
-/* Proposes what differs from the table of nodes, in as many entries as there are nodes. */
-void health_turn(struct node_health *health, const struct node_context *context,
-                 const struct sm *sm, struct node *node);
-/* Of the next look; UINT64_MAX: not before something else has happened. */
-uint64_t health_deadline_ms(const struct node_health *health, const struct node_context *context);
+/* Proposes one entry for each node whose row is out of date. */
+void health_turn(struct node_health *health);
+uint64_t health_deadline_ms(const struct node_health *health); /* UINT64_MAX: none */
 
 #endif

@@ -1,4 +1,3 @@
-/* host_liveness.c -- see host_liveness.h. */
 #include "node/leader/host_liveness.h"
 
 #include "registry/report.h"
@@ -8,8 +7,8 @@
 bool host_liveness_find_critical(const struct registry_root *root, struct rk_bytes node,
                                  struct registry_item *ret)
 {
-    return registry_get(root, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), ret) &&
-           registry_check_is_of_host(ret) && registry_check_status(ret) == REGISTRY_CRITICAL;
+    return registry_host_check_get(root, node, ret) &&
+           registry_check_status(ret) == REGISTRY_CRITICAL;
 }
 
 /* The old output is kept from its colon on, because that part names the port to probe (checks/host.h). */
@@ -43,7 +42,7 @@ static bool is_recently_updated(const struct host_liveness *liveness,
     const struct timed_check check = {
         .item = item, .timer = check_timers_find(liveness->timers, item), .clock = liveness->clock};
     return check.timer == NULL || check.timer->term != liveness->term ||
-           check_is_heard_within(&check, limit_ms);
+           check_is_updated_within(&check, limit_ms);
 }
 
 static bool is_contradicted(const struct host_liveness *liveness,

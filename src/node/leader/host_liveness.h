@@ -9,7 +9,7 @@
 #ifndef RK_NODE_LEADER_HOST_LIVENESS_H
 #define RK_NODE_LEADER_HOST_LIVENESS_H
 
-#include "node/leader/check_rules.h"
+#include "node/leader/check_timers.h"
 
 /* An update counts for its check's TTL, but no longer than this: a daily job must not hide the death of its host
  * for a day. The second limit applies once an update has shown that the probes of a host are wrong. */

@@ -1,10 +1,9 @@
-/* chain.c -- see chain.h. */
 #include "node/log/chain.h"
 
 #include "base/assert.h"
 #include "base/frame.h"
 
-static uint64_t chain_of_last(const struct tail *tail)
+static uint64_t last_chain(const struct tail *tail)
 {
     uint64_t chain = 0;
     const bool is_known = tail_chain(tail, tail->last, &chain);
@@ -16,12 +15,12 @@ static uint64_t chain_of_last(const struct tail *tail)
 uint64_t chain_seal(const struct tail *tail, struct cluster_time *time, uint64_t now_ms,
                     const struct raft_entry *entry)
 {
-    uint8_t *frame = (uint8_t *)(uintptr_t)entry->frame.data; /* the proposal's own memory */
+    uint8_t *frame = (uint8_t *)(uintptr_t)entry->frame.data; /* a proposal is writable */
     const struct rk_frame_place place = {
         .term = entry->id.term,
         .index = entry->id.index,
         .time_ms = cluster_time_ms(time, now_ms),
-        .chain_previous = chain_of_last(tail),
+        .chain_previous = last_chain(tail),
     };
 
     cluster_time_note(time, place.time_ms, now_ms);
@@ -40,13 +39,13 @@ bool chain_follows(const struct tail *tail, struct cluster_time *time, uint64_t 
     cluster_time_note(time, frame.time_ms, now_ms);
     *ret_chain = frame.chain;
     return frame.term == entry->id.term && frame.index == entry->id.index &&
-           frame.chain == rk_frame_chain(chain_of_last(tail), &frame);
+           frame.chain == rk_frame_chain(last_chain(tail), &frame);
 }
 
-/* The entry before the first that goes, as the append that ends the old suffix names it, and its
- * chain. That the own log agrees up to there is what made the core take the append. */
-static struct raft_entry_id agreed_entry(const struct wire_message *decoded, raft_index index,
-                                         uint64_t *ret_chain)
+/* Returns the ID and chain hash of the entry at `index` according to the append. The core accepted
+ * the append because the local log matches up to that entry. */
+static struct raft_entry_id matching_entry(const struct wire_message *decoded, raft_index index,
+                                           uint64_t *ret_chain)
 {
     const struct raft_append_request *append = &decoded->message.append_request;
 
@@ -59,13 +58,13 @@ static struct raft_entry_id agreed_entry(const struct wire_message *decoded, raf
     struct rk_frame frame;
     uint32_t size = 0;
     const enum rk_status status = rk_frame_read(entry->frame, &frame, &size);
-    RK_ASSERT(status == RK_OK && entry->id.index == index); /* the decoder has looked */
+    RK_ASSERT(status == RK_OK && entry->id.index == index); /* the decoder has verified both */
     *ret_chain = frame.chain;
     return entry->id;
 }
 
-/* What the tail never held, because the log had it before this start and it was never committed,
- * goes from the disk alone, and the tail goes on from the entry before. */
+/* Uncommitted entries from before a restart are only on disk. If the truncation starts among them,
+ * the tail restarts after the last matching entry. */
 void chain_cut(struct tail *tail, raft_index from, const struct wire_message *append)
 {
     if (from >= tail->first) {
@@ -73,7 +72,7 @@ void chain_cut(struct tail *tail, raft_index from, const struct wire_message *ap
         return;
     }
     uint64_t chain = 0;
-    const struct raft_entry_id last = agreed_entry(append, from - 1, &chain);
+    const struct raft_entry_id last = matching_entry(append, from - 1, &chain);
     tail_done(tail);
     tail_init(tail, last, chain);
 }

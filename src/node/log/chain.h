@@ -1,5 +1,5 @@
-/* chain.h -- how entries join those that are here: an own one gets its header, a leader's is checked, and where a
- * leader's log differs the end goes. Thread: the node thread. */
+/* chain.h -- maintains the log's hash chain as entries are appended or truncated. The chain hash of
+ * an entry covers all entries before it. Thread: the node thread. */
 #ifndef RK_NODE_LOG_CHAIN_H
 #define RK_NODE_LOG_CHAIN_H
 
@@ -8,17 +8,16 @@
 #include "raft/types.h"
 #include "statemachine/cluster_time.h"
 
-/* Gives an entry of this node's own, the next behind the tail, its header, into the memory that the frame points
- * to. Returns its chain. */
+/* Writes the header of this leader's next entry into the entry's frame. Returns its chain hash. */
 uint64_t chain_seal(const struct tail *tail, struct cluster_time *time, uint64_t now_ms,
                     const struct raft_entry *entry);
 
-/* Whether an entry from the leader, the next behind the tail, follows what is here: a chain that does not is a
- * history that split although term and index agree. */
+/* Verifies that the next entry from a leader continues the local chain. If it does not, the two logs
+ * have diverged although their terms and indexes match. */
 RK_MUST_USE bool chain_follows(const struct tail *tail, struct cluster_time *time, uint64_t now_ms,
                                const struct raft_entry *entry, uint64_t *ret_chain);
 
-/* Drops the entries from `from` on, whose place those of `append` take. */
+/* Truncates the tail from index `from` on, to make room for the entries of `append`. */
 void chain_cut(struct tail *tail, raft_index from, const struct wire_message *append);
 
 #endif

@@ -1,4 +1,3 @@
-/* disk_job.c -- see disk_job.h. */
 #include "node/log/disk_job.h"
 
 #include "base/heap.h"
@@ -26,7 +25,7 @@ struct disk_job *disk_job_of_write(const struct raft_write *write, uint64_t writ
     job->entries = rk_heap_zalloc(count > 0 ? count : 1, sizeof(struct raft_entry));
     for (uint32_t i = 0; i < count; i++) {
         job->entries[i] = write->entries[i];
-        job->entries[i].config = NULL; /* the store keeps bytes; the decoded form is the core's */
+        job->entries[i].config = NULL; /* only the core needs the decoded form */
     }
     job->write = *write;
     job->write.entries = job->entries;

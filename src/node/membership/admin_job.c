@@ -4,14 +4,9 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "node/common/client_request.h"
-#include "node/inbound.h"
-#include "node/node.h"
-#include "node/peer/messages.h"
-#include "node/requests.h"
-#include "node/status/status.h"
+#include "node/common/completions.h"
 
-/* -- answers -- */
+/* -- responses -- */
 
 static void job_free(struct admin_job *job)
 {
@@ -23,32 +18,32 @@ static void job_free(struct admin_job *job)
     rk_heap_free(job);
 }
 
-static void send_answer(struct http_exchange *exchange, const struct wire_admin_answer *answer,
-                        struct node *node)
+static void respond(struct transport *transport, struct http_exchange *exchange,
+                    const struct wire_admin_answer *answer)
 {
     struct rk_buf body;
 
     rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
     wire_encode_admin_answer(answer, &body);
-    node_answer_buf(node, exchange, &body);
+    transport_respond(transport, exchange, &body);
 }
 
-void admin_job_give_back(struct http_exchange *exchange, raft_node_id from, struct node *node)
+void admin_respond_not_leader(struct transport *transport, struct http_exchange *exchange,
+                              raft_node_id from)
 {
     const struct wire_admin_answer answer = {
-        .envelope = node_envelope(node, from),
+        .envelope = transport_envelope(transport, from),
         .status = RK_NOT_LEADER,
     };
 
-    send_answer(exchange, &answer, node);
+    respond(transport, exchange, &answer);
 }
 
-/* The response whole, as it would go to a client of this node. */
-static void answer_node(const struct admin_job *job, const struct http_response *response,
-                        struct node *node)
+/* Sends the follower the response that a client of this node would get. */
+static void respond_to_peer(const struct admin_job *job, const struct http_response *response)
 {
     struct wire_admin_answer answer = {
-        .envelope = node_envelope(node, job->from),
+        .envelope = transport_envelope(job->status->transport, job->from),
         .status = RK_OK,
         .http_status = response->status,
         .body = rk_buf_bytes(&response->body),
@@ -60,47 +55,48 @@ static void answer_node(const struct admin_job *job, const struct http_response 
         answer.is_unknown = answer.is_unknown || (strcmp(header->name, "X-Raftkv-Outcome") == 0 &&
                                                   strcmp(header->value, "unknown") == 0);
     }
-    send_answer(job->exchange, &answer, node);
+    respond(job->status->transport, job->exchange, &answer);
 }
 
-static void render(const struct admin_job *job, struct node *node)
+static void render(const struct admin_job *job)
 {
     struct node_view *view = rk_heap_alloc(sizeof(*view));
     struct http_response response;
 
-    node_status_turn(node);
-    node_view_copy(node, view);
+    status_turn(job->status); /* the response must show the change */
+    view_copy(job->status, view);
     http_response_init(&response, RK_REQUEST_SIZE_MAX);
     api_finish_admin(job->call, &job->outcome, view, &response);
-    answer_node(job, &response, node);
+    respond_to_peer(job, &response);
     http_response_done(&response);
     rk_heap_free(view);
 }
 
-void admin_job_finish(struct admin_job *job, enum rk_status status, struct node *node)
+void admin_job_finish(struct admin_job *job, enum rk_status status)
 {
     job->outcome.status = status;
     if (job->request == NULL) {
-        render(job, node);
+        render(job);
     } else {
         job->request->admin->outcome = job->outcome;
-        node_complete(node, job->request, status);
+        completions_add(job->status->transport->context->completions, job->request, status);
     }
     job_free(job);
 }
 
-void admin_job_refuse(struct admin_job *job, enum admin_refusal refusal, struct node *node)
+void admin_job_refuse(struct admin_job *job, enum admin_refusal refusal)
 {
     job->outcome.refusal = refusal;
-    admin_job_finish(job, RK_OK, node);
+    admin_job_finish(job, RK_OK);
 }
 
 /* -- requests -- */
 
-struct admin_job *admin_job_of_client(struct client_request *request)
+struct admin_job *admin_job_of_client(struct client_request *request, struct node_status *status)
 {
     struct admin_job *job = rk_heap_zalloc(1, sizeof(*job));
 
+    job->status = status;
     job->request = request;
     job->call = request->admin->call;
     return job;
@@ -136,25 +132,27 @@ static struct admin_job *job_new(struct http_exchange *exchange, const struct wi
         .method = method_of(admin->method),
         .method_name = "",
         .target = (const char *)job->target.data,
-        .body = admin->body, /* the exchange's; api_begin() looks at it, and nobody later */
+        .body = admin->body, /* borrowed from the exchange; only api_begin() reads it */
     };
     return job;
 }
 
-struct admin_job *admin_job_of_node(struct http_exchange *exchange, const struct wire_admin *admin,
-                                    struct node *node)
+struct admin_job *admin_job_of_peer(struct http_exchange *exchange, const struct wire_admin *admin,
+                                    struct node_status *status)
 {
     struct admin_job *job = job_new(exchange, admin);
     struct node_view *view = rk_heap_alloc(sizeof(*view));
     struct http_response response;
 
-    node_view_copy(node, view);
+    job->status = status;
+    view_copy(job->status, view);
     const enum api_action action =
-        api_begin(job->call, node_api_options(node), &job->http, view, &response);
+        api_begin(job->call, &status->api_options, &job->http, view, &response);
     if (action == API_RESPOND) {
-        answer_node(job, &response, node);
-    } else if (action != API_ADMIN) { /* not done here, so not to be answered like what is */
-        node_refuse(node, exchange, 400, "no request of an administrator");
+        respond_to_peer(job, &response);
+    } else if (action != API_ADMIN) {
+        /* Reads and writes are not executed here, so the response must not look like a success. */
+        transport_refuse(status->transport, exchange, 400, "not an administrative request");
     }
     http_response_done(&response);
     rk_heap_free(view);

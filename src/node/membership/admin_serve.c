@@ -1,5 +1,4 @@
-/* admin_serve.c -- see admin_serve.h. Which configuration follows is member_change.c's to say, by what
- * member_facts.c sees. */
+/* admin_serve.c -- see admin_serve.h. */
 #include "node/membership/admin_serve.h"
 
 #include <string.h>
@@ -7,18 +6,18 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/consensus/step.h"
-#include "node/membership/admin_job.h"
+#include "node/common/context.h"
+#include "node/consensus/consensus.h"
+#include "node/membership/config_edit.h"
 #include "node/membership/member_change.h"
-#include "node/membership/member_find.h"
+#include "node/peer/member_health.h"
 #include "node/peer/peers.h"
-#include "node/request/propose.h"
 
-enum { ID_BITS = 53 };
+enum { ID_BITS = 53 }; /* a JSON number holds such an ID exactly */
 
-/* -- a change of the members -- */
+/* -- membership changes -- */
 
-static raft_node_id draw_id(const struct membership *membership)
+static raft_node_id unused_id(const struct membership *membership)
 {
     raft_node_id id = 0;
 
@@ -28,137 +27,124 @@ static raft_node_id draw_id(const struct membership *membership)
     return id;
 }
 
-/* False: job->outcome says why not. */
-static bool plan(const struct node_context *context, struct admin_job *job, struct membership *next,
-                 struct node *node)
+static void begin_change(struct admin_serve *serve, struct admin_job *job)
 {
+    const struct node_context *context = serve->proposals->context;
     struct admin_request *request = job->call->admin;
     struct member_facts facts;
-
-    for (uint32_t i = 0; i < request->items_count; i++) {
-        request->items[i].id = draw_id(&context->membership);
-    }
-    member_facts_make(context, &facts, node);
-    return member_change_plan(&context->membership, &facts, request, next, &job->outcome);
-}
-
-static void change(struct admin_serve *serve, const struct node_context *context,
-                   struct admin_job *job, struct node *node)
-{
-    const struct admin_request *request = job->call->admin;
     struct membership next;
 
-    if (!plan(context, job, &next, node)) {
-        admin_job_finish(job, RK_OK, node);
+    RK_ASSERT(serve->change == NULL);
+    for (uint32_t i = 0; i < request->items_count; i++) {
+        request->items[i].id = unused_id(&context->membership);
+    }
+    member_facts_make(context, serve->proposals->peers, &facts);
+    if (!member_change_plan(&context->membership, &facts, request, &next, &job->outcome)) {
+        admin_job_finish(job, RK_OK); /* the outcome holds the refusal */
         return;
     }
-    if (node_propose_membership(node, &next) != RK_OK) { /* leadership is being handed over */
-        admin_job_refuse(job, ADMIN_IN_FLIGHT, node);
+    if (proposals_add_membership(serve->proposals, &next) != RK_OK) {
+        admin_job_refuse(job, ADMIN_IN_FLIGHT); /* a leadership transfer or a restore */
         return;
     }
-    RK_ASSERT(serve->change == NULL); /* else one would have been in flight */
-    job->index = context->membership_index;
-    job->term = context->view.hard_state.term;
     serve->change = job;
+    serve->change_index = context->membership_index;
+    serve->change_term = context->view.hard_state.term;
     rk_log(RK_LOG_INFO, "members", "change", RK_U64("type", request->type),
-           RK_TEXT("member", request->items[0].name), RK_U64("index", job->index), RK_END);
+           RK_TEXT("member", request->items[0].name), RK_U64("index", serve->change_index), RK_END);
 }
 
-/* A change is over when it is committed and no old half is left. A leader that it removed has
- * stepped down by then, but is still in its term: in a later one another leader's configuration
- * may stand at that index or past it. */
-static void change_turn(struct admin_serve *serve, const struct node_context *context,
-                        struct node *node)
+/* A change is complete when the configuration is committed and no longer joint. A leader that removed itself
+ * has stepped down by then, but is still in its term. In a later term the outcome is unknown, because the
+ * configuration at or after that index may be another leader's. */
+static void change_turn(struct admin_serve *serve)
 {
+    const struct node_context *context = serve->proposals->context;
     struct admin_job *job = serve->change;
 
     if (job == NULL) {
         return;
     }
-    const bool is_own = context->view.hard_state.term == job->term;
-    if (is_own && context->membership_index >= job->index && context->view.is_config_committed &&
-        !context->membership.is_joint) {
+    const bool is_same_term = context->view.hard_state.term == serve->change_term;
+    if (is_same_term && context->membership_index >= serve->change_index &&
+        context->view.is_config_committed && !context->membership.is_joint) {
         serve->change = NULL;
         job->outcome.index = context->membership_index;
-        admin_job_finish(job, RK_OK, node);
-    } else if (!is_own || !context_is_leader(context)) {
+        admin_job_finish(job, RK_OK);
+    } else if (!is_same_term || !context_is_leader(context)) {
         serve->change = NULL;
-        admin_job_finish(job, RK_UNKNOWN, node);
+        admin_job_finish(job, RK_UNKNOWN);
     }
 }
 
-/* -- a transfer of the leadership -- */
+/* -- leadership transfers -- */
 
-static enum rk_status hand_over(const struct node_context *context, raft_node_id heir,
-                                struct node *node)
+static void begin_transfer(struct admin_serve *serve, struct admin_job *job)
 {
-    const struct raft_event event = {
-        .type = RAFT_EVENT_TRANSFER,
-        .now_ms = context->now_ms,
-        .peer = heir,
-    };
-    const bool may = heir == 0 || (heir != context->id && member_answers(context, heir, node));
-
-    return may ? node_step(node, &event) : RK_INVALID;
-}
-
-static void transfer(struct admin_serve *serve, const struct node_context *context,
-                     struct admin_job *job, struct node *node)
-{
+    const struct node_context *context = serve->proposals->context;
     const struct admin_request *request = job->call->admin;
+    struct raft_event event = {.type = RAFT_EVENT_TRANSFER};
 
+    RK_ASSERT(serve->transfer == NULL);
     if (request->items_count > 0) {
-        const struct member *heir = member_find(&context->membership, &request->items[0]);
-        if (heir == NULL) {
+        const struct member *target = member_find(&context->membership, &request->items[0]);
+        if (target == NULL) {
             memcpy(job->outcome.who, request->items[0].who, sizeof(job->outcome.who));
-            admin_job_refuse(job, ADMIN_UNKNOWN_NODE, node);
+            admin_job_refuse(job, ADMIN_UNKNOWN_NODE);
             return;
         }
-        job->heir = heir->id;
+        if (target->id == context->id || !member_is_reachable(context, target->id)) {
+            admin_job_refuse(job, ADMIN_NOT_TRANSFERABLE);
+            return;
+        }
+        event.peer = target->id;
     }
-    const enum rk_status status = hand_over(context, job->heir, node);
+    const enum rk_status status = consensus_step(serve->proposals->consensus, &event);
     if (status != RK_OK) {
-        admin_job_refuse(job, status == RK_INVALID ? ADMIN_NOT_TRANSFERABLE : ADMIN_IN_FLIGHT,
-                         node);
+        admin_job_refuse(job, status == RK_INVALID ? ADMIN_NOT_TRANSFERABLE : ADMIN_IN_FLIGHT);
         return;
     }
-    job->deadline_ms = context->now_ms + 2 * (uint64_t)context->options->election_timeout_ms;
     serve->transfer = job;
+    serve->transfer_target = event.peer;
+    serve->transfer_deadline_ms =
+        context->now_ms + 2 * (uint64_t)context->options->election_timeout_ms;
 }
 
-static void transfer_turn(struct admin_serve *serve, const struct node_context *context,
-                          struct node *node)
+static void transfer_turn(struct admin_serve *serve)
 {
+    const struct node_context *context = serve->proposals->context;
     struct admin_job *job = serve->transfer;
 
     if (job == NULL) {
         return;
     }
-    if (context_has_leader(context) && (job->heir == 0 || context->view.leader == job->heir)) {
+    if (context_has_leader(context) &&
+        (serve->transfer_target == 0 || context->view.leader == serve->transfer_target)) {
         serve->transfer = NULL;
-        admin_job_finish(job, RK_OK, node);
-    } else if (context->now_ms >= job->deadline_ms) {
+        admin_job_finish(job, RK_OK);
+    } else if (context->now_ms >= serve->transfer_deadline_ms) {
         serve->transfer = NULL;
-        admin_job_refuse(job, ADMIN_TRANSFER_FAILED, node);
+        admin_job_refuse(job, ADMIN_TRANSFER_FAILED);
     }
 }
 
-/* -- a repair -- */
+/* -- repairs -- */
 
-/* It is told with the next heartbeat, and with each until it does not differ any more. */
-static void repair(const struct node_context *context, struct admin_job *job, struct node *node)
+/* Every Raft heartbeat to the member carries the order to repair, until the member is no longer diverged. */
+static void repair(struct admin_serve *serve, struct admin_job *job)
 {
+    const struct node_context *context = serve->proposals->context;
     struct admin_item *item = &job->call->admin->items[0];
     const struct member *member = member_find(&context->membership, item);
-    struct peer *peer = member != NULL ? node_peer(node, member->id) : NULL;
+    struct peer *peer = member != NULL ? peers_find(serve->proposals->peers, member->id) : NULL;
 
     memcpy(job->outcome.who, item->who, sizeof(job->outcome.who));
     if (member == NULL) {
-        admin_job_refuse(job, ADMIN_UNKNOWN_NODE, node);
+        admin_job_refuse(job, ADMIN_UNKNOWN_NODE);
         return;
     }
-    if (peer == NULL || peer->differs == 0 || !member_answers(context, member->id, node)) {
-        admin_job_refuse(job, ADMIN_DOES_NOT_DIFFER, node);
+    if (peer == NULL || peer->differs == 0 || !member_is_reachable(context, member->id)) {
+        admin_job_refuse(job, ADMIN_DOES_NOT_DIFFER);
         return;
     }
     peer->is_repair_wanted = true;
@@ -167,39 +153,37 @@ static void repair(const struct node_context *context, struct admin_job *job, st
     memcpy(item->peer_address, member->peer_address, sizeof(item->peer_address));
     job->outcome.index = context->membership_index;
     rk_log(RK_LOG_INFO, "members", "repair", RK_TEXT("member", member->name), RK_END);
-    admin_job_finish(job, RK_OK, node);
+    admin_job_finish(job, RK_OK);
 }
 
-/* -- all of them -- */
+/* -- dispatch -- */
 
-void admin_serve_begin(struct admin_serve *serve, const struct node_context *context,
-                       struct admin_job *job, struct node *node)
+void admin_serve_begin(struct admin_serve *serve, struct admin_job *job)
 {
     const enum admin_type type = job->call->admin->type;
 
     if (type == ADMIN_LOOK) {
-        admin_job_finish(job, RK_OK, node);
+        admin_job_finish(job, RK_OK);
     } else if (type == ADMIN_REPAIR) {
-        repair(context, job, node);
+        repair(serve, job);
     } else if ((type == ADMIN_TRANSFER ? serve->transfer : serve->change) != NULL) {
-        admin_job_refuse(job, ADMIN_IN_FLIGHT, node);
+        admin_job_refuse(job, ADMIN_IN_FLIGHT);
     } else if (type == ADMIN_TRANSFER) {
-        transfer(serve, context, job, node);
+        begin_transfer(serve, job);
     } else {
-        change(serve, context, job, node);
+        begin_change(serve, job);
     }
 }
 
-void admin_serve_turn(struct admin_serve *serve, const struct node_context *context,
-                      struct node *node)
+void admin_serve_turn(struct admin_serve *serve)
 {
-    change_turn(serve, context, node);
-    transfer_turn(serve, context, node);
+    change_turn(serve);
+    transfer_turn(serve);
 }
 
 uint64_t admin_serve_deadline_ms(const struct admin_serve *serve)
 {
-    return serve->transfer != NULL ? serve->transfer->deadline_ms : UINT64_MAX;
+    return serve->transfer != NULL ? serve->transfer_deadline_ms : UINT64_MAX;
 }
 
 bool admin_serve_is_idle(const struct admin_serve *serve)
@@ -207,14 +191,14 @@ bool admin_serve_is_idle(const struct admin_serve *serve)
     return serve->change == NULL && serve->transfer == NULL;
 }
 
-void admin_serve_stop(struct admin_serve *serve, struct node *node)
+void admin_serve_stop(struct admin_serve *serve)
 {
     if (serve->change != NULL) {
-        admin_job_finish(serve->change, RK_UNKNOWN, node);
+        admin_job_finish(serve->change, RK_UNKNOWN);
         serve->change = NULL;
     }
     if (serve->transfer != NULL) {
-        admin_job_finish(serve->transfer, RK_UNKNOWN, node);
+        admin_job_finish(serve->transfer, RK_UNKNOWN);
         serve->transfer = NULL;
     }
 }

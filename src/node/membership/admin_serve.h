@@ -1,28 +1,31 @@
-/* admin_serve.h -- on the leader: what an administrator asked for is done. Each job ends when its outcome is
- * known. All that must outlive this leader is in the configuration itself. Thread: the node thread. */
+/* admin_serve.h -- the leader's execution of administrative requests: membership changes, leadership
+ * transfers and repairs. A job finishes when its outcome is known. All state that must survive a change of
+ * leader is in the replicated configuration. Thread: the node thread. */
 #ifndef RK_NODE_MEMBERSHIP_ADMIN_SERVE_H
 #define RK_NODE_MEMBERSHIP_ADMIN_SERVE_H
 
-#include "node/common/context.h"
+#include "node/membership/admin_job.h"
+#include "node/propose/proposals.h"
 
-struct admin_job;
-struct node;
-
-/* Zeroed: none waits. One of each at a time; a second is refused with ADMIN_IN_FLIGHT. */
+/* One change and one transfer may be in progress. A second is refused with ADMIN_IN_FLIGHT. */
 struct admin_serve {
-    struct admin_job *change;   /* waits for its configuration */
-    struct admin_job *transfer; /* waits for another leader */
+    struct proposals *proposals; /* borrowed */
+
+    struct admin_job *change; /* NULL: none */
+    raft_index change_index;  /* of the proposed configuration */
+    raft_term change_term;
+
+    struct admin_job *transfer;   /* NULL: none */
+    raft_node_id transfer_target; /* 0: the Raft core chooses */
+    uint64_t transfer_deadline_ms;
 };
 
-/* Takes the job over. */
-void admin_serve_begin(struct admin_serve *serve, const struct node_context *context,
-                       struct admin_job *job, struct node *node);
-/* In each turn, also where this node does not lead any more. */
-void admin_serve_turn(struct admin_serve *serve, const struct node_context *context,
-                      struct node *node);
+/* Takes ownership of the job. */
+void admin_serve_begin(struct admin_serve *serve, struct admin_job *job);
+/* Call this in every iteration of the event loop, even after this node has lost leadership. */
+void admin_serve_turn(struct admin_serve *serve);
 uint64_t admin_serve_deadline_ms(const struct admin_serve *serve);
 bool admin_serve_is_idle(const struct admin_serve *serve);
-void admin_serve_stop(struct admin_serve *serve,
-                      struct node *node); /* nobody knows what becomes of them */
+void admin_serve_stop(struct admin_serve *serve); /* finishes the jobs with RK_UNKNOWN */
 
 #endif

@@ -3,9 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "node/membership/joint.h"
-#include "node/membership/member_find.h"
-#include "node/peer/member_votes.h"
+#include "node/membership/config_edit.h"
 #include "raft/quorum.h"
 
 /* -- refusals -- */
@@ -35,11 +33,6 @@ static const struct member *candidate_of(const struct membership *membership)
         }
     }
     return NULL;
-}
-
-bool member_change_is_open(const struct membership *now, const struct member_facts *facts)
-{
-    return !facts->is_config_committed || now->is_joint || candidate_of(now) != NULL;
 }
 
 /* The new half must be able to decide, and to elect, with those that answer now (pitfalls 87, 90). */
@@ -105,7 +98,7 @@ static bool promote(const struct membership *now, const struct member_facts *fac
                     struct membership *next, const struct member *member,
                     struct admin_outcome *outcome)
 {
-    const uint32_t place = joint_place_of(now, member->id);
+    const uint32_t place = member_position(now, member->id);
 
     if (!member->is_learner) {
         return refuse(outcome, ADMIN_ALREADY_VOTER, member->name);
@@ -116,7 +109,7 @@ static bool promote(const struct membership *now, const struct member_facts *fac
         return refuse(outcome, ADMIN_NOT_CAUGHT_UP, member->name);
     }
     joint_enter(next);
-    joint_give_vote(&next->members[place]);
+    member_promote(&next->members[place]);
     return true;
 }
 
@@ -140,12 +133,12 @@ static bool replace(struct membership *next, const struct admin_item *item,
         return add_new(next, &fresh, member, outcome);
     }
     fresh.stays_learner = !member->wants_vote;
-    joint_take_away(next, member->id);
+    member_remove(next, member->id);
     return add_new(next, &fresh, NULL, outcome);
 }
 
 /* Its directory stays, so its id, its incarnation and its vote do. Nothing is counted on it before the
- * change is committed: see moved.c. */
+ * change is committed: see bootstrap/join.c. */
 static bool move(struct membership *next, const struct admin_item *item,
                  const struct member *member, struct admin_outcome *outcome)
 {
@@ -154,7 +147,7 @@ static bool move(struct membership *next, const struct admin_item *item,
     if (there != NULL && there->id != member->id) {
         return refuse(outcome, ADMIN_ADDRESS_TAKEN, item->peer_address);
     }
-    memcpy(next->members[joint_place_of(next, member->id)].peer_address, item->peer_address,
+    memcpy(next->members[member_position(next, member->id)].peer_address, item->peer_address,
            sizeof(item->peer_address));
     return true;
 }
@@ -166,7 +159,7 @@ static bool plan_replace(const struct membership *now, const struct member_facts
     if (is_replaced(next, member->id)) {
         return refuse(outcome, ADMIN_IN_FLIGHT, member->name);
     }
-    if (facts->members[joint_place_of(now, member->id)].is_there &&
+    if (facts->members[member_position(now, member->id)].is_there &&
         strcmp(item->peer_address, member->peer_address) == 0) {
         return refuse(outcome, ADMIN_STILL_ANSWERS,
                       member->name); /* nobody new can come up there */
@@ -182,7 +175,7 @@ static bool plan_known(const struct membership *now, const struct member_facts *
     item->id = member->id;
     memcpy(item->name, member->name, sizeof(item->name));
     if (type == ADMIN_MOVE) {
-        return facts->members[joint_place_of(now, member->id)].is_alive
+        return facts->members[member_position(now, member->id)].is_alive
                    ? refuse(outcome, ADMIN_NOT_MOVED, member->name)
                    : move(next, item, member, outcome);
     }
@@ -191,7 +184,7 @@ static bool plan_known(const struct membership *now, const struct member_facts *
         return promote(now, facts, next, member, outcome);
     }
     RK_ASSERT(type == ADMIN_REMOVE);
-    joint_take_away(next, member->id);
+    member_remove(next, member->id);
     return true;
 }
 
@@ -268,9 +261,9 @@ static void give_votes(struct membership *next)
     for (uint32_t i = 0; i < next->members_count; i++) {
         struct member *member = &next->members[i];
         if (member->wants_vote) {
-            joint_give_vote(member);
+            member_promote(member);
             if (member->replaces != 0) {
-                next->members[joint_place_of(next, member->replaces)].is_voter = false;
+                next->members[member_position(next, member->replaces)].is_voter = false;
             }
         }
     }

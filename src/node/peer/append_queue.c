@@ -1,5 +1,6 @@
-/* append_queue.c -- see append_queue.h. */
 #include "node/peer/append_queue.h"
+
+#include "base/assert.h"
 
 static raft_index last_entry(const struct append_queue *queue)
 {
@@ -23,6 +24,7 @@ bool append_queue_add(struct append_queue *queue, const struct raft_message *mes
 
 void append_queue_drop(struct append_queue *queue)
 {
+    RK_ASSERT(queue->count > 0);
     queue->head = (queue->head + 1) % APPEND_QUEUE_MAX;
     queue->count--;
 }
@@ -52,6 +54,7 @@ struct raft_message append_queue_take(struct append_queue *queue, struct raft_en
     struct raft_append_request *first = &queue->items[queue->head].append_request;
     struct raft_message taken = *append_queue_first(queue);
 
+    RK_ASSERT(queue->count > 0 && last.index >= first->previous.index);
     taken.append_request.entries_last = last.index;
     taken.append_request.entries_count = (uint32_t)(last.index - first->previous.index);
     if (last.index == first->entries_last) {

@@ -1,19 +1,20 @@
-/* appends.c -- see appends.h. */
 #include "node/peer/appends.h"
 
+#include "base/assert.h"
 #include "base/frame.h"
-#include "node/consensus/step.h"
+#include "node/common/context.h"
 #include "node/log/disk_job.h"
+#include "node/log/log.h"
 #include "node/log/tail.h"
-#include "node/peer/messages.h"
 #include "node/peer/peers.h"
-#include "node/snapshot/snapshots.h"
+#include "node/peer/standby.h"
+#include "node/peer/transport.h"
 
 enum {
-    /* So many times as long as a read for a peer that lags took, the disk is the writes' alone: read
-     * upon read, each batch of writes waited for one. */
+    /* After a read for a lagging peer, the disk is left to writes for this multiple of the read's
+     * duration. With back-to-back reads, every batch of writes would wait for one. */
     READ_PAUSE_FACTOR = 2,
-    READ_PAUSE_MS_MAX = 50, /* the disk may have stood still for other reasons */
+    READ_PAUSE_MS_MAX = 50, /* the disk may have stalled for other reasons */
 
     SMALL_BYTES = 128 << 10,
     BYTES_MAX = RK_APPEND_BYTES_TARGET + RK_FRAME_SIZE_MAX, /* of entries in an append */
@@ -26,26 +27,27 @@ void appends_add(struct appends *appends, const struct raft_message *message)
     }
 }
 
-static const struct raft_append_request *first_of(const struct peer *peer)
+static const struct raft_append_request *first_request(const struct peer *peer)
 {
     return &append_queue_first(&peer->appends.queue)->append_request;
 }
 
-/* Sends `frames`, the entries up to `last`, as the first of those that wait. */
-static void send_frames(struct peer *peer, const struct node_context *context, struct node *node,
-                        uint64_t previous_chain, struct rk_bytes frames, struct raft_entry_id last)
+/* Sends `frames`, which are the first queued request's entries up to `last`. */
+static void send_frames(struct transport *transport, struct peer *peer, uint64_t previous_chain,
+                        struct rk_bytes frames, struct raft_entry_id last)
 {
+    const struct node_context *context = transport->context;
     struct raft_message message = append_queue_take(&peer->appends.queue, last);
-    const struct wire_envelope envelope = node_envelope(node, peer->id);
+    const struct wire_envelope envelope = transport_envelope(transport, peer->id);
     const struct wire_append_extra extra = {.previous_chain = previous_chain};
     struct rk_buf body;
 
-    /* Entries that waited may be committed by now: the peer would learn that a heartbeat later. */
+    /* Queued entries may have committed by now. The peer would otherwise learn that a heartbeat later. */
     message.append_request.leader_commit = context->view.commit_index;
     rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
     wire_encode_message(&envelope, &message, &extra, frames, &body);
     const uint64_t bytes = body.size;
-    if (node_post_message(node, peer, &message, &body) != RK_OK) {
+    if (transport_post_message(transport, peer->id, &message, &body) != RK_OK) {
         peer->appends.is_unreachable_due = true;
         return;
     }
@@ -55,7 +57,7 @@ static void send_frames(struct peer *peer, const struct node_context *context, s
     rk_meter_add(context->meter, RK_MEASURE_APPEND_BYTES, bytes, 1);
 }
 
-/* -- from the tail -- */
+/* -- from the log cache -- */
 
 static bool tail_has_next(const struct tail *tail, const struct raft_append_request *append,
                           uint64_t *ret_chain)
@@ -64,74 +66,74 @@ static bool tail_has_next(const struct tail *tail, const struct raft_append_requ
            tail_chain(tail, append->previous.index, ret_chain);
 }
 
-/* All that the peer lacks: more would gain nothing by waiting. */
+/* Whether the peer lacks only a few bytes. Delaying more than that would gain nothing. */
 static bool is_small(const struct peer *peer, const struct tail *tail)
 {
     return peer->appends.queue.count == 1 &&
-           tail_bytes_after(tail, first_of(peer)->previous.index) < SMALL_BYTES;
+           tail_bytes_after(tail, first_request(peer)->previous.index) < SMALL_BYTES;
 }
 
-/* One copy, into the body. */
-static void send_from_tail(struct peer *peer, const struct node_context *context,
-                           const struct tail *tail, struct node *node, uint64_t previous_chain)
+static void send_from_tail(struct transport *transport, struct peer *peer, uint64_t previous_chain)
 {
-    const raft_index entries_last = first_of(peer)->entries_last;
-    struct raft_entry_id last = first_of(peer)->previous;
+    const raft_index entries_last = first_request(peer)->entries_last;
+    struct raft_entry_id last = first_request(peer)->previous;
     struct rk_buf frames;
 
     rk_buf_init(&frames, BYTES_MAX);
     while (last.index < entries_last && frames.size < RK_APPEND_BYTES_TARGET) {
-        const struct tail_entry *entry = tail_get(tail, last.index + 1);
+        const struct tail_entry *entry = tail_get(&transport->log->tail, last.index + 1);
         if (entry == NULL) {
             break;
         }
         rk_buf_append(&frames, entry->frame.data, entry->frame.size);
         last = (struct raft_entry_id){.term = entry->term, .index = last.index + 1};
     }
-    send_frames(peer, context, node, previous_chain, rk_buf_bytes(&frames), last);
+    send_frames(transport, peer, previous_chain, rk_buf_bytes(&frames), last);
     rk_buf_done(&frames);
 }
 
 /* -- from the disk -- */
 
-static void read_entries(struct peer *peer, const struct node_context *context, struct node *node)
+static void read_entries(struct transport *transport, struct peer *peer)
 {
-    const raft_index previous = first_of(peer)->previous.index;
+    const struct node_context *context = transport->context;
+    const raft_index previous = first_request(peer)->previous.index;
     struct disk_job *job = disk_job_new(DISK_READ);
 
+    RK_ASSERT(!peer->appends.is_reading);
     job->cookie = peer->id;
-    /* From the entry before, for its chain; that before the log's first is known. */
-    job->first = previous > node_log_base(node)->id.index ? previous : previous + 1;
-    job->last = first_of(peer)->entries_last;
-    /* The entry before may be of any size, and at least one after it must come along. */
+    /* The previous entry is read for its chain hash, unless it is the log's base, whose hash is known. */
+    job->first = previous > transport->log->base.id.index ? previous : previous + 1;
+    job->last = first_request(peer)->entries_last;
+    /* The previous entry may have any size, and at least one more entry must fit. */
     job->bytes_max = BYTES_MAX;
     peer->appends.is_reading = true;
     peer->appends.reading_term = context->view.hard_state.term;
     peer->appends.read_commit = context->view.commit_index;
-    node_disk_submit(node, job);
+    node_log_submit(transport->log, job);
 }
 
-/* False: nothing more can be sent for now. */
-static bool send_from_disk(struct peer *peer, const struct node_context *context, struct node *node)
+/* Returns false if nothing more can be sent now. */
+static bool send_from_disk(struct transport *transport, struct peer *peer)
 {
-    const struct raft_append_request *append = first_of(peer);
-    const struct log_base *base = node_log_base(node);
+    const struct raft_append_request *append = first_request(peer);
+    const struct log_base *base = &transport->log->base;
 
-    if (append->previous.index < base->id.index) { /* cut off: the core knows what it gets */
+    if (append->previous.index < base->id.index) { /* compacted: the core will send a snapshot */
         peer->appends.is_unreachable_due = true;
         return false;
     }
     if (append->previous.index == base->id.index && append->entries_last == base->id.index) {
-        send_frames(peer, context, node, base->chain, (struct rk_bytes){0}, append->previous);
+        send_frames(transport, peer, base->chain, (struct rk_bytes){0}, append->previous);
         return true;
     }
-    if (context->now_ms >= peer->appends.read_due_ms) {
-        read_entries(peer, context, node);
+    if (transport->context->now_ms >= peer->appends.read_due_ms) {
+        read_entries(transport, peer);
     }
     return false;
 }
 
-/* A peer without which nothing commits is waited for, and keeps nobody waiting. */
+/* Pauses only if entries have committed during the read. Otherwise commits may depend on this peer. */
 static void pause_reading(struct appends *appends, const struct node_context *context,
                           uint64_t took_us)
 {
@@ -143,10 +145,10 @@ static void pause_reading(struct appends *appends, const struct node_context *co
     }
 }
 
-/* Cuts the entry `previous` itself off the front of what was read, keeping its chain; the one before
- * the log's first was not read. */
-static bool cut_previous(const struct log_base *base, struct rk_bytes *frames, raft_index previous,
-                         uint64_t *ret_chain)
+/* Removes the entry `previous` from the front of `frames` and returns its chain hash. The log's base is
+ * not among the frames. Returns false if the frames start elsewhere. */
+static bool strip_previous(const struct log_base *base, struct rk_bytes *frames,
+                           raft_index previous, uint64_t *ret_chain)
 {
     struct rk_frame frame;
     uint32_t size = 0;
@@ -167,7 +169,7 @@ static bool cut_previous(const struct log_base *base, struct rk_bytes *frames, r
     return true;
 }
 
-static struct raft_entry_id last_of(struct rk_bytes frames, struct raft_entry_id previous)
+static struct raft_entry_id last_entry_id(struct rk_bytes frames, struct raft_entry_id previous)
 {
     struct rk_frame frame;
     uint32_t size = 0;
@@ -180,16 +182,16 @@ static struct raft_entry_id last_of(struct rk_bytes frames, struct raft_entry_id
     return previous;
 }
 
-void appends_read(struct peer *peer, const struct node_context *context, struct node *node,
-                  const struct disk_job *job)
+void appends_read(struct transport *transport, struct peer *peer, const struct disk_job *job)
 {
+    const struct node_context *context = transport->context;
     struct appends *appends = &peer->appends;
     struct rk_bytes frames = rk_buf_bytes(&job->frames);
     uint64_t chain = 0;
 
     appends->is_reading = false;
     pause_reading(appends, context, job->took_us);
-    if (job->status == RK_COMPACTED) { /* meanwhile; the core knows what it gets instead */
+    if (job->status == RK_COMPACTED) { /* the core will send a snapshot */
         appends->is_unreachable_due = true;
         return;
     }
@@ -198,52 +200,53 @@ void appends_read(struct peer *peer, const struct node_context *context, struct 
         appends->reading_term != context->view.hard_state.term) {
         return;
     }
-    const struct raft_entry_id previous = first_of(peer)->previous;
-    if (cut_previous(node_log_base(node), &frames, previous.index, &chain)) {
-        send_frames(peer, context, node, chain, frames, last_of(frames, previous));
-    } /* else the queue has moved on since */
+    const struct raft_entry_id previous = first_request(peer)->previous;
+    if (strip_previous(&transport->log->base, &frames, previous.index, &chain)) {
+        send_frames(transport, peer, chain, frames, last_entry_id(frames, previous));
+    } /* otherwise the queue has changed during the read */
 }
 
-/* -- all of them -- */
+/* -- flow control -- */
 
-/* False: nothing more can be sent for now. */
-static bool send_next(struct peer *peer, const struct node_context *context,
-                      const struct tail *tail, struct node *node)
+/* Returns false if nothing more can be sent now. */
+static bool send_next(struct transport *transport, struct peer *peer)
 {
+    const struct node_context *context = transport->context;
+    const struct tail *tail = &transport->log->tail;
     uint64_t chain = 0;
 
     if (!context_leads_in(context, append_queue_first(&peer->appends.queue)->term)) {
         append_queue_drop(&peer->appends.queue);
         return true;
     }
-    if (tail_has_next(tail, first_of(peer), &chain)) {
+    if (tail_has_next(tail, first_request(peer), &chain)) {
         append_queue_join(&peer->appends.queue);
         if (is_small(peer, tail) &&
             !standby_lets_pass(&peer->standby, STANDBY_APPENDS, context->now_ms)) {
             return false;
         }
-        send_from_tail(peer, context, tail, node, chain);
+        send_from_tail(transport, peer, chain);
         return true;
     }
-    return send_from_disk(peer, context, node);
+    return send_from_disk(transport, peer);
 }
 
-void appends_pump(struct peer *peer, const struct node_context *context, const struct tail *tail,
-                  struct node *node)
+void appends_pump(struct transport *transport, struct peer *peer)
 {
+    const struct node_context *context = transport->context;
     struct appends *appends = &peer->appends;
-    bool may_go_on = true;
+    bool may_continue = true;
 
     if (appends->queue.count > 0 && !peer_health_may_send_bulk(&peer->health, context->now_ms)) {
-        appends->is_unreachable_due = true; /* an answered heartbeat ends the back-off */
+        appends->is_unreachable_due = true; /* a heartbeat response ends the backoff */
     }
-    while (may_go_on && appends->queue.count > 0 && !appends->is_reading &&
+    while (may_continue && appends->queue.count > 0 && !appends->is_reading &&
            !appends->is_unreachable_due && appends->bytes_in_flight < NODE_PEER_BYTES_MAX) {
-        may_go_on = send_next(peer, context, tail, node);
+        may_continue = send_next(transport, peer);
     }
 }
 
-/* A peer that left and came back began to count anew. */
+/* The count restarts at zero when a peer is removed and added again. */
 void appends_returned(struct appends *appends, uint64_t bytes)
 {
     appends->bytes_in_flight -= bytes < appends->bytes_in_flight ? bytes : appends->bytes_in_flight;
@@ -259,14 +262,16 @@ bool appends_give_up(struct appends *appends)
     return true;
 }
 
-void appends_turn(struct node_peers *peers, const struct node_context *context,
-                  const struct tail *tail, struct node *node)
+void appends_turn(struct transport *transport)
 {
+    const struct node_context *context = transport->context;
+    struct node_peers *peers = transport->peers;
+
     for (uint32_t i = 0; i < peers->count; i++) {
         struct peer *peer = &peers->items[i];
         if (peer->appends.read_due_ms != 0 && context->now_ms >= peer->appends.read_due_ms) {
             peer->appends.read_due_ms = 0;
-            appends_pump(peer, context, tail, node);
+            appends_pump(transport, peer);
         }
     }
 }

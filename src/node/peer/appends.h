@@ -1,56 +1,52 @@
-/* appends.h -- entries on their way to one peer: as much at a time as its line takes, from the tail or, where
- * that has gone on, from the disk. Thread: the node thread. */
+/* appends.h -- sends AppendEntries requests to one peer, with flow control. The entries come from the log
+ * cache (tail.h) or, if they have been evicted, from the disk. Thread: the node thread. */
 #ifndef RK_NODE_PEER_APPENDS_H
 #define RK_NODE_PEER_APPENDS_H
 
-#include "node/common/context.h"
 #include "node/peer/append_queue.h"
 
 struct disk_job;
-struct node;
+struct transport;
 struct node_peers;
 struct peer;
-struct tail;
 
 enum {
-    /* Of appends under way to one peer: another one waits. Each has a connection of its own, so that
-     * many large ones share the line, and come late and in no order. */
+    /* Limit on the bytes in flight to one peer. Each request has its own connection, so many large
+     * requests would share the bandwidth and arrive late and out of order. */
     NODE_PEER_BYTES_MAX = 2 << 20,
 };
 
-/* Zeroed: nothing is on its way. */
+/* Idle when zeroed. */
 struct appends {
     struct append_queue queue; /* not sent yet */
     uint64_t bytes_in_flight;
-    bool is_unreachable_due; /* the core is told at the end of the turn; nothing is sent before */
-    bool is_reading;         /* the disk thread reads entries for the first of the queue */
-    raft_term reading_term;  /* in which it was asked to: read in another, they may be gone */
-    raft_index read_commit;  /* commit_index when it was asked to */
-    uint64_t read_due_ms;    /* nothing more is read before */
+    bool is_unreachable_due; /* sending stops until appends_give_up() is called */
+    bool is_reading;         /* the disk thread is reading entries for the first request */
+    raft_term reading_term;  /* term when the read began; a later leader may replace the entries */
+    raft_index read_commit;  /* commit index when the read began */
+    uint64_t read_due_ms;    /* earliest time of the next read; 0: no pause */
 };
 
-/* Another one of the core's, to be sent in its turn. */
+/* Queues a request from the core. */
 void appends_add(struct appends *appends, const struct raft_message *message);
 
-/* Sends what may leave now, or has it read. To be called whenever something of that has changed. `node` is
- * for those who post and read. */
-void appends_pump(struct peer *peer, const struct node_context *context, const struct tail *tail,
-                  struct node *node);
+/* Sends the queued requests that may leave now, or starts a disk read for them. Call it whenever the
+ * queue or a condition for sending has changed. */
+void appends_pump(struct transport *transport, struct peer *peer);
 
-/* What was read for the peer is there, or (RK_COMPACTED) is not any more: what can be used of it is sent.
- * appends_pump() has the rest. */
-void appends_read(struct peer *peer, const struct node_context *context, struct node *node,
-                  const struct disk_job *job);
+/* Takes the result of a DISK_READ (RK_OK or RK_COMPACTED) and sends the entries if they are still wanted.
+ * Call appends_pump() afterwards. */
+void appends_read(struct transport *transport, struct peer *peer, const struct disk_job *job);
 
-/* An append of so many bytes has come back, or is lost. */
+/* Records that a request of this size has completed or failed. */
 void appends_returned(struct appends *appends, uint64_t bytes);
 
-/* True, once: the core has to hear that the peer cannot be reached, and sends anew what waited here. */
+/* Returns true, once, if the core must be told that the peer is unreachable. The queue is then emptied,
+ * because the core will resend its contents. */
 RK_MUST_USE bool appends_give_up(struct appends *appends);
 
-/* Goes on where a pause between two reads is over; when the next one is, UINT64_MAX: none. */
-void appends_turn(struct node_peers *peers, const struct node_context *context,
-                  const struct tail *tail, struct node *node);
-uint64_t appends_deadline_ms(const struct node_peers *peers);
+/* Resumes the peers whose pause between two disk reads has ended. */
+void appends_turn(struct transport *transport);
+uint64_t appends_deadline_ms(const struct node_peers *peers); /* UINT64_MAX: no pause */
 
 #endif

@@ -1,11 +1,10 @@
-/* digests.c -- see digests.h. What one side does not have any more, or not yet, is no difference. */
 #include "node/peer/digests.h"
 
 #include "raft/quorum.h"
 
-/* -- those that are kept -- */
+/* -- history -- */
 
-static uint32_t place_of(raft_index index)
+static uint32_t slot_of(raft_index index)
 {
     return (uint32_t)(index / NODE_CHECK_EVERY % NODE_CHECK_MARKS);
 }
@@ -13,7 +12,7 @@ static uint32_t place_of(raft_index index)
 void digests_applied(struct digests *digests, const struct sm *sm, raft_index index)
 {
     if (index % NODE_CHECK_EVERY == 0) {
-        digests->marks[place_of(index)] =
+        digests->marks[slot_of(index)] =
             (struct check_mark){.index = index, .digest = sm_digest_now(sm)};
         digests->newest = index;
     }
@@ -21,62 +20,66 @@ void digests_applied(struct digests *digests, const struct sm *sm, raft_index in
 
 const struct check_mark *digests_find(const struct digests *digests, raft_index index)
 {
-    const struct check_mark *mark = &digests->marks[place_of(index)];
+    const struct check_mark *mark = &digests->marks[slot_of(index)];
 
     return index > 0 && mark->index == index ? mark : NULL;
 }
 
-/* -- who is wrong -- */
+/* -- comparison -- */
 
-/* Whose digest is being counted. */
-struct side {
-    const struct digest_said *said;
+/* The digest whose supporters are being counted. */
+struct tally {
+    const struct digest_report *reports;
     uint32_t count;
     uint64_t digest;
 };
 
-/* NULL: it has not said. */
-static const struct digest_said *said_by(const struct digest_said *said, uint32_t count,
-                                         raft_node_id id)
+/* Returns NULL if the member's digest is unknown. */
+static const struct digest_report *find_report(const struct digest_report *reports, uint32_t count,
+                                               raft_node_id id)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (said[i].id == id && said[i].is_known) {
-            return &said[i];
+        if (reports[i].id == id && reports[i].is_known) {
+            return &reports[i];
         }
     }
     return NULL;
 }
 
-static uint64_t is_on_side(const void *context, raft_node_id voter)
+static uint64_t agrees(const void *context, raft_node_id voter)
 {
-    const struct side *side = context;
-    const struct digest_said *said = said_by(side->said, side->count, voter);
+    const struct tally *tally = context;
+    const struct digest_report *report = find_report(tally->reports, tally->count, voter);
 
-    return said != NULL && said->digest == side->digest ? 1 : 0;
+    return report != NULL && report->digest == tally->digest ? 1 : 0;
 }
 
-/* What a quorum has; NULL: none agrees. */
-static const struct digest_said *find_truth(const struct raft_config *config,
-                                            const struct digest_said *said, uint32_t count)
+/* Returns a report with the digest on which a quorum agrees, or NULL. */
+static const struct digest_report *find_quorum(const struct raft_config *config,
+                                               const struct digest_report *reports, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        const struct side side = {.said = said, .count = count, .digest = said[i].digest};
-        if (said[i].is_known && quorum_reached(config, is_on_side, &side) == 1) {
-            return &said[i];
+        const struct tally tally = {
+            .reports = reports, .count = count, .digest = reports[i].digest};
+        if (reports[i].is_known && quorum_reached(config, agrees, &tally) == 1) {
+            return &reports[i];
         }
     }
     return NULL;
 }
 
-void digests_judge(const struct raft_config *config, raft_node_id own, struct digest_said *said,
-                   uint32_t count)
+void digests_compare(const struct raft_config *config, raft_node_id own,
+                     struct digest_report *reports, uint32_t count)
 {
-    const struct digest_said *truth = find_truth(config, said, count);
-    const struct digest_said *measure = truth != NULL ? truth : said_by(said, count, own);
+    const struct digest_report *agreed = find_quorum(config, reports, count);
+    const struct digest_report *reference =
+        agreed != NULL ? agreed : find_report(reports, count, own);
 
     for (uint32_t i = 0; i < count; i++) {
         const bool differs =
-            said[i].is_known && measure != NULL && said[i].digest != measure->digest;
-        said[i].verdict = !differs ? VERDICT_NONE : truth != NULL ? VERDICT_WRONG : VERDICT_OPEN;
+            reports[i].is_known && reference != NULL && reports[i].digest != reference->digest;
+        reports[i].verdict = !differs         ? VERDICT_NONE
+                             : agreed != NULL ? VERDICT_DIVERGED
+                                              : VERDICT_UNDECIDED;
     }
 }

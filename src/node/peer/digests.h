@@ -1,5 +1,5 @@
-/* digests.h -- the digests of the members' states: those that this one keeps, and who is wrong, of what all
- * said that they had at one entry. Thread: the node thread. */
+/* digests.h -- the history of this node's state digests, and the comparison of the digests that the members
+ * report for one log index. Thread: the node thread. */
 #ifndef RK_NODE_PEER_DIGESTS_H
 #define RK_NODE_PEER_DIGESTS_H
 
@@ -7,8 +7,8 @@
 #include "statemachine/sm.h"
 
 enum {
-    NODE_CHECK_EVERY = 64,   /* entries between two digests that are kept */
-    NODE_CHECK_MARKS = 1024, /* so many of them */
+    NODE_CHECK_EVERY = 64,   /* a digest is recorded at every multiple of this index */
+    NODE_CHECK_MARKS = 1024, /* length of the history */
 };
 
 /* The digest of the state at an entry; index 0: none. */
@@ -17,33 +17,33 @@ struct check_mark {
     uint64_t digest;
 };
 
-/* Zeroed: none is kept. */
+/* Empty when zeroed. */
 struct digests {
     struct check_mark marks[NODE_CHECK_MARKS];
-    raft_index newest; /* of them */
+    raft_index newest; /* index of the newest digest */
 };
 
-/* The state is that after the entry at `index`. */
+/* Call this after applying the entry at `index`. */
 void digests_applied(struct digests *digests, const struct sm *sm, raft_index index);
-/* NULL: none is kept of that entry. */
+/* Returns NULL if the history has no digest for `index`. */
 const struct check_mark *digests_find(const struct digests *digests, raft_index index);
 
 enum verdict {
-    VERDICT_NONE,  /* nothing speaks against it */
-    VERDICT_WRONG, /* a quorum has another digest */
-    VERDICT_OPEN,  /* it differs from this member, and no quorum says which of them is right */
+    VERDICT_NONE,      /* no evidence of divergence */
+    VERDICT_DIVERGED,  /* a quorum has another digest */
+    VERDICT_UNDECIDED, /* differs from this node, but no quorum agrees on a digest */
 };
 
-/* What a member had at the entry that is judged. */
-struct digest_said {
+/* A member's digest at the index being compared. */
+struct digest_report {
     raft_node_id id;
-    bool is_known; /* false: it has not said, or says itself that it differs */
+    bool is_known; /* false: not reported, or the member already knows that it has diverged */
     uint64_t digest;
-    enum verdict verdict; /* filled in */
+    enum verdict verdict; /* output */
 };
 
-/* `own` is this member's id. */
-void digests_judge(const struct raft_config *config, raft_node_id own, struct digest_said *said,
-                   uint32_t count);
+/* Sets the verdict of each report. `own` is this node's ID. A missing digest is never a difference. */
+void digests_compare(const struct raft_config *config, raft_node_id own,
+                     struct digest_report *reports, uint32_t count);
 
 #endif

@@ -1,4 +1,3 @@
-/* formation.c -- see formation.h. */
 #include "node/peer/formation.h"
 
 #include <string.h>
@@ -7,7 +6,7 @@
 #include "base/crc32c.h"
 #include "base/frame.h"
 
-enum { ID_BITS = 53 }; /* JSON readers keep 53 bits whole */
+enum { ID_BITS = 53 }; /* the largest integers that all JSON parsers represent exactly */
 
 static uint64_t text_hash(uint64_t seed, const char *text)
 {
@@ -21,7 +20,7 @@ static uint64_t text_hash(uint64_t seed, const char *text)
     return rk_frame_chain(seed, &hashed);
 }
 
-/* Of names and addresses, in any order: a sum of one hash each. */
+/* A sum of one hash per node, so that the order does not matter. */
 uint64_t formation_of(const struct options *options)
 {
     uint64_t sum = 0;
@@ -51,7 +50,7 @@ void formation_members(const struct options *options, struct membership *ret)
         memcpy(member.name, peer->name, sizeof(member.name));
         memcpy(member.peer_address, peer->address, sizeof(member.peer_address));
         const enum rk_status status = membership_add(ret, &member);
-        RK_ASSERT(status == RK_OK); /* options are checked */
+        RK_ASSERT(status == RK_OK); /* the options have been validated */
     }
 }
 

@@ -1,6 +1,5 @@
-/* formation.h -- what the nodes of a new cluster agree on before there is an entry that says it: who the
- * members are, and by which ids. All of it follows from initial-cluster, which all of them are given.
- * Pure. */
+/* formation.h -- the members of a new cluster and their IDs, before the first log entry records them.
+ * Every node derives the same values from initial-cluster. Pure. */
 #ifndef RK_NODE_PEER_FORMATION_H
 #define RK_NODE_PEER_FORMATION_H
 
@@ -8,16 +7,15 @@
 #include "raft/types.h"
 #include "statemachine/membership.h"
 
-/* The fingerprint of initial-cluster, in whatever order it was given; 0: this node joins a cluster that is
- * there, and forms none. */
+/* The fingerprint of initial-cluster, independent of its order; 0 if this node joins an existing cluster. */
 uint64_t formation_of(const struct options *options);
 
-/* A member's id before there is an entry that fixes it; not 0, and whole in 53 bits. */
+/* A member's ID during bootstrap. It is nonzero and fits in 53 bits. */
 raft_node_id formation_id(uint64_t formation, const char *name);
 
-/* Those of initial-cluster, all voters, none seen yet. */
+/* The nodes of initial-cluster as voters with unknown incarnations. */
 void formation_members(const struct options *options, struct membership *ret);
-/* The same for the core. */
+/* The same configuration in the form that the Raft core uses. */
 void formation_config(const struct options *options, struct raft_config *ret);
 
 #endif

@@ -1,42 +1,26 @@
-/* messages.h -- the core's messages to the others: votes and heartbeats at once, on connections of their own,
- * entries on others; and what is answered. Thread: the node thread. */
+/* messages.h -- sends the Raft core's messages, except those of InstallSnapshot. Votes and heartbeats
+ * use the control connections, so that they never queue behind entries. Thread: the node thread. */
 #ifndef RK_NODE_PEER_MESSAGES_H
 #define RK_NODE_PEER_MESSAGES_H
 
-#include "base/buf.h"
-#include "network/wire.h"
-#include "raft/message.h"
+#include "node/log/disk_job.h"
+#include "node/peer/peers.h"
+#include "node/peer/transport.h"
 
-struct disk_job;
-struct link_result;
-struct node;
-struct outgoing;
-struct peer;
+/* Sends a request to its peer, or a response on the exchange of its request. */
+void messages_send(struct transport *transport, const struct raft_message *message);
 
-/* What stands in front of all that this node says; `to` 0: to whoever is there. */
-struct wire_envelope node_envelope(const struct node *node, raft_node_id to);
+/* Records that a heartbeat has completed or failed. */
+void heartbeats_ended(struct heartbeats *heartbeats);
 
-/* To its peer, or as the answer to that peer's request. What nobody is to hear any more is dropped. */
-void node_send(struct node *node, const struct raft_message *message);
+/* Sends the heartbeat and the entries that were waiting for a response from this peer. */
+void messages_resume(struct transport *transport, struct peer *peer);
 
-/* Posts a message that is encoded in `body`, which is taken over. Errors: those of node_post(). */
-RK_MUST_USE enum rk_status node_post_message(struct node *node, const struct peer *peer,
-                                             const struct raft_message *message,
-                                             struct rk_buf *body);
-void node_message_result(struct node *node, const struct outgoing *outgoing,
-                         const struct link_result *result);
-/* How long an append of that size may take before it counts as lost. */
-uint32_t node_append_timeout_ms(const struct node *node, uint64_t bytes);
+/* Takes the result of a DISK_READ for the peer whose ID is the job's cookie. */
+void messages_entries_read(struct transport *transport, const struct disk_job *job);
 
-/* Entries for a peer, cookie of the job, were read. */
-void node_append_read(struct node *node, struct disk_job *job);
-
-/* At the end of the turn: the core hears which peers cannot be reached. */
-void node_report_unreachable(struct node *node);
-
-/* Sends what was kept for followers that stand by, and is due. */
-void node_standby_turn(struct node *node);
-/* That peer, if it is one, asks for a read index. */
-void node_peer_serves(struct node *node, raft_node_id id);
+/* Sends delayed messages that have become due. */
+void messages_turn(struct transport *transport);
+uint64_t messages_deadline_ms(const struct transport *transport);
 
 #endif

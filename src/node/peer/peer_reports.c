@@ -1,4 +1,3 @@
-/* peer_reports.c -- see peer_reports.h. */
 #include "node/peer/peer_reports.h"
 
 #include <string.h>
@@ -9,7 +8,7 @@
 enum {
     BACKOFF_MS_MIN = 20,
     BACKOFF_MS_MAX = 1000,
-    REASON_SIZE = 160, /* of what a peer says, with its NUL */
+    REASON_SIZE = 160, /* longest logged reason from a peer, including the NUL */
 };
 
 static const char lookup_pending[] = "the DNS lookup of its name has not finished";
@@ -28,29 +27,30 @@ static void report_down(struct peer *peer, const char *reason)
     }
 }
 
-const char *node_peer_failure(const struct link_result *result)
+const char *peer_failure(const struct link_result *result)
 {
     if (result->lookup != LINK_LOOKUP_OK) {
         return result->lookup == LINK_LOOKUP_PENDING ? lookup_pending : lookup_failed;
     }
     if (result->status == RK_OK) {
-        return "what listens there is no peer: is it an address for clients?";
+        return "the server is not a peer: is it an address for clients?";
     }
-    return result->status == RK_NOT_FOUND ? "nobody listens there" : "no whole answer came in time";
+    return result->status == RK_NOT_FOUND ? "nobody listens there"
+                                          : "no complete response arrived in time";
 }
 
-void node_peer_report_down(struct peer *peer, const struct link_result *result)
+void peer_report_down(struct peer *peer, const struct link_result *result)
 {
-    report_down(peer, node_peer_failure(result));
+    report_down(peer, peer_failure(result));
 }
 
-void node_peer_failed(struct peer *peer, uint64_t now_ms, struct rk_prng *prng, const char *reason)
+void peer_failed(struct peer *peer, uint64_t now_ms, struct rk_prng *prng, const char *reason)
 {
     peer_health_failure(&peer->health, now_ms, BACKOFF_MS_MIN, BACKOFF_MS_MAX, prng);
     report_down(peer, reason);
 }
 
-void node_peer_answered(struct peer *peer, uint64_t now_ms)
+void peer_answered(struct peer *peer, uint64_t now_ms)
 {
     if (peer->health.is_reported_down) {
         rk_log(RK_LOG_INFO, "peer", "reachable", RK_TEXT("peer", peer->name),
@@ -60,12 +60,12 @@ void node_peer_answered(struct peer *peer, uint64_t now_ms)
     peer->refusals_reported = 0;
 }
 
-bool node_peer_is_itself(const struct peer *peer)
+bool peer_is_confirmed(const struct peer *peer)
 {
     return !peer->health.is_reported_down && peer->refusals_reported == 0;
 }
 
-bool node_peer_refusal_is_new(struct peer *peer, const char *reason)
+bool peer_refusal_is_new(struct peer *peer, const char *reason)
 {
     const uint32_t bit = UINT32_C(1) << (rk_crc32c(0, reason, strlen(reason)) % 32);
     const bool is_new = (peer->refusals_reported & bit) == 0;
@@ -74,7 +74,7 @@ bool node_peer_refusal_is_new(struct peer *peer, const char *reason)
     return is_new;
 }
 
-void node_peer_refused(struct peer *peer, struct rk_bytes reason)
+void peer_refused(struct peer *peer, struct rk_bytes reason)
 {
     char text[REASON_SIZE] = "";
     const uint32_t size = reason.size < REASON_SIZE - 1 ? reason.size : REASON_SIZE - 1;
@@ -82,7 +82,7 @@ void node_peer_refused(struct peer *peer, struct rk_bytes reason)
     if (size > 0) {
         memcpy(text, reason.data, size);
     }
-    if (node_peer_refusal_is_new(peer, text)) {
+    if (peer_refusal_is_new(peer, text)) {
         rk_log(RK_LOG_WARN, "peer", "refused_by_peer", RK_TEXT("peer", peer->name),
                RK_TEXT("reason", text), RK_END);
     }

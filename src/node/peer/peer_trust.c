@@ -11,8 +11,8 @@ static bool is_of_own_cluster(const struct node_context *context,
     return cluster_id_equal(cluster_of(envelope), context->membership.cluster);
 }
 
-/* A member that has not got the first entry yet is of no cluster and tells the truth; and while the own
- * first entry is not committed, others may have made another. */
+/* A member that has not received the first entry has no cluster ID. And until this node's first entry is
+ * committed, another leader may have written a different one. */
 static const char *member_refusal(const struct node_context *context,
                                   const struct peer_trust *sender,
                                   const struct wire_envelope *envelope)
@@ -20,8 +20,9 @@ static const char *member_refusal(const struct node_context *context,
     const bool may_differ =
         sender->is_known && (!cluster_id_is_set(cluster_of(envelope)) || !context->is_firm);
 
-    return is_of_own_cluster(context, envelope) || may_differ ? NULL
-                                                              : "the sender is of another cluster";
+    return is_of_own_cluster(context, envelope) || may_differ
+               ? NULL
+               : "the sender belongs to another cluster";
 }
 
 static const char *cluster_refusal(const struct node_context *context,
@@ -32,11 +33,11 @@ static const char *cluster_refusal(const struct node_context *context,
     case STANDING_MEMBER:
         return member_refusal(context, sender, envelope);
     case STANDING_FORMING:
-        return sender->is_known ? NULL : "the sender was given another initial-cluster";
+        return sender->is_known ? NULL : "the sender has a different initial-cluster";
     case STANDING_CLAIMING:
         return cluster_id_equal(cluster_of(envelope), sender->expected)
                    ? NULL
-                   : "the sender is of another cluster, or of none yet";
+                   : "the sender belongs to another cluster, or to none yet";
     case STANDING_ASKING:
     case STANDING_REFUSED:
     case STANDING_REMOVED:
@@ -45,10 +46,10 @@ static const char *cluster_refusal(const struct node_context *context,
     return NULL;
 }
 
-/* Who is not in this node's configuration at all is heard: that may be an old one (pitfall 85). */
+/* A sender outside the configuration is accepted, because the configuration may be outdated (pitfall 85). */
 static const char *incarnation_refusal(const struct node_context *context,
                                        const struct peer_trust *sender,
-                                       const struct wire_envelope *envelope, bool may_be_unwritten)
+                                       const struct wire_envelope *envelope, bool may_be_unrecorded)
 {
     if (!sender->is_known) {
         return NULL;
@@ -56,21 +57,21 @@ static const char *incarnation_refusal(const struct node_context *context,
     if (sender->incarnation != 0) {
         return sender->incarnation == envelope->from_incarnation
                    ? NULL
-                   : "the sender has another incarnation than the configuration says: its data "
+                   : "the sender's incarnation differs from the recorded one: its data "
                      "directory was lost";
     }
-    if (context->standing == STANDING_MEMBER && !may_be_unwritten) {
+    if (context->standing == STANDING_MEMBER && !may_be_unrecorded) {
         return "the sender's incarnation is not written down yet";
     }
     if (context->standing == STANDING_FORMING && sender->heard_incarnation != 0 &&
         sender->heard_incarnation != envelope->from_incarnation) {
-        return "the sender's incarnation changed while the cluster was being formed";
+        return "the sender's incarnation changed during bootstrap";
     }
     return NULL;
 }
 
 const char *peer_trust_refusal(const struct node_context *context, const struct peer_trust *sender,
-                               const struct wire_envelope *envelope, bool may_be_unwritten)
+                               const struct wire_envelope *envelope, bool may_be_unrecorded)
 {
     const char *reason = cluster_refusal(context, sender, envelope);
 
@@ -78,7 +79,7 @@ const char *peer_trust_refusal(const struct node_context *context, const struct 
         return reason;
     }
     if (envelope->from == context->id) {
-        return "the sender has this node's id";
+        return "the sender has this node's ID";
     }
     if (envelope->to != 0 && envelope->to != context->id) {
         return "the message is for another node";
@@ -86,20 +87,20 @@ const char *peer_trust_refusal(const struct node_context *context, const struct 
     if (envelope->election_timeout_ms != context->options->election_timeout_ms) {
         return "election-timeout differs from the sender's: it must be the same on all nodes";
     }
-    return incarnation_refusal(context, sender, envelope, may_be_unwritten);
+    return incarnation_refusal(context, sender, envelope, may_be_unrecorded);
 }
 
-/* A majority that knows its incarnation elected it, and its word is what would tell this node (pitfall 85).
- * That majority was one of this cluster if the cluster is certain, for this node or for the leader; and if
- * this node's own vote was among them. */
+/* The leader was elected by a majority that knows its incarnation, and only the leader can pass that on to
+ * this node (pitfall 85). That majority belongs to this cluster if this node or the leader has committed the
+ * cluster ID, or if this node voted for the leader. */
 bool peer_trust_may_lead(const struct node_context *context, const struct wire_envelope *envelope,
                          raft_term term)
 {
-    const struct raft_hard_state *promised = &context->view.hard_state;
+    const struct raft_hard_state *hard_state = &context->view.hard_state;
     const bool is_certain = context->is_firm || (cluster_id_is_set(context->membership.cluster) &&
                                                  is_of_own_cluster(context, envelope));
 
-    return is_certain || (promised->term == term && promised->vote == envelope->from);
+    return is_certain || (hard_state->term == term && hard_state->vote == envelope->from);
 }
 
 static bool is_behind(const struct node_context *context, struct raft_entry_id theirs)
@@ -109,12 +110,11 @@ static bool is_behind(const struct node_context *context, struct raft_entry_id t
     return theirs.term > own.term || (theirs.term == own.term && theirs.index > own.index);
 }
 
-/* Where the others that have the entry are gone for good, the only one left that could lead may be a member
- * that this node does not know to be written down. Then its log goes on where this one ends: a directory
- * that was made anew has nothing of the kind. In a term in which this node has promised something already,
- * that may have been to the directory which was there before. A pre-vote promises nothing, and its answer tells
- * the candidate the term that it has to pass. */
-bool peer_trust_may_stand(const struct node_context *context, const struct raft_message *request)
+/* If the other nodes that have the entry are permanently lost, the only possible leader may be a member whose
+ * incarnation this node has not seen recorded. Its log is then ahead of this node's log, which the log of a
+ * recreated directory is not. The term must be new: in the current term, this node may have voted for the
+ * previous directory. A pre-vote promises nothing, and its response tells the candidate which term to exceed. */
+bool peer_trust_may_campaign(const struct node_context *context, const struct raft_message *request)
 {
     return is_behind(context, request->vote_request.last) &&
            (request->vote_request.pre_vote || request->term > context->view.hard_state.term);

@@ -1,65 +1,114 @@
-/* peers.h -- the other nodes: what this one knows of each, and what is on its way to them. A part of
- * internal.h, for this folder alone. Thread: the node thread. */
+/* peers.h -- the table of peers: the members in the latest configuration or, before there is one, the nodes
+ * of initial-cluster or the address to join. Thread: the node thread. */
 #ifndef RK_NODE_PEER_PEERS_H
 #define RK_NODE_PEER_PEERS_H
 
 #include "base/limits.h"
 #include "network/link.h"
 #include "network/peer.h"
+#include "network/wire.h"
+#include "node/common/context.h"
 #include "node/peer/appends.h"
-#include "node/peer/catch_up.h"
 #include "node/peer/digests.h"
-#include "node/peer/heartbeats.h"
-#include "node/peer/messages.h"
-#include "node/peer/outgoing.h"
 #include "node/peer/standby.h"
-#include "node/snapshot/snapshots.h"
 #include "raft/raft.h"
+#include "snapshots/work.h"
 
-struct node;
+/* A snapshot transfer to a peer: the core's offer and the progress of the file. */
+struct node_sending {
+    bool is_active;
+    raft_term term;
+    uint64_t sequence;
+    struct snap_ref ref;
+    bool is_asked;      /* the peer has reported its offset */
+    uint64_t offset;    /* bytes that the peer has */
+    bool is_busy;       /* a chunk is being read or is in flight */
+    uint64_t due_ms;    /* earliest time of the next chunk */
+    bool is_failed_due; /* the core must be told of the failure in this iteration */
+};
+
+/* Flow control of heartbeats (messages.h). */
+struct heartbeats {
+    uint32_t in_flight;
+    bool is_waiting;
+    struct raft_message waiting; /* the newest unsent heartbeat supersedes earlier ones */
+};
+
+/* Catch-up rounds of a member (member_health.h). */
+struct catch_up {
+    raft_term term;
+    raft_index target; /* the leader's last index when this round began */
+    uint64_t began_ms;
+    bool is_done;    /* the previous round was shorter than an election timeout */
+    uint32_t rounds; /* consecutive rounds that were not */
+};
 
 struct peer {
     raft_node_id id;
-    uint64_t incarnation; /* 0: not seen yet */
+    uint64_t incarnation; /* 0: not recorded yet */
     char name[RK_NODE_NAME_SIZE_MAX + 1];
     char address[RK_ADDRESS_SIZE_MAX + 1];
     struct peer_health health;
     struct heartbeats heartbeats;
     struct appends appends;
     struct standby standby;
-    uint32_t refusals_reported; /* a bit for each reason that the log has since it last answered */
-    bool is_foreign;            /* in this round of asking it said that it is of another cluster */
-    uint32_t feature_level;     /* that it reads, as it last said; 0: not heard yet */
-    uint64_t max_state_size;    /* as it or a leader reported; 0: unknown */
-    struct check_mark check;    /* what it last said */
-    raft_index differs;         /* where it says that its state differs; 0: it does not */
-    raft_index found_to_differ; /* where this leader found so, and it has not heard yet */
-    bool is_repair_wanted;      /* by an operator */
-    bool is_age_reported;       /* the log has said that it is too old to be taken */
+    uint32_t
+        refusals_reported;   /* a hash bit for each reason logged since the last valid response */
+    bool is_foreign;         /* it reported another cluster ID in this handshake round */
+    uint32_t feature_level;  /* the highest that it can read; 0: not reported yet */
+    uint64_t max_state_size; /* as it or a leader reported; 0: unknown */
+    struct check_mark check; /* the digest that it last reported */
+    raft_index differs;      /* index at which it reports having diverged; 0: none */
+    raft_index
+        found_to_differ;   /* index at which this leader found it diverged, until it confirms */
+    bool is_repair_wanted; /* an operator has requested a repair */
+    bool is_age_reported;  /* its feature level has been logged as too low to join */
     struct node_sending sending;
-    uint32_t snapshots_refused; /* one after the other: it could not take them */
-    uint64_t snapshot_retry_ms; /* none is sent before */
-    raft_index waited_match;    /* large writes wait for it since then, and it has come so far */
+    uint32_t snapshots_refused; /* consecutive snapshots that it could not install */
+    uint64_t snapshot_retry_ms; /* earliest time of the next snapshot */
+    raft_index waited_match; /* its match index, unchanged since the time below (large_writes.h) */
     uint64_t waited_since_ms;
-    uint64_t heard_incarnation; /* while forming: what it says of itself; 0: nothing yet */
+    uint64_t heard_incarnation; /* reported by the peer during bootstrap; 0: none */
     char heard_client_address[RK_ADDRESS_SIZE_MAX + 1];
 
     struct catch_up catch_up; /* on the leader */
     bool was_alive;
-    uint64_t stable_since_ms; /* Unix time of its last change, to show */
+    uint64_t stable_since_ms; /* Unix time at which was_alive last changed, for display */
 };
 
 struct node_peers {
-    struct peer items[RAFT_MEMBERS_MAX + 1]; /* the members, and a leader that is none here */
+    struct peer
+        items[RAFT_MEMBERS_MAX + 1]; /* the members, plus a leader outside the configuration */
     uint32_t count;
-    raft_node_id told_by;       /* the peer that last said of itself that it leads; 0: none */
-    struct outgoing *outgoings; /* all that are under way */
+    raft_node_id told_by; /* the peer that last claimed to be the leader; 0: none */
 };
 
-struct peer *node_peer(struct node *node, raft_node_id id); /* NULL: unknown */
+/* Placeholder IDs for the address to join and for a leader's address that another node reported. */
+enum { NODE_CONTACT_GIVEN = 1, NODE_CONTACT_LEADER = 2 };
 
-/* What comes back from a peer, to who asked. */
-void node_link_result(void *context, const struct link_result *result);
-void node_peers_close(struct node *node); /* frees all that are under way */
+/* Returns NULL for an unknown ID. The result is valid until the next peers_update(). */
+struct peer *peers_find(const struct node_peers *peers, raft_node_id id);
+
+/* Call this after each configuration change. A peer that remains keeps its state. */
+void peers_update(struct node_peers *peers, struct node_context *context);
+
+/* Makes `address` the NODE_CONTACT_LEADER, replacing the previous one, unless it is empty or already known. */
+void peers_add_leader(struct node_peers *peers, const struct node_context *context,
+                      const char *address);
+
+/* Whether the sender of `identity` claims to be the leader. */
+bool peers_is_leader(const struct wire_identity *identity);
+
+/* Whether the leader address from `peer` should replace the known one. */
+bool peers_is_news(struct node_peers *peers, const struct peer *peer,
+                   const struct wire_identity *identity);
+
+/* Copies the leader's address to `ret`, which stays unchanged if the address is unknown. */
+void peers_tell(struct node_peers *peers, const struct node_context *context,
+                char ret[RK_ADDRESS_SIZE_MAX + 1]);
+
+/* The first configuration of a new cluster: initial-cluster, with the incarnations that were heard. */
+void peers_first_configuration(const struct node_peers *peers, const struct node_context *context,
+                               struct cluster_id cluster, struct membership *ret);
 
 #endif

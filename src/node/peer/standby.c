@@ -1,29 +1,28 @@
-/* standby.c -- see standby.h. */
 #include "node/peer/standby.h"
 
 #include "node/peer/peers.h"
 
-static uint64_t greater(uint64_t a, uint64_t b)
+static uint64_t larger(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
 
-static void note_answered(struct standby *standby, enum standby_lane lane, uint64_t number)
+static void acknowledge(struct standby *standby, enum standby_lane lane, uint64_t number)
 {
-    standby->answered[lane] = greater(standby->answered[lane], number);
+    standby->acknowledged[lane] = larger(standby->acknowledged[lane], number);
 }
 
-void standby_heard(struct standby *standby, const struct raft_message *answer)
+void standby_heard(struct standby *standby, const struct raft_message *response)
 {
-    if (answer->term != standby->term) {
-        standby->term = answer->term;
-        standby->answered[STANDBY_APPENDS] = 0;
-        standby->answered[STANDBY_HEARTBEATS] = 0;
+    if (response->term != standby->term) {
+        standby->term = response->term;
+        standby->acknowledged[STANDBY_APPENDS] = 0;
+        standby->acknowledged[STANDBY_HEARTBEATS] = 0;
     }
-    if (answer->type == RAFT_HEARTBEAT_RESPONSE) {
-        note_answered(standby, STANDBY_HEARTBEATS, answer->heartbeat_response.round);
-    } else if (answer->type == RAFT_APPEND_RESPONSE && answer->append_response.accepted) {
-        note_answered(standby, STANDBY_APPENDS, answer->append_response.match);
+    if (response->type == RAFT_HEARTBEAT_RESPONSE) {
+        acknowledge(standby, STANDBY_HEARTBEATS, response->heartbeat_response.round);
+    } else if (response->type == RAFT_APPEND_RESPONSE && response->append_response.accepted) {
+        acknowledge(standby, STANDBY_APPENDS, response->append_response.match);
     }
 }
 
@@ -34,38 +33,38 @@ void standby_serves(struct standby *standby, uint64_t now_ms)
     standby->is_on[STANDBY_HEARTBEATS] = false;
 }
 
-/* -- who stands by -- */
+/* -- choosing the peers on standby -- */
 
-/* Of equals, the one that was sent to at once stays so. */
+/* In a tie, the peer that is not on standby keeps its place. */
 static bool is_ahead(const struct standby *a, const struct standby *b, enum standby_lane lane)
 {
     if (a->term != b->term) {
         return a->term > b->term;
     }
-    if (a->answered[lane] != b->answered[lane]) {
-        return a->answered[lane] > b->answered[lane];
+    if (a->acknowledged[lane] != b->acknowledged[lane]) {
+        return a->acknowledged[lane] > b->acknowledged[lane];
     }
     return !a->is_on[lane] && b->is_on[lane];
 }
 
-static bool votes(const struct node_context *context, raft_node_id id)
+static bool is_voter(const struct node_context *context, raft_node_id id)
 {
     const struct member *member = membership_by_id(&context->membership, id);
 
     return member != NULL && member->is_voter;
 }
 
-/* Those ahead of the peer are a majority. This node is among them, unless its disk is the slower one. */
+/* Whether the voters ahead of the peer are a majority. The leader is one unless its disk is slower. */
 static bool is_spare(const struct peer *peer, enum standby_lane lane,
                      const struct node_peers *peers, const struct node_context *context)
 {
-    uint32_t voters_count = votes(context, context->id);
+    uint32_t voters_count = is_voter(context, context->id);
     const bool is_slower =
-        lane == STANDBY_APPENDS && context->view.durable_index < peer->standby.answered[lane];
+        lane == STANDBY_APPENDS && context->view.durable_index < peer->standby.acknowledged[lane];
     uint32_t ahead_count = is_slower ? 0 : voters_count;
 
     for (uint32_t i = 0; i < peers->count; i++) {
-        if (votes(context, peers->items[i].id)) {
+        if (is_voter(context, peers->items[i].id)) {
             voters_count++;
             ahead_count += is_ahead(&peers->items[i].standby, &peer->standby, lane);
         }
@@ -77,27 +76,27 @@ void standby_choose(struct node_peers *peers, const struct node_context *context
 {
     for (uint32_t i = 0; i < peers->count; i++) {
         struct peer *peer = &peers->items[i];
-        const bool may =
+        const bool is_eligible =
             !context->membership.is_joint && context->now_ms >= peer->standby.serves_until_ms;
         for (enum standby_lane lane = 0; lane < STANDBY_LANES; lane++) {
-            peer->standby.is_on[lane] = may && is_spare(peer, lane, peers, context);
+            peer->standby.is_on[lane] = is_eligible && is_spare(peer, lane, peers, context);
         }
     }
 }
 
-/* -- when it is sent to -- */
+/* -- rate limit -- */
 
 static uint64_t due_ms(const struct standby *standby, enum standby_lane lane)
 {
     return standby->is_on[lane] ? standby->due_ms[lane] : 0;
 }
 
-/* Pauses that were not used are saved up, to a burst; what passed before its time is not owed. */
+/* A token bucket: unused pauses accumulate up to a burst. A message that passed early incurs no debt. */
 static uint64_t next_due_ms(uint64_t was_due_ms, uint64_t now_ms)
 {
     const uint64_t saved_ms = sooner_ms(now_ms, (uint64_t)(STANDBY_BURST - 1) * STANDBY_PAUSE_MS);
 
-    return greater(sooner_ms(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
+    return larger(sooner_ms(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
 }
 
 bool standby_lets_pass(struct standby *standby, enum standby_lane lane, uint64_t now_ms)

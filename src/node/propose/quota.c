@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "base/text/typed.h"
-#include "node/internal.h"
 #include "statemachine/size.h"
 
 enum {
@@ -18,16 +17,16 @@ enum {
 /* -- the limit -- */
 
 /* Members that have not reported a limit, such as older versions, do not count. */
-static struct wire_quota smallest_limit(struct node *node)
+static struct wire_quota smallest_limit(const struct node_context *context,
+                                        const struct node_peers *peers)
 {
-    const struct node_context *context = &node->context;
     const struct wire_quota own = {.limit = context->options->max_state_size,
                                    .member = context->id};
     struct wire_quota smallest = {.limit = 0};
 
     for (uint32_t i = 0; i < context->membership.members_count; i++) {
         const struct member *member = &context->membership.members[i];
-        const struct peer *peer = node_peer(node, member->id);
+        const struct peer *peer = peers_find(peers, member->id);
         const uint64_t limit = peer != NULL ? peer->max_state_size : own.limit;
         if (member->is_voter && limit > 0 && (smallest.limit == 0 || limit < smallest.limit)) {
             smallest = (struct wire_quota){.limit = limit, .member = member->id};
@@ -36,106 +35,96 @@ static struct wire_quota smallest_limit(struct node *node)
     return smallest.limit > 0 ? smallest : own;
 }
 
-/* A follower remembers the smallest limit, so that it still holds if this node is elected while
- * that member is down. What it knew of other members from an earlier term may be out of date. */
-void node_quota_learn(struct node *node, const struct wire_quota *smallest)
+static void update_limit(struct node_context *context, const struct node_peers *peers)
 {
-    for (uint32_t i = 0; smallest->limit > 0 && i < node->peers.count; i++) {
-        struct peer *peer = &node->peers.items[i];
-        peer->max_state_size = peer->id == smallest->member ? smallest->limit : 0;
-    }
-}
-
-static void update_limit(struct node *node)
-{
-    struct node_context *context = &node->context;
-    const struct wire_quota smallest = smallest_limit(node);
+    const struct wire_quota smallest = smallest_limit(context, peers);
 
     if (smallest.limit != context->state_limit || smallest.member != context->state_limit_member) {
         context->state_limit = smallest.limit;
         context->state_limit_member = smallest.member;
-        node_status_changed(node);
+        context->is_status_stale = true;
     }
 }
 
 /* -- the size -- */
 
-static void update_size(struct node *node)
+static void update_size(struct node_quota *quota, struct node_context *context)
 {
-    if (node->quota.measured_index != node->context.last_applied) {
-        const struct sm_root root = sm_view(node->sm);
-        node->quota.measured_index = node->context.last_applied;
-        node->context.state_size = sm_size(&root);
+    if (quota->measured_index != context->last_applied) {
+        const struct sm_root root = sm_view(context->sm);
+        quota->measured_index = context->last_applied;
+        context->state_size = sm_size(&root);
     }
 }
 
-static void log_change(struct node *node)
+static void log_change(struct node_quota *quota, struct node_context *context)
 {
-    const struct node_context *context = &node->context;
-    const uint64_t percent = node->quota.is_reported ? REARM_PERCENT : 100;
+    const uint64_t percent = quota->is_reported ? REARM_PERCENT : 100;
     const bool is_full = context->state_size * 100 >= context->state_limit * percent;
 
-    if (context->state_limit > 0 && is_full != node->quota.is_reported) {
-        node->quota.is_reported = is_full;
+    if (context->state_limit > 0 && is_full != quota->is_reported) {
+        quota->is_reported = is_full;
         rk_log(RK_LOG_WARN, "quota", is_full ? "state_full" : "state_has_room",
                RK_U64("size_bytes", context->state_size),
                RK_U64("limit_bytes", context->state_limit), RK_END);
     }
 }
 
-void node_quota_turn(struct node *node)
+void quota_turn(struct node_quota *quota, struct node_context *context,
+                const struct node_peers *peers)
 {
-    update_limit(node);
-    update_size(node);
-    log_change(node);
+    update_limit(context, peers);
+    update_size(quota, context);
+    log_change(quota, context);
 }
 
 /* -- admission -- */
 
-enum rk_status node_quota_admit(struct node *node, struct rk_bytes command, uint64_t *ret_growth)
+enum rk_status quota_admit(struct node_quota *quota, struct node_context *context,
+                           uint64_t pending_growth, struct rk_bytes command, uint64_t *ret_growth)
 {
     static const struct sm_root empty;
-    const struct node_context *context = &node->context;
 
     *ret_growth = 0;
     if (context->state_limit == 0) {
         return RK_OK;
     }
-    update_size(node);
-    const uint64_t used = context->state_size + node->writes.proposals.growth;
+    update_size(quota, context);
+    const uint64_t used = context->state_size + pending_growth;
     const struct sm_root root =
-        used + AMPLE_BYTES < context->state_limit ? empty : sm_view(node->sm);
+        used + AMPLE_BYTES < context->state_limit ? empty : sm_view(context->sm);
     *ret_growth = sm_size_growth(&root, command);
     if (*ret_growth == 0) {
         return RK_OK;
     }
     /* After a restart, most of the state may still be in the log. */
-    if (node_applied_id(node).term != context->view.hard_state.term) {
+    if (context->applied_term != context->view.hard_state.term) {
         return RK_NOT_LEADER;
     }
     return used < context->state_limit ? RK_OK : RK_QUOTA;
 }
 
-const char *node_quota_reason(struct node *node)
+const char *quota_reason(struct node_quota *quota, const struct node_context *context)
 {
     char limit[RK_SIZE_TEXT_SIZE];
 
-    (void)snprintf(node->quota.reason, sizeof(node->quota.reason),
+    (void)snprintf(quota->reason, sizeof(quota->reason),
                    "%s (%s): delete data, or raise the limit on every voter",
-                   rk_status_text(RK_QUOTA), rk_size_text(node->context.state_limit, limit));
-    return node->quota.reason;
+                   rk_status_text(RK_QUOTA), rk_size_text(context->state_limit, limit));
+    return quota->reason;
 }
 
-const char *node_quota_restore_refusal(struct node *node, uint64_t size)
+const char *quota_restore_refusal(struct node_quota *quota, const struct node_context *context,
+                                  uint64_t size)
 {
-    const uint64_t limit = node->context.state_limit;
+    const uint64_t limit = context->state_limit;
     char texts[2][RK_SIZE_TEXT_SIZE];
 
     if (limit == 0 || size <= limit + limit / RESTORE_MARGIN_DIVISOR) {
         return NULL;
     }
-    (void)snprintf(node->quota.reason, sizeof(node->quota.reason),
+    (void)snprintf(quota->reason, sizeof(quota->reason),
                    "its state of %s exceeds max-state-size (%s)", rk_size_text(size, texts[0]),
                    rk_size_text(limit, texts[1]));
-    return node->quota.reason;
+    return quota->reason;
 }

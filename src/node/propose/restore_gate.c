@@ -1,7 +1,6 @@
-/* restore_gate.c -- see restore_gate.h. */
 #include "node/propose/restore_gate.h"
 
-#include "base/log.h"
+#include "statemachine/command.h"
 
 enum { IDLE_MS = 5000 };
 
@@ -11,7 +10,7 @@ bool restore_gate_is_closed(const struct restore_gate *gate, const struct node_c
            context_is_leader(context);
 }
 
-/* A part that was let through while it was closed for another restore would end that. */
+/* A part of a second restore would abort the one in progress. */
 static enum rk_status admit_part(struct restore_gate *gate, const struct node_context *context,
                                  const struct sm_command *command)
 {
@@ -27,7 +26,7 @@ static enum rk_status admit_part(struct restore_gate *gate, const struct node_co
     }
     gate->heard_ms = context->now_ms;
     if (command->type == SM_COMMAND_RESTORE_END) {
-        gate->id = 0; /* what is proposed from now on stands behind it */
+        gate->id = 0; /* later proposals follow the last part in the log */
     }
     return RK_OK;
 }
@@ -55,23 +54,4 @@ uint64_t restore_gate_deadline_ms(const struct restore_gate *gate,
                                   const struct node_context *context)
 {
     return restore_gate_is_closed(gate, context) ? gate->heard_ms + IDLE_MS : UINT64_MAX;
-}
-
-void restore_gate_turn(struct restore_gate *gate, const struct node_context *context,
-                       struct node *node)
-{
-    const struct restore_gate before = *gate;
-    const struct sm_command end = {.type = SM_COMMAND_RESTORE_END}; /* of no restore */
-
-    if (context->now_ms < restore_gate_deadline_ms(gate, context)) {
-        return;
-    }
-    rk_log(RK_LOG_WARN, "restore", "given_up",
-           RK_TEXT("meaning", "whoever restored a backup did not go on; nothing was changed"),
-           RK_END);
-    gate->id = 0;
-    if (node_propose_own(node, &end).index == 0) {
-        *gate = before; /* once more, after a while */
-        gate->heard_ms = context->now_ms;
-    }
 }

@@ -1,188 +1,255 @@
-/* forward.c -- see forward.h. */
 #include "node/request/forward.h"
 
 #include "base/frame.h"
 #include "base/heap.h"
-#include "network/wire.h"
-#include "node/peer/peers.h"
-#include "node/propose/levels.h"
-#include "node/request/writes.h"
-#include "node/requests.h"
+#include "node/common/completions.h"
+#include "node/propose/forward_response.h"
 
-void forwards_open(struct forwards *forwards, struct client_list *small, struct client_list *large)
+/* -- the follower's request -- */
+
+static struct client_list *queue_of(struct forwards *forwards, bool is_large)
 {
-    *forwards = (struct forwards){
-        .small = {.waiting = small, .under_way_max = FORWARDS_MAX},
-        .large = {.waiting = large, .is_large = true, .under_way_max = FORWARDS_LARGE_MAX},
-    };
+    return is_large ? &forwards->large->own : forwards->small;
 }
 
-bool forwards_are_idle(const struct forwards *forwards)
+/* Moves `writes` to the front of `queue`, which keeps the queue in order of arrival. */
+static void put_back(struct client_list *queue, struct client_list *writes)
 {
-    return forwards->small.under_way == 0 && forwards->large.under_way == 0;
+    client_list_move(writes, queue);
+    client_list_move(queue, writes);
 }
 
-/* In their old place, before those that came later. */
-static void wait_again(struct client_list *waiting, struct client_list *writes)
-{
-    client_list_move(writes, waiting);
-    client_list_move(waiting, writes);
-}
-
-/* -- to the leader -- */
-
-/* Takes writes that wait into *forward while they fit. What the leader cannot read is refused. */
-static void gather(struct client_list *waiting, struct wire_forward *forward,
-                   struct client_list *taken, struct node *node)
+/* Moves writes from `queue` to `taken` until the batch is full. Rejects those that the leader is too old
+ * to read. */
+static void fill_batch(struct proposals *proposals, struct client_list *queue,
+                       struct wire_forward *batch, struct client_list *taken)
 {
     size_t bytes = 0;
 
-    while (waiting->first != NULL && forward->count < RK_FORWARD_ITEMS_MAX &&
+    while (queue->first != NULL && batch->count < RK_FORWARD_ITEMS_MAX &&
            bytes < FORWARD_BYTES_MAX) {
-        struct client_request *request = client_list_pop(waiting);
-        node_feature_fall_back(node, &request->frame);
+        struct client_request *request = client_list_pop(queue);
+        feature_fall_back(proposals->context, proposals->peers, &request->frame);
         const struct rk_bytes frame = rk_buf_bytes(&request->frame);
-        if (!node_feature_may_forward(node, rk_frame_body(frame))) {
-            node_refuse_behind(node, request);
+        if (!feature_may_forward(&proposals->feature, proposals->context, proposals->peers,
+                                 rk_frame_body(frame))) {
+            proposals_reject(proposals, (struct origin){.type = ORIGIN_CLIENT, .client = request},
+                             RK_BEHIND);
             continue;
         }
-        forward->payloads[forward->count] = (struct rk_bytes){
+        batch->payloads[batch->count++] = (struct rk_bytes){
             .data = frame.data + RK_FRAME_HEADER_SIZE,
             .size = frame.size - RK_FRAME_HEADER_SIZE,
         };
-        forward->count++;
         bytes += frame.size;
         client_list_push(taken, request);
     }
 }
 
-/* The writes travel with it. Errors: those of node_post(); they are the caller's again. */
-static enum rk_status send_batch(const struct wire_forward *forward, struct client_list *writes,
-                                 bool is_large, const struct node_context *context,
-                                 struct node *node)
+/* Returns false if the batch could not be sent; its writes are then queued again. */
+static bool send_batch(struct forwards *forwards, bool is_large)
 {
-    const uint32_t patience_ms = is_large ? (uint32_t)context_patience_ms(context) : 0;
-    struct outgoing *outgoing = node_outgoing_new(node, OUTGOING_FORWARD, context->view.leader);
+    const struct node_context *context = forwards->proposals->context;
+    struct transport *transport = forwards->proposals->consensus->transport;
+    /* The leader may hold large writes for the request timeout. */
+    const uint32_t held_ms = is_large ? (uint32_t)context_patience_ms(context) : 0;
+    struct outgoing request = {
+        .type = OUTGOING_FORWARD, .peer = context->view.leader, .is_large = is_large};
+    struct wire_forward *batch = rk_heap_zalloc(1, sizeof(*batch));
+    enum rk_status status = RK_OK;
     struct rk_buf body;
 
-    outgoing->is_large = is_large;
-    client_list_move(&outgoing->items, writes);
-    rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
-    wire_encode_forward(forward, &body);
-    const enum rk_status status = node_post(node, LINK_BULK, "/raft/forward", &body,
-                                            FORWARD_ANSWER_MS + patience_ms, outgoing);
-    if (status != RK_OK) {
-        client_list_move(writes, &outgoing->items);
-        node_outgoing_free(node, outgoing);
+    batch->envelope = transport_envelope(transport, request.peer);
+    fill_batch(forwards->proposals, queue_of(forwards, is_large), batch, &request.items);
+    if (batch->count > 0) {
+        rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
+        wire_encode_forward(batch, &body);
+        status = transport_post(transport, &request, LINK_BULK, "/raft/forward", &body,
+                                NODE_FORWARD_TIMEOUT_MS + held_ms);
+        if (status == RK_OK) {
+            forwards->in_flight[is_large]++;
+        } else {
+            put_back(queue_of(forwards, is_large), &request.items);
+        }
     }
-    return status;
+    rk_heap_free(batch);
+    return status == RK_OK;
 }
 
-/* False: it could not be sent, and waits again. */
-static bool forward_batch(struct forward_line *line, const struct node_context *context,
-                          struct node *node)
+static bool send_batches(struct forwards *forwards, bool is_large, uint32_t in_flight_max)
 {
-    struct wire_forward *forward = rk_heap_zalloc(1, sizeof(*forward));
-    struct client_list writes = {0};
-    bool is_sent = true; /* nothing is left where the leader is too old for all of them */
-
-    forward->envelope = node_envelope(node, context->view.leader);
-    gather(line->waiting, forward, &writes, node);
-    if (writes.count > 0) {
-        is_sent = send_batch(forward, &writes, line->is_large, context, node) == RK_OK;
-        line->under_way += is_sent;
-        wait_again(line->waiting, &writes);
-    }
-    rk_heap_free(forward);
-    return is_sent;
-}
-
-static bool forward_all(struct forward_line *line, const struct node_context *context,
-                        struct node *node)
-{
-    while (line->waiting->count > 0 && line->under_way < line->under_way_max) {
-        if (!forward_batch(line, context, node)) {
+    while (queue_of(forwards, is_large)->count > 0 &&
+           forwards->in_flight[is_large] < in_flight_max) {
+        if (!send_batch(forwards, is_large)) {
             return false;
         }
     }
     return true;
 }
 
-void forwards_turn(struct forwards *forwards, const struct node_context *context, struct node *node)
+void forwards_turn(struct forwards *forwards)
 {
-    if (node_may_retry(node) && forward_all(&forwards->small, context, node)) {
-        (void)forward_all(&forwards->large, context, node);
+    if (context_may_retry(forwards->proposals->context) &&
+        send_batches(forwards, false, FORWARDS_MAX)) {
+        (void)send_batches(forwards, true, FORWARDS_LARGE_MAX);
     }
 }
 
-/* -- and back -- */
-
-/* Nothing of these was appended. A leader that cannot take them yet is left alone for a moment, so that it
- * is not asked in a circle. */
-static void forward_again(struct forward_line *line, struct client_list *writes, struct node *node)
+bool forwards_are_idle(const struct forwards *forwards)
 {
-    if (writes->count > 0) {
-        node_retry_later(node);
-        wait_again(line->waiting, writes);
-    }
+    return forwards->in_flight[false] == 0 && forwards->in_flight[true] == 0;
 }
 
-static void write_answered(struct client_request *request, const struct wire_forward_item *item,
-                           struct client_list *again, struct node *node)
+/* -- the leader's response -- */
+
+/* Returns the status of a write, and stores its result in the request. */
+static enum rk_status take_result(struct client_request *request,
+                                  const struct wire_forward_item *item)
 {
-    if (item->status == RK_NOT_LEADER) {
-        client_list_push(again, request);
-        return;
-    }
-    if ((item->status == RK_OK || item->status == RK_BEHIND) &&
-        sm_result_decode(item->result, &request->result) != RK_OK) {
-        node_complete(node, request, RK_UNKNOWN);
-        return;
-    }
-    node_complete(node, request, item->status);
+    const bool has_result = item->status == RK_OK || item->status == RK_BEHIND;
+
+    return has_result && sm_result_decode(item->result, &request->result) != RK_OK ? RK_UNKNOWN
+                                                                                   : item->status;
 }
 
-static void answer_writes(struct forward_line *line, struct client_list *writes,
-                          const struct wire_forward_answer *answer, struct node *node)
-{
-    struct client_list again = {0};
-
-    for (uint32_t i = 0; writes->first != NULL; i++) {
-        write_answered(client_list_pop(writes), &answer->items[i], &again, node);
-    }
-    forward_again(line, &again, node);
-}
-
-static void fail_writes(struct client_list *writes, enum rk_status status, struct node *node)
-{
-    while (writes->first != NULL) {
-        node_complete(node, client_list_pop(writes), status);
-    }
-}
-
-/* It never got there, or was refused whole, before it was looked into. */
-static bool is_undone(const struct link_result *result)
+/* The batch never reached the leader, or the leader refused it before submitting any write. */
+static bool is_certainly_not_appended(const struct link_result *result)
 {
     return result->status == RK_NOT_FOUND ||
            (result->status == RK_OK && result->http_status != 200);
 }
 
 void forwards_answered(struct forwards *forwards, struct outgoing *outgoing,
-                       const struct link_result *result, struct node *node)
+                       const struct link_result *result)
 {
-    struct forward_line *line = outgoing->is_large ? &forwards->large : &forwards->small;
-    struct wire_forward_answer *answer = rk_heap_alloc(sizeof(*answer));
+    struct node_context *context = forwards->proposals->context;
+    struct wire_forward_answer *response = rk_heap_alloc(sizeof(*response));
+    struct client_list retries = {0};
     const char *reason = NULL;
 
-    line->under_way--;
-    if (is_undone(result)) {
-        forward_again(line, &outgoing->items, node);
-    } else if (result->status == RK_OK &&
-               wire_decode_forward_answer(result->body, answer, &reason) == RK_OK &&
-               answer->count == outgoing->items.count) {
-        answer_writes(line, &outgoing->items, answer, node);
-    } else {
-        fail_writes(&outgoing->items, RK_UNKNOWN, node);
+    RK_ASSERT(forwards->in_flight[outgoing->is_large] > 0);
+    forwards->in_flight[outgoing->is_large]--;
+    if (is_certainly_not_appended(result)) {
+        client_list_move(&retries, &outgoing->items);
     }
-    rk_heap_free(answer);
+    const bool is_valid = outgoing->items.count > 0 && result->status == RK_OK &&
+                          wire_decode_forward_answer(result->body, response, &reason) == RK_OK &&
+                          response->count == outgoing->items.count;
+    for (uint32_t i = 0; outgoing->items.first != NULL; i++) {
+        struct client_request *request = client_list_pop(&outgoing->items);
+        const enum rk_status status =
+            is_valid ? take_result(request, &response->items[i]) : RK_UNKNOWN;
+        if (status == RK_NOT_LEADER) {
+            client_list_push(&retries, request);
+        } else {
+            completions_add(context->completions, request, status);
+        }
+    }
+    if (retries.count > 0) {
+        context_retry_later(context);
+        put_back(queue_of(forwards, outgoing->is_large), &retries);
+    }
+    rk_heap_free(response);
+}
+
+/* -- on the leader -- */
+
+/* Every member applies every entry, so a command that this version cannot decode must not enter the
+ * log (pitfall 141). */
+static bool is_valid_command(struct rk_bytes payload)
+{
+    struct rk_frame frame;
+    struct sm_command command;
+
+    return payload.size <= RK_COMMAND_SIZE_MAX && rk_frame_read_payload(payload, &frame) == RK_OK &&
+           frame.type == RAFT_ENTRY_COMMAND && sm_command_decode(frame.body, &command) == RK_OK &&
+           command.type != SM_COMMAND_FEATURE_LEVEL;
+}
+
+static void submit(struct write_router *router, struct rk_bytes payload, struct origin origin)
+{
+    struct rk_buf frame;
+
+    rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
+    (void)rk_buf_extend(&frame, RK_FRAME_HEADER_SIZE);
+    rk_buf_append(&frame, payload.data, payload.size);
+    write_router_submit(router, &frame, origin);
+    rk_buf_done(&frame);
+}
+
+static void submit_batch(struct forwards *forwards, struct http_exchange *exchange,
+                         const struct wire_forward *batch, enum rk_status status)
+{
+    const struct node_context *context = forwards->proposals->context;
+    struct forward_in *response = forward_response_new(
+        forwards->proposals->consensus->transport, exchange, batch->envelope.from, batch->count);
+
+    if (!context_is_leader(context) || !context->view.is_term_committed) {
+        status = RK_NOT_LEADER;
+    }
+    for (uint32_t i = 0; i < batch->count; i++) {
+        if (status != RK_OK) {
+            forward_response_set(response, i, status, NULL);
+        } else if (!is_valid_command(batch->payloads[i])) {
+            forward_response_set(response, i, RK_INVALID, NULL);
+        } else {
+            submit(forwards->router, batch->payloads[i],
+                   (struct origin){.type = ORIGIN_FORWARD, .forward = response, .item = i});
+        }
+    }
+    forward_response_release(response);
+}
+
+/* Returns NULL if the request was refused. The caller frees the batch, which points into the exchange. */
+static struct wire_forward *decode_batch(struct forwards *forwards, struct http_exchange *exchange)
+{
+    struct transport *transport = forwards->proposals->consensus->transport;
+    struct wire_forward *batch = rk_heap_alloc(sizeof(*batch));
+    const char *reason = NULL;
+
+    if (wire_decode_forward(http_exchange_request(exchange)->body, batch, &reason) != RK_OK) {
+        transport_refuse(transport, exchange, 400, reason);
+    } else if ((reason = transport_refusal(transport, &batch->envelope)) != NULL) {
+        transport_refuse(transport, exchange, 403, reason);
+    } else {
+        return batch;
+    }
+    rk_heap_free(batch);
+    return NULL;
+}
+
+static bool has_large_write(const struct wire_forward *batch)
+{
+    for (uint32_t i = 0; i < batch->count; i++) {
+        if (batch->payloads[i].size >= LARGE_SIZE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void forwards_received(struct forwards *forwards, struct http_exchange *exchange)
+{
+    struct wire_forward *batch = decode_batch(forwards, exchange);
+
+    if (batch == NULL) {
+        return;
+    }
+    if (!has_large_write(batch) || !large_must_wait(forwards->large)) {
+        submit_batch(forwards, exchange, batch, RK_OK);
+    } else if (!large_hold(forwards->large, exchange)) {
+        submit_batch(forwards, exchange, batch, RK_BUSY);
+    }
+    rk_heap_free(batch);
+}
+
+void forwards_resume(struct forwards *forwards, struct http_exchange *exchange,
+                     enum rk_status status)
+{
+    struct wire_forward *batch = decode_batch(forwards, exchange);
+
+    if (batch != NULL) {
+        submit_batch(forwards, exchange, batch, status);
+        rk_heap_free(batch);
+    }
 }

@@ -1,43 +1,48 @@
-/* forward.h -- writes that reach a follower: sent to the leader in batches, answered one by one. A batch is
- * sent again only where it certainly never was appended (pitfalls 112, 113). Thread: the node thread. */
+/* forward.h -- write forwarding (/raft/forward). A follower sends its clients' writes to the leader in
+ * batches. The leader handles each like a write of a local client, and responds with one result per write.
+ *
+ * A write is sent again only if it certainly was not appended (pitfalls 112, 113). Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_FORWARD_H
 #define RK_NODE_REQUEST_FORWARD_H
 
-#include "network/link.h"
-#include "node/common/client_request.h"
-#include "node/common/context.h"
-
-struct node;
-struct outgoing;
+#include "node/peer/transport.h"
+#include "node/propose/proposals.h"
+#include "node/request/large_writes.h"
+#include "node/request/write_router.h"
 
 enum {
-    FORWARDS_MAX = 8,            /* batches of small writes under way */
-    FORWARDS_LARGE_MAX = 2,      /* of large ones */
-    FORWARD_BYTES_MAX = 1 << 20, /* a batch goes past it by one write */
-    FORWARD_ANSWER_MS = 5000,    /* it is answered within */
+    FORWARDS_MAX = 8,            /* batches of small writes in flight */
+    FORWARDS_LARGE_MAX = 2,      /* batches of large writes in flight */
+    FORWARD_BYTES_MAX = 1 << 20, /* the last write of a batch may exceed this size */
 };
 
-struct forward_line {
-    struct client_list *waiting; /* borrowed: writes that wait for a leader */
-    bool is_large;               /* the leader may let them wait for as long as this node would */
-    uint32_t under_way;          /* batches */
-    uint32_t under_way_max;
-};
-
+/* Zeroed, except for the four borrowed pointers. */
 struct forwards {
-    struct forward_line small;
-    struct forward_line large;
+    struct proposals *proposals;
+    struct write_router *router;
+    struct client_list *small; /* the queue of small writes */
+    struct large_writes *large;
+    uint32_t in_flight[2]; /* batches of small writes, and of large writes */
 };
 
-void forwards_open(struct forwards *forwards, struct client_list *small, struct client_list *large);
+/* -- on a follower -- */
 
-/* Another node leads: it is sent what waits, as far as batches may be under way. */
-void forwards_turn(struct forwards *forwards, const struct node_context *context,
-                   struct node *node);
-/* What came back for a batch: each of its writes is answered, or waits again in its old place. */
+/* Sends queued writes to the leader, up to the limits on batches in flight. */
+void forwards_turn(struct forwards *forwards);
+
+/* Takes the result of a batch. Each write is completed, or returns to the front of its queue. */
 void forwards_answered(struct forwards *forwards, struct outgoing *outgoing,
-                       const struct link_result *result, struct node *node);
+                       const struct link_result *result);
 
-bool forwards_are_idle(const struct forwards *forwards); /* nothing is under way */
+bool forwards_are_idle(const struct forwards *forwards);
+
+/* -- on the leader -- */
+
+/* Handles a request. A batch with large writes may be held in `large`. */
+void forwards_received(struct forwards *forwards, struct http_exchange *exchange);
+
+/* Resumes a batch that was held. With a `status` other than RK_OK, all its writes fail with it. */
+void forwards_resume(struct forwards *forwards, struct http_exchange *exchange,
+                     enum rk_status status);
 
 #endif

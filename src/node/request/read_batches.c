@@ -1,4 +1,3 @@
-/* read_batches.c -- see read_batches.h. */
 #include "node/request/read_batches.h"
 
 #include "base/assert.h"
@@ -44,7 +43,7 @@ struct read_batch *read_batches_find(const struct read_batches *batches, uint64_
     return batch;
 }
 
-/* In order: one whose turn comes late was asked for earlier, so a newer state serves it as well. */
+/* Serving in order may delay a batch. That is safe, because any newer state also satisfies it. */
 struct read_batch *read_batches_due(const struct read_batches *batches, raft_index last_applied)
 {
     struct read_batch *first = batches->first;
@@ -54,7 +53,10 @@ struct read_batch *read_batches_due(const struct read_batches *batches, raft_ind
 
 void read_batches_drop_first(struct read_batches *batches)
 {
-    rk_heap_free(pop(batches));
+    struct read_batch *batch = pop(batches);
+
+    RK_ASSERT(batch->clients.first == NULL && batch->remotes == NULL);
+    rk_heap_free(batch);
 }
 
 void read_batches_drop_last(struct read_batches *batches)
@@ -69,15 +71,15 @@ void read_batches_drop_last(struct read_batches *batches)
     read_batches_drop_first(&before);
 }
 
-struct read_batches read_batches_take_open(struct read_batches *batches)
+struct read_batches read_batches_take_unconfirmed(struct read_batches *batches)
 {
     struct read_batches before = *batches;
-    struct read_batches open = {.first = NULL};
+    struct read_batches unconfirmed = {.first = NULL};
 
-    *batches = open;
+    *batches = unconfirmed;
     while (before.first != NULL) {
         struct read_batch *batch = pop(&before);
-        push(batch->is_confirmed ? batches : &open, batch);
+        push(batch->is_confirmed ? batches : &unconfirmed, batch);
     }
-    return open;
+    return unconfirmed;
 }

@@ -1,12 +1,12 @@
-/* read_batches.h -- reads on their way to an answer: those that share one read index, in the order in which
- * they were asked for. Thread: the node thread. */
+/* read_batches.h -- the queue of read batches, oldest first. The reads of a batch share one read index.
+ * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_READ_BATCHES_H
 #define RK_NODE_REQUEST_READ_BATCHES_H
 
 #include "node/common/client_request.h"
 #include "raft/types.h"
 
-/* Another node's question for a read index. */
+/* A follower's read-index request. */
 struct remote_read {
     struct http_exchange *exchange;
     raft_node_id from;
@@ -14,7 +14,7 @@ struct remote_read {
 };
 
 struct read_batch {
-    uint64_t number; /* the core's; 0: the leader has confirmed it */
+    uint64_t number; /* identifies it to the core; 0: the read index came from another node */
     bool is_confirmed;
     raft_index read_index;
     struct client_list clients;
@@ -22,23 +22,23 @@ struct read_batch {
     struct read_batch *next;
 };
 
-/* Zeroed: empty. The batches are on the heap, and the list's. */
+/* Empty when zeroed. It owns its batches. */
 struct read_batches {
     struct read_batch *first;
     struct read_batch *last;
 };
 
-/* A new one behind the others. */
+/* Appends an empty batch. */
 struct read_batch *read_batches_add(struct read_batches *batches);
-/* NULL: there is none of that number. */
+/* Returns NULL if no batch has that number. */
 struct read_batch *read_batches_find(const struct read_batches *batches, uint64_t number);
-/* The first, if it may be answered by a state that has applied so much; else NULL. */
+/* Returns the first batch if its read index is confirmed and applied, otherwise NULL. */
 struct read_batch *read_batches_due(const struct read_batches *batches, raft_index last_applied);
 
-/* What is in a batch has been taken out of it before. */
+/* These free a batch, which must be empty. */
 void read_batches_drop_first(struct read_batches *batches);
 void read_batches_drop_last(struct read_batches *batches);
-/* All that are not confirmed, in their order; the others stay. */
-struct read_batches read_batches_take_open(struct read_batches *batches);
+/* Removes the unconfirmed batches and returns them in order. */
+struct read_batches read_batches_take_unconfirmed(struct read_batches *batches);
 
 #endif

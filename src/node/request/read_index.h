@@ -1,26 +1,23 @@
-/* read_index.h -- a read index that one node asks another for: the follower's question, and the leader's
- * answer, as messages. Thread: the node thread. */
+/* read_index.h -- the ReadIndex RPC, with which a follower obtains a read index from the leader.
+ * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_READ_INDEX_H
 #define RK_NODE_REQUEST_READ_INDEX_H
 
-#include "network/link.h"
-#include "node/common/context.h"
+#include "node/peer/transport.h"
 #include "node/request/read_batches.h"
 
-struct node;
+/* Sends one request for all of `reads` and moves them to the transport.
+ * Errors: those of transport_post(); `reads` is unchanged. */
+RK_MUST_USE enum rk_status read_index_request(struct transport *transport,
+                                              struct client_list *reads);
+/* Returns false unless `result` is a valid response from a leader. */
+RK_MUST_USE bool read_index_decode_response(struct transport *transport,
+                                            const struct link_result *result, raft_index *ret);
 
-/* Sends one question for all of `reads`, which travel with it: the list is empty then. Errors: RK_BUSY,
- * RK_INVALID (no such peer); the list is as it was. */
-RK_MUST_USE enum rk_status read_index_ask(const struct node_context *context,
-                                          struct client_list *reads, struct node *node);
-/* What came back. False: no answer, or none by a leader. */
-RK_MUST_USE bool read_index_answered(const struct link_result *result, raft_index *ret,
-                                     struct node *node);
-
-/* Another node's question, on the heap and the caller's; NULL: it was refused. */
-struct remote_read *read_index_received(struct http_exchange *exchange, struct node *node);
-/* Answers it, and frees it. `read_index` counts with RK_OK. */
-void read_index_answer(const struct node_context *context, struct remote_read *remote,
-                       enum rk_status status, raft_index read_index, struct node *node);
+/* Validates a follower's request. Returns NULL if it was refused, which sends the response. */
+struct remote_read *read_index_accept(struct transport *transport, struct http_exchange *exchange);
+/* Sends the response and frees `remote`. `read_index` is meaningful only with RK_OK. */
+void read_index_respond(struct transport *transport, struct remote_read *remote,
+                        enum rk_status status, raft_index read_index);
 
 #endif

@@ -4,16 +4,15 @@
 #include "node/request/reads.h"
 
 #include "base/assert.h"
-#include "node/consensus/apply.h"
-#include "node/consensus/step.h"
-#include "node/node.h"
+#include "node/common/completions.h"
+#include "node/common/lease.h"
+#include "node/request/blocking_queries.h"
 #include "node/request/read_index.h"
-#include "node/request/waits.h"
-#include "node/requests.h"
-#include "node/status/status.h"
 
-void reads_open(struct node_reads *reads, struct waits *waits)
+void reads_open(struct node_reads *reads, struct consensus *consensus,
+                struct blocking_queries *waits)
 {
+    reads->consensus = consensus;
     reads->waits = waits;
 }
 
@@ -35,9 +34,9 @@ bool reads_round_is_over(const struct node_reads *reads, uint64_t number)
 
 /* -- other nodes' -- */
 
-void reads_received(struct node_reads *reads, struct http_exchange *exchange, struct node *node)
+void reads_received(struct node_reads *reads, struct http_exchange *exchange)
 {
-    struct remote_read *remote = read_index_received(exchange, node);
+    struct remote_read *remote = read_index_accept(reads->consensus->transport, exchange);
 
     if (remote != NULL) {
         remote->next = reads->remotes;
@@ -45,25 +44,25 @@ void reads_received(struct node_reads *reads, struct http_exchange *exchange, st
     }
 }
 
-static void answer_remotes(const struct node_context *context, struct remote_read **list,
-                           enum rk_status status, raft_index read_index, struct node *node)
+static void answer_remotes(const struct node_reads *reads, struct remote_read **list,
+                           enum rk_status status, raft_index read_index)
 {
     while (*list != NULL) {
         struct remote_read *remote = *list;
         *list = remote->next;
-        read_index_answer(context, remote, status, read_index, node);
+        read_index_respond(reads->consensus->transport, remote, status, read_index);
     }
 }
 
 /* -- a read index is asked for -- */
 
 /* Leader: all that waits becomes one read of the core's. If it does not take it, all wait again. */
-static void ask_core(struct node_reads *reads, const struct node_context *context,
-                     struct node *node)
+static void ask_core(struct node_reads *reads)
 {
+    /* The pending reads_retry() would drop a batch that the core of the new term is going to confirm. */
+    RK_ASSERT(!reads->consensus->results.has_lost_leadership);
     struct read_batch *batch = read_batches_add(&reads->batches);
-
-    rk_meter_add(context->meter, RK_MEASURE_ROUND_READS, reads->waiting.count, 1);
+    rk_meter_add(reads->consensus->context->meter, RK_MEASURE_ROUND_READS, reads->waiting.count, 1);
     reads->number++;
     batch->number = reads->number;
     client_list_move(&batch->clients, &reads->waiting);
@@ -71,13 +70,13 @@ static void ask_core(struct node_reads *reads, const struct node_context *contex
     reads->remotes = NULL;
     const struct raft_event event = {
         .type = RAFT_EVENT_READ,
-        .now_ms = context->now_ms,
         .read_number = reads->number,
     };
-    if (node_step(node, &event) != RK_OK) {
+    if (consensus_step(reads->consensus, &event) != RK_OK) {
         RK_ASSERT(reads->batches.last == batch);
-        reads->waiting = batch->clients;
+        client_list_move(&reads->waiting, &batch->clients);
         reads->remotes = batch->remotes;
+        batch->remotes = NULL;
         read_batches_drop_last(&reads->batches);
     } else {
         reads->wants_round = false;
@@ -85,72 +84,76 @@ static void ask_core(struct node_reads *reads, const struct node_context *contex
 }
 
 /* Follower: one question for all that waits. */
-static void ask_leader(struct node_reads *reads, const struct node_context *context,
-                       struct node *node)
+static void ask_leader(struct node_reads *reads)
 {
-    if (reads->in_flight >= NODE_READ_INDEX_MAX || !node_may_retry(node)) {
+    const struct node_context *context = reads->consensus->context;
+
+    if (reads->in_flight >= NODE_READ_INDEX_MAX || !context_may_retry(context)) {
         return;
     }
     rk_meter_add(context->meter, RK_MEASURE_ROUND_READS, reads->waiting.count, 1);
-    if (read_index_ask(context, &reads->waiting, node) == RK_OK) {
+    if (read_index_request(reads->consensus->transport, &reads->waiting) == RK_OK) {
         reads->in_flight++;
     }
 }
 
 void reads_answered(struct node_reads *reads, struct client_list *clients,
-                    const struct link_result *result, struct node *node)
+                    const struct link_result *result)
 {
+    struct node_context *context = reads->consensus->context;
     raft_index read_index = 0;
 
     reads->in_flight--;
-    if (read_index_answered(result, &read_index, node)) {
+    if (read_index_decode_response(reads->consensus->transport, result, &read_index)) {
         struct read_batch *batch = read_batches_add(&reads->batches);
         batch->is_confirmed = true;
         batch->read_index = read_index;
-        node_lag_heard(node, read_index);
+        context_note_leader_commit(context, read_index);
         client_list_move(&batch->clients, clients);
         return;
     }
     /* No answer, or not by a leader: ask again soon, until the client's time is up. */
-    node_retry_later(node);
+    context_retry_later(context);
     client_list_move(clients, &reads->waiting);
     client_list_move(&reads->waiting, clients);
 }
 
 /* -- a turn -- */
 
-static void expire_waiting(struct node_reads *reads, const struct node_context *context,
-                           struct node *node)
+static void expire_waiting(struct node_reads *reads)
 {
+    const struct node_context *context = reads->consensus->context;
+
     while (reads->waiting.first != NULL && reads->waiting.first->give_up_ms <= context->now_ms) {
-        node_complete(node, client_list_pop(&reads->waiting), RK_NO_LEADER);
+        completions_add(context->completions, client_list_pop(&reads->waiting), RK_NO_LEADER);
     }
 }
 
 /* A round that is not confirmed, or an index that is not reached, must not hold a client for ever.
  * The batch itself stays: the core may still name it. */
-static void expire_batches(struct node_reads *reads, const struct node_context *context,
-                           struct node *node)
+static void expire_batches(struct node_reads *reads)
 {
+    const struct node_context *context = reads->consensus->context;
     const bool is_led = context_has_leader(context) || context_is_leader(context);
 
     for (struct read_batch *batch = reads->batches.first; batch != NULL; batch = batch->next) {
         while (batch->clients.first != NULL &&
                batch->clients.first->give_up_ms <= context->now_ms) {
-            node_complete(node, client_list_pop(&batch->clients),
-                          batch->is_confirmed && is_led ? RK_LAGGING : RK_NO_LEADER);
+            completions_add(context->completions, client_list_pop(&batch->clients),
+                            batch->is_confirmed && is_led ? RK_LAGGING : RK_NO_LEADER);
         }
     }
 }
 
 /* A loop that found the root behind what is committed sends its read here, where it has caught up in
  * the meantime: under a lease that is all it needs. */
-static void serve_by_lease(struct node_reads *reads, const struct node_context *context,
-                           const struct node *node)
+static void serve_by_lease(struct node_reads *reads)
 {
+    const struct node_context *context = reads->consensus->context;
     struct client_list strict = {0};
 
-    if (!context->options->lease_reads || !node_lease_holds(node, node_published_index(node))) {
+    if (!context->options->lease_reads ||
+        !lease_holds(&reads->consensus->lease, context->published_index)) {
         return;
     }
     for (struct client_request *request = client_list_pop(&reads->waiting); request != NULL;
@@ -158,53 +161,54 @@ static void serve_by_lease(struct node_reads *reads, const struct node_context *
         if (request->is_strict) {
             client_list_push(&strict, request);
         } else {
-            waits_add(reads->waits, request);
+            blocking_queries_add(reads->waits, request);
         }
     }
     reads->waiting = strict;
 }
 
-void reads_turn(struct node_reads *reads, const struct node_context *context, struct node *node)
+void reads_turn(struct node_reads *reads)
 {
-    expire_waiting(reads, context, node);
+    const struct node_context *context = reads->consensus->context;
+
+    expire_waiting(reads);
     if (context->now_ms >= reads->expire_ms) {
         reads->expire_ms = context->now_ms + NODE_EXPIRE_MS;
-        expire_batches(reads, context, node);
+        expire_batches(reads);
     }
     if (context_is_leader(context)) {
-        serve_by_lease(reads, context, node);
+        serve_by_lease(reads);
         if (reads->waiting.count > 0 || reads->remotes != NULL || reads->wants_round) {
-            ask_core(reads, context, node);
+            ask_core(reads);
         }
     } else {
-        answer_remotes(context, &reads->remotes, RK_NOT_LEADER, 0, node);
+        answer_remotes(reads, &reads->remotes, RK_NOT_LEADER, 0);
         if (reads->waiting.count > 0 && context_has_leader(context)) {
-            ask_leader(reads, context, node);
+            ask_leader(reads);
         }
     }
 }
 
-void reads_confirmed(struct node_reads *reads, const struct node_context *context,
-                     const struct raft_outputs *outputs, struct node *node)
+void reads_confirmed(struct node_reads *reads, const struct confirmed_read *confirmed)
 {
-    for (uint32_t i = 0; i < outputs->reads_count; i++) {
-        struct read_batch *batch = read_batches_find(&reads->batches, outputs->reads[i]);
-        RK_ASSERT(batch != NULL);
-        batch->is_confirmed = true;
-        batch->read_index = outputs->read_indexes[i];
-        answer_remotes(context, &batch->remotes, RK_OK, batch->read_index, node);
-    }
+    struct read_batch *batch = read_batches_find(&reads->batches, confirmed->number);
+
+    RK_ASSERT(batch != NULL && !batch->is_confirmed);
+    batch->is_confirmed = true;
+    batch->read_index = confirmed->read_index;
+    answer_remotes(reads, &batch->remotes, RK_OK, batch->read_index);
 }
 
-void reads_applied(struct node_reads *reads, const struct node_context *context)
+void reads_applied(struct node_reads *reads)
 {
+    const struct node_context *context = reads->consensus->context;
     struct read_batches *batches = &reads->batches;
 
     for (struct read_batch *batch = read_batches_due(batches, context->last_applied); batch != NULL;
          batch = read_batches_due(batches, context->last_applied)) {
         for (struct client_request *request = client_list_pop(&batch->clients); request != NULL;
              request = client_list_pop(&batch->clients)) {
-            waits_add(reads->waits, request);
+            blocking_queries_add(reads->waits, request);
         }
         if (batch->number > reads->number_over) {
             reads->number_over = batch->number;
@@ -215,27 +219,27 @@ void reads_applied(struct node_reads *reads, const struct node_context *context)
 
 /* -- when it ends -- */
 
-void reads_retry(struct node_reads *reads, const struct node_context *context, struct node *node)
+void reads_retry(struct node_reads *reads)
 {
-    struct read_batches open = read_batches_take_open(&reads->batches);
+    struct read_batches open = read_batches_take_unconfirmed(&reads->batches);
     struct client_list again = {0};
 
     while (open.first != NULL) {
         client_list_move(&again, &open.first->clients);
-        answer_remotes(context, &open.first->remotes, RK_NOT_LEADER, 0, node);
+        answer_remotes(reads, &open.first->remotes, RK_NOT_LEADER, 0);
         read_batches_drop_first(&open);
     }
     client_list_move(&again, &reads->waiting);
     reads->waiting = again;
 }
 
-uint64_t reads_deadline_ms(const struct node_reads *reads, const struct node *node)
+uint64_t reads_deadline_ms(const struct node_reads *reads)
 {
     uint64_t deadline_ms = reads->batches.first != NULL ? reads->expire_ms : UINT64_MAX;
 
     if (reads->waiting.first != NULL) {
         deadline_ms = sooner_ms(deadline_ms, reads->waiting.first->give_up_ms);
-        deadline_ms = sooner_ms(deadline_ms, node_retry_deadline_ms(node));
+        deadline_ms = sooner_ms(deadline_ms, context_retry_deadline_ms(reads->consensus->context));
     }
     return deadline_ms;
 }
@@ -245,17 +249,17 @@ bool reads_are_idle(const struct node_reads *reads)
     return reads->waiting.count == 0 && reads->batches.first == NULL && reads->in_flight == 0;
 }
 
-void reads_stop(struct node_reads *reads, const struct node_context *context, struct node *node)
+void reads_stop(struct node_reads *reads)
 {
     struct client_request *request = NULL;
 
-    reads_retry(reads, context, node);
+    reads_retry(reads);
     while (reads->batches.first != NULL) { /* confirmed, but what they wait for never came */
         client_list_move(&reads->waiting, &reads->batches.first->clients);
         read_batches_drop_first(&reads->batches);
     }
-    answer_remotes(context, &reads->remotes, RK_NOT_LEADER, 0, node);
+    answer_remotes(reads, &reads->remotes, RK_NOT_LEADER, 0);
     while ((request = client_list_pop(&reads->waiting)) != NULL) {
-        node_complete(node, request, RK_NO_LEADER);
+        completions_add(reads->consensus->context->completions, request, RK_NO_LEADER);
     }
 }

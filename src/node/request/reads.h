@@ -1,64 +1,66 @@
-/* reads.h -- linearizable reads by ReadIndex (dissertation 6.4): each waits until what this node has applied
- * is fresh enough. It then goes on to `waits`, which answers it. Thread: the node thread. */
+/* reads.h -- linearizable reads by ReadIndex (dissertation 6.4). A read waits here until this node has
+ * applied its read index, and then goes to blocking_queries.h, which completes it.
+ * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_READS_H
 #define RK_NODE_REQUEST_READS_H
 
 #include "network/link.h"
-#include "node/common/context.h"
+#include "node/common/client_request.h"
+#include "node/consensus/consensus.h"
 #include "node/request/read_batches.h"
-#include "raft/raft.h"
 
-struct node;
-struct waits;
+struct blocking_queries;
 
 enum {
-    NODE_READ_INDEX_MAX = 2, /* read-index questions under way */
-    NODE_EXPIRE_MS = 100,    /* between two looks at whose time is up */
+    NODE_READ_INDEX_MAX = 2, /* read-index requests in flight */
+    NODE_EXPIRE_MS = 100,    /* interval at which batches are searched for timed-out reads */
 };
 
 struct node_reads {
-    struct waits *waits;         /* borrowed */
-    struct client_list waiting;  /* for a read index to be asked for */
-    struct remote_read *remotes; /* other nodes' questions, the same */
-    uint64_t number;             /* of the last batch that the core was asked for */
+    struct consensus *consensus; /* borrowed, like the next */
+    struct blocking_queries *waits;
+    struct client_list waiting;  /* reads for which no read index has been requested yet */
+    struct remote_read *remotes; /* followers' requests that are not in a batch yet */
     struct read_batches batches;
-    uint64_t expire_ms;   /* when their clients' time is looked at again */
-    uint32_t in_flight;   /* questions to the leader */
-    bool wants_round;     /* even if no read waits */
-    uint64_t number_over; /* the greatest of a batch that was confirmed, and applied up to */
+    uint64_t number;      /* of the latest batch that was passed to the core */
+    uint64_t number_over; /* of the latest batch whose read index is confirmed and applied */
+    uint64_t expire_ms;   /* when the batches are next searched for timed-out reads */
+    uint32_t in_flight;   /* read-index requests to the leader */
+    bool wants_round;     /* start a heartbeat round even if no read waits */
 };
 
 /* `reads` is zeroed. */
-void reads_open(struct node_reads *reads, struct waits *waits);
+void reads_open(struct node_reads *reads, struct consensus *consensus,
+                struct blocking_queries *waits);
 
-/* A client's read. Past its give_up_ms it ends with RK_LAGGING, if only this node is late, or
- * RK_NO_LEADER. */
+/* Takes a client's read. At its give_up_ms it fails with RK_LAGGING if only this node is behind, and
+ * otherwise with RK_NO_LEADER. */
 void reads_ask(struct node_reads *reads, struct client_request *request);
-/* Another node's question for a read index. */
-void reads_received(struct node_reads *reads, struct http_exchange *exchange, struct node *node);
-/* What came back for the question that was asked for `clients`, which are taken over. */
+/* Takes a follower's read-index request. */
+void reads_received(struct node_reads *reads, struct http_exchange *exchange);
+/* Takes the result of the read-index request that was sent for `clients`, and empties that list. */
 void reads_answered(struct node_reads *reads, struct client_list *clients,
-                    const struct link_result *result, struct node *node);
+                    const struct link_result *result);
 
-/* This node leads, and wants that confirmed by a round which begins after now: its number. It never is
- * over if the leadership is lost first. */
+/* Asks for a heartbeat round that starts after this call and confirms this node's leadership. Returns
+ * its number. The round is not confirmed if the node loses its leadership first. */
 uint64_t reads_want_round(struct node_reads *reads);
-/* It was confirmed, and all that was committed before it is applied. */
+/* Whether that round or a later one was confirmed, and all entries committed before it are applied. */
 bool reads_round_is_over(const struct node_reads *reads, uint64_t number);
 
-/* Asks for read indexes: the core, where this node leads, else the leader. */
-void reads_turn(struct node_reads *reads, const struct node_context *context, struct node *node);
-/* After a step: the core's confirmations. */
-void reads_confirmed(struct node_reads *reads, const struct node_context *context,
-                     const struct raft_outputs *outputs, struct node *node);
-/* Hands those on that what is applied is fresh enough for. */
-void reads_applied(struct node_reads *reads, const struct node_context *context);
-/* Leadership is lost: what is not confirmed is asked again. */
-void reads_retry(struct node_reads *reads, const struct node_context *context, struct node *node);
+/* Requests read indexes: from the core on the leader, and from the leader on a follower. */
+void reads_turn(struct node_reads *reads);
+/* Takes the core's confirmation of a batch. */
+void reads_confirmed(struct node_reads *reads, const struct confirmed_read *confirmed);
+/* Passes on the reads whose read index is applied. */
+void reads_applied(struct node_reads *reads);
+/* After a loss of leadership, queues the unconfirmed reads again. All confirmations in
+ * consensus->results must have been delivered. */
+void reads_retry(struct node_reads *reads);
 
-uint64_t reads_deadline_ms(const struct node_reads *reads, const struct node *node);
+uint64_t reads_deadline_ms(const struct node_reads *reads);
 bool reads_are_idle(const struct node_reads *reads);
-/* Every one that waits ends with RK_NO_LEADER. */
-void reads_stop(struct node_reads *reads, const struct node_context *context, struct node *node);
+/* Fails all waiting reads with RK_NO_LEADER. */
+void reads_stop(struct node_reads *reads);
 
 #endif

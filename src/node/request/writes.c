@@ -1,219 +1,234 @@
-/* writes.c -- see writes.h. */
 #include "node/request/writes.h"
 
-#include "node/propose/levels.h"
-#include "node/propose/quota.h"
-#include "node/request/forwarded.h"
-#include "node/request/propose.h"
-#include "node/requests.h"
+#include "node/common/command_frame.h"
+#include "node/common/completions.h"
+#include "node/consensus/consensus.h"
+#include "node/log/log.h"
+#include "node/log/tail.h"
+#include "node/peer/transport.h"
+#include "node/propose/outcomes.h"
+#include "node/propose/pending.h"
 
-void writes_open(struct node_writes *writes, const struct tail *tail, struct node_peers *peers)
+void writes_open(struct node_writes *writes, struct proposals *proposals, struct node_reads *reads,
+                 struct check_expiry *expiry)
 {
-    large_open(&writes->large, tail, peers);
-    forwards_open(&writes->forwards, &writes->waiting, &writes->large.own);
-    proposals_open(&writes->proposals);
+    const struct consensus *consensus = proposals->consensus;
+
+    writes->context = proposals->context;
+    writes->proposals = proposals;
+    writes->large = (struct large_writes){.context = writes->context,
+                                          .tail = &consensus->log->tail,
+                                          .peers = consensus->transport->peers};
+    write_router_open(&writes->router, proposals, reads, expiry);
+    writes->forwards = (struct forwards){.proposals = proposals,
+                                         .router = &writes->router,
+                                         .small = &writes->waiting,
+                                         .large = &writes->large};
 }
 
-void writes_close(struct node_writes *writes)
-{
-    proposals_close(&writes->proposals);
-}
-
-/* -- they come in -- */
+/* -- queueing -- */
 
 void writes_wait(struct node_writes *writes, struct client_request *request)
 {
     client_list_push(large_is(request) ? &writes->large.own : &writes->waiting, request);
 }
 
-void writes_take(struct node_writes *writes, const struct node_context *context,
-                 struct client_request *request, struct node *node)
+void writes_take(struct node_writes *writes, struct client_request *request)
 {
     const uint32_t count = writes->waiting.count + writes->large.own.count;
 
-    if (count >= context->options->max_pending_writes ||
-        (large_is(request) && large_is_full(&writes->large))) {
-        node_complete(node, request, RK_BUSY);
+    /* A backlog of other writes must not make healthy checks expire. */
+    if (command_frame_type(&request->frame) == SM_COMMAND_CHECK_SET) {
+        client_list_push(&writes->ttl_updates, request);
+    } else if (count >= writes->context->options->max_pending_writes ||
+               (large_is(request) && large_is_full(&writes->large))) {
+        completions_add(writes->context->completions, request, RK_BUSY);
     } else {
         writes_wait(writes, request);
     }
 }
 
-/* -- this node leads -- */
-
-void node_refuse_behind(struct node *node, struct client_request *request)
+static void requeue(struct node_writes *writes, struct client_list *list)
 {
-    rk_buf_append_text(&request->result.body, node_feature_reason(node));
-    node_complete(node, request, RK_BEHIND);
-}
-
-static void propose(struct node_writes *writes, struct client_request *request, struct node *node)
-{
-    const struct origin origin = {.type = ORIGIN_CLIENT, .client = request};
-    const enum rk_status status = node_propose(node, &request->frame, origin);
-
-    if (status == RK_NOT_LEADER) { /* it goes when all members can read it */
-        writes_wait(writes, request);
-        node_retry_later(node);
-    } else if (status == RK_BEHIND) {
-        node_refuse_behind(node, request);
-    } else if (status == RK_QUOTA) {
-        rk_buf_append_text(&request->result.body, node_quota_reason(node));
-        node_complete(node, request, status);
-    } else if (status != RK_OK) {
-        node_complete(node, request, status);
+    while (list->first != NULL) {
+        writes_wait(writes, client_list_pop(list));
     }
 }
 
-/* Each batch costs every member a sync. One that is small beside what is under way would mostly wait for the disk
- * anyway, so it waits here and grows. Not for long: a commit may take a way around the world. And not
- * while large writes wait, which would pass it. */
-static bool gathers(struct node_writes *writes, const struct node_context *context)
+/* A message and a heartbeat round cost as much as dozens of TTL updates. So the larger a group was, the
+ * longer the next one waits; a single client can still send 500 updates per second. */
+static void release_ttl_updates(struct node_writes *writes)
 {
-    const uint64_t under_way = context->view.last.index - context->view.commit_index;
+    const uint64_t count = writes->ttl_updates.count;
+    const uint64_t now_ms = writes->context->now_ms;
+
+    if (count > 0 && now_ms >= writes->ttl_gather_until_ms) {
+        writes->ttl_gather_until_ms = now_ms + sooner_ms(4 * count - 2, WRITES_TTL_GATHER_MS_MAX);
+        requeue(writes, &writes->ttl_updates);
+    }
+}
+
+/* -- on the leader -- */
+
+static void submit(struct node_writes *writes, struct client_request *request)
+{
+    write_router_submit(&writes->router, &request->frame,
+                        (struct origin){.type = ORIGIN_CLIENT, .client = request});
+}
+
+/* Each batch costs every member an fsync. A batch that is small compared with the uncommitted entries
+ * would mostly wait for the disk anyway, so it waits here and grows. The wait is short because commits can
+ * be slow for other reasons, and is skipped while large writes are queued, which would overtake it. */
+static bool should_gather(struct node_writes *writes)
+{
+    const struct node_context *context = writes->context;
+    const uint64_t uncommitted = context->view.last.index - context->view.commit_index;
 
     if (writes->gather_until_ms == 0) {
         writes->gather_until_ms = context->now_ms + WRITES_GATHER_MS;
     }
-    return context->now_ms < writes->gather_until_ms && under_way >= WRITES_GATHER_BEHIND &&
+    return context->now_ms < writes->gather_until_ms && uncommitted >= WRITES_GATHER_BEHIND &&
            writes->large.own.count + writes->large.held_count == 0 &&
-           (uint64_t)writes->waiting.count * 3 < under_way * 2;
+           (uint64_t)writes->waiting.count * 3 < uncommitted * 2;
 }
 
-static void propose_small(struct node_writes *writes, const struct node_context *context,
-                          struct node *node)
+static void propose_small(struct node_writes *writes)
 {
+    const struct node_context *context = writes->context;
     const bool may_propose =
-        writes->waiting.count > 0 && context->view.is_term_committed && node_may_retry(node);
+        writes->waiting.count > 0 && context->view.is_term_committed && context_may_retry(context);
 
-    if (may_propose && gathers(writes, context)) {
+    if (may_propose && should_gather(writes)) {
         return;
     }
     writes->gather_until_ms = 0;
-    if (!may_propose) {
-        return;
+    while (may_propose && writes->waiting.count > 0 && context_is_leader(context)) {
+        submit(writes, client_list_pop(&writes->waiting));
     }
-    /* Bounded by what waits now: a refused batch puts its writes back at the end. */
-    for (uint32_t count = writes->waiting.count; count > 0 && context_is_leader(context); count--) {
-        propose(writes, client_list_pop(&writes->waiting), node);
-    }
-    proposals_flush(&writes->proposals, context, node);
+    proposals_flush(writes->proposals);
 }
 
-bool writes_are_due(const struct node_writes *writes, const struct node_context *context,
-                    struct node *node)
+bool writes_are_due(const struct node_writes *writes)
 {
-    return node_may_retry(node) && large_is_due(&writes->large, context, node);
+    return context_may_retry(writes->context) && large_is_due(&writes->large);
 }
 
-/* A turn copies and hashes no more than that; heartbeats come in between. */
-static void propose_large(struct node_writes *writes, const struct node_context *context,
-                          struct node *node)
+/* The bytes copied and hashed in one iteration are bounded, so that heartbeats are not delayed. */
+static void propose_large(struct node_writes *writes)
 {
-    const raft_index before = context->view.last.index;
+    const raft_index before = writes->context->view.last.index;
 
-    while (writes_are_due(writes, context, node) &&
+    while (writes_are_due(writes) &&
            tail_bytes_after(writes->large.tail, before) < LARGE_TURN_BYTES) {
         const struct large_next next = large_take(&writes->large);
         if (next.exchange != NULL) {
-            forwarded_take(context, next.exchange, RK_OK, node);
+            forwards_resume(&writes->forwards, next.exchange, RK_OK);
         } else {
-            propose(writes, next.request, node);
+            submit(writes, next.request);
         }
-        proposals_flush(&writes->proposals, context, node);
+        proposals_flush(writes->proposals);
     }
 }
 
-/* -- they end -- */
+/* -- failing -- */
 
-/* Forwarded batches that wait no longer than `until_ms`: none of it is done. */
-static void refuse_held(struct node_writes *writes, const struct node_context *context,
-                        uint64_t until_ms, enum rk_status status, struct node *node)
+/* Fails the forwarded batches whose deadline is at or before `until_ms`. */
+static void fail_held(struct node_writes *writes, uint64_t until_ms, enum rk_status status)
 {
     for (struct http_exchange *exchange = large_release(&writes->large, until_ms); exchange != NULL;
          exchange = large_release(&writes->large, until_ms)) {
-        forwarded_take(context, exchange, status, node);
+        forwards_resume(&writes->forwards, exchange, status);
     }
 }
 
-static void expire_list(struct client_list *list, uint64_t now_ms, enum rk_status status,
-                        struct node *node)
+static void fail_queued(struct node_writes *writes, struct client_list *list, uint64_t until_ms,
+                        enum rk_status status)
 {
-    while (list->first != NULL && list->first->give_up_ms <= now_ms) {
-        node_complete(node, client_list_pop(list), status);
+    while (list->first != NULL && list->first->give_up_ms <= until_ms) {
+        completions_add(writes->context->completions, client_list_pop(list), status);
     }
 }
 
-/* Where there is a leader, large ones have waited for those before them. */
-static void expire(struct node_writes *writes, const struct node_context *context,
-                   struct node *node)
+/* If there is a leader, a large write has timed out behind other large writes. */
+static void expire(struct node_writes *writes)
 {
+    const struct node_context *context = writes->context;
     const bool is_led = context_has_leader(context) || context_is_leader(context);
 
-    expire_list(&writes->waiting, context->now_ms, RK_NO_LEADER, node);
-    expire_list(&writes->large.own, context->now_ms, is_led ? RK_BUSY : RK_NO_LEADER, node);
-    refuse_held(writes, context, context->now_ms, RK_BUSY, node);
+    outcomes_expire(&writes->proposals->outcomes);
+    fail_queued(writes, &writes->waiting, context->now_ms, RK_NO_LEADER);
+    fail_queued(writes, &writes->large.own, context->now_ms, is_led ? RK_BUSY : RK_NO_LEADER);
+    fail_held(writes, context->now_ms, RK_BUSY);
 }
 
-/* -- the turn -- */
+/* -- the event loop -- */
 
-void writes_turn(struct node_writes *writes, const struct node_context *context, struct node *node)
+void writes_turn(struct node_writes *writes)
 {
-    proposals_flush(&writes->proposals, context, node); /* forwarded ones */
-    proposals_expire(&writes->proposals, context, node);
-    expire(writes, context, node);
-    if (context_is_leader(context)) {
-        propose_small(writes, context, node);
-        propose_large(writes, context, node);
+    release_ttl_updates(writes);
+    proposals_flush(writes->proposals); /* forwarded writes */
+    requeue(writes, &writes->proposals->returned);
+    expire(writes);
+    if (context_is_leader(writes->context)) {
+        propose_small(writes);
+        propose_large(writes);
+        requeue(writes, &writes->proposals->returned);
         return;
     }
     writes->gather_until_ms = 0;
-    refuse_held(writes, context, UINT64_MAX, RK_NOT_LEADER, node); /* who sent them keeps them */
-    if (context_has_leader(context)) {
-        forwards_turn(&writes->forwards, context, node);
+    fail_held(writes, UINT64_MAX, RK_NOT_LEADER); /* their senders retry them */
+    if (context_has_leader(writes->context)) {
+        forwards_turn(&writes->forwards);
     }
 }
 
-uint64_t writes_deadline_ms(const struct node_writes *writes, const struct node *node)
+uint64_t writes_deadline_ms(const struct node_writes *writes)
 {
     const struct client_request *small = writes->waiting.first;
     const struct client_request *large = writes->large.own.first;
-    uint64_t deadline_ms = writes->proposals.expire_ms;
+    uint64_t deadline_ms = writes->proposals->outcomes.expire_ms;
 
+    if (writes->proposals->returned.count > 0 || write_router_is_due(&writes->router)) {
+        return writes->context->now_ms;
+    }
     if (small != NULL) {
         deadline_ms = sooner_ms(deadline_ms, small->give_up_ms);
-    }
-    if (writes->gather_until_ms != 0) {
-        deadline_ms = sooner_ms(deadline_ms, writes->gather_until_ms);
     }
     if (large != NULL) {
         deadline_ms = sooner_ms(deadline_ms, large->give_up_ms);
     }
+    if (small != NULL || large != NULL) {
+        deadline_ms = sooner_ms(deadline_ms, context_retry_deadline_ms(writes->context));
+    }
+    if (writes->gather_until_ms != 0) {
+        deadline_ms = sooner_ms(deadline_ms, writes->gather_until_ms);
+    }
+    if (writes->ttl_updates.count > 0) {
+        deadline_ms = sooner_ms(deadline_ms, writes->ttl_gather_until_ms);
+    }
     if (writes->large.held_count > 0) {
         deadline_ms = sooner_ms(deadline_ms, writes->large.held[0].give_up_ms);
-    }
-    if (small != NULL || large != NULL) {
-        deadline_ms = sooner_ms(deadline_ms, node_retry_deadline_ms(node));
     }
     return deadline_ms;
 }
 
 bool writes_are_idle(const struct node_writes *writes)
 {
-    return writes->waiting.count == 0 && writes->large.own.count == 0 &&
-           writes->large.held_count == 0 && forwards_are_idle(&writes->forwards) &&
-           pending_count(&writes->proposals.pending) == 0;
+    return writes->waiting.count == 0 && writes->ttl_updates.count == 0 &&
+           writes->large.own.count == 0 && writes->large.held_count == 0 &&
+           writes->proposals->returned.count == 0 && write_router_is_idle(&writes->router) &&
+           forwards_are_idle(&writes->forwards) &&
+           pending_count(&writes->proposals->outcomes.pending) == 0;
 }
 
-void writes_stop(struct node_writes *writes, const struct node_context *context, struct node *node)
+void writes_stop(struct node_writes *writes)
 {
-    struct client_request *request = NULL;
-
-    proposals_flush(&writes->proposals, context, node);
-    proposals_fail(&writes->proposals, node);
-    client_list_move(&writes->waiting, &writes->large.own);
-    while ((request = client_list_pop(&writes->waiting)) != NULL) {
-        node_complete(node, request, RK_NO_LEADER);
-    }
-    refuse_held(writes, context, UINT64_MAX, RK_NOT_LEADER, node);
+    write_router_stop(&writes->router);
+    proposals_flush(writes->proposals);
+    outcomes_fail(&writes->proposals->outcomes);
+    fail_queued(writes, &writes->proposals->returned, UINT64_MAX, RK_NO_LEADER);
+    fail_queued(writes, &writes->ttl_updates, UINT64_MAX, RK_NO_LEADER);
+    fail_queued(writes, &writes->waiting, UINT64_MAX, RK_NO_LEADER);
+    fail_queued(writes, &writes->large.own, UINT64_MAX, RK_NO_LEADER);
+    fail_held(writes, UINT64_MAX, RK_NOT_LEADER);
 }

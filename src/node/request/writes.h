@@ -1,45 +1,56 @@
-/* writes.h -- clients' writes: gathered, proposed as one batch where this node leads, forwarded where
- * another does, held for a moment where nobody does. Thread: the node thread. */
+/* writes.h -- the queue of local clients' writes. A leader proposes them in batches, a follower forwards
+ * them, and without a leader they wait until their deadline. Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_WRITES_H
 #define RK_NODE_REQUEST_WRITES_H
 
+#include "node/common/client_request.h"
+#include "node/common/context.h"
+#include "node/leader/check_expiry.h"
 #include "node/propose/proposals.h"
 #include "node/request/forward.h"
-#include "node/request/large.h"
+#include "node/request/large_writes.h"
+#include "node/request/reads.h"
+#include "node/request/write_router.h"
 
 enum {
-    WRITES_GATHER_MS = 2,
-    WRITES_GATHER_BEHIND = 9, /* entries under way, at least: a few clients never wait */
+    WRITES_GATHER_MS = 2,          /* the longest that a small batch waits to grow */
+    WRITES_GATHER_BEHIND = 9,      /* with fewer uncommitted entries, no batch waits */
+    WRITES_TTL_GATHER_MS_MAX = 10, /* the longest that TTL updates wait for each other */
 };
 
 struct node_writes {
-    struct client_list waiting; /* for a leader or for the next step */
-    struct large_writes large;  /* the same, and for their turn */
-    struct forwards forwards;   /* to another leader */
-    struct proposals proposals; /* of this one */
-    uint64_t gather_until_ms;   /* those that wait are proposed then at the latest; 0: at once */
+    struct node_context *context; /* borrowed, like the next */
+    struct proposals *proposals;
+
+    struct client_list waiting;
+    uint64_t gather_until_ms;       /* 0: no batch is waiting to grow */
+    struct client_list ttl_updates; /* they join `waiting` in groups */
+    uint64_t ttl_gather_until_ms;
+    struct large_writes large;
+
+    struct write_router router; /* on the leader */
+    struct forwards forwards;
 };
 
-/* `writes` is zeroed; for the others see large.h. */
-void writes_open(struct node_writes *writes, const struct tail *tail, struct node_peers *peers);
-void writes_close(struct node_writes *writes);
+/* `writes` is zeroed. */
+void writes_open(struct node_writes *writes, struct proposals *proposals, struct node_reads *reads,
+                 struct check_expiry *expiry);
 
-/* A client's write comes in: it waits until its give_up_ms, or is refused with RK_BUSY. */
-void writes_take(struct node_writes *writes, const struct node_context *context,
-                 struct client_request *request, struct node *node);
-/* The same for one that is refused nothing: it has waited, or is a part of a restore. */
+/* Queues a client's write until its give_up_ms, or completes it with RK_BUSY. */
+void writes_take(struct node_writes *writes, struct client_request *request);
+
+/* Queues a write regardless of the limits: a retry, or a part of a restore. */
 void writes_wait(struct node_writes *writes, struct client_request *request);
 
-void writes_turn(struct node_writes *writes, const struct node_context *context, struct node *node);
-/* More may be proposed at once. */
-bool writes_are_due(const struct node_writes *writes, const struct node_context *context,
-                    struct node *node);
-uint64_t writes_deadline_ms(const struct node_writes *writes, const struct node *node);
-bool writes_are_idle(const struct node_writes *writes);
-/* What is left is answered with the truth: unknown, or, where it never was appended, not done. */
-void writes_stop(struct node_writes *writes, const struct node_context *context, struct node *node);
+void writes_turn(struct node_writes *writes);
 
-/* Answers it with RK_BEHIND and node_feature_reason(). */
-void node_refuse_behind(struct node *node, struct client_request *request);
+/* Whether more large writes can be proposed at once. */
+bool writes_are_due(const struct node_writes *writes);
+
+uint64_t writes_deadline_ms(const struct node_writes *writes);
+bool writes_are_idle(const struct node_writes *writes);
+
+/* Completes all writes: with RK_UNKNOWN those that were appended, with RK_NO_LEADER the others. */
+void writes_stop(struct node_writes *writes);
 
 #endif

@@ -1,260 +1,296 @@
-/* receiving.c -- see receiving.h. */
 #include "node/snapshot/receiving.h"
 
-#include "base/assert.h"
-#include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/log.h"
-#include "node/common/end.h"
-#include "node/consensus/step.h"
-#include "node/inbound.h"
-#include "node/peer/peers.h"
-#include "node/snapshot/snapshot_messages.h"
-#include "node/snapshot/snapshots.h"
-#include "node/status/status.h"
+#include "node/common/fatal.h"
 
-void receiving_open(struct node_receiving *receiving, struct noted_snapshots *noted)
-{
-    receiving->noted = noted;
-}
+enum {
+    /* The core copies a request number into its responses. Here they are matched by sender and
+     * sequence number instead, so the request number is arbitrary. */
+    REQUEST_NUMBER = 1,
+    RESPONSE_SIZE_MAX = 8192,
+};
 
-static void forget(struct node_receiving *receiving)
+static void reset(struct node_receiving *receiving)
 {
     sm_free(receiving->sm);
     receiving->sm = NULL;
-    receiving->state = RECEIVING_NOTHING;
+    receiving->state = RECEIVING_IDLE;
     receiving->offset = 0;
 }
 
 void receiving_close(struct node_receiving *receiving)
 {
-    forget(receiving);
+    reset(receiving);
 }
 
-static bool is_wanted(const struct node_context *context, struct raft_entry_id id)
+static bool is_wanted(const struct node_receiving *receiving, struct raft_entry_id id)
 {
-    return context->view.installing.index == id.index && context->view.installing.term == id.term;
+    const struct raft_entry_id wanted = receiving->env->context->view.installing;
+
+    return wanted.index == id.index && wanted.term == id.term;
 }
 
-static void answer(struct node_receiving *receiving, struct node *node)
-{
-    owed_more(&receiving->owed, receiving->offset, node);
-}
-
-/* -- the file -- */
-
-static void step_failed(const struct node_context *context, struct raft_entry_id id,
-                        struct node *node)
-{
-    const struct raft_event event = {
-        .type = RAFT_EVENT_INSTALL_FAILED,
-        .now_ms = context->now_ms,
-        .boot_ms = rk_boottime_ms(),
-        .snapshot = id,
-    };
-    const enum rk_status status = node_step(node, &event);
-    RK_ASSERT(status == RK_OK);
-}
-
-/* It cannot be had: the leader hears of it, and may offer again. */
-static void give_up(struct node_receiving *receiving, const struct node_context *context,
-                    enum rk_status why, struct node *node)
-{
-    const struct raft_entry_id id = receiving->ref.id;
-
-    rk_log(RK_LOG_ERROR, "snapshot", "not_received", RK_U64("index", id.index),
-           RK_TEXT("status", rk_status_text(why)), RK_END);
-    forget(receiving);
-    step_failed(context, id, node);
-    answer(receiving, node); /* if the core had nothing to say any more */
-    if (!receiving->noted->is_noting) {
-        node_snapshot_retain(node); /* what failed its checks goes */
-    }
-}
-
-static void submit_build(struct node_receiving *receiving, struct node *node)
-{
-    struct snap_job *job = snap_job_new(SNAP_BUILD);
-
-    receiving->state = RECEIVING_BUILD;
-    job->info.ref = receiving->ref;
-    node_snap_submit(node, job);
-}
-
-static void submit_piece(struct node_receiving *receiving, uint64_t offset, struct rk_bytes piece,
-                         struct node *node)
-{
-    struct snap_job *job = snap_job_new(SNAP_RECEIVE);
-
-    job->info.ref = receiving->ref;
-    job->offset = offset;
-    rk_buf_append(&job->bytes, piece.data, piece.size);
-    receiving->is_busy = true;
-    node_snap_submit(node, job);
-}
-
-/* Equal for equal configurations. */
-static uint32_t check_of(const struct membership *membership)
+static uint32_t checksum_of(const struct membership *membership)
 {
     struct rk_buf config;
 
     rk_buf_init(&config, LOG_SNAPSHOT_CONFIG_SIZE_MAX);
     membership_encode(membership, &config);
     RK_ASSERT(rk_buf_status(&config) == RK_OK);
-    const uint32_t check = rk_crc32c(0, config.data, config.size);
+    const uint32_t checksum = rk_crc32c(0, config.data, config.size);
     rk_buf_done(&config);
-    return check;
+    return checksum;
 }
 
-/* A piece of what is wanted. The answer waits for the worker, unless it has something else to do. */
-static void take_piece(struct node_receiving *receiving, const struct wire_snapshot *question,
-                       const struct membership *membership, struct node *node)
-{
-    const struct snap_ref ref = {
-        .id = question->last, .size = question->size, .digest = question->digest};
+/* -- responses -- */
 
-    if (receiving->state == RECEIVING_NOTHING ||
-        (receiving->state == RECEIVING_PIECES && !snap_ref_equal(&receiving->ref, &ref))) {
-        receiving->state = RECEIVING_PIECES;
-        receiving->ref = ref;
-        receiving->config_index = question->config_index;
-        receiving->config_check = check_of(membership);
-        receiving->offset = 0;
-        receiving->is_said = false;
-    }
-    if (receiving->state != RECEIVING_PIECES || receiving->is_busy ||
-        question->piece.size > SNAP_PIECE_SIZE) {
-        answer(receiving, node);
+/* Responds to the latest request, unless it has had its response. `final` is the core's response, which
+ * ends the transfer. If it is NULL, the response reports how many bytes have been received. */
+static void respond(struct node_receiving *receiving, const struct raft_message *final)
+{
+    struct transport *transport = receiving->env->transport;
+    struct http_exchange *exchange = receiving->request.exchange;
+    struct rk_buf body;
+
+    if (exchange == NULL) {
         return;
     }
-    submit_piece(receiving, question->offset, question->piece, node);
+    struct wire_snapshot_answer response = {
+        .envelope = transport_envelope(transport, receiving->request.from),
+        .term = receiving->request.term, /* this node's own term may not be durable yet */
+        .sequence = receiving->request.sequence,
+        .offset = receiving->offset,
+    };
+    if (final != NULL) {
+        response.term = final->term;
+        response.is_over = true;
+        response.accepted = final->snapshot_response.accepted;
+        response.match = final->snapshot_response.match;
+    }
+    rk_buf_init(&body, RESPONSE_SIZE_MAX);
+    wire_encode_snapshot_answer(&response, &body);
+    receiving->request.exchange = NULL;
+    transport_respond(transport, exchange, &body);
 }
 
-static void say_once(struct node_receiving *receiving)
+/* Several responses can match, and the last one counts: in one step, the core may abandon a transfer
+ * and then accept an offer that has the same sequence number. */
+void receiving_deliver(struct node_receiving *receiving)
 {
-    if (!receiving->is_said) {
-        receiving->is_said = true;
-        rk_log(RK_LOG_INFO, "snapshot", "receiving", RK_U64("index", receiving->ref.id.index),
-               RK_U64("bytes", receiving->ref.size), RK_U64("offset", receiving->offset), RK_END);
+    struct consensus_results *results = &receiving->env->consensus->results;
+
+    while (results->snapshot_responses_count > 0) {
+        const struct raft_message *message =
+            &results->snapshot_responses[--results->snapshot_responses_count];
+        if (message->to == receiving->request.from &&
+            message->snapshot_response.sequence == receiving->request.sequence) {
+            respond(receiving, message);
+        }
     }
 }
 
-void receiving_written(struct node_receiving *receiving, const struct node_context *context,
-                       const struct snap_job *job, struct node *node)
+/* -- requests -- */
+
+/* Returns why the request must be rejected, or NULL. *ret points into `body`. */
+static const char *decode_request(struct transport *transport, struct rk_bytes body,
+                                  struct wire_snapshot *ret, struct membership *ret_membership,
+                                  uint32_t *ret_http_status)
 {
+    const char *reason = NULL;
+
+    *ret_http_status = 400;
+    if (wire_decode_snapshot(body, ret, &reason) != RK_OK) {
+        return reason;
+    }
+    if (membership_decode(ret->config, ret_membership) != RK_OK) {
+        return "the configuration cannot be read";
+    }
+    *ret_http_status = 403;
+    if (ret->term > NODE_TERM_MAX) {
+        return "the term is too large";
+    }
+    return transport_leader_refusal(transport, &ret->envelope, ret->term);
+}
+
+static void step_offer(struct node_receiving *receiving, const struct wire_snapshot *request,
+                       const struct membership *membership)
+{
+    struct raft_snapshot snapshot = {.id = request->last, .config_index = request->config_index};
+    const struct raft_message message = {
+        .type = RAFT_SNAPSHOT_REQUEST,
+        .from = request->envelope.from,
+        .to = receiving->env->context->id,
+        .term = request->term,
+        .request = REQUEST_NUMBER,
+        .snapshot_request = {.snapshot = &snapshot, .sequence = request->sequence},
+    };
+
+    membership_to_raft(membership, &snapshot.config);
+    snapshot_notify(receiving->env,
+                    (struct raft_event){.type = RAFT_EVENT_RECEIVED, .message = &message});
+    receiving_deliver(receiving);
+}
+
+/* The response waits until the chunk is written. A chunk that cannot be written now is dropped. */
+static void write_chunk(struct node_receiving *receiving, const struct wire_snapshot *request,
+                        const struct membership *membership)
+{
+    const struct snap_ref ref = {
+        .id = request->last, .size = request->size, .digest = request->digest};
+
+    if (receiving->state == RECEIVING_IDLE ||
+        (receiving->state == RECEIVING_CHUNKS && !snap_ref_equal(&receiving->ref, &ref))) {
+        receiving->state = RECEIVING_CHUNKS;
+        receiving->ref = ref;
+        receiving->config_index = request->config_index;
+        receiving->config_checksum = checksum_of(membership);
+        receiving->offset = 0;
+        receiving->is_logged = false;
+    }
+    if (receiving->state != RECEIVING_CHUNKS || receiving->is_busy ||
+        request->piece.size > SNAP_PIECE_SIZE) {
+        respond(receiving, NULL);
+        return;
+    }
+    struct snap_job *job = snap_job_new(SNAP_RECEIVE);
+    job->info.ref = ref;
+    job->offset = request->offset;
+    rk_buf_append(&job->bytes, request->piece.data, request->piece.size);
+    receiving->is_busy = true;
+    snap_submit(receiving->env->thread, job);
+}
+
+void receiving_request(struct node_receiving *receiving, struct http_exchange *exchange)
+{
+    struct transport *transport = receiving->env->transport;
+    struct wire_snapshot request;
+    struct membership membership;
+    uint32_t http_status = 0;
+    const char *reason = decode_request(transport, http_exchange_request(exchange)->body, &request,
+                                        &membership, &http_status);
+
+    if (reason != NULL) {
+        transport_refuse(transport, exchange, http_status, reason);
+        return;
+    }
+    transport_note_sender(transport, &request.envelope);
+    respond(receiving, NULL); /* to the previous request */
+    receiving->request = (struct receiving_request){
+        .exchange = exchange,
+        .from = request.envelope.from,
+        .term = request.term,
+        .sequence = request.sequence,
+    };
+    step_offer(receiving, &request, &membership);
+    if (receiving->request.exchange != NULL && is_wanted(receiving, request.last)) {
+        write_chunk(receiving, &request, &membership);
+    }
+}
+
+/* -- the file -- */
+
+/* Rejects the snapshot. The leader may offer it again. */
+static void fail(struct node_receiving *receiving, enum rk_status status)
+{
+    const struct raft_entry_id id = receiving->ref.id;
+
+    rk_log(RK_LOG_ERROR, "snapshot", "not_received", RK_U64("index", id.index),
+           RK_TEXT("status", rk_status_text(status)), RK_END);
+    reset(receiving);
+    snapshot_notify(receiving->env,
+                    (struct raft_event){.type = RAFT_EVENT_INSTALL_FAILED, .snapshot = id});
+    receiving_deliver(receiving);
+    respond(receiving, NULL); /* in case the core had no response */
+    /* If a snapshot is being recorded, unused files are deleted after that anyway. */
+    receiving->has_unused_file |= !receiving->env->list->is_recording;
+}
+
+void receiving_written(struct node_receiving *receiving, const struct snap_job *job)
+{
+    struct node_context *context = receiving->env->context;
+
+    RK_ASSERT(receiving->is_busy);
     receiving->is_busy = false;
     if (job->status == RK_IO) {
-        node_end(node, job->status, "snapshot_failed", job->info.ref.id.index);
+        node_fatal(context, job->status, "snapshot_failed", job->info.ref.id.index);
     }
-    if (receiving->state != RECEIVING_PIECES || !snap_ref_equal(&receiving->ref, &job->info.ref)) {
-        answer(receiving, node);
+    if (receiving->state != RECEIVING_CHUNKS || !snap_ref_equal(&receiving->ref, &job->info.ref)) {
+        respond(receiving, NULL);
         return;
     }
     if (job->status != RK_OK) {
-        give_up(receiving, context, job->status, node);
+        fail(receiving, job->status);
         return;
     }
     receiving->offset = job->offset;
-    say_once(receiving);
-    node_status_changed(node);
-    answer(receiving, node);
+    if (!receiving->is_logged) {
+        receiving->is_logged = true;
+        rk_log(RK_LOG_INFO, "snapshot", "receiving", RK_U64("index", receiving->ref.id.index),
+               RK_U64("bytes", receiving->ref.size), RK_U64("offset", receiving->offset), RK_END);
+    }
+    context->is_status_stale = true;
+    respond(receiving, NULL);
     if (receiving->offset == receiving->ref.size) {
-        submit_build(receiving, node);
+        struct snap_job *build = snap_job_new(SNAP_BUILD);
+        build->info.ref = receiving->ref;
+        receiving->state = RECEIVING_BUILDING;
+        snap_submit(receiving->env->thread, build);
     }
 }
 
-/* What the core was told must be what the file says; entry, size and digest, which covers the chain
- * too, the worker has compared. */
-static enum rk_status compare(const struct node_receiving *receiving, const struct snap_job *job)
+/* The file must match the offer that the core saw. The snapshot thread has compared the last entry, the
+ * size and the digest, which also covers the chain hash. The configuration is compared here. */
+void receiving_built(struct node_receiving *receiving, struct snap_job *job)
 {
-    if (job->status == RK_OK && (job->info.config_index != receiving->config_index ||
-                                 check_of(&job->info.membership) != receiving->config_check)) {
-        return RK_CORRUPT;
-    }
-    return job->status;
-}
-
-void receiving_built(struct node_receiving *receiving, const struct node_context *context,
-                     struct snap_job *job, struct node *node)
-{
-    RK_ASSERT(receiving->state == RECEIVING_BUILD);
+    RK_ASSERT(receiving->state == RECEIVING_BUILDING);
     if (job->status == RK_IO) {
-        node_end(node, job->status, "snapshot_failed", job->info.ref.id.index);
+        node_fatal(receiving->env->context, job->status, "snapshot_failed", job->info.ref.id.index);
     }
-    const enum rk_status status = compare(receiving, job);
-    if (status != RK_OK) {
-        give_up(receiving, context, status, node);
-        return;
+    if (job->status != RK_OK) {
+        fail(receiving, job->status);
+    } else if (job->info.config_index != receiving->config_index ||
+               checksum_of(&job->info.membership) != receiving->config_checksum) {
+        fail(receiving, RK_CORRUPT);
+    } else {
+        receiving->state = RECEIVING_BUILT;
+        receiving->info = job->info;
+        receiving->sm = job->sm;
+        job->sm = NULL;
     }
-    receiving->state = RECEIVING_BUILT;
-    receiving->info = job->info;
-    receiving->sm = job->sm;
-    job->sm = NULL;
 }
 
 /* -- installing -- */
 
-void receiving_turn(struct node_receiving *receiving, const struct node_context *context,
-                    struct node *node)
+void receiving_turn(struct node_receiving *receiving)
 {
-    const struct raft_entry_id id = receiving->ref.id;
+    struct snapshot_list *list = receiving->env->list;
 
-    if (receiving->state != RECEIVING_BUILT || receiving->noted->is_noting) {
+    if (receiving->state != RECEIVING_BUILT || list->is_recording) {
         return;
     }
-    if (!is_wanted(context, id)) {
-        forget(receiving);
-        node_snapshot_retain(node);
+    if (!is_wanted(receiving, receiving->ref.id)) {
+        reset(receiving);
+        receiving->has_unused_file = true;
         return;
     }
-    if (!noted_has_place(receiving->noted, context, id.index, node)) {
-        return; /* what this node sends, as it led until now, ends within a moment */
+    /* Transfers that this node started as leader may fill all slots, but they end soon. */
+    if (snapshot_list_has_slot(list, receiving->ref.id.index)) {
+        receiving->state = RECEIVING_RECORDING;
+        snapshot_list_add(list, &receiving->info);
     }
-    receiving->state = RECEIVING_NOTED;
-    noted_add(receiving->noted, context, &receiving->info, node);
 }
 
-void receiving_noted(struct node_receiving *receiving, const struct node_context *context,
-                     struct node *node)
+struct sm *receiving_install(struct node_receiving *receiving)
 {
-    const struct raft_event event = {
-        .type = RAFT_EVENT_INSTALLED,
-        .now_ms = context->now_ms,
-        .boot_ms = rk_boottime_ms(),
-        .snapshot = receiving->ref.id,
-    };
+    struct sm *sm = NULL;
 
-    if (node_step(node, &event) == RK_OK) {
-        struct sm *sm = receiving->sm;
+    RK_ASSERT(receiving->state == RECEIVING_RECORDING);
+    if (consensus_install(receiving->env->consensus, &receiving->info) == RK_OK) {
+        sm = receiving->sm;
         receiving->sm = NULL;
-        node_install(node, &receiving->info, sm);
-        rk_log(RK_LOG_INFO, "snapshot", "installed", RK_U64("index", receiving->ref.id.index),
-               RK_U64("term", receiving->ref.id.term), RK_END);
     }
-    forget(receiving);
-}
-
-/* -- the question -- */
-
-void receiving_asked(struct node_receiving *receiving, const struct node_context *context,
-                     struct http_exchange *exchange, struct node *node)
-{
-    struct wire_snapshot question;
-    struct membership membership;
-
-    if (!snapshot_question_read(exchange, &question, &membership, node)) {
-        return;
-    }
-    node_note_heard(node, &question.envelope);
-    owed_begin(&receiving->owed, exchange, &question, receiving->offset, node);
-    if (owed_step(&receiving->owed, context, &question, &membership, receiving->offset, node) &&
-        is_wanted(context, question.last)) {
-        take_piece(receiving, &question, &membership, node);
-    }
-}
-
-void receiving_over(struct node_receiving *receiving, const struct raft_message *message,
-                    struct node *node)
-{
-    owed_over(&receiving->owed, message, receiving->offset, node);
+    receiving_deliver(receiving);
+    reset(receiving);
+    return sm;
 }

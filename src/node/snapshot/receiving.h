@@ -1,75 +1,67 @@
 /* receiving.h -- the follower's side of InstallSnapshot (diss. 5).
  *
- * Every request is the leader's offer with a piece of the file, and goes through the core, which
- * says whether the snapshot is wanted (view.installing), not wanted any more, or already known. Only
- * what is wanted reaches the disk. Pieces are told apart by what they are of (entry, size, digest)
- * and where they stand, so late ones, duplicates and those of another snapshot change nothing
- * (pitfalls 69, 70).
+ * Every request carries the leader's offer and a chunk of the file. The offer goes through the Raft core,
+ * which either wants the snapshot (view.installing) or ends the transfer with a final response. Only
+ * chunks of a wanted snapshot reach the disk. A chunk is identified by its snapshot (last entry, size,
+ * digest) and its offset, so late, duplicate and foreign chunks change nothing (pitfalls 69, 70).
  *
- *   pieces -> the file is whole: it is synced, renamed, read back, and a state built of it, beside the
- *   one in force -> noted down -> the core's INSTALLED -> log and configuration give way in one
- *   write, the state is swapped
- *
- * Until the last step nothing of the node has changed (pitfall 73); the answer that promises the
- * snapshot leaves when that write is durable (68). Thread: the node thread. */
+ * The complete file is synced, renamed and read back into a second state machine, and is then recorded in
+ * the log store. Finally the log, the configuration and the state are replaced together. The node is
+ * unchanged until that last step (pitfall 73), and acknowledges the snapshot only when the write that
+ * replaces the log is durable (pitfall 68). Thread: the node thread. */
 #ifndef RK_NODE_SNAPSHOT_RECEIVING_H
 #define RK_NODE_SNAPSHOT_RECEIVING_H
 
-#include "node/common/context.h"
-#include "node/snapshot/noted.h"
-#include "node/snapshot/owed.h"
-#include "raft/raft.h"
-#include "snapshots/work.h"
-
-struct http_exchange;
-struct node;
+#include "node/snapshot/env.h"
 
 enum receiving_state {
-    RECEIVING_NOTHING,
-    RECEIVING_PIECES,
-    RECEIVING_BUILD, /* the file is whole; the worker builds the state */
-    RECEIVING_BUILT, /* waits to be noted down */
-    RECEIVING_NOTED, /* is being noted down */
+    RECEIVING_IDLE,
+    RECEIVING_CHUNKS,
+    RECEIVING_BUILDING, /* the file is complete; the snapshot thread builds the state */
+    RECEIVING_BUILT,    /* waiting to be recorded */
+    RECEIVING_RECORDING,
+};
+
+/* The latest request. An earlier one gets its response when the next arrives. */
+struct receiving_request {
+    struct http_exchange *exchange; /* NULL: it has had its response */
+    raft_node_id from;
+    raft_term term;
+    uint64_t sequence;
 };
 
 struct node_receiving {
-    struct noted_snapshots *noted; /* borrowed */
+    const struct snapshot_env *env;
     enum receiving_state state;
     struct snap_ref ref;
-    raft_index config_index; /* as offered, and the check of its bytes */
-    uint32_t config_check;
-    uint64_t offset;       /* so much of it is there */
-    bool is_busy;          /* a piece is with the worker */
-    bool is_said;          /* the log has said that it comes */
-    struct sm *sm;         /* BUILT, NOTED */
-    struct snap_info info; /* BUILT, NOTED */
-    struct owed_answer owed;
+    raft_index config_index; /* of the offered configuration, like the next */
+    uint32_t config_checksum;
+    uint64_t offset; /* bytes received */
+    bool is_busy;    /* the snapshot thread is writing a chunk */
+    bool is_logged;  /* the start of the transfer has been logged */
+    struct sm *sm;   /* from RECEIVING_BUILT on, like the next */
+    struct snap_info info;
+    struct receiving_request request;
+    bool has_unused_file; /* the caller should delete the files that are not in use */
 };
 
-/* `receiving` is zeroed. */
-void receiving_open(struct node_receiving *receiving, struct noted_snapshots *noted);
 void receiving_close(struct node_receiving *receiving);
 
-/* The leader's offer, with a piece. */
-void receiving_asked(struct node_receiving *receiving, const struct node_context *context,
-                     struct http_exchange *exchange, struct node *node);
-/* The core's answer to an offer: it is over, one way or the other. */
-void receiving_over(struct node_receiving *receiving, const struct raft_message *message,
-                    struct node *node);
-/* A SNAP_RECEIVE, a SNAP_BUILD has come back. */
-void receiving_written(struct node_receiving *receiving, const struct node_context *context,
-                       const struct snap_job *job, struct node *node);
-void receiving_built(struct node_receiving *receiving, const struct node_context *context,
-                     struct snap_job *job, struct node *node);
-/* What is built is noted down, as soon as it can be. */
-void receiving_turn(struct node_receiving *receiving, const struct node_context *context,
-                    struct node *node);
-/* It is: the core is told, and the state gives way. */
-void receiving_noted(struct node_receiving *receiving, const struct node_context *context,
-                     struct node *node);
+/* Handles POST /raft/snapshot. */
+void receiving_request(struct node_receiving *receiving, struct http_exchange *exchange);
 
-/* What it asks of the others, once the core has put the snapshot in the place of the log: the state of the
- * snapshot, which is taken over, is the one in force from now on. */
-void node_install(struct node *node, const struct snap_info *info, struct sm *sm);
+/* Takes the core's responses out of the consensus results, and sends the one for the latest request. */
+void receiving_deliver(struct node_receiving *receiving);
+
+/* Take the results of SNAP_RECEIVE and SNAP_BUILD. */
+void receiving_written(struct node_receiving *receiving, const struct snap_job *job);
+void receiving_built(struct node_receiving *receiving, struct snap_job *job);
+
+/* Has a snapshot whose state is built recorded, as soon as that is possible. */
+void receiving_turn(struct node_receiving *receiving);
+
+/* The snapshot has been recorded: replaces the log with it. Returns its state, which the caller takes over, or
+ * NULL if the core no longer wants it. receiving->info describes it. */
+struct sm *receiving_install(struct node_receiving *receiving);
 
 #endif

@@ -1,27 +1,24 @@
-/* replaced_states.h -- states that another has taken the place of: each is freed once nobody reads a root of it.
- * Thread: the node thread. */
+/* replaced_states.h -- deferred freeing of state machines that a snapshot or a restore has replaced.
+ * Each is freed when no reader holds one of its roots. Thread: the node thread. */
 #ifndef RK_NODE_SNAPSHOT_REPLACED_STATES_H
 #define RK_NODE_SNAPSHOT_REPLACED_STATES_H
 
-#include <stdint.h>
-
 #include "node/common/root.h"
+#include "snapshots/thread.h"
 
-struct node;
-struct sm;
-
-enum { REPLACED_LOOK_MS = 1000 }; /* between two looks whether one may go */
+enum { REPLACED_POLL_MS = 1000 }; /* between two checks for readers */
 
 struct replaced_sm {
     struct sm *sm;
-    uint64_t version; /* of the first root that is not its own */
+    uint64_t version; /* all roots of `sm` are older than this version */
     struct replaced_sm *next;
 };
 
-/* Takes `sm` over, whose roots are older than `version`. The newest of the list is first. */
-void replaced_add(struct replaced_sm **list, struct sm *sm, uint64_t version);
-/* Hands those to the worker, to be freed, that nobody reads any more: some of them. */
-void replaced_turn(struct replaced_sm **list, struct root_board *board, struct node *node);
-void replaced_free_all(struct replaced_sm **list); /* nobody reads any more */
+void replaced_add(struct replaced_sm **list, struct sm *sm, uint64_t version); /* takes over `sm` */
+
+/* Passes a bounded number of unused state machines to `thread`, which frees them. */
+void replaced_turn(struct replaced_sm **list, struct root_board *board, struct snap_thread *thread);
+
+void replaced_free_all(struct replaced_sm **list); /* after all readers have stopped */
 
 #endif

@@ -1,128 +1,236 @@
-/* restore.c -- PUT /v1/snapshot: a backup replaces the whole state, through the log.
- *
- * Whichever node was sent the backup drives it: it checks it whole, and then sends its parts as
- * writes of its own, a piece at a time, each piece once the one before is applied. On a follower they go
- * to the leader like any other write. So nothing new moves bytes between nodes, and a backup may be of
- * any size.
- *
- * The parts count only one behind the other (statemachine/image/restore.h). For that the leader, from the
- * beginning that it proposes to the end, takes no other write: the gate. It opens by itself when
- * nobody has gone on for a while. A new leader's first entry ends the restore everywhere. */
 #include "node/snapshot/restore.h"
 
-#include "base/assert.h"
-#include "base/frame.h"
+#include <stdio.h>
+
 #include "base/heap.h"
-#include "base/log.h"
-#include "node/internal.h"
-#include "statemachine/image/restore.h"
+#include "node/common/command_frame.h"
+#include "node/common/completions.h"
+#include "node/propose/proposals.h"
+#include "node/propose/quota.h"
+#include "node/propose/restore_gate.h"
 
-/* ---- the state that is replaced ---- */
+/* One write of a restore. */
+struct restore_part {
+    struct client_request request; /* first, so that part_completed() can cast it */
+    struct restore_progress *progress;
+};
 
-void node_restore_applied(struct node *node)
+static void part_completed(struct client_request *request)
 {
-    struct sm *discarded = sm_take_discarded(node->sm);
-    struct sm *successor = sm_take_successor(node->sm);
+    struct restore_part *part = (struct restore_part *)request;
+    struct restore_progress *progress = part->progress;
+    const bool is_refused = request->status == RK_OK && !request->result.accepted;
+    const enum rk_status status = is_refused ? RK_CONFLICT : request->status;
 
-    if (discarded != NULL) {
-        node_snapshot_free_later(node, discarded, 0);
+    RK_ASSERT(progress->parts_pending > 0);
+    progress->parts_pending--;
+    if (status == RK_OK) {
+        progress->end_index = request->result.index;
+    } else if (progress->status == RK_OK) {
+        progress->status = status;
     }
-    if (successor != NULL) {
-        node_snapshot_succeed(node, successor);
-        rk_log(RK_LOG_WARN, "restore", "restored", RK_U64("index", node->context.last_applied),
-               RK_END);
-    }
+    sm_result_done(&request->result);
+    rk_buf_done(&request->frame);
+    rk_heap_free(part);
 }
 
-/* ---- who drives it ---- */
+static void send_part(struct node_restore *restore, const struct sm_command *command)
+{
+    struct node_context *context = restore->env->context;
+    struct restore_part *part = rk_heap_zalloc(1, sizeof(*part));
 
-void node_restore_work(struct node *node, enum snap_job_type type, struct restore_source *source)
+    part->progress = &restore->progress;
+    part->request.kind = CLIENT_WRITE;
+    part->request.completed = part_completed;
+    part->request.is_restore_part = true;
+    part->request.give_up_ms = context->now_ms + context_patience_ms(context);
+    part->request.frame = command_frame(command);
+    sm_result_init(&part->request.result);
+    restore->progress.parts_pending++;
+    writes_wait(restore->writes, &part->request);
+    context->is_turn_due = true;
+}
+
+static void submit_job(struct node_restore *restore, enum snap_job_type type)
 {
     struct snap_job *job = snap_job_new(type);
 
-    job->restore = source;
-    snap_submit(node->snap_thread, job);
+    job->restore = restore->progress.source;
+    restore->progress.is_job_running = true;
+    snap_submit(restore->env->thread, job);
 }
 
-void node_restore_send(struct node *node, const struct sm_command *part)
+static void finish(struct node_restore *restore, enum rk_status status)
 {
-    struct client_request *request = rk_heap_zalloc(1, sizeof(*request));
+    struct restore_progress *progress = &restore->progress;
+    struct client_request *request = progress->request;
 
-    request->kind = CLIENT_WRITE;
-    request->is_restore_part = true;
-    request->give_up_ms = node->context.now_ms + context_patience_ms(&node->context);
-    sm_result_init(&request->result);
-    rk_buf_init(&request->frame, RK_FRAME_SIZE_MAX);
-    const size_t begin = rk_frame_begin(&request->frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(part, &request->frame);
-    rk_frame_end(&request->frame, begin);
-    RK_ASSERT(!request->frame.overflowed);
-    node_writes_add(node, request);
-    node->is_turn_due = true;
-}
-
-void node_restore_begin(struct node *node, struct client_request *request)
-{
-    restore_drive_begin(&node->restore.drive, request, node->context.options->max_restore_size,
-                        node);
-}
-
-void node_restore_checked(struct node *node, const struct snap_job *job)
-{
-    struct restore_source *source = job->restore;
-    enum rk_status status = job->status;
-
-    if (status == RK_OK) {
-        source->why = node_quota_restore_refusal(node, source->summary.state_size);
-        status = source->why != NULL ? RK_TOO_LARGE : RK_OK;
+    RK_ASSERT(progress->parts_pending == 0 && !progress->is_job_running);
+    if (status != RK_OK) {
+        rk_log(RK_LOG_WARN, "restore", "failed", RK_TEXT("why", rk_status_text(status)), RK_END);
     }
-    restore_drive_checked(&node->restore.drive, status, &node->prng, node);
+    if (progress->source->why != NULL) {
+        (void)snprintf(request->restore->why, sizeof(request->restore->why), "%s",
+                       progress->source->why);
+    }
+    request->restore->index = progress->end_index;
+    restore_source_free(progress->source);
+    *progress = (struct restore_progress){.request = NULL};
+    completions_add(restore->env->context->completions, request, status);
 }
 
-void node_restore_read(struct node *node, const struct snap_job *job)
+void restore_begin(struct node_restore *restore, struct client_request *request)
 {
-    restore_drive_read(&node->restore.drive, job, node);
+    const struct node_context *context = restore->env->context;
+    struct restore_progress *progress = &restore->progress;
+
+    if (progress->request != NULL) {
+        completions_add(context->completions, request, RK_RESTORING);
+        return;
+    }
+    if (request->restore->spool == NULL) { /* it could not be opened, and the body was empty */
+        completions_add(context->completions, request, RK_IO);
+        return;
+    }
+    *progress = (struct restore_progress){
+        .request = request,
+        .source = restore_source_new(request->restore->spool, context->options->max_restore_size),
+    };
+    request->restore->spool = NULL;
+    rk_log(RK_LOG_WARN, "restore", "checking", RK_U64("bytes", spool_size(progress->source->spool)),
+           RK_END);
+    submit_job(restore, SNAP_CHECK);
 }
 
-void node_restore_part_done(struct node *node, struct client_request *part, enum rk_status status)
+static void send_begin(struct node_restore *restore)
 {
-    const bool is_refused = status == RK_OK && !part->result.accepted;
+    struct restore_progress *progress = &restore->progress;
+    const struct backup_summary *summary = &progress->source->summary;
+    struct sm_command command = {.type = summary->has_registry ? SM_COMMAND_RESTORE_BEGIN_REGISTRY
+                                                               : SM_COMMAND_RESTORE_BEGIN};
 
-    restore_drive_answered(&node->restore.drive, is_refused ? RK_CONFLICT : status,
-                           part->result.index);
-    sm_result_done(&part->result);
-    rk_buf_done(&part->frame);
-    rk_heap_free(part);
-    node->is_turn_due = true;
+    if (progress->request->restore->keeps_tokens) {
+        command.type = SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
+    }
+    progress->id = rk_prng_next(restore->env->consensus->prng) | 1;
+    progress->records_count = summary->restored_count;
+    command.restore = (struct sm_command_restore){
+        .id = progress->id, .number = summary->restored_count, .digest = summary->restored_digest};
+    rk_log(RK_LOG_WARN, "restore", "begins", RK_U64("records", progress->records_count),
+           RK_U64("keys", summary->keys_count), RK_TEXT("from_node", summary->about.node),
+           RK_U64("of_index", summary->about.id.index), RK_END);
+    send_part(restore, &command);
 }
 
-void node_restore_turn(struct node *node)
+void restore_checked(struct node_restore *restore, const struct snap_job *job)
 {
-    restore_gate_turn(&node->restore.gate, &node->context, node);
-    restore_drive_turn(&node->restore.drive, node);
+    struct restore_source *source = restore->progress.source;
+
+    restore->progress.is_job_running = false;
+    if (job->status != RK_OK) {
+        finish(restore, job->status);
+        return;
+    }
+    source->why = quota_restore_refusal(&restore->writes->proposals->quota, restore->env->context,
+                                        source->summary.state_size);
+    if (source->why != NULL) {
+        finish(restore, RK_TOO_LARGE);
+    } else {
+        send_begin(restore);
+    }
 }
 
-uint64_t node_restore_deadline_ms(const struct node *node)
+void restore_read(struct node_restore *restore, const struct snap_job *job)
 {
-    return restore_gate_deadline_ms(&node->restore.gate, &node->context);
+    struct restore_progress *progress = &restore->progress;
+    struct rk_bytes rest = rk_buf_bytes(&job->bytes);
+    struct sm_command command = {.type = SM_COMMAND_RESTORE_RECORD, .restore.id = progress->id};
+
+    progress->is_job_running = false;
+    if (job->status != RK_OK) {
+        finish(restore, job->status == RK_IO ? RK_IO : RK_CORRUPT);
+        return;
+    }
+    while (restore_record_next(&rest, &command.restore.record_type, &command.restore.body)) {
+        command.restore.number = ++progress->sent_count;
+        send_part(restore, &command);
+    }
+    RK_ASSERT(progress->parts_pending > 0);
 }
 
-bool node_restore_holds_log(const struct node *node)
+static bool can_continue(const struct restore_progress *progress)
 {
-    return restore_gate_is_closed(&node->restore.gate, &node->context);
+    return progress->request != NULL && progress->parts_pending == 0 && !progress->is_job_running;
 }
 
-bool node_restore_is_idle(const struct node *node)
+static void continue_restore(struct node_restore *restore)
 {
-    return node->restore.drive.request == NULL;
+    struct restore_progress *progress = &restore->progress;
+
+    if (progress->status == RK_UNKNOWN && !progress->is_ending) {
+        finish(restore, RK_CONFLICT); /* without the final write, nothing has changed */
+    } else if (progress->status != RK_OK || progress->is_ending) {
+        finish(restore, progress->status);
+    } else if (progress->sent_count < progress->records_count) {
+        submit_job(restore, SNAP_RECORDS);
+    } else {
+        progress->is_ending = true;
+        send_part(restore, &(struct sm_command){.type = SM_COMMAND_RESTORE_END,
+                                                .restore = {.id = progress->id}});
+    }
 }
 
-void node_restore_stop(struct node *node)
+/* A final write without an ID makes every member discard the records that it has collected. */
+static void end_abandoned(struct proposals *proposals)
 {
-    restore_drive_stop(&node->restore.drive, node);
+    struct restore_gate *gate = &proposals->restore_gate;
+    const struct restore_gate before = *gate;
+    const struct sm_command end = {.type = SM_COMMAND_RESTORE_END};
+
+    rk_log(RK_LOG_WARN, "restore", "given_up",
+           RK_TEXT("meaning", "the node that was restoring a backup stopped; nothing was changed"),
+           RK_END);
+    gate->id = 0;
+    if (proposals_add_own(proposals, &end).index == 0) { /* retry after another timeout */
+        *gate = before;
+        gate->heard_ms = proposals->context->now_ms;
+    }
 }
 
-void node_restore_free(struct node *node)
+void restore_turn(struct node_restore *restore)
 {
-    restore_source_free(node->restore.drive.source);
+    struct proposals *proposals = restore->writes->proposals;
+    const struct node_context *context = proposals->context;
+
+    if (context->now_ms >= restore_gate_deadline_ms(&proposals->restore_gate, context)) {
+        end_abandoned(proposals);
+    }
+    if (can_continue(&restore->progress)) {
+        continue_restore(restore);
+    }
+}
+
+uint64_t restore_deadline_ms(const struct node_restore *restore)
+{
+    const struct proposals *proposals = restore->writes->proposals;
+
+    return can_continue(&restore->progress)
+               ? proposals->context->now_ms
+               : restore_gate_deadline_ms(&proposals->restore_gate, proposals->context);
+}
+
+void restore_stop(struct node_restore *restore)
+{
+    struct restore_progress *progress = &restore->progress;
+
+    if (progress->request != NULL) {
+        completions_add(restore->env->context->completions, progress->request,
+                        progress->is_ending ? RK_UNKNOWN : RK_NO_LEADER);
+        progress->request = NULL;
+    }
+}
+
+void restore_close(struct node_restore *restore)
+{
+    restore_source_free(restore->progress.source);
 }

@@ -1,32 +1,51 @@
-/* restore.h -- a backup in the place of the whole state (PUT /v1/snapshot), as the other parts see it.
+/* restore.h -- PUT /v1/snapshot: replaces the whole state with a backup, through the log.
+ *
+ * The node that received the backup verifies it and submits its records as ordinary writes, one group at
+ * a time, so a backup may be of any size and this node need not be the leader. The records take effect only
+ * if they are consecutive in the log (statemachine/image/restore.h), which restore_gate.h ensures.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_SNAPSHOT_RESTORE_H
 #define RK_NODE_SNAPSHOT_RESTORE_H
 
-#include "node/propose/restore_gate.h"
-#include "node/snapshot/restore_drive.h"
+#include "node/common/client_request.h"
+#include "node/request/writes.h"
+#include "node/snapshot/env.h"
+#include "snapshots/work.h"
 
-struct node;
-
-struct node_restore {
-    struct restore_gate gate;
-    struct restore_drive drive;
+struct restore_progress {
+    struct client_request *request; /* NULL: no restore is in progress */
+    struct restore_source *source;
+    bool is_job_running; /* a job of the snapshot thread is using `source` */
+    uint64_t id;
+    uint64_t records_count;
+    uint64_t sent_count;
+    uint32_t parts_pending; /* submitted writes that have not completed */
+    enum rk_status status;  /* of the first write that failed */
+    bool is_ending;         /* the final write has been submitted */
+    raft_index end_index;   /* of the last write that was applied */
 };
 
-/* Takes a client's backup over; the request comes back when it is in force, or why it is not. */
-void node_restore_begin(struct node *node, struct client_request *request);
-/* The worker has looked it through, or read its next records. */
-void node_restore_checked(struct node *node, const struct snap_job *job);
-void node_restore_read(struct node *node, const struct snap_job *job);
-void node_restore_part_done(struct node *node, struct client_request *part, enum rk_status status);
-/* After each applied command: a state that was put together takes the place of the one in force. */
-void node_restore_applied(struct node *node);
-bool node_restore_holds_log(const struct node *node); /* nothing else may be proposed */
+struct node_restore {
+    const struct snapshot_env *env; /* borrowed, like the next */
+    struct node_writes *writes;
+    struct restore_progress progress;
+};
 
-void node_restore_turn(struct node *node);
-uint64_t node_restore_deadline_ms(const struct node *node);
-bool node_restore_is_idle(const struct node *node); /* this node drives none */
-void node_restore_stop(struct node *node);
-void node_restore_free(struct node *node); /* after the worker has ended */
+/* Takes over the request's backup. The request completes with RK_OK when the backup is in force.
+ * Errors: RK_RESTORING (another restore is in progress), RK_IO; RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (a bad
+ * backup); RK_CONFLICT (another entry interrupted it); RK_UNKNOWN (it may be in force); those of a write. */
+void restore_begin(struct node_restore *restore, struct client_request *request);
+
+/* Take the results of SNAP_CHECK and SNAP_RECORDS. */
+void restore_checked(struct node_restore *restore, const struct snap_job *job);
+void restore_read(struct node_restore *restore, const struct snap_job *job);
+
+/* Continues this node's restore. On the leader, also ends a restore that its driver has abandoned. */
+void restore_turn(struct node_restore *restore);
+uint64_t restore_deadline_ms(const struct node_restore *restore);
+
+void restore_stop(struct node_restore *restore);  /* after writes_stop() */
+void restore_close(struct node_restore *restore); /* after the snapshot thread has stopped */
 
 #endif

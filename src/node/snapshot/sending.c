@@ -1,125 +1,125 @@
-/* sending.c -- see sending.h. */
 #include "node/snapshot/sending.h"
 
-#include "base/assert.h"
-#include "base/clock.h"
 #include "base/log.h"
-#include "node/consensus/step.h"
-#include "node/peer/peers.h"
-#include "node/snapshot/snapshot_messages.h"
-#include "node/snapshot/snapshots.h"
-#include "node/status/status.h"
+#include "node/snapshot/compaction.h"
 
-bool sending_uses(const struct node_peers *peers, struct raft_entry_id id)
-{
-    for (uint32_t i = 0; i < peers->count; i++) {
-        const struct node_sending *sending = &peers->items[i].sending;
-        if (sending->is_active && sending->ref.id.index == id.index &&
-            sending->ref.id.term == id.term) {
-            return true;
-        }
-    }
-    return false;
-}
+enum { REQUEST_SIZE_MAX = SNAP_PIECE_SIZE + WIRE_SNAPSHOT_CONFIG_SIZE_MAX + 8192 };
 
+_Static_assert((int)REQUEST_SIZE_MAX <= (int)RK_PEER_BODY_SIZE_MAX,
+               "a chunk fits the receiver's limit");
+
+/* sending_turn() notifies the core. */
 static void fail(struct node_sending *sending)
 {
     sending->is_active = false;
     sending->is_failed_due = true;
 }
 
-/* -- pieces -- */
+/* -- requests -- */
 
-static void post(struct peer *peer, const struct node_context *context, struct rk_bytes piece,
-                 struct node *node)
+static void encode_request(const struct snapshot_env *env, const struct peer *peer,
+                           const struct snap_info *info, struct rk_bytes chunk, struct rk_buf *ret)
+{
+    const struct node_sending *sending = &peer->sending;
+    struct rk_buf config;
+
+    rk_buf_init(&config, WIRE_SNAPSHOT_CONFIG_SIZE_MAX);
+    membership_encode(&info->membership, &config);
+    const struct wire_snapshot request = {
+        .envelope = transport_envelope(env->transport, peer->id),
+        .term = sending->term,
+        .last = sending->ref.id,
+        .config_index = info->config_index,
+        .sequence = sending->sequence,
+        .size = sending->ref.size,
+        .digest = sending->ref.digest,
+        .offset = sending->offset,
+        .config = rk_buf_bytes(&config),
+        .piece = chunk,
+    };
+    rk_buf_init(ret, REQUEST_SIZE_MAX);
+    wire_encode_snapshot(&request, ret);
+    RK_ASSERT(rk_buf_status(ret) == RK_OK && rk_buf_status(&config) == RK_OK);
+    rk_buf_done(&config);
+}
+
+static void send_chunk(const struct snapshot_env *env, struct peer *peer, struct rk_bytes chunk)
 {
     struct node_sending *sending = &peer->sending;
-    const struct snap_info *info = node_snapshot_find(node, sending->ref.id);
+    const struct snap_info *info = snapshot_list_find(env->list, sending->ref.id);
+    struct outgoing request = {.type = OUTGOING_SNAPSHOT,
+                               .peer = peer->id,
+                               .term = sending->term,
+                               .sequence = sending->sequence};
     struct rk_buf body;
 
     if (info == NULL) {
         fail(sending);
         return;
     }
-    snapshot_question_make(sending, info, peer->id, piece, &body, node);
-    struct outgoing *outgoing = node_outgoing_new(node, OUTGOING_SNAPSHOT, peer->id);
-    outgoing->term = sending->term;
-    outgoing->sequence = sending->sequence;
-    sending->is_busy = true;
-    /* The rate is that of pieces leaving; what the answer takes longer is not made up for. */
+    encode_request(env, peer, info, chunk, &body);
+    /* The rate limit spaces the requests out. Time lost to a slow response is not made up for. */
     sending->due_ms =
-        context->now_ms + (uint64_t)piece.size * 1000 / context->options->snapshot_rate;
-    if (node_post(node, LINK_SNAPSHOT, "/raft/snapshot", &body, SENDING_TIMEOUT_MS, outgoing) !=
-        RK_OK) {
-        node_outgoing_free(node, outgoing);
-        sending->is_busy = false;
+        env->context->now_ms + (uint64_t)chunk.size * 1000 / env->context->options->snapshot_rate;
+    sending->is_busy = transport_post(env->transport, &request, LINK_SNAPSHOT, "/raft/snapshot",
+                                      &body, SENDING_TIMEOUT_MS) == RK_OK;
+    if (!sending->is_busy) {
         fail(sending);
     }
 }
 
-static bool is_current(const struct node_sending *sending, const struct node_context *context)
+/* Continues the transfer if it is due. An empty chunk asks the peer for its progress. */
+static void advance(const struct snapshot_env *env, struct peer *peer)
 {
-    return context->view.role == RAFT_LEADER && context->view.hard_state.term == sending->term;
-}
-
-static void read_next(struct peer *peer, struct node *node)
-{
-    struct snap_job *job = snap_job_new(SNAP_PIECE);
-
-    job->peer = peer->id;
-    job->info.ref = peer->sending.ref;
-    job->offset = peer->sending.offset;
-    peer->sending.is_busy = true;
-    node_snap_submit(node, job);
-}
-
-/* Sends what is next, if it may leave now. */
-static void pump(struct peer *peer, const struct node_context *context, struct node *node)
-{
+    const struct node_context *context = env->context;
     struct node_sending *sending = &peer->sending;
 
     if (!sending->is_active || sending->is_busy || context->now_ms < sending->due_ms) {
         return;
     }
-    if (!is_current(sending, context)) {
+    if (context->view.role != RAFT_LEADER || context->view.hard_state.term != sending->term) {
         sending->is_active = false;
     } else if (!sending->is_asked || sending->offset >= sending->ref.size) {
-        post(peer, context, (struct rk_bytes){0}, node);
+        send_chunk(env, peer, (struct rk_bytes){0});
     } else {
-        read_next(peer, node);
+        struct snap_job *job = snap_job_new(SNAP_PIECE);
+        job->peer = peer->id;
+        job->info.ref = sending->ref;
+        job->offset = sending->offset;
+        sending->is_busy = true;
+        snap_submit(env->thread, job);
     }
 }
 
-void sending_begin(struct peer *peer, const struct node_context *context,
-                   const struct raft_message *offer, struct node *node)
+void sending_begin(const struct snapshot_env *env, struct peer *peer,
+                   const struct snapshot_offer *offer)
 {
-    const struct raft_entry_id id = offer->snapshot_request.snapshot->id;
-    const struct snap_info *info = node_snapshot_find(node, id);
+    const struct snap_info *info = snapshot_list_find(env->list, offer->id);
 
-    if (info == NULL) { /* one from a leader took its place here, and then was not wanted */
+    if (info == NULL) { /* it was replaced by a received snapshot that was not installed */
         fail(&peer->sending);
         return;
     }
-    const bool waits = peer->snapshot_retry_ms > context->now_ms;
-    const bool is_busy = peer->sending.is_busy; /* what is under way is of the offer before */
+    const bool is_backing_off = peer->snapshot_retry_ms > env->context->now_ms;
+    const bool is_busy = peer->sending.is_busy; /* with a chunk for the previous offer */
     peer->sending = (struct node_sending){
         .is_active = true,
         .term = offer->term,
-        .sequence = offer->snapshot_request.sequence,
+        .sequence = offer->sequence,
         .ref = info->ref,
         .is_busy = is_busy,
-        .due_ms = waits ? peer->snapshot_retry_ms : context->now_ms,
+        .due_ms = is_backing_off ? peer->snapshot_retry_ms : env->context->now_ms,
     };
-    if (!waits) {
+    if (!is_backing_off) {
         rk_log(RK_LOG_INFO, "snapshot", "sending", RK_TEXT("peer", peer->name),
-               RK_U64("index", id.index), RK_U64("bytes", info->ref.size), RK_END);
+               RK_U64("index", offer->id.index), RK_U64("bytes", info->ref.size), RK_END);
     }
-    pump(peer, context, node);
+    advance(env, peer);
 }
 
-void sending_read(const struct node_context *context, const struct snap_job *job, struct node *node)
+void sending_read(const struct snapshot_env *env, const struct snap_job *job)
 {
-    struct peer *peer = node_peer(node, job->peer);
+    struct peer *peer = peers_find(env->transport->peers, job->peer);
 
     if (peer == NULL) {
         return;
@@ -128,129 +128,100 @@ void sending_read(const struct node_context *context, const struct snap_job *job
     sending->is_busy = false;
     if (!sending->is_active || sending->ref.id.index != job->info.ref.id.index ||
         sending->offset != job->offset) {
-        pump(peer, context, node);
-        return;
-    }
-    /* A transfer can begin just after a newer snapshot has been chosen to replace this one. */
-    if (node_snapshot_find(node, sending->ref.id) == NULL) {
+        advance(env, peer);
+    } else if (snapshot_list_find(env->list, sending->ref.id) == NULL) {
+        /* A transfer can begin just after a newer snapshot has been chosen to replace this one. */
         fail(sending);
-        return;
-    }
-    if (job->status != RK_OK || job->bytes.size == 0) {
+    } else if (job->status != RK_OK || job->bytes.size == 0) {
         rk_log(RK_LOG_ERROR, "snapshot", "unreadable", RK_U64("index", job->info.ref.id.index),
                RK_TEXT("status", rk_status_text(job->status)), RK_END);
         fail(sending);
-        return;
+    } else {
+        send_chunk(env, peer, rk_buf_bytes(&job->bytes));
     }
-    post(peer, context, rk_buf_bytes(&job->bytes), node);
 }
 
-/* -- answers -- */
+/* -- responses -- */
 
-static void step_for(const struct peer *peer, const struct node_context *context,
-                     enum raft_event_type type, struct node *node)
-{
-    const struct raft_event event = {
-        .type = type,
-        .now_ms = context->now_ms,
-        .boot_ms = rk_boottime_ms(),
-        .peer = peer->id,
-    };
-    const enum rk_status status = node_step(node, &event);
-    RK_ASSERT(status == RK_OK);
-}
-
-/* A full disk over there does not get emptier by being asked at every heartbeat. */
-static void note_outcome(struct peer *peer, const struct node_context *context, bool is_accepted)
+/* A peer with a full disk would otherwise be sent the snapshot again at every heartbeat. */
+static void back_off(struct peer *peer, uint64_t now_ms)
 {
     uint64_t wait_ms = SENDING_REFUSED_MS;
 
-    if (is_accepted) {
-        peer->snapshots_refused = 0;
-        peer->snapshot_retry_ms = 0;
-        return;
-    }
     for (uint32_t i = 0; i < peer->snapshots_refused && wait_ms < SENDING_REFUSED_MAX_MS; i++) {
         wait_ms *= 2;
     }
-    wait_ms = wait_ms < SENDING_REFUSED_MAX_MS ? wait_ms : SENDING_REFUSED_MAX_MS;
     peer->snapshots_refused++;
-    peer->snapshot_retry_ms = context->now_ms + wait_ms;
+    peer->snapshot_retry_ms = now_ms + sooner_ms(wait_ms, SENDING_REFUSED_MAX_MS);
 }
 
-static void step_over(struct peer *peer, const struct node_context *context,
-                      const struct wire_snapshot_answer *answer, struct node *node)
+static void take_final(const struct snapshot_env *env, struct peer *peer,
+                       const struct wire_snapshot_answer *response)
 {
     const struct raft_message message = {
         .type = RAFT_SNAPSHOT_RESPONSE,
         .from = peer->id,
-        .to = context->id,
-        .term = answer->term,
-        .snapshot_response = {.accepted = answer->accepted,
-                              .match = answer->match,
-                              .sequence = answer->sequence},
-    };
-    const struct raft_event event = {
-        .type = RAFT_EVENT_RECEIVED,
-        .now_ms = context->now_ms,
-        .boot_ms = rk_boottime_ms(),
-        .message = &message,
+        .to = env->context->id,
+        .term = response->term,
+        .snapshot_response = {.accepted = response->accepted,
+                              .match = response->match,
+                              .sequence = response->sequence},
     };
 
-    rk_log(RK_LOG_INFO, "snapshot", answer->accepted ? "sent" : "not_taken",
-           RK_TEXT("peer", peer->name), RK_U64("match", answer->match), RK_END);
+    rk_log(RK_LOG_INFO, "snapshot", response->accepted ? "sent" : "not_taken",
+           RK_TEXT("peer", peer->name), RK_U64("match", response->match), RK_END);
     peer->sending.is_active = false;
-    note_outcome(peer, context, answer->accepted);
-    const enum rk_status status = node_step(node, &event);
-    RK_ASSERT(status == RK_OK);
+    if (response->accepted) {
+        peer->snapshots_refused = 0;
+        peer->snapshot_retry_ms = 0;
+    } else {
+        back_off(peer, env->context->now_ms);
+    }
+    snapshot_notify(env, (struct raft_event){.type = RAFT_EVENT_RECEIVED, .message = &message});
 }
 
-/* Pitfall 71: what a receiver needs afterwards is kept in the log, but not without bound. */
-static bool takes_too_long(const struct node_sending *sending, const struct node_context *context)
+static void take_progress(const struct snapshot_env *env, struct peer *peer, uint64_t offset)
 {
-    return context->view.last.index - sending->ref.id.index > log_cut_lag_max(context);
-}
-
-static void progressed(struct peer *peer, const struct node_context *context,
-                       const struct wire_snapshot_answer *answer, struct node *node)
-{
+    struct node_context *context = env->context;
     struct node_sending *sending = &peer->sending;
+    /* Pitfall 71: the entries after the snapshot are kept for the peer, but not without bound. */
+    const bool is_too_slow =
+        context->view.last.index - sending->ref.id.index > compaction_lag_max(context);
 
-    if (answer->offset > sending->ref.size || takes_too_long(sending, context)) {
+    if (offset > sending->ref.size || is_too_slow) {
         fail(sending);
         return;
     }
-    if (answer->offset == sending->offset && sending->is_asked) {
-        sending->due_ms = context->now_ms + SENDING_POLL_MS; /* it is busy */
+    if (offset == sending->offset && sending->is_asked) {
+        sending->due_ms = context->now_ms + SENDING_POLL_MS; /* the peer is busy */
     }
-    if (!sending->is_asked && answer->offset > 0) {
+    if (!sending->is_asked && offset > 0) {
         rk_log(RK_LOG_INFO, "snapshot", "going_on", RK_TEXT("peer", peer->name),
-               RK_U64("offset", answer->offset), RK_END);
+               RK_U64("offset", offset), RK_END);
     }
     sending->is_asked = true;
-    sending->offset = answer->offset;
-    node_status_changed(node);
-    step_for(peer, context, RAFT_EVENT_SNAPSHOT_PROGRESS, node);
+    sending->offset = offset;
+    context->is_status_stale = true;
+    snapshot_notify(env,
+                    (struct raft_event){.type = RAFT_EVENT_SNAPSHOT_PROGRESS, .peer = peer->id});
 }
 
-static void take_answer(struct peer *peer, const struct node_context *context,
-                        const struct link_result *result, struct node *node)
+static bool decode_response(struct transport *transport, const struct link_result *result,
+                            raft_node_id from, struct wire_snapshot_answer *ret)
 {
-    struct wire_snapshot_answer answer;
+    const char *reason = NULL;
 
-    if (!snapshot_answer_read(result, peer->id, &answer, node)) {
-        fail(&peer->sending);
-    } else if (answer.is_over) {
-        step_over(peer, context, &answer, node);
-    } else {
-        progressed(peer, context, &answer, node);
-    }
+    return result->status == RK_OK && result->http_status == 200 &&
+           wire_decode_snapshot_answer(result->body, ret, &reason) == RK_OK &&
+           ret->term <= NODE_TERM_MAX && transport_refusal(transport, &ret->envelope) == NULL &&
+           ret->envelope.from == from;
 }
 
-void sending_answered(const struct node_context *context, const struct outgoing *outgoing,
-                      const struct link_result *result, struct node *node)
+void sending_response(const struct snapshot_env *env, const struct outgoing *outgoing,
+                      const struct link_result *result)
 {
-    struct peer *peer = node_peer(node, outgoing->peer);
+    struct peer *peer = peers_find(env->transport->peers, outgoing->peer);
+    struct wire_snapshot_answer response;
 
     if (peer == NULL) {
         return;
@@ -258,37 +229,46 @@ void sending_answered(const struct node_context *context, const struct outgoing 
     peer->sending.is_busy = false;
     if (peer->sending.is_active && peer->sending.sequence == outgoing->sequence &&
         peer->sending.term == outgoing->term) {
-        take_answer(peer, context, result, node);
+        if (!decode_response(env->transport, result, peer->id, &response)) {
+            fail(&peer->sending);
+        } else if (response.is_over) {
+            take_final(env, peer, &response);
+        } else {
+            take_progress(env, peer, response.offset);
+        }
     }
-    pump(peer, context, node);
+    advance(env, peer);
 }
 
-/* -- a turn -- */
+/* -- the event loop -- */
 
-/* The core is told outside of any step: a step may not be entered from inside another. */
-void sending_turn(struct node_peers *peers, const struct node_context *context, struct node *node)
+void sending_turn(const struct snapshot_env *env)
 {
+    struct node_peers *peers = env->transport->peers;
+
     for (uint32_t i = 0; i < peers->count; i++) {
         struct peer *peer = &peers->items[i];
         if (peer->sending.is_failed_due) {
             peer->sending.is_failed_due = false;
-            step_for(peer, context, RAFT_EVENT_SNAPSHOT_FAILED, node);
+            snapshot_notify(
+                env, (struct raft_event){.type = RAFT_EVENT_SNAPSHOT_FAILED, .peer = peer->id});
         }
-        pump(peer, context, node);
+        advance(env, peer);
     }
 }
 
-uint64_t sending_deadline_ms(const struct node_peers *peers, const struct node_context *context)
+uint64_t sending_deadline_ms(const struct snapshot_env *env)
 {
+    const struct node_peers *peers = env->transport->peers;
     uint64_t deadline_ms = UINT64_MAX;
 
     for (uint32_t i = 0; i < peers->count; i++) {
         const struct node_sending *sending = &peers->items[i].sending;
         if (sending->is_failed_due) {
-            return context->now_ms;
+            return env->context->now_ms;
         }
-        if (sending->is_active && !sending->is_busy && sending->due_ms < deadline_ms) {
-            deadline_ms = sending->due_ms;
+        if (sending->is_active && !sending->is_busy) {
+            deadline_ms = sooner_ms(deadline_ms, sending->due_ms);
         }
     }
     return deadline_ms;

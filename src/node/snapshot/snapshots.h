@@ -1,62 +1,57 @@
-/* snapshots.h -- snapshots that are taken, sent and received: a part of internal.h, for
- * this folder alone. Thread: the node thread. */
+/* snapshots.h -- coordinates the node's snapshots and the jobs of the snapshot thread.
+ *
+ * The snapshot thread writes, syncs and verifies a file (create.h), the disk thread records it in the
+ * log store (list.h), and the log that it covers is compacted (compaction.h). Snapshots also travel to
+ * peers (sending.h) and arrive from the leader (receiving.h). Thread: the node thread. */
 #ifndef RK_NODE_SNAPSHOT_SNAPSHOTS_H
 #define RK_NODE_SNAPSHOT_SNAPSHOTS_H
 
-#include "node/snapshot/log_cut.h"
-#include "node/snapshot/noted.h"
+#include "node/consensus/apply.h"
+#include "node/log/disk_job.h"
+#include "node/request/writes.h"
+#include "node/snapshot/compaction.h"
+#include "node/snapshot/create.h"
+#include "node/snapshot/env.h"
+#include "node/snapshot/list.h"
 #include "node/snapshot/receiving.h"
 #include "node/snapshot/replaced_states.h"
-#include "node/snapshot/sending.h"
-#include "node/snapshot/taking.h"
-#include "raft/raft.h"
-#include "snapshots/thread.h"
-#include "statemachine/sm.h"
-
-struct node;
-struct peer;
+#include "node/snapshot/restore.h"
 
 struct node_snapshots {
-    struct taking taking;
-    struct noted_snapshots noted;
-    struct log_cut cut;
+    struct snapshot_env env;
+    struct node_applier *applier; /* borrowed */
+    struct snapshot_create create;
+    struct snapshot_list list;
+    struct compaction compaction;
     struct node_receiving receiving;
-    struct replaced_sm *former; /* states that another has taken the place of */
+    struct node_restore restore;
+    struct replaced_sm *replaced; /* replaced states that readers may still use */
 };
 
-/* -- snapshot.c: how these work together -- */
+/* `snaps` is zeroed. The caller sets env.thread when it has started the thread. */
+void snapshots_open(struct node_snapshots *snaps, struct node_applier *applier,
+                    struct node_writes *writes);
+void snapshots_close(struct node_snapshots *snaps); /* after the thread has stopped */
 
-void node_snapshot_turn(struct node *node);
-uint64_t node_snapshot_deadline_ms(const struct node *node);
-void node_snapshot_done(struct node *node); /* frees what is left */
-void node_snapshot_noted(struct node *node, const struct disk_job *job);
-void node_snapshot_missed(struct node *node,
-                          const struct disk_job *job); /* a DISK_SPACE that is done */
+/* Must be called after every applied entry. The last entry of a restore replaces context->sm. */
+void snapshots_applied(struct node_snapshots *snaps, const struct rk_frame *frame);
 
-/* What others ask of them. */
-const struct log_base *node_log_base(const struct node *node);
-uint64_t node_snapshot_oldest_version(const struct node *node); /* held; UINT64_MAX: none */
-/* The state machine is freed by the worker, once no root older than `version` is held. */
-void node_snapshot_free_later(struct node *node, struct sm *sm, uint64_t version);
-/* It takes the place of the one in force, whose roots readers keep; its versions go on. */
-void node_snapshot_succeed(struct node *node, struct sm *sm);
+/* Takes the result of a DISK_SNAPSHOT. */
+void snapshots_recorded(struct node_snapshots *snaps, const struct disk_job *job);
 
-/* What they ask of each other, and of the worker. */
-void node_snap_submit(struct node *node, struct snap_job *job);
-/* Files that do not count, and are not on their way to, are removed. */
-void node_snapshot_retain(struct node *node);
-/* NULL: it does not count. */
-const struct snap_info *node_snapshot_find(const struct node *node, struct raft_entry_id id);
+/* Takes the list of missing files from a DISK_SPACE. */
+void snapshots_files_checked(struct node_snapshots *snaps, const struct disk_job *job);
 
-/* A peer is being sent it. */
-bool node_sending_uses(const struct node *node, struct raft_entry_id id);
-/* The core offers the peer a snapshot; it answers a leader that offered one. */
-void node_sending_begin(struct node *node, struct peer *peer, const struct raft_message *offer);
-void node_receiving_answer(struct node *node, const struct raft_message *message);
+/* Takes the offers and responses out of the consensus results. */
+void snapshots_deliver(struct node_snapshots *snaps);
 
-/* -- install.c -- */
+void snapshots_turn(struct node_snapshots *snaps);
+uint64_t snapshots_deadline_ms(const struct node_snapshots *snaps);
 
-/* The core's write puts the snapshot that was received in the place of the log. */
-void node_install_log(struct node *node, const struct raft_snapshot *snapshot);
+/* The version of the state that is being written to a file; UINT64_MAX: none. */
+static inline uint64_t snapshots_pinned_version(const struct node_snapshots *snaps)
+{
+    return snaps->create.is_busy ? snaps->create.root_version : UINT64_MAX;
+}
 
 #endif

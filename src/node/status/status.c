@@ -1,20 +1,22 @@
-/* status.c -- see status.h: what the node's thread shows the others. */
+/* status.c -- publishes the node's status. Thread: the node thread. */
 #include "node/status/status.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "node/bootstrap/identity.h"
-#include "node/log/space.h"
-#include "node/peer/contacts.h"
-#include "node/peer/member_facts.h"
-#include "node/propose/leader.h"
-#include "node/status/standing.h"
+#include "node/log/log.h"
+#include "node/peer/member_health.h"
+#include "node/peer/peers.h"
+#include "node/peer/replica_check.h"
+#include "node/peer/transport.h"
 
-enum { VIEW_INTERVAL_MS = 100 }; /* progress of the peers is copied no more often */
+enum {
+    VIEW_INTERVAL_MS = 100, /* how often a leader publishes the progress of its peers */
+    CATALOG_TIMEOUTS = 10,  /* election timeouts for which readiness waits for the catalog entry */
+};
 
-static void take_api_options(const struct options *options, struct api_options *ret)
+static void copy_api_options(const struct options *options, struct api_options *ret)
 {
     ret->key_size_max = options->max_key_size;
     ret->value_size_max = options->max_value_size;
@@ -34,11 +36,16 @@ static void take_api_options(const struct options *options, struct api_options *
     ret->keeps_script_checks = options->keeps_script_checks;
 }
 
-void status_open(struct node_status *status, const struct options *options)
+void status_open(struct node_status *status, struct transport *transport,
+                 const _Atomic uint64_t *stop_by_ms)
 {
+    const struct options *options = transport->context->options;
+
+    status->transport = transport;
+    status->stop_by_ms = stop_by_ms;
     status->meters = rk_meters_new(options->http_threads, rk_monotonic_us());
     status->started_wall_ms = rk_wall_ms();
-    take_api_options(options, &status->api_options);
+    copy_api_options(options, &status->api_options);
     (void)pthread_mutex_init(&status->lock, NULL);
 }
 
@@ -48,19 +55,9 @@ void status_close(struct node_status *status)
     rk_meters_free(status->meters);
 }
 
-/* What it is copied from. */
-struct shown {
-    const struct node_status *status;
-    const struct node_context *context;
-    struct node_peers *peers;
-    const struct sm *sm;
-    raft_index differs;
-    struct node *node;
-};
-
 /* -- members -- */
 
-static void copy_written(const struct member *member, struct node_view_member *ret)
+static void copy_configuration(const struct member *member, struct node_view_member *ret)
 {
     *ret = (struct node_view_member){
         .id = member->id,
@@ -84,7 +81,7 @@ static void copy_peer(const struct peer *peer, struct node_view_member *ret)
     }
 }
 
-/* `peer` NULL: nothing is sent to it. */
+/* `peer` is NULL if this node does not replicate to the member. */
 static void copy_progress(const struct raft_peer_view *progress, const struct peer *peer,
                           uint64_t now_ms, struct node_view_member *ret)
 {
@@ -100,25 +97,25 @@ static void copy_progress(const struct raft_peer_view *progress, const struct pe
     }
 }
 
-static void copy_member(const struct shown *shown, const struct member *member,
+static void copy_member(const struct node_status *status, const struct member *member,
                         struct node_view_member *ret)
 {
-    const struct node_context *context = shown->context;
-    const struct peer *peer = contacts_find(shown->peers, member->id);
+    const struct node_context *context = status->transport->context;
+    const struct peer *peer = peers_find(status->transport->peers, member->id);
     struct raft_peer_view progress;
 
-    copy_written(member, ret);
-    ret->is_alive = member_answers(context, member->id, shown->node);
-    ret->stable_since_ms = shown->status->started_wall_ms;
+    copy_configuration(member, ret);
+    ret->is_alive = member_is_reachable(context, member->id);
+    ret->stable_since_ms = status->started_wall_ms;
     if (member->id == context->id) {
         ret->feature_level = context->options->feature_level_max;
-        ret->differs = shown->differs;
+        ret->differs = status->transport->check->differs;
     }
     if (peer != NULL) {
         copy_peer(peer, ret);
     }
-    if (member->id != context->id && node_progress(shown->node, member->id, &progress) == RK_OK &&
-        progress.contact_ms != 0) {
+    if (member->id != context->id &&
+        raft_peer_view(context->raft, member->id, &progress) == RK_OK && progress.contact_ms != 0) {
         copy_progress(&progress, peer, context->now_ms, ret);
     }
 }
@@ -148,42 +145,94 @@ static void copy_quota(const struct node_context *context, struct node_view *vie
     }
 }
 
-static void say_reason(const struct shown *shown, struct node_view *view)
+/* A node that has not joined yet counts too: the lost entries may include its own membership. */
+static bool is_recovering(const struct node_context *context)
 {
-    const struct node_context *context = shown->context;
+    return context->view.is_recovering &&
+           (context->standing == STANDING_ASKING || context->standing == STANDING_CLAIMING ||
+            context->standing == STANDING_MEMBER);
+}
 
-    if (shown->differs > 0) {
+static const char *role_name(const struct node_context *context, bool is_diverged)
+{
+    if (is_recovering(context)) {
+        return "recovering";
+    }
+    switch (context->standing) {
+    case STANDING_ASKING:
+    case STANDING_FORMING:
+        return "forming";
+    case STANDING_CLAIMING:
+    case STANDING_REFUSED:
+        return "waiting";
+    case STANDING_REMOVED:
+        return "removed";
+    case STANDING_MEMBER:
+        break;
+    }
+    return is_diverged ? "differing" : raft_role_name(context->view.role);
+}
+
+/* Returns "" if the membership state does not keep the node from serving. */
+static const char *not_ready_reason(const struct node_context *context, const char *refusal)
+{
+    if (is_recovering(context)) {
+        return "recovering: the Raft log is incomplete or corrupt; waiting for a leader to resend "
+               "it";
+    }
+    switch (context->standing) {
+    case STANDING_ASKING:
+        return context_is_joining(context)
+                   ? "asking the address of join for its cluster"
+                   : "asking the members of initial-cluster whether there is a cluster";
+    case STANDING_FORMING:
+        return "forming the cluster";
+    case STANDING_CLAIMING:
+        return "waiting for the leader to write this member down";
+    case STANDING_REFUSED:
+        return refusal;
+    case STANDING_REMOVED:
+        return "removed: the cluster has no member with this node's id any more";
+    case STANDING_MEMBER:
+        break;
+    }
+    return context->view.leader == 0 ? "no leader is known" : "";
+}
+
+static void copy_reason(const struct transport *transport, struct node_view *view)
+{
+    if (view->differs > 0) {
         (void)snprintf(
             view->not_ready_reason, sizeof(view->not_ready_reason),
             "its state was found to differ from the others' at entry %llu: it does not serve "
             "until it is repaired (raftkv member repair)",
-            (unsigned long long)shown->differs);
+            (unsigned long long)view->differs);
         return;
     }
-    (void)snprintf(
-        view->not_ready_reason, sizeof(view->not_ready_reason), "%s",
-        standing_reason(context, context_is_joining(context), node_identity_refusal(shown->node)));
+    (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason), "%s",
+                   not_ready_reason(transport->context, transport->identity->refused_reason));
 }
 
-static void copy_view(const struct shown *shown, struct node_view *view)
+static void copy_view(const struct node_status *status, struct node_view *view)
 {
-    const struct node_context *context = shown->context;
+    const struct node_context *context = status->transport->context;
+    const raft_index differs = status->transport->check->differs;
 
     *view = (struct node_view){
         .node_id = context->id,
-        .role = standing_role(context, shown->differs > 0),
+        .role = role_name(context, differs > 0),
         .term = context->view.hard_state.term,
-        .is_disk_nearly_full = node_space_is_low(shown->node),
-        .differs = shown->differs,
-        .feature_level = sm_feature_level(shown->sm),
+        .is_disk_nearly_full = status->transport->log->is_nearly_full,
+        .differs = differs,
+        .feature_level = sm_feature_level(context->sm),
         .feature_level_max = context->options->feature_level_max,
         .members_count = context->membership.members_count,
         .config_index = context->membership_index,
         .is_changing =
             context_is_leader(context) && (context->membership.is_joint ||
                                            context->membership_index > context->view.commit_index),
-        .failure_tolerance = member_failure_tolerance(context, shown->node),
-        .meters = shown->status->meters,
+        .failure_tolerance = member_failure_tolerance(context, status->transport->peers),
+        .meters = status->meters,
     };
     memcpy(view->node_name, context->options->node_id, sizeof(view->node_name));
     if (cluster_id_is_set(context->membership.cluster)) {
@@ -191,17 +240,86 @@ static void copy_view(const struct shown *shown, struct node_view *view)
     }
     copy_leader(context, view);
     copy_quota(context, view);
-    say_reason(shown, view);
-    /* For now only whether an own-term entry is committed; the rest needs the reader's clock. */
+    copy_reason(status->transport, view);
+    /* view_copy() adds the conditions that depend on the time of the query. */
     view->is_ready = context->view.role != RAFT_LEADER || context->view.is_term_committed;
     for (uint32_t i = 0; i < view->members_count; i++) {
-        copy_member(shown, &context->membership.members[i], &view->members[i]);
+        copy_member(status, &context->membership.members[i], &view->members[i]);
     }
 }
 
-/* -- a turn -- */
+/* -- apply lag -- */
 
-/* The core of a leader that has stepped down remembers only the leader before it. */
+/* A leader's first heartbeat reports only the commit index that it knows this node to have. This node
+ * may have applied its whole log before it restarted, so serving an older state, even a complete
+ * snapshot, would go back in time. */
+static bool is_caught_up(const struct node_status *status, const struct node_context *context)
+{
+    const raft_index last = context->view.last.index;
+    const raft_index known = status->log_end_at_start < last ? status->log_end_at_start : last;
+
+    return context->view.leader != 0 && !context->view.is_recovering &&
+           context->view.commit_index > 0 && context->view.commit_index >= known &&
+           context->last_applied >= context->view.commit_index;
+}
+
+/* The leader adds a new member to the catalog as soon as it hears from it, unless another member is too
+ * old to read that entry. The wait is therefore bounded. */
+static bool is_listed(struct node_lag *lag, const struct node_context *context)
+{
+    const struct sm_root root = sm_view(context->sm);
+    const char *name = context->options->node_id;
+    struct sm_node found;
+
+    if (lag->listed_by_ms == 0) {
+        lag->listed_by_ms =
+            context->now_ms + (uint64_t)CATALOG_TIMEOUTS * context->options->election_timeout_ms;
+    }
+    return context->now_ms >= lag->listed_by_ms ||
+           sm_node_get(
+               &root,
+               (struct rk_bytes){.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)},
+               &found);
+}
+
+static void track_catch_up(struct node_status *status, const struct node_context *context)
+{
+    struct node_numbers *numbers = &status->numbers;
+
+    if (is_caught_up(status, context)) {
+        atomic_store(&numbers->has_applied_committed, true);
+    }
+    if (status->transport->check->differs > 0 || context->standing == STANDING_REMOVED) {
+        /* The state is wrong, or will never be updated again (pitfall 86). */
+        atomic_store(&numbers->has_caught_up, false);
+    } else if (is_caught_up(status, context)) {
+        atomic_store(&numbers->has_caught_up, true);
+    }
+    if (!atomic_load(&numbers->is_listed) && atomic_load(&numbers->has_caught_up)) {
+        atomic_store(&numbers->is_listed, is_listed(&status->lag, context));
+    }
+}
+
+/* A read waits until this node has applied what the leader had committed when the read arrived. The lag
+ * is the age of an imaginary read that arrives whenever the previous one is served. Heartbeats cap the
+ * commit index at this node's log, so the leader's own comes from appends and read indexes. */
+static void measure_lag(struct node_status *status, const struct node_context *context)
+{
+    struct node_lag *lag = &status->lag;
+    const raft_index own = context->view.commit_index;
+    const raft_index committed = context->leader_commit > own ? context->leader_commit : own;
+
+    if (context->last_applied >= lag->awaited) {
+        lag->awaited = committed;
+        lag->since_ms = committed > context->last_applied ? context->now_ms : UINT64_MAX;
+    }
+    atomic_store(&status->numbers.behind_since_ms, lag->since_ms);
+}
+
+/* -- the event loop -- */
+
+/* After this node has stepped down, the core reports its contact with the leader before it. The node's
+ * own last contact with a quorum is more recent. */
 static uint64_t leader_contact_ms(struct node_status *status, const struct node_context *context)
 {
     const uint64_t contact_ms = context->view.leader_contact_ms;
@@ -214,8 +332,7 @@ static uint64_t leader_contact_ms(struct node_status *status, const struct node_
     return contact_ms > status->quorum_contact_ms ? contact_ms : status->quorum_contact_ms;
 }
 
-static void store_numbers(struct node_status *status, const struct node_context *context,
-                          const struct sm *sm)
+static void store_numbers(struct node_status *status, const struct node_context *context)
 {
     struct node_numbers *numbers = &status->numbers;
 
@@ -225,11 +342,11 @@ static void store_numbers(struct node_status *status, const struct node_context 
     atomic_store(&numbers->durable_index, context->view.durable_index);
     atomic_store(&numbers->leader_contact_ms, leader_contact_ms(status, context));
     atomic_store(&numbers->turned_at_ms, context->now_ms);
-    atomic_store(&numbers->state_bytes, sm_memory(sm));
+    atomic_store(&numbers->state_bytes, sm_memory(context->sm));
     atomic_store(&numbers->state_size, context->state_size);
 }
 
-static void count_leader(struct node_status *status, const struct raft_view *view)
+static void count_leader_change(struct node_status *status, const struct raft_view *view)
 {
     if (view->leader != 0 && view->hard_state.term != status->led_term) {
         status->led_term = view->hard_state.term;
@@ -237,24 +354,23 @@ static void count_leader(struct node_status *status, const struct raft_view *vie
     }
 }
 
-void status_turn(struct node_status *status, const struct node_context *context,
-                 struct node_peers *peers, const struct sm *sm, raft_index differs,
-                 struct node *node)
+void status_turn(struct node_status *status)
 {
-    const struct shown shown = {status, context, peers, sm, differs, node};
+    struct node_context *context = status->transport->context;
     const bool is_progress_due =
         context_is_leader(context) && context->now_ms - status->copied_ms >= VIEW_INTERVAL_MS;
 
-    store_numbers(status, context, sm);
-    lag_turn(status, context, sm, differs > 0);
-    if (!status->is_stale && !is_progress_due) {
+    store_numbers(status, context);
+    track_catch_up(status, context);
+    measure_lag(status, context);
+    if (!context->is_status_stale && !is_progress_due) {
         return;
     }
-    count_leader(status, &context->view);
-    status->is_stale = false;
+    count_leader_change(status, &context->view);
+    context->is_status_stale = false;
     status->copied_ms = context->now_ms;
     (void)pthread_mutex_lock(&status->lock);
-    copy_view(&shown, &status->view);
+    copy_view(status, &status->view);
     (void)pthread_mutex_unlock(&status->lock);
     atomic_fetch_add(&status->numbers.version, 1);
 }

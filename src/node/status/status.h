@@ -1,6 +1,6 @@
-/* status.h -- what other threads may know of the node: a few numbers as atomics, the rest as a copy under a
- * lock that is taken only when something in it changed. Thread: the node thread, except where it says
- * otherwise. */
+/* status.h -- the node status that other threads read. Frequently changing numbers are atomics; the rest
+ * is a struct node_view under a lock, rewritten only when it changes.
+ * Thread: the node thread, unless noted otherwise. */
 #ifndef RK_NODE_STATUS_STATUS_H
 #define RK_NODE_STATUS_STATUS_H
 
@@ -12,10 +12,9 @@
 #include "node/common/context.h"
 #include "statemachine/sm.h"
 
-struct node;
-struct node_peers;
+struct transport;
 
-/* What node_view_refresh() reads without a lock. */
+/* The part of the status that is read without a lock. */
 struct node_numbers {
     _Atomic uint64_t commit_index;
     _Atomic uint64_t last_applied;
@@ -25,63 +24,46 @@ struct node_numbers {
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t state_bytes;
     _Atomic uint64_t state_size;
-    _Atomic uint64_t behind_since_ms; /* lag.c; UINT64_MAX: it is not */
-    _Atomic bool is_listed;           /* the catalog has had this node, or will not have it */
-    _Atomic bool has_caught_up;       /* since the start */
+    _Atomic uint64_t behind_since_ms; /* node_lag.since_ms */
+    _Atomic bool is_listed;           /* this node was in the catalog, or the wait has timed out */
+    _Atomic bool has_caught_up;       /* since startup; false if diverged or removed */
     _Atomic bool has_applied_committed;
     _Atomic uint64_t version; /* of the view */
 };
 
-/* How far this node is behind what it knows to be committed: lag.c. */
+/* The apply lag: how long a read would have to wait for committed entries. */
 struct node_lag {
-    raft_index heard;      /* committed, as the leader said */
-    raft_index awaited;    /* a read that came at since_ms would wait for this entry */
-    uint64_t since_ms;     /* UINT64_MAX: it would wait for nothing */
-    uint64_t listed_by_ms; /* the catalog is waited for no longer; 0: not caught up yet */
+    raft_index awaited;    /* a read that arrived at since_ms would wait for this entry */
+    uint64_t since_ms;     /* UINT64_MAX: a read would not wait */
+    uint64_t listed_by_ms; /* end of the wait for the catalog entry; 0: not caught up yet */
 };
 
 struct node_status {
-    struct rk_meters *meters;       /* any thread */
-    struct api_options api_options; /* any thread: it never changes */
-    struct node_numbers numbers;    /* any thread */
+    struct transport *transport;        /* borrowed, like the next */
+    const _Atomic uint64_t *stop_by_ms; /* any thread; 0 unless the node is stopping */
+    struct rk_meters *meters;           /* any thread */
+    struct api_options api_options;     /* any thread; constant */
+    struct node_numbers numbers;        /* any thread */
     struct node_lag lag;
-    raft_index log_end_at_start; /* of what was on disk */
-    bool started_with_tokens;    /* any thread: it never changes after the start */
-    uint64_t started_wall_ms;    /* Unix time, to show */
-    bool is_stale;               /* the view is */
-    raft_term led_term;          /* the last in which a leader was seen */
+    raft_index log_end_at_start; /* the last index on disk at startup */
+    bool started_with_tokens;    /* any thread; constant after startup */
+    uint64_t started_wall_ms;    /* Unix time, for display only */
+    raft_term led_term;          /* the latest term with a known leader */
     uint64_t quorum_contact_ms;  /* when a quorum last answered this node as leader; 0: never */
-    uint64_t copied_ms;
+    uint64_t copied_ms;          /* when `view` was last written */
     pthread_mutex_t lock;
     struct node_view view; /* under the lock */
 };
 
-void status_open(struct node_status *status, const struct options *options);
+void status_open(struct node_status *status, struct transport *transport,
+                 const _Atomic uint64_t *stop_by_ms);
 void status_close(struct node_status *status);
-/* `differs`: where this node's state was found to differ; 0: it was not. */
-void status_turn(struct node_status *status, const struct node_context *context,
-                 struct node_peers *peers, const struct sm *sm, raft_index differs,
-                 struct node *node);
+/* Publishes the numbers, and the view if context->is_status_stale is set. */
+void status_turn(struct node_status *status);
 
-/* Something that others are shown has changed: they see it after this turn. */
-void node_status_changed(struct node *node);
-void node_status_turn(struct node *node); /* status_turn(), where the node is a name */
-
-/* lag.c: whether a read would be served here, and soon. */
-void lag_heard(struct node_lag *lag, raft_index committed); /* by the leader */
-void lag_turn(struct node_status *status, const struct node_context *context, const struct sm *sm,
-              bool is_differing); /* this node's state was found to differ */
-/* False: why not goes to `reason`. Thread: any. */
-bool lag_is_small(const struct node_status *status, uint64_t now_ms, char *reason,
-                  size_t reason_size);
-/* lag_heard() for those to whom the node is a name. */
-void node_lag_heard(struct node *node, raft_index committed);
-
-/* view.c: what another thread sees. Thread: any. */
-/* The view's numbers are those of this moment; the rest is copied if it has another version than *version. */
+/* Updates the numbers in *view, and the rest only if *version is out of date. Thread: any. */
 void view_refresh(struct node_status *status, struct node_view *view, uint64_t *version);
-/* All of it, and whether the node is ready and alive. `disk_busy_since_ms`: 0, the disk has nothing to do. */
-void view_copy(struct node_status *status, struct node_view *view, bool is_stopping,
-               uint64_t disk_busy_since_ms);
+/* Copies the whole status, including readiness and liveness. Thread: any. */
+void view_copy(struct node_status *status, struct node_view *view);
 
 #endif

@@ -1,13 +1,19 @@
-/* view.c -- what another thread sees of the node: what that copied last, with the numbers of this moment, and
- * whether it is ready and alive. */
+/* view.c -- reads the published status, and evaluates readiness and liveness. Both depend on the
+ * reader's clock, so they change even if the node thread is stuck. Thread: any. */
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "node/log/disk_thread.h"
+#include "node/log/log.h"
+#include "node/peer/transport.h"
 #include "node/status/status.h"
 
-enum { LOOP_STUCK_MS = 5000 };
+enum {
+    LOOP_STUCK_MS = 5000,
+    LATE_TIMEOUTS = 2, /* election timeouts without contact, or of lag, that make a node unready */
+};
 
-static bool leads(const struct node_view *view)
+static bool is_leader(const struct node_view *view)
 {
     return view->has_leader && view->leader == view->node_id;
 }
@@ -22,8 +28,6 @@ static uint64_t contact_age_ms(const struct node_status *status, uint64_t now_ms
     return now_ms > contact_ms ? now_ms - contact_ms : 0;
 }
 
-/* -- copied -- */
-
 static void copy_numbers(const struct node_status *status, struct node_view *view, uint64_t now_ms)
 {
     view->commit_index = atomic_load(&status->numbers.commit_index);
@@ -31,7 +35,7 @@ static void copy_numbers(const struct node_status *status, struct node_view *vie
     view->last_index = atomic_load(&status->numbers.last_index);
     view->durable_index = atomic_load(&status->numbers.durable_index);
     view->state_size = atomic_load(&status->numbers.state_size);
-    view->leader_contact_age_ms = leads(view) ? 0 : contact_age_ms(status, now_ms);
+    view->leader_contact_age_ms = is_leader(view) ? 0 : contact_age_ms(status, now_ms);
 }
 
 static void copy_shared(struct node_status *status, struct node_view *view)
@@ -52,38 +56,43 @@ void view_refresh(struct node_status *status, struct node_view *view, uint64_t *
     copy_numbers(status, view, rk_monotonic_ms());
 }
 
-/* -- judged -- */
+/* -- readiness and liveness -- */
 
-static void judge_ready(const struct node_status *status, struct node_view *view, uint64_t now_ms,
-                        bool is_stopping)
+static void check_ready(const struct node_status *status, struct node_view *view, uint64_t now_ms)
 {
+    const struct node_numbers *numbers = &status->numbers;
+    const uint64_t late_ms = (uint64_t)LATE_TIMEOUTS * status->api_options.election_timeout_ms;
     const uint64_t age_ms = contact_age_ms(status, now_ms);
+    const uint64_t behind_since_ms = atomic_load(&numbers->behind_since_ms);
+    char *reason = view->not_ready_reason;
+    const size_t size = sizeof(view->not_ready_reason);
 
-    if (is_stopping) {
-        view->is_ready = false;
-        (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason),
-                       "this node is stopping");
-    } else if (view->not_ready_reason[0] != '\0') {
-        view->is_ready = false;
+    if (atomic_load(status->stop_by_ms) != 0) {
+        (void)snprintf(reason, size, "this node is stopping");
+    } else if (reason[0] != '\0') {
+        /* The reason that the node thread has published takes precedence. */
     } else if (!view->is_ready) {
-        (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason),
-                       "no entry of this leader's term is committed yet");
-    } else if (age_ms > (uint64_t)2 * status->api_options.election_timeout_ms) {
-        view->is_ready = false;
-        (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason),
-                       leads(view) ? "no quorum has answered for %llu ms"
-                                   : "the leader was last heard %llu ms ago",
+        (void)snprintf(reason, size, "no entry of this leader's term is committed yet");
+    } else if (age_ms > late_ms) {
+        (void)snprintf(reason, size,
+                       is_leader(view) ? "no quorum has answered for %llu ms"
+                                       : "the leader was last heard %llu ms ago",
                        (unsigned long long)age_ms);
-    } else {
-        view->is_ready =
-            lag_is_small(status, now_ms, view->not_ready_reason, sizeof(view->not_ready_reason));
+    } else if (!atomic_load(&numbers->has_caught_up)) {
+        (void)snprintf(reason, size, "it has not applied yet what is committed");
+    } else if (behind_since_ms != UINT64_MAX && now_ms > behind_since_ms + late_ms) {
+        (void)snprintf(reason, size, "it lags: what was committed %llu ms ago is not applied yet",
+                       (unsigned long long)(now_ms - behind_since_ms));
+    } else if (!atomic_load(&numbers->is_listed)) {
+        (void)snprintf(reason, size, "the catalog does not have this node yet");
     }
+    view->is_ready = reason[0] == '\0';
 }
 
-static void judge_alive(const struct node_status *status, struct node_view *view, uint64_t now_ms,
-                        uint64_t disk_busy_since_ms)
+static void check_alive(const struct node_status *status, struct node_view *view, uint64_t now_ms)
 {
     const uint64_t turned_ms = atomic_load(&status->numbers.turned_at_ms);
+    const uint64_t disk_since_ms = disk_busy_since_ms(status->transport->log->disk);
 
     view->is_alive = true;
     view->not_alive_reason[0] = '\0';
@@ -92,21 +101,22 @@ static void judge_alive(const struct node_status *status, struct node_view *view
         (void)snprintf(view->not_alive_reason, sizeof(view->not_alive_reason),
                        "the node loop has not turned for %llu ms",
                        (unsigned long long)(now_ms - turned_ms));
-    } else if (disk_busy_since_ms != 0 && now_ms > disk_busy_since_ms + LOOP_STUCK_MS) {
+    } else if (disk_since_ms != 0 && now_ms > disk_since_ms + LOOP_STUCK_MS) {
         view->is_alive = false;
         (void)snprintf(view->not_alive_reason, sizeof(view->not_alive_reason),
                        "the disk has not answered for %llu ms",
-                       (unsigned long long)(now_ms - disk_busy_since_ms));
+                       (unsigned long long)(now_ms - disk_since_ms));
     }
 }
 
-void view_copy(struct node_status *status, struct node_view *view, bool is_stopping,
-               uint64_t disk_busy_since_ms)
+void view_copy(struct node_status *status, struct node_view *view)
 {
     const uint64_t now_ms = rk_monotonic_ms();
 
     copy_shared(status, view);
     copy_numbers(status, view, now_ms);
-    judge_ready(status, view, now_ms, is_stopping);
-    judge_alive(status, view, now_ms, disk_busy_since_ms);
+    check_ready(status, view, now_ms);
+    check_alive(status, view, now_ms);
+    view->tls_state = status->transport->context->options->tls;
+    view->tls = tls_modes(view->tls_state);
 }

@@ -143,12 +143,13 @@ _Noreturn void rk_assert_fail(const char *expression, const char *file, int line
     world_fail("assertion", "%s:%d: %s", file, line, expression);
 }
 
-_Noreturn void node_end(struct node *node, enum rk_status status, const char *event,
-                        raft_index index)
+_Noreturn void node_fatal(const struct node_context *context, enum rk_status status,
+                          const char *event, raft_index index)
 {
     struct host *host = sim_world->current;
 
-    RK_ASSERT(host != NULL && (host->node == NULL || host->node == node) && host->has_end);
+    RK_ASSERT(host != NULL && (host->node == NULL || &host->node->context == context) &&
+              host->has_end);
     host->end_status = status;
     host->end_event = event;
     world_tell(sim_world, host, "ends: %s, %s, %llu", event, rk_status_text(status),

@@ -190,7 +190,8 @@ static bool is_loss_unheard(struct world *world)
 
     for (uint32_t i = 0; i < world->hosts_count; i++) {
         const struct host *host = &world->hosts[i];
-        if (host->is_cut_short && node_progress(leader, host->raft_id, &progress) == RK_OK &&
+        if (host->is_cut_short &&
+            raft_peer_view(leader->context.raft, host->raft_id, &progress) == RK_OK &&
             !progress.is_recovering) {
             return true;
         }

@@ -23,13 +23,13 @@ bool image_get(const struct image *image, raft_index index, struct image_entry *
 /* In its log now, durable or not. */
 bool host_entry(const struct host *host, raft_index index, struct image_entry *ret)
 {
-    const struct tail_entry *held = tail_get(&host->node->tail, index);
+    const struct tail_entry *held = tail_get(&host->node->log.tail, index);
     const struct world *world = host->world;
-    const raft_index base = node_log_base(host->node)->id.index;
+    const raft_index base = host->node->log.base.id.index;
 
     if (index <= base) { /* a snapshot stands for it */
         const bool is_committed = base <= world->committed_last &&
-                                  world->committed[base].chain == node_log_base(host->node)->chain;
+                                  world->committed[base].chain == host->node->log.base.chain;
         *ret = (struct image_entry){.term = world->committed[index].term,
                                     .chain = world->committed[index].chain};
         return is_committed;
@@ -38,7 +38,7 @@ bool host_entry(const struct host *host, raft_index index, struct image_entry *r
         *ret = (struct image_entry){.term = held->term, .chain = held->chain};
         return true;
     }
-    return index < host->node->tail.first && image_get(&host->durable, index, ret);
+    return index < host->node->log.tail.first && image_get(&host->durable, index, ret);
 }
 
 /* -- what goes into a log -- */
@@ -253,7 +253,7 @@ static bool committed_operation(struct world *world, raft_index index, uint32_t 
 /* The frame of an entry that is committed on this host, from memory or from its store. */
 static struct rk_bytes read_entry(struct host *host, raft_index index, struct rk_buf *buf)
 {
-    const struct tail_entry *held = tail_get(&host->node->tail, index);
+    const struct tail_entry *held = tail_get(&host->node->log.tail, index);
     raft_index last = 0;
 
     if (held != NULL) {
@@ -395,15 +395,15 @@ static void check_bounds(struct host *host)
     const uint32_t writes_max = host->options.max_pending_writes;
 
     if (node->writes.waiting.count > (FORWARDS_MAX + 1) * writes_max + RAFT_WRITE_ENTRIES_MAX ||
-        pending_count(&node->writes.proposals.pending) > writes_max + RAFT_WRITE_ENTRIES_MAX ||
-        node->core.outbox.tail - node->core.outbox.head > OUTBOX_MAX ||
-        node->disk_jobs > NODE_DISK_JOBS_MAX + 1024 || host->heap.bytes > HEAP_BYTES_MAX) {
+        pending_count(&node->proposals.outcomes.pending) > writes_max + RAFT_WRITE_ENTRIES_MAX ||
+        node->consensus.outbox.tail - node->consensus.outbox.head > OUTBOX_MAX ||
+        node->log.jobs_count > NODE_DISK_JOBS_MAX + 1024 || host->heap.bytes > HEAP_BYTES_MAX) {
         world_fail("O16",
                    "n%u holds too much: writes %u, pending %u, outbox %" PRIu64
                    ", disk jobs %u, bytes %" PRIu64,
                    host->number + 1, node->writes.waiting.count,
-                   pending_count(&node->writes.proposals.pending),
-                   node->core.outbox.tail - node->core.outbox.head, node->disk_jobs,
+                   pending_count(&node->proposals.outcomes.pending),
+                   node->consensus.outbox.tail - node->consensus.outbox.head, node->log.jobs_count,
                    host->heap.bytes);
     }
 }

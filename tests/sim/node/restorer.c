@@ -149,7 +149,8 @@ bool restorer_is_busy(const struct world *world)
     const struct op *op = world->restorer.op;
 
     return (op != NULL && op->state == OP_OPEN) ||
-           (leader != NULL && node_restore_holds_log(leader->node));
+           (leader != NULL &&
+            restore_gate_is_closed(&leader->node->proposals.restore_gate, &leader->node->context));
 }
 
 /* -- in the end -- */

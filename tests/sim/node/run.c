@@ -8,6 +8,7 @@
 #include <sqlite3.h>
 
 #include "base/assert.h"
+#include "node/snapshot/sending.h"
 #include "sim/node/oracles.h"
 #include "unit/storage/storage_vfs.h"
 
@@ -477,7 +478,7 @@ static void probe(struct world *world)
         }
     }
     /* What was forwarded and lost is given up by then, and makes room. */
-    const uint64_t forwards_us = (uint64_t)FORWARD_ANSWER_MS * MS;
+    const uint64_t forwards_us = (uint64_t)NODE_FORWARD_TIMEOUT_MS * MS;
     await(world, probes_are_done,
           forwards_us + PROBE_TIMEOUTS * (uint64_t)world->knobs.election_ms * MS +
               piece_patience_us(world),

@@ -5,6 +5,7 @@
 #include <setjmp.h>
 
 #include "base/frame.h"
+#include "node/common/fatal.h"
 #include "node/internal.h"
 #include "server/gateway.h"
 #include "sim/node/beaters.h"
@@ -97,7 +98,7 @@ struct host {
     struct snap_thread *snaps;
     struct link *link;
     struct http_server *peer_server;
-    jmp_buf end; /* where node_end() comes out */
+    jmp_buf end; /* where node_fatal() comes out */
     bool has_end;
     enum rk_status end_status;
     const char *end_event;

@@ -43,9 +43,10 @@ uint64_t rk_random_u64(void)
     return 0x5eed;
 }
 
-void node_end(struct node *node, enum rk_status status, const char *event, raft_index index)
+void node_fatal(const struct node_context *context, enum rk_status status, const char *event,
+                raft_index index)
 {
-    (void)node;
+    (void)context;
     if (fixture.is_end_expected && status == fixture.end_status) {
         _exit(FIXTURE_ENDED);
     }
@@ -78,7 +79,7 @@ void http_server_complete(struct http_server *server, struct http_exchange *exch
                           void *completion)
 {
     (void)server;
-    node_peer_complete(fixture.node, exchange, completion);
+    transport_complete(fixture.node, exchange, completion);
 }
 
 /* A client's exchange: its answer is in the request, which is the completion. */
@@ -104,13 +105,13 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
     struct fixture_post *post = &fixture.posts[fixture.posts_count];
 
     (void)link;
-    (void)class;
     (void)address;
-    (void)timeout_ms;
     ck_assert_uint_lt(fixture.posts_count, FIXTURE_POSTS_MAX);
     fixture.posts_count++;
     (void)snprintf(post->path, sizeof(post->path), "%s", path);
     post->body = *body;
+    post->class = class;
+    post->timeout_ms = timeout_ms;
     post->cookie = cookie;
     post->is_answered = false;
     rk_buf_init(body, body->size_max);
@@ -123,6 +124,29 @@ void disk_submit(struct disk_thread *disk, struct disk_job *job)
     ck_assert_uint_lt(fixture.jobs_count, FIXTURE_JOBS_MAX);
     fixture.jobs[fixture.jobs_count] = job;
     fixture.jobs_count++;
+}
+
+struct rk_queue *disk_results(struct disk_thread *disk)
+{
+    (void)disk;
+    return fixture.disk_results;
+}
+
+void node_sockets_accept(struct node *node)
+{
+    (void)node;
+}
+
+void node_sockets_run(struct node *node)
+{
+    (void)node;
+}
+
+uint64_t node_sockets_deadline_ms(const struct node *node, uint64_t now_ms)
+{
+    (void)node;
+    (void)now_ms;
+    return UINT64_MAX;
 }
 
 void snap_submit(struct snap_thread *snaps, struct snap_job *job)
@@ -183,35 +207,43 @@ void fixture_open(void)
     fixture.now_ms = START_MS;
     fixture.board = root_board_new(1);
     fixture.snap_results = rk_queue_new(FIXTURE_SNAP_JOBS_MAX, sizeof(struct snap_job *));
+    fixture.disk_results = rk_queue_new(FIXTURE_JOBS_MAX, sizeof(struct disk_job *));
     struct node *node =
         node_new(&(struct node_start_options){.options = &fixture.options, .board = fixture.board});
     fixture.node = node;
     node->context.now_ms = START_MS;
     node->context.incarnation = fixture_incarnation("n1");
     rk_prng_seed(&node->prng, 1);
-    tail_init(&node->tail, (struct raft_entry_id){0}, 0);
-    ck_assert_int_eq(node_identity_start(node, &reason), RK_OK);
-    node_restart_core(node, &nothing);
+    tail_init(&node->log.tail, (struct raft_entry_id){0}, 0);
+    ck_assert_int_eq(bootstrap_start(&node->bootstrap, &reason), RK_OK);
+    consensus_start(&node->consensus, &nothing);
+}
+
+void fixture_turn(void)
+{
+    fixture.node->log.measure_due_ms = UINT64_MAX;
+    node_turn(fixture.node);
 }
 
 void fixture_apply(void)
 {
-    apply_turn(&fixture.node->applier, &fixture.node->context, fixture.node);
+    node_deliver_results(fixture.node);
+    node_apply(fixture.node);
 }
 
 void fixture_writes_turn(void)
 {
-    writes_turn(&fixture.node->writes, &fixture.node->context, fixture.node);
+    writes_turn(&fixture.node->writes);
 }
 
 void fixture_close(void)
 {
     struct node *node = fixture.node;
 
-    proposals_flush(&node->writes.proposals, &node->context, node);
-    proposals_fail(&node->writes.proposals, node);
-    reads_stop(&node->reads, &node->context, node);
-    waits_stop(&node->waits);
+    proposals_flush(&node->proposals);
+    outcomes_fail(&node->proposals.outcomes);
+    reads_stop(&node->reads);
+    blocking_queries_stop(&node->blocking_queries);
     completions_flush(&node->completions);
     for (uint32_t i = 0; i < fixture.jobs_count; i++) {
         disk_job_free(fixture.jobs[i]);
@@ -220,6 +252,7 @@ void fixture_close(void)
         snap_job_free(fixture.snap_jobs[i]);
     }
     rk_queue_free(fixture.snap_results);
+    rk_queue_free(fixture.disk_results);
     for (uint32_t i = 0; i < fixture.posts_count; i++) {
         rk_buf_done(&fixture.posts[i].body);
     }
@@ -238,19 +271,21 @@ void fixture_persist(void)
         fixture.jobs_count = 0;
         for (uint32_t i = 0; i < count; i++) {
             ck_assert_int_eq(jobs[i]->type, DISK_WRITE);
-            node_persisted(fixture.node, jobs[i]);
+            consensus_persisted(&fixture.node->consensus, jobs[i]);
+            node_deliver_results(fixture.node);
             disk_job_free(jobs[i]);
         }
     }
     fixture_apply();
-    apply_report(&fixture.node->applier, &fixture.node->context, fixture.node);
+    apply_report(&fixture.node->applier);
 }
 
 void fixture_wait(uint64_t ms)
 {
     fixture.now_ms += ms;
     fixture.node->context.now_ms = fixture.now_ms;
-    node_core_turn(fixture.node);
+    consensus_turn(&fixture.node->consensus);
+    node_deliver_results(fixture.node);
 }
 
 /* -- the others -- */
@@ -335,7 +370,7 @@ struct wire_identity fixture_new_identity(const char *name)
     struct wire_identity identity = {
         .envelope = fixture_envelope(peer),
         .is_forming = true,
-        .formation = fixture.node->identity.formation,
+        .formation = fixture.node->bootstrap.formation,
     };
 
     (void)snprintf(identity.node_name, sizeof(identity.node_name), "%s", name);
@@ -361,10 +396,10 @@ static void answer_new(const char *name)
 
 void fixture_form(void)
 {
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer_new("n2");
     answer_new("n3");
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
 }
 

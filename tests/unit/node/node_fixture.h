@@ -5,7 +5,12 @@
 #ifndef RK_TESTS_UNIT_NODE_NODE_FIXTURE_H
 #define RK_TESTS_UNIT_NODE_NODE_FIXTURE_H
 
+#include "node/bootstrap/handshake.h"
+#include "node/common/fatal.h"
+#include "node/common/root.h"
 #include "node/internal.h"
+#include "node/peer/messages.h"
+#include "node/snapshot/sending.h"
 
 enum { FIXTURE_ENDED = 9 };
 enum { FIXTURE_POSTS_MAX = 256, FIXTURE_JOBS_MAX = 4096, FIXTURE_SNAP_JOBS_MAX = 64 };
@@ -22,6 +27,8 @@ struct http_exchange {
 struct fixture_post {
     char path[32];
     struct rk_buf body;
+    enum link_class class;
+    uint32_t timeout_ms;
     uint64_t cookie;
     bool is_answered;
 };
@@ -44,6 +51,7 @@ struct fixture {
     struct snap_job *snap_jobs[FIXTURE_SNAP_JOBS_MAX];
     uint32_t snap_jobs_count;
     struct rk_queue *snap_results;
+    struct rk_queue *disk_results; /* the next fixture_turn() takes the jobs in it */
 };
 
 extern struct fixture fixture;
@@ -53,6 +61,9 @@ void fixture_close(void); /* ends every waiter first */
 
 /* All that was handed to the disk is durable now. */
 void fixture_persist(void);
+
+/* Runs a whole iteration of the event loop, except that free space is not measured. */
+void fixture_turn(void);
 
 void fixture_writes_turn(void); /* of a turn, what it does with writes */
 void fixture_apply(void);       /* the same, with what is committed */

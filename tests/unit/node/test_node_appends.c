@@ -1,4 +1,4 @@
-/* Large entries on their way to the others: one after the other, once, and in order. */
+/* Tests that large entries are replicated one at a time, once, and in order. */
 #include "unit/node/node_fixture.h"
 
 #include "support/run.h"
@@ -21,7 +21,7 @@ static void propose_large(uint32_t count)
     };
 
     for (uint32_t i = 0; i < count; i++) {
-        ck_assert_uint_ne(node_propose_own(fixture.node, &put).index, 0);
+        ck_assert_uint_ne(proposals_add_own(&fixture.node->proposals, &put).index, 0);
     }
 }
 
@@ -31,7 +31,7 @@ static bool is_to_n2(const struct fixture_post *post)
            ((struct outgoing *)(uintptr_t)post->cookie)->peer == fixture_peer("n2")->id;
 }
 
-/* Of appends that n2 has not answered; heartbeats go the same way. */
+/* Counts only the appends that n2 has not responded to. Heartbeats use the same path. */
 static uint64_t bytes_under_way(void)
 {
     uint64_t bytes = 0;
@@ -43,8 +43,8 @@ static uint64_t bytes_under_way(void)
     return bytes;
 }
 
-/* Side by side on as many connections, each would come late, and the last first. */
-START_TEST(large_appends_do_not_crowd_the_line)
+/* Sent in parallel, the appends would all arrive late and out of order. */
+START_TEST(large_appends_are_not_sent_in_parallel)
 {
     propose_large(VALUES);
     ck_assert_uint_gt(bytes_under_way(), NODE_PEER_BYTES_MAX / 2);
@@ -75,8 +75,8 @@ static void answer_heartbeats(uint64_t round)
     }
 }
 
-/* The peer is there and has a slow disk: a second copy would make it slower still. */
-START_TEST(append_on_its_way_is_not_sent_again)
+/* The peer is reachable but has a slow disk. A second copy would slow it further. */
+START_TEST(append_in_flight_is_not_sent_again)
 {
     propose_large(1);
     const uint64_t bytes = bytes_under_way();
@@ -88,8 +88,8 @@ START_TEST(append_on_its_way_is_not_sent_again)
 }
 END_TEST
 
-/* What waits here is part of what the core has given up, and sends again from where the logs meet. */
-START_TEST(appends_given_up_before_they_left_do_not_leave)
+/* After a failure the core resends from the last matching entry, which covers the queued appends. */
+START_TEST(queued_appends_are_dropped_after_a_failure)
 {
     struct peer *peer = fixture_peer("n2");
 
@@ -101,7 +101,7 @@ START_TEST(appends_given_up_before_they_left_do_not_leave)
         .term = 1,
         .append_request = {.previous = {.term = 1, .index = 1}, .entries_last = VALUES},
     };
-    node_send(fixture.node, &again);
+    messages_send(&fixture.node->transport, &again);
     ck_assert_uint_eq(peer->appends.queue.count, 1);
 }
 END_TEST
@@ -133,9 +133,9 @@ static void answer_as(const struct peer *peer, struct fixture_post *post,
     fixture_answer(post, &body);
 }
 
-/* A new member has answered the first append before the log says who it is. That does not count, and no other
- * answer will come. */
-START_TEST(append_whose_answer_does_not_count_is_sent_again_with_the_next_heartbeat)
+/* A new member responds to the first append before the log has recorded its incarnation. That
+ * response is ignored, and no other will follow. */
+START_TEST(append_whose_response_is_ignored_is_resent_with_the_next_heartbeat)
 {
     struct peer *peer = fixture_peer("n3");
 
@@ -143,7 +143,7 @@ START_TEST(append_whose_answer_does_not_count_is_sent_again_with_the_next_heartb
     answer_as(
         peer, append_to(peer),
         (struct raft_message){.type = RAFT_APPEND_RESPONSE, .append_response = {.sequence = 1}});
-    node_report_unreachable(fixture.node);
+    consensus_report_unreachable(&fixture.node->consensus);
     ck_assert_ptr_null(append_to(peer));
 
     peer->incarnation = fixture_incarnation("n3");
@@ -158,8 +158,8 @@ END_TEST
 TEST_SUITE(node_appends)
 {
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
-    tcase_add_test(tcase, large_appends_do_not_crowd_the_line);
-    tcase_add_test(tcase, append_on_its_way_is_not_sent_again);
-    tcase_add_test(tcase, appends_given_up_before_they_left_do_not_leave);
-    tcase_add_test(tcase, append_whose_answer_does_not_count_is_sent_again_with_the_next_heartbeat);
+    tcase_add_test(tcase, large_appends_are_not_sent_in_parallel);
+    tcase_add_test(tcase, append_in_flight_is_not_sent_again);
+    tcase_add_test(tcase, queued_appends_are_dropped_after_a_failure);
+    tcase_add_test(tcase, append_whose_response_is_ignored_is_resent_with_the_next_heartbeat);
 }

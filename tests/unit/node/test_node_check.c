@@ -10,8 +10,7 @@ enum { INDEX = NODE_CHECK_EVERY, OTHER = 1 };
 
 static void turn(void)
 {
-    replica_check_turn(&fixture.node->check, &fixture.node->context, &fixture.node->peers,
-                       fixture.node->sm, fixture.node);
+    replica_check_turn(&fixture.node->check, &fixture.node->context, &fixture.node->peers);
 }
 
 /* Leads, and holds a digest at INDEX. */
@@ -19,14 +18,14 @@ static void lead(void)
 {
     fixture_lead();
     fixture.node->context.last_applied = INDEX;
-    digests_applied(&fixture.node->check.digests, fixture.node->sm, INDEX);
+    digests_applied(&fixture.node->check.digests, fixture.node->context.sm, INDEX);
     turn();
     fixture_wait(fixture.options.heartbeat_interval_ms);
 }
 
 static uint64_t own_digest(void)
 {
-    return sm_digest_now(fixture.node->sm);
+    return sm_digest_now(fixture.node->context.sm);
 }
 
 /* Answers the newest heartbeat, and says that its digest at `index` is so. */
@@ -95,7 +94,7 @@ START_TEST(one_that_differs_is_named_and_told)
     judge_next();
     ck_assert_uint_eq(asked("n2").differs, 0);
     ck_assert_uint_eq(asked("n3").differs, INDEX);
-    node_status_turn(fixture.node);
+    status_turn(&fixture.node->status);
     node_view_copy(fixture.node, &view);
     for (uint32_t i = 0; i < view.members_count; i++) {
         ck_assert_uint_eq(view.members[i].differs,
@@ -147,7 +146,7 @@ START_TEST(what_one_side_does_not_have_is_no_difference)
     answer("n3", 0, 0);
     fixture.node->context.now_ms += 2 * (uint64_t)fixture.options.election_timeout_ms;
     turn();
-    ck_assert_uint_eq(fixture.node->check.judged, INDEX);
+    ck_assert_uint_eq(fixture.node->check.compared, INDEX);
     ck_assert_uint_eq(fixture_peer("n3")->found_to_differ, 0);
 }
 END_TEST
@@ -159,7 +158,7 @@ START_TEST(a_state_that_was_replaced_is_not_judged_by_the_former)
 
     lead();
     fixture.node->check.differs = INDEX;
-    replica_check_replaced(&fixture.node->check, fixture.node);
+    replica_check_replaced(&fixture.node->check, &fixture.node->context);
     replica_check_answer(&fixture.node->check, INDEX, &said);
     ck_assert_uint_eq(said.index, 0);
     ck_assert_uint_eq(said.differs, 0);
@@ -269,7 +268,7 @@ END_TEST
 static void flip_in_memory(void)
 {
     const struct omap_cut start = {.side = OMAP_BEFORE};
-    const struct sm_root root = sm_view(fixture.node->sm);
+    const struct sm_root root = sm_view(fixture.node->context.sm);
     struct omap_entry entry;
 
     omap_item_read(omap_first_after(root.kv, start).item, &entry);
@@ -282,7 +281,7 @@ static void take_snapshot(void)
     struct snap_work work = {.store = snap_store_mem_new()};
 
     fixture.options.snapshot_entries = 1;
-    node_snapshot_turn(fixture.node);
+    snapshots_turn(&fixture.node->snaps);
     ck_assert_uint_eq(fixture.snap_jobs_count, 1);
     fixture.snap_jobs_count = 0;
     struct snap_job *job = fixture.snap_jobs[0];
@@ -293,7 +292,7 @@ static void take_snapshot(void)
     ck_assert_int_eq(rk_queue_push(fixture.snap_results, &job, 1), RK_OK);
     ck_assert_int_eq(job->status, RK_DIFFERS);
     ck_assert_uint_eq(job->offset, 2);
-    node_snapshot_turn(fixture.node);
+    snapshots_turn(&fixture.node->snaps);
 }
 
 /* Nobody could build a state of it, and the log that could would be cut away. */
@@ -303,7 +302,7 @@ START_TEST(no_snapshot_is_taken_of_memory_that_has_changed)
 
     fixture_lead();
     fixture_apply();
-    (void)sm_do_put(fixture.node->sm, 2, &put);
+    (void)sm_do_put(fixture.node->context.sm, 2, &put);
     flip_in_memory();
     fixture.is_end_expected = true;
     fixture.end_status = RK_DIFFERS;

@@ -11,14 +11,12 @@ enum { TTL_MS = 100 };
 
 static void turn(void)
 {
-    expiry_turn(&fixture.node->duties.expiry, &fixture.node->context, &fixture.node->time,
-                fixture.node->sm, fixture.node);
+    expiry_turn(&fixture.node->expiry);
 }
 
 static uint64_t deadline_ms(void)
 {
-    return expiry_deadline_ms(&fixture.node->duties.expiry, &fixture.node->context,
-                              &fixture.node->time, fixture.node->sm);
+    return expiry_deadline_ms(&fixture.node->expiry);
 }
 
 /* Applies the command behind the node's back. */
@@ -30,14 +28,15 @@ static void apply(const struct sm_command *command)
         .index = applied = applied > fixture.node->context.last_applied
                                ? applied + 1
                                : fixture.node->context.last_applied + 1,
-        .time_ms = cluster_time_ms(&fixture.node->time, fixture.node->context.now_ms),
+        .time_ms = cluster_time_ms(&fixture.node->log.time, fixture.node->context.now_ms),
     };
     struct sm_result result;
     struct rk_buf buf;
 
     rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &buf);
-    ck_assert_int_eq(sm_apply(fixture.node->sm, &place, rk_buf_bytes(&buf), &result), RK_OK);
+    ck_assert_int_eq(sm_apply(fixture.node->context.sm, &place, rk_buf_bytes(&buf), &result),
+                     RK_OK);
     ck_assert(result.accepted);
     sm_result_done(&result);
     rk_buf_done(&buf);
@@ -127,7 +126,7 @@ START_TEST(pitfall_123_who_does_not_lead_ends_nothing)
     struct sm_command command;
 
     fixture_form();
-    cluster_time_note(&fixture.node->time, 0, fixture.node->context.now_ms);
+    cluster_time_note(&fixture.node->log.time, 0, fixture.node->context.now_ms);
     make_session();
     fixture.node->context.now_ms += TTL_MS;
     turn();
@@ -164,13 +163,13 @@ START_TEST(next_slice_waits_only_while_nothing_is_late)
     fixture.node->context.now_ms += TTL_MS;
     turn();
     ck_assert_uint_eq(expiries(&command), 1);
-    ck_assert_uint_eq(fixture.node->duties.expiry.retry_ms,
+    ck_assert_uint_eq(fixture.node->expiry.retry_ms,
                       fixture.node->context.now_ms + EXPIRY_RETRY_MS);
-    fixture.node->duties.expiry.proposed.index = 0; /* as if it were applied */
+    fixture.node->expiry.proposed.index = 0; /* as if it were applied */
     fixture.node->context.now_ms += EXPIRY_RETRY_MS;
     turn();
     ck_assert_uint_eq(expiries(&command), 2);
-    ck_assert_uint_eq(fixture.node->duties.expiry.retry_ms, fixture.node->context.now_ms);
+    ck_assert_uint_eq(fixture.node->expiry.retry_ms, fixture.node->context.now_ms);
 }
 END_TEST
 
@@ -210,7 +209,7 @@ static void critical_put(struct rk_buf *items, struct rk_bytes id)
 /* Alone it is acknowledged without an entry; beside another item, that item is proposed. */
 START_TEST(report_against_a_host_with_a_running_ttl_is_not_proposed)
 {
-    const struct proposals *proposals = &fixture.node->writes.proposals;
+    const struct proposals *proposals = &fixture.node->proposals;
     struct http_exchange exchange = {.answers = 0};
     struct client_request request = {.kind = CLIENT_WRITE, .exchange = &exchange};
     struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT};
@@ -231,7 +230,7 @@ START_TEST(report_against_a_host_with_a_running_ttl_is_not_proposed)
     rk_frame_end(&request.frame, begin);
     const struct origin origin = {.type = _i == 0 ? ORIGIN_CLIENT : ORIGIN_NOBODY,
                                   .client = &request};
-    ck_assert_int_eq(node_propose(fixture.node, &request.frame, origin), RK_OK);
+    write_router_submit(&fixture.node->writes.router, &request.frame, origin);
     completions_flush(&fixture.node->completions);
 
     ck_assert_int_eq(proposals->count, _i);

@@ -36,7 +36,7 @@ static void write_of(const struct sm_command *command)
     const size_t begin = rk_frame_begin(&request.frame, RAFT_ENTRY_COMMAND);
     sm_command_encode(command, &request.frame);
     rk_frame_end(&request.frame, begin);
-    node_writes_add(fixture.node, &request);
+    writes_wait(&fixture.node->writes, &request);
     fixture_writes_turn();
     completions_flush(&fixture.node->completions);
 }
@@ -102,9 +102,9 @@ START_TEST(the_first_write_that_needs_more_raises_the_level_and_follows)
     write_what_is_new();
     ck_assert_uint_eq(exchange.answers, 0);
     ck_assert_uint_eq(last_index(), before + 1); /* the raise, alone */
-    ck_assert_uint_eq(sm_feature_level(fixture.node->sm), 1);
+    ck_assert_uint_eq(sm_feature_level(fixture.node->context.sm), 1);
     commit();
-    ck_assert_uint_eq(sm_feature_level(fixture.node->sm), 2);
+    ck_assert_uint_eq(sm_feature_level(fixture.node->context.sm), 2);
     fixture_writes_turn();
     ck_assert_uint_eq(last_index(), before + 2);
     request_done();
@@ -218,7 +218,7 @@ START_TEST(what_an_old_leader_cannot_read_is_not_passed_on_to_it)
     lead(2, 2);
     fixture.others_level = 1;
     fixture_receive(&heard, "n2", &heartbeat);
-    ck_assert(node_has_leader(fixture.node));
+    ck_assert(context_has_leader(&fixture.node->context));
     write_what_is_new();
     check_refusal("\"n2\"");
     ck_assert_ptr_null(fixture_post_to("/raft/forward", "n2"));

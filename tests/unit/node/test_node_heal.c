@@ -217,7 +217,7 @@ static void begin_anew(void)
 static enum rk_status restore(void)
 {
     open_stores();
-    tail_done(&fixture.node->tail);
+    tail_done(&fixture.node->log.tail);
     return node_startup(fixture.node, &start, message, sizeof(message));
 }
 
@@ -235,8 +235,8 @@ static void expect_recovering(raft_index base, raft_index last)
     const struct node *node = fixture.node;
 
     ck_assert(node->context.view.is_recovering);
-    ck_assert_uint_eq(node->core.recover_to.index, LAST);
-    ck_assert_uint_eq(node->core.recover_to.term, 1);
+    ck_assert_uint_eq(node->consensus.recover_to.index, LAST);
+    ck_assert_uint_eq(node->consensus.recover_to.term, 1);
     ck_assert_uint_eq(node->context.view.hard_state.term, 1);
     ck_assert_uint_eq(node->context.view.hard_state.vote, 3);
     ck_assert_uint_eq(start.store->bounds.base.index, base);
@@ -387,13 +387,13 @@ START_TEST(log_lost_from_its_first_entry_asks_who_it_is)
     ck_assert_int_eq(restore(), RK_OK);
     expect_recovering(0, 0);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     for (int i = 2; i <= 3; i++) {
         const char *name = i == 2 ? "n2" : "n3";
         const struct wire_identity identity = fixture_new_identity(name);
         fixture_identify(fixture_post_to("/raft/identity", name), &identity);
     }
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
 }
 END_TEST
@@ -476,7 +476,7 @@ START_TEST(failing_directory_of_snapshots_is_named)
     struct snap_store_ops ops = *start.snaps->ops;
     ops.retain = fail_to_retain;
     start.snaps->ops = &ops;
-    tail_done(&fixture.node->tail);
+    tail_done(&fixture.node->log.tail);
     ck_assert_int_eq(node_startup(fixture.node, &start, message, sizeof(message)), RK_IO);
     ck_assert_str_eq(message, "snapshots: cannot remove old files: storage failed");
     close_stores();
@@ -551,7 +551,7 @@ static void expect_no_wrong_answer(enum rk_status status, uint64_t last_chain)
     ck_assert_uint_eq(node->context.view.hard_state.term, 1);
     ck_assert_uint_eq(node->context.view.hard_state.vote, 3);
     if (node->context.view.is_recovering) {
-        ck_assert_uint_ge(node->core.recover_to.index, LAST);
+        ck_assert_uint_ge(node->consensus.recover_to.index, LAST);
         return;
     }
     ck_assert_uint_eq(start.store->bounds.last.index, LAST);
@@ -573,7 +573,7 @@ static void start_with_flipped(size_t offset, uint32_t bit, uint64_t last_chain)
     message[0] = '\0';
     enum rk_status status = try_open_stores();
     if (status == RK_OK) {
-        tail_done(&fixture.node->tail);
+        tail_done(&fixture.node->log.tail);
         status = node_startup(fixture.node, &start, message, sizeof(message));
     }
     expect_no_wrong_answer(status, last_chain);

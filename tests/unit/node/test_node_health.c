@@ -45,19 +45,18 @@ static void commit(void)
 
 static void turn_when_due(void)
 {
-    health_turn(&fixture.node->duties.health, &fixture.node->context, fixture.node->sm,
-                fixture.node);
+    health_turn(&fixture.node->health);
 }
 
 static void turn(void)
 {
-    fixture.node->duties.health.due_ms = 0;
+    fixture.node->health.due_ms = 0;
     turn_when_due();
 }
 
 static uint64_t deadline_ms(void)
 {
-    return health_deadline_ms(&fixture.node->duties.health, &fixture.node->context);
+    return health_deadline_ms(&fixture.node->health);
 }
 
 /* Time goes on in turns, and n2 is heard all the while. */
@@ -74,7 +73,7 @@ static void pass(uint64_t ms)
 
 static bool is_known(const char *name, enum sm_check_status *ret)
 {
-    const struct sm_root root = sm_view(fixture.node->sm);
+    const struct sm_root root = sm_view(fixture.node->context.sm);
     struct sm_node found;
 
     if (!sm_node_get(&root, bytes_of(name), &found)) {
@@ -153,7 +152,7 @@ START_TEST(one_batch_is_under_way_at_a_time)
     lead();
     pass(HEALTH_MS + 200);
     const raft_index before = last_index();
-    fixture_wait(HEALTH_LOOK_MS);
+    fixture_wait(HEALTH_SCAN_MS);
     turn();
     ck_assert_uint_eq(last_index(), before);
     ck_assert_uint_eq(deadline_ms(), UINT64_MAX);
@@ -193,7 +192,8 @@ static void apply(const struct sm_command *command)
 
     rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &buf);
-    ck_assert_int_eq(sm_apply(fixture.node->sm, &place, rk_buf_bytes(&buf), &result), RK_OK);
+    ck_assert_int_eq(sm_apply(fixture.node->context.sm, &place, rk_buf_bytes(&buf), &result),
+                     RK_OK);
     ck_assert(result.accepted);
     sm_result_done(&result);
     rk_buf_done(&buf);
@@ -256,7 +256,7 @@ START_TEST(former_member_is_critical_first_and_then_forgotten)
     ck_assert_int_eq(command.type, SM_COMMAND_NODE_SET);
     ck_assert_int_eq(command.node.status, SM_CHECK_CRITICAL);
     ck_assert_mem_eq(command.node.name.data, "n9", 2);
-    fixture.node->duties.health.proposed.index = 0; /* as if it was applied */
+    fixture.node->health.proposed.index = 0; /* as if it was applied */
     leave("n9", SM_CHECK_CRITICAL);
     turn();
     command = last_command();

@@ -15,8 +15,8 @@ static void answer(const char *name, const struct wire_identity *identity)
 /* The time of one round of asking. */
 static void next_round(void)
 {
-    fixture_wait(NODE_IDENTITY_MS);
-    node_identity_turn(fixture.node);
+    fixture_wait(HANDSHAKE_INTERVAL_MS);
+    handshake_turn(&fixture.node->bootstrap);
 }
 
 /* `name` is of a cluster, which knows "n1" with that incarnation. */
@@ -35,7 +35,7 @@ static struct wire_identity member_identity(const char *name, uint64_t asked_inc
 START_TEST(node_forms_at_once_when_all_are_new)
 {
     fixture_form();
-    ck_assert_uint_eq(fixture.node->identity.round.number, 2);
+    ck_assert_uint_eq(fixture.node->bootstrap.round.number, 2);
 }
 END_TEST
 
@@ -43,7 +43,7 @@ START_TEST(node_forms_with_a_new_majority_only_after_some_patience)
 {
     const struct wire_identity identity = fixture_new_identity("n2");
 
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
     next_round();
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
@@ -57,7 +57,7 @@ END_TEST
 
 START_TEST(node_does_not_form_alone)
 {
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     for (uint32_t i = 0; i < 30; i++) {
         next_round();
     }
@@ -73,7 +73,7 @@ START_TEST(node_does_not_form_when_one_that_answers_is_not_new)
 
     old.is_forming = false;
     old.term = 1;
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     for (uint32_t i = 0; i < 30; i++) {
         answer("n2", &fresh);
         answer("n3", &old);
@@ -88,9 +88,9 @@ START_TEST(node_with_another_initial_cluster_is_not_counted)
     struct wire_identity identity = fixture_new_identity("n2");
 
     identity.formation++;
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
-    ck_assert_uint_eq(fixture.node->identity.round.fresh, 0);
+    ck_assert_uint_eq(fixture.node->bootstrap.round.new_nodes, 0);
 }
 END_TEST
 
@@ -99,14 +99,14 @@ START_TEST(answer_to_an_earlier_round_is_not_counted)
 {
     const struct wire_identity identity = fixture_new_identity("n2");
 
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     struct fixture_post *late = fixture_post_to("/raft/identity", "n2");
     next_round();
     answer("n2", &identity);
     fixture_identify(late, &identity);
 
-    ck_assert_uint_eq(fixture.node->identity.round.answers, 1);
-    ck_assert_uint_eq(fixture.node->identity.round.fresh, 1);
+    ck_assert_uint_eq(fixture.node->bootstrap.round.responses, 1);
+    ck_assert_uint_eq(fixture.node->bootstrap.round.new_nodes, 1);
 }
 END_TEST
 
@@ -114,7 +114,7 @@ START_TEST(name_that_the_cluster_knows_with_another_disk_is_refused)
 {
     const struct wire_identity identity = member_identity("n2", 0xdead);
 
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REFUSED);
     ck_assert(strstr(fixture.node->identity.refused_reason, "data directory") != NULL);
@@ -132,7 +132,7 @@ START_TEST(name_that_the_cluster_does_not_know_is_refused)
     struct wire_identity identity = member_identity("n2", 0);
 
     identity.asked_is_member = false;
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REFUSED);
 }
@@ -142,10 +142,10 @@ START_TEST(name_that_the_cluster_waits_for_claims_its_place)
 {
     const struct wire_identity identity = member_identity("n2", 0);
 
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
-    ck_assert_uint_eq(node_envelope(fixture.node, 1).cluster_high, 0xc1);
+    ck_assert_uint_eq(transport_envelope(&fixture.node->transport, 1).cluster_high, 0xc1);
 }
 END_TEST
 
@@ -164,7 +164,7 @@ static void start_again_in_term(raft_term term)
     const char *reason = NULL;
 
     fixture.node->context.view.hard_state.term = term;
-    ck_assert_int_eq(node_identity_start(fixture.node, &reason), RK_OK);
+    ck_assert_int_eq(bootstrap_start(&fixture.node->bootstrap, &reason), RK_OK);
 }
 
 /* Pitfall 94: the term is all that the leader's first message has left on its disk. */
@@ -231,7 +231,7 @@ START_TEST(node_whose_removal_is_certain_does_not_start)
 
     node->context.membership = (struct membership){.election_timeout_ms = 400};
     put_member(&node->context.membership, 78, "n2", 5);
-    ck_assert_int_eq(node_identity_start(node, &reason), RK_CONFLICT);
+    ck_assert_int_eq(bootstrap_start(&node->bootstrap, &reason), RK_CONFLICT);
 }
 END_TEST
 
@@ -245,12 +245,12 @@ START_TEST(replaced_node_with_a_term_and_no_log_takes_its_new_id)
     start_again_in_term(5);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
     formation_config(&fixture.options, &kept.config);
-    node_restart_core(fixture.node, &kept);
-    fixture.node->identity.kept = &kept;
+    consensus_start(&fixture.node->consensus, &kept);
+    fixture.node->bootstrap.restored = &kept;
     identity.asked_id = 77;
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
-    fixture.node->identity.kept = NULL;
+    fixture.node->bootstrap.restored = NULL;
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
     ck_assert_uint_eq(fixture.node->context.id, 77);
     ck_assert_uint_eq(kept.config.voters_count, 0);
@@ -270,10 +270,10 @@ START_TEST(node_that_was_added_twice_takes_its_new_id)
     put_member(&node->context.membership, 77, "n1", 0);
     put_member(&node->context.membership, 78, "n2", fixture_incarnation("n2"));
     start_again_in_term(5);
-    node_restart_core(node, &kept);
-    node->identity.kept = &kept;
+    consensus_start(&node->consensus, &kept);
+    node->bootstrap.restored = &kept;
     identity.asked_id = 79;
-    node_identity_turn(node);
+    handshake_turn(&node->bootstrap);
     answer("n2", &identity);
     ck_assert_int_eq(node->context.standing, STANDING_CLAIMING);
     ck_assert_uint_eq(node->context.id, 79);
@@ -283,7 +283,7 @@ START_TEST(node_that_was_added_twice_takes_its_new_id)
     next_round();
     answer("n2", &identity);
     ck_assert_uint_eq(node->context.id, 80);
-    node->identity.kept = NULL;
+    node->bootstrap.restored = NULL;
 }
 END_TEST
 
@@ -324,12 +324,12 @@ START_TEST(joining_node_goes_on_asking_the_leader_under_its_new_id)
 
     (void)snprintf(fixture.options.join, sizeof(fixture.options.join), "127.0.0.1:8302");
     start_again_in_term(0);
-    fixture.node->identity.kept = &kept;
-    node_identity_turn(fixture.node);
+    fixture.node->bootstrap.restored = &kept;
+    handshake_turn(&fixture.node->bootstrap);
     fixture_identify(post_to_address("127.0.0.1:8302"), &told);
-    fixture.node->identity.kept = NULL;
+    fixture.node->bootstrap.restored = NULL;
     ck_assert_uint_eq(fixture.node->context.id, 77);
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     ck_assert_ptr_nonnull(post_to_address("127.0.0.1:8309"));
 }
 END_TEST
@@ -358,7 +358,7 @@ START_TEST(joining_node_asks_the_leader_that_asks_it)
     fixture_request(&exchange, "/raft/identity", &body);
     fixture_exchange_done(&exchange);
     rk_buf_done(&body);
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     ck_assert_ptr_nonnull(post_to_address("127.0.0.1:8309"));
 }
 END_TEST
@@ -367,9 +367,9 @@ START_TEST(uncommitted_cluster_id_is_not_said_aloud)
 {
     lead_without_commit();
     ck_assert(cluster_id_is_set(fixture.node->context.membership.cluster));
-    ck_assert_uint_eq(node_envelope(fixture.node, 1).cluster_high, 0);
+    ck_assert_uint_eq(transport_envelope(&fixture.node->transport, 1).cluster_high, 0);
     fixture.node->context.is_firm = true;
-    ck_assert_uint_eq(node_envelope(fixture.node, 1).cluster_high,
+    ck_assert_uint_eq(transport_envelope(&fixture.node->transport, 1).cluster_high,
                       fixture.node->context.membership.cluster.high);
 }
 END_TEST
@@ -426,13 +426,22 @@ END_TEST
 
 /* -- a claim that is cut off -- */
 
+static void truncate_configurations(raft_index from)
+{
+    struct node *node = fixture.node;
+
+    node->consensus.results.is_configuration_truncated =
+        identity_truncate(&node->identity, &node->context, from);
+    node_deliver_results(node);
+}
+
 START_TEST(truncated_claim_is_made_again)
 {
     struct node *node = fixture.node;
 
     fixture_lead();
-    node_identity_turn(node);
-    ck_assert_uint_eq(node_identity_deadline_ms(node), UINT64_MAX);
+    handshake_turn(&node->bootstrap);
+    ck_assert_uint_eq(node->bootstrap.due_ms, UINT64_MAX);
     struct membership without = node->context.membership;
     const struct membership with = node->context.membership;
     for (uint32_t i = 0; i < without.members_count; i++) {
@@ -440,13 +449,13 @@ START_TEST(truncated_claim_is_made_again)
             without.members[i].incarnation = 0;
         }
     }
-    node_membership_entered(node, &without, 5);
-    node_membership_entered(node, &with, 6);
+    identity_add_configuration(&node->identity, &node->context, &without, 5);
+    identity_add_configuration(&node->identity, &node->context, &with, 6);
     node->context.standing = STANDING_MEMBER;
-    node_membership_truncated(node, 6);
+    truncate_configurations(6);
 
     ck_assert_int_eq(node->context.standing, STANDING_CLAIMING);
-    ck_assert_uint_le(node_identity_deadline_ms(node), node->context.now_ms);
+    ck_assert_uint_le(node->bootstrap.due_ms, node->context.now_ms);
     ck_assert(cluster_id_equal(node->identity.seen_cluster, without.cluster));
 }
 END_TEST
@@ -456,10 +465,10 @@ START_TEST(truncated_first_configuration_is_formed_again)
     struct node *node = fixture.node;
 
     fixture_lead();
-    node_membership_truncated(node, 1);
+    truncate_configurations(1);
     ck_assert_int_eq(node->context.standing, STANDING_FORMING);
     ck_assert_uint_eq(node->peers.count, 2);
-    ck_assert_uint_le(node_identity_deadline_ms(node), node->context.now_ms);
+    ck_assert_uint_le(node->bootstrap.due_ms, node->context.now_ms);
 }
 END_TEST
 
@@ -530,12 +539,12 @@ START_TEST(leader_asks_a_member_that_refuses_it)
 
     fixture_lead();
     const uint32_t posts = fixture.posts_count;
-    node->identity.due_ms = 0;
-    node_identity_turn(node);
+    node->bootstrap.due_ms = 0;
+    handshake_turn(&node->bootstrap);
     ck_assert_uint_eq(fixture.posts_count, posts);
     fixture_peer("n3")->refusals_reported = 1;
-    node->identity.due_ms = 0;
-    node_identity_turn(node);
+    node->bootstrap.due_ms = 0;
+    handshake_turn(&node->bootstrap);
     ck_assert_uint_eq(fixture.posts_count, posts + 1);
     ck_assert_str_eq(fixture.posts[posts].path, "/raft/identity");
 }
@@ -580,7 +589,7 @@ static void start_known_at(const char *address, uint32_t voters)
     }
     start_again_in_term(0);
     kept = (struct raft_restored){.hard_state = {.term = 0}};
-    node->identity.kept = node->context.standing == STANDING_MEMBER ? NULL : &kept;
+    node->bootstrap.restored = node->context.standing == STANDING_MEMBER ? NULL : &kept;
 }
 
 /* One of two copies of a directory may vote; until the cluster has said which, none but the one that is
@@ -603,7 +612,7 @@ START_TEST(member_at_another_address_is_silent_until_the_cluster_knows_it_there)
     ck_assert_uint_eq(exchange.status, 403);
     fixture_exchange_done(&exchange);
 
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity); /* it knows the directory, at the old address */
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REFUSED);
     identity.asked_is_there = true;
@@ -611,7 +620,7 @@ START_TEST(member_at_another_address_is_silent_until_the_cluster_knows_it_there)
     answer("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
     ck_assert_uint_eq(fixture.node->context.id, 71);
-    fixture.node->identity.kept = NULL;
+    fixture.node->bootstrap.restored = NULL;
 }
 END_TEST
 

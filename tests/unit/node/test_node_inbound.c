@@ -224,12 +224,12 @@ START_TEST(early_append_does_not_wait_longer_because_it_is_looked_at)
     follow_n2();
     receive_append(&early, 5);
     ck_assert_uint_eq(early.answers, 0);
-    const uint64_t since_ms = fixture.node->inbound.early.since_ms;
+    const uint64_t since_ms = fixture.node->receiver.early.since_ms;
     fixture_wait(10);
-    node_release_early(fixture.node, false);
+    receiver_turn(&fixture.node->receiver);
 
-    ck_assert_uint_eq(fixture.node->inbound.early.count, 1);
-    ck_assert_uint_eq(fixture.node->inbound.early.since_ms, since_ms);
+    ck_assert_uint_eq(fixture.node->receiver.early.count, 1);
+    ck_assert_uint_eq(fixture.node->receiver.early.since_ms, since_ms);
 }
 END_TEST
 
@@ -243,8 +243,8 @@ START_TEST(early_append_waits_as_long_as_the_one_before_may_take)
     receive_append(&first, 0);
     receive_append(&early, 5);
 
-    ck_assert_uint_ge(node_early_due_ms(fixture.node) - fixture.now_ms,
-                      node_append_timeout_ms(fixture.node, RK_APPEND_BYTES_TARGET));
+    ck_assert_uint_ge(receiver_deadline_ms(&fixture.node->receiver) - fixture.now_ms,
+                      transport_append_timeout_ms(&fixture.node->context, RK_APPEND_BYTES_TARGET));
 }
 END_TEST
 
@@ -256,7 +256,7 @@ START_TEST(first_append_of_a_leader_is_soon_answered_by_one_that_lags)
     follow_n2();
     receive_append(&first, 5);
 
-    ck_assert_uint_le(node_early_due_ms(fixture.node) - fixture.now_ms,
+    ck_assert_uint_le(receiver_deadline_ms(&fixture.node->receiver) - fixture.now_ms,
                       fixture.options.heartbeat_interval_ms);
 }
 END_TEST
@@ -272,7 +272,7 @@ START_TEST(append_that_repeats_what_was_refused_is_soon_answered_too)
     ck_assert_uint_eq(refused.answers, 1);
     receive_append(&again, 5);
 
-    ck_assert_uint_le(node_early_due_ms(fixture.node) - fixture.now_ms,
+    ck_assert_uint_le(receiver_deadline_ms(&fixture.node->receiver) - fixture.now_ms,
                       fixture.options.heartbeat_interval_ms);
     fixture_exchange_done(&refused);
 }
@@ -285,10 +285,10 @@ START_TEST(newer_append_than_the_log_is_held_once_not_decoded_again)
     follow_n2();
     receive_append(&early, 5);
     /* its body is gone: it could not be decoded again */
-    node_release_early(fixture.node, false);
+    receiver_turn(&fixture.node->receiver);
 
     ck_assert_uint_eq(early.answers, 0);
-    ck_assert_uint_eq(fixture.node->inbound.early.count, 1);
+    ck_assert_uint_eq(fixture.node->receiver.early.count, 1);
 }
 END_TEST
 

@@ -1,5 +1,5 @@
-/* Large writes: a bounded part of them is on its way, the rest waits, is refused past a bound, and is in
- * nobody's way. */
+/* Tests of large writes: a bounded amount is in flight, a bounded queue holds the rest, and small
+ * writes overtake them. */
 #include "unit/node/node_fixture.h"
 
 #include "base/heap.h"
@@ -32,7 +32,7 @@ static void encode_put(size_t value_size, struct rk_buf *frame)
     rk_frame_end(frame, begin);
 }
 
-/* A client's write comes in. */
+/* Submits a client's write. */
 static struct client_request *write_value(size_t value_size)
 {
     struct client_request *request = &requests[count];
@@ -46,29 +46,29 @@ static struct client_request *write_value(size_t value_size)
     sm_result_init(&request->result);
     encode_put(value_size, &request->frame);
     count++;
-    writes_take(&fixture.node->writes, &fixture.node->context, request, fixture.node);
+    writes_take(&fixture.node->writes, request);
     return request;
 }
 
 static bool is_due(void)
 {
-    return writes_are_due(&fixture.node->writes, &fixture.node->context, fixture.node);
+    return writes_are_due(&fixture.node->writes);
 }
 
 static void turn(void)
 {
-    fixture.node->is_turn_due = true;
-    while (fixture.node->is_turn_due) {
-        fixture.node->is_turn_due = false;
+    fixture.node->context.is_turn_due = true;
+    while (fixture.node->context.is_turn_due) {
+        fixture.node->context.is_turn_due = false;
         fixture_writes_turn();
-        fixture.node->is_turn_due = is_due();
+        fixture.node->context.is_turn_due = is_due();
     }
     completions_flush(&fixture.node->completions);
 }
 
 static void tear_down(void)
 {
-    writes_stop(&fixture.node->writes, &fixture.node->context, fixture.node);
+    writes_stop(&fixture.node->writes);
     fixture_close();
     for (uint32_t i = 0; i < count; i++) {
         ck_assert_uint_eq(exchanges[i].answers, 1);
@@ -79,10 +79,10 @@ static void tear_down(void)
 
 static uint64_t bytes_under_way(void)
 {
-    return tail_bytes_after(&fixture.node->tail, fixture.node->context.last_applied);
+    return tail_bytes_after(&fixture.node->log.tail, fixture.node->context.last_applied);
 }
 
-START_TEST(large_writes_wait_for_those_on_their_way_and_small_ones_pass)
+START_TEST(large_writes_wait_for_those_in_flight_and_small_ones_pass)
 {
     fixture_lead();
     for (uint32_t i = 0; i < 32; i++) {
@@ -100,7 +100,7 @@ START_TEST(large_writes_wait_for_those_on_their_way_and_small_ones_pass)
 }
 END_TEST
 
-/* `sequence`: of an append that it was sent. */
+/* `sequence` is that of an append which the follower was sent. */
 static void acknowledge(const char *name, uint64_t sequence)
 {
     fixture_reply("/raft/append", name,
@@ -131,8 +131,8 @@ START_TEST(large_write_goes_on_once_those_before_it_are_applied)
 }
 END_TEST
 
-/* It answers reads too: n2's copy would be enough to commit, and n3 would fall behind for ever. */
-START_TEST(large_write_waits_for_a_follower_that_keeps_up_and_not_for_one_that_stands_still)
+/* n2's copy is enough to commit, but n3 serves reads too and must not fall behind for ever. */
+START_TEST(large_write_waits_for_a_slow_follower_but_not_for_a_stalled_one)
 {
     fixture_lead();
     acknowledge("n3", 1);
@@ -152,7 +152,7 @@ END_TEST
 
 START_TEST(large_writes_past_the_bound_are_refused_at_once)
 {
-    fixture_form(); /* nobody leads yet */
+    fixture_form(); /* there is no leader yet */
     while (fixture.node->writes.large.own.count == count) {
         (void)write_value(VALUE_SIZE);
     }
@@ -165,7 +165,7 @@ START_TEST(large_writes_past_the_bound_are_refused_at_once)
 }
 END_TEST
 
-START_TEST(large_write_that_waited_in_vain_says_that_the_queue_is_full_where_there_is_a_leader)
+START_TEST(large_write_that_times_out_under_a_leader_reports_a_full_queue)
 {
     fixture_lead();
     for (uint32_t i = 0; i < 32; i++) {
@@ -181,12 +181,12 @@ START_TEST(large_write_that_waited_in_vain_says_that_the_queue_is_full_where_the
 }
 END_TEST
 
-/* -- those that a follower sends on -- */
+/* -- forwarded large writes -- */
 
 static void forward_value(struct http_exchange *exchange)
 {
     struct wire_forward *forwarded = rk_heap_zalloc(1, sizeof(*forwarded));
-    static struct rk_buf body; /* the exchange keeps it */
+    static struct rk_buf body; /* the exchange refers to it */
     struct rk_buf frame;
 
     encode_put(VALUE_SIZE, &frame);
@@ -217,7 +217,7 @@ static enum rk_status forwarded_status(const struct http_exchange *exchange)
     return status;
 }
 
-START_TEST(forwarded_large_write_waits_and_is_given_back_undone)
+START_TEST(forwarded_large_write_waits_and_is_returned_unapplied)
 {
     struct http_exchange exchange;
 
@@ -249,13 +249,13 @@ START_TEST(forwarded_large_write_is_taken_at_once_where_nothing_waits)
     forward_value(&exchange);
     turn();
     ck_assert_uint_eq(fixture.node->context.view.last.index, last + 1);
-    proposals_fail(&fixture.node->writes.proposals, fixture.node);
+    outcomes_fail(&fixture.node->proposals.outcomes);
     fixture_exchange_done(&exchange);
 }
 END_TEST
 
-/* Own clients and those of others wait in one line. */
-START_TEST(who_waits_longest_is_next)
+/* Local and forwarded writes share one queue. */
+START_TEST(oldest_large_write_is_next)
 {
     const bool is_own_later = _i == 1;
     struct http_exchange exchange;
@@ -277,15 +277,16 @@ START_TEST(who_waits_longest_is_next)
     fixture_persist();
     turn();
     ck_assert_uint_eq(fixture.node->context.view.last.index, last + 2);
-    ck_assert_int_eq(tail_bytes_after(&fixture.node->tail, last + 1) < VALUE_SIZE, is_own_later);
-    proposals_fail(&fixture.node->writes.proposals, fixture.node);
+    ck_assert_int_eq(tail_bytes_after(&fixture.node->log.tail, last + 1) < VALUE_SIZE,
+                     is_own_later);
+    outcomes_fail(&fixture.node->proposals.outcomes);
     fixture_exchange_done(&exchange);
 }
 END_TEST
 
-START_TEST(node_that_is_to_stop_waits_for_large_writes_too)
+START_TEST(stopping_node_waits_for_large_writes_too)
 {
-    fixture_form(); /* nobody leads yet */
+    fixture_form(); /* there is no leader yet */
     const struct client_request *request = write_value(VALUE_SIZE);
     atomic_store(&fixture.node->stop_by_ms, fixture.node->context.now_ms + PATIENCE_MS);
     ck_assert(!node_stop_turn(fixture.node));
@@ -300,15 +301,13 @@ END_TEST
 TEST_SUITE(node_large)
 {
     tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, large_writes_wait_for_those_on_their_way_and_small_ones_pass);
+    tcase_add_test(tcase, large_writes_wait_for_those_in_flight_and_small_ones_pass);
     tcase_add_test(tcase, large_write_goes_on_once_those_before_it_are_applied);
-    tcase_add_test(
-        tcase, large_write_waits_for_a_follower_that_keeps_up_and_not_for_one_that_stands_still);
+    tcase_add_test(tcase, large_write_waits_for_a_slow_follower_but_not_for_a_stalled_one);
     tcase_add_test(tcase, large_writes_past_the_bound_are_refused_at_once);
-    tcase_add_test(
-        tcase, large_write_that_waited_in_vain_says_that_the_queue_is_full_where_there_is_a_leader);
-    tcase_add_test(tcase, forwarded_large_write_waits_and_is_given_back_undone);
+    tcase_add_test(tcase, large_write_that_times_out_under_a_leader_reports_a_full_queue);
+    tcase_add_test(tcase, forwarded_large_write_waits_and_is_returned_unapplied);
     tcase_add_test(tcase, forwarded_large_write_is_taken_at_once_where_nothing_waits);
-    tcase_add_loop_test(tcase, who_waits_longest_is_next, 0, 2);
-    tcase_add_test(tcase, node_that_is_to_stop_waits_for_large_writes_too);
+    tcase_add_loop_test(tcase, oldest_large_write_is_next, 0, 2);
+    tcase_add_test(tcase, stopping_node_waits_for_large_writes_too);
 }

@@ -1,33 +1,19 @@
 /* What an administrator asks for, on its way between two nodes: each request is answered exactly
- * once, what was not done is not called done, and nobody waits past their time. */
-#include "unit/node/node_fixture.h"
-
-#include <string.h>
-
-#include "base/heap.h"
-#include "support/run.h"
+ * once, and what was not done is not called done. The sender's side is in membership/test_admin_forward.c. */
+#include "unit/node/membership/admin_fixture.h"
 
 static struct http_exchange exchange;
 
-/* The part's own turn. */
-static void members_go_on(void)
-{
-    struct node *node = fixture.node;
-
-    members_turn(&node->members, &node->context, &node->peers, node);
-}
-
 static void close_all(void)
 {
-    members_stop(&fixture.node->members, fixture.node);
-    completions_flush(&fixture.node->completions);
+    admin_teardown();
     fixture_exchange_done(&exchange);
-    fixture_close();
 }
 
 static void open_all(void)
 {
-    fixture_open();
+    admin_setup();
+    fixture.node->status.api_options.key_size_max = RK_KEY_SIZE_MAX;
     exchange = (struct http_exchange){.answers = 0};
     rk_buf_init(&exchange.body, 0);
 }
@@ -63,18 +49,7 @@ static void read_answer(struct wire_admin_answer *answer)
     ck_assert_uint_eq(exchange.status, 200);
     ck_assert_int_eq(wire_decode_admin_answer(rk_buf_bytes(&exchange.body), answer, &reason),
                      RK_OK);
-}
-
-static void follow_n2(void)
-{
-    struct http_exchange heartbeat;
-    const struct raft_message message = {
-        .type = RAFT_HEARTBEAT_REQUEST, .term = 3, .heartbeat_request = {.round = 1}};
-
-    fixture_receive(&heartbeat, "n2", &message);
-    fixture_persist();
-    ck_assert_uint_eq(heartbeat.answers, 1);
-    fixture_exchange_done(&heartbeat);
+    ck_assert_uint_eq(answer->envelope.to, fixture_peer("n2")->id);
 }
 
 START_TEST(bytes_that_are_no_request_are_answered_with_400)
@@ -102,7 +77,6 @@ START_TEST(request_that_is_no_administrators_is_refused_and_not_done)
         {"DELETE", "/v1/kv/k"}, {"GET", "/v1/kv/k"}, {"GET", "/v1/kv/?recurse"}};
 
     fixture_lead();
-    fixture.node->status.api_options.key_size_max = RK_KEY_SIZE_MAX;
     const raft_index last = fixture.node->context.view.last.index;
     ask(asked[_i][0], asked[_i][1], "");
 
@@ -136,7 +110,6 @@ START_TEST(hostile_target_or_body_is_answered_as_by_the_client_listener)
     struct wire_admin_answer answer;
 
     fixture_lead();
-    fixture.node->status.api_options.key_size_max = RK_KEY_SIZE_MAX;
     ask(asked[_i].method, asked[_i].target, asked[_i].body);
     read_answer(&answer);
     ck_assert_int_eq(answer.status, RK_OK);
@@ -151,10 +124,11 @@ START_TEST(request_is_given_back_by_one_who_does_not_lead)
     struct wire_admin_answer answer;
 
     fixture_form();
-    follow_n2();
+    follow("n2", 3);
     ask("GET", "/v1/operator/raft/configuration", "");
     read_answer(&answer);
     ck_assert_int_eq(answer.status, RK_NOT_LEADER);
+    ck_assert_uint_eq(answer.http_status, 0);
     ck_assert_ptr_null(fixture_post_to("/raft/admin", "n2"));
     ck_assert_ptr_null(fixture_post_to("/raft/admin", "n3"));
 }
@@ -163,7 +137,6 @@ END_TEST
 static void begin_change(void)
 {
     fixture_lead();
-    fixture.node->status.api_options.key_size_max = RK_KEY_SIZE_MAX;
     ask("POST", "/v1/cluster/members",
         "{\"name\":\"n4\",\"peer_address\":\"127.0.0.1:8304\",\"learner\":true}");
     ck_assert_uint_eq(exchange.answers, 0);
@@ -175,13 +148,18 @@ START_TEST(change_is_answered_once_when_it_is_committed)
     struct wire_admin_answer answer;
 
     begin_change();
-    members_go_on();
+    admin_turn();
     ck_assert_uint_eq(exchange.answers, 0);
     fixture.node->context.view.is_config_committed = true;
-    members_go_on();
-    members_go_on();
+    admin_turn();
+    admin_turn();
     read_answer(&answer);
+    ck_assert_int_eq(answer.status, RK_OK);
     ck_assert_uint_eq(answer.http_status, 200);
+    ck_assert(answer.is_json && !answer.is_unknown);
+    ck_assert_uint_gt(answer.body.size, 0);
+    ck_assert_uint_eq(fixture.node->status.view.members_count,
+                      4); /* published before the response */
 }
 END_TEST
 
@@ -192,9 +170,9 @@ START_TEST(change_that_is_overtaken_by_a_later_term_is_unknown)
     struct wire_admin_answer answer;
 
     begin_change();
-    follow_n2();
+    follow("n2", 3);
     fixture.node->context.view.is_config_committed = true;
-    members_go_on();
+    admin_turn();
     read_answer(&answer);
     ck_assert_uint_eq(answer.http_status, 500);
     ck_assert(answer.is_unknown);
@@ -206,8 +184,8 @@ START_TEST(change_that_waits_at_the_stop_is_answered_once)
     struct wire_admin_answer answer;
 
     begin_change();
-    members_stop(&fixture.node->members, fixture.node);
-    members_stop(&fixture.node->members, fixture.node);
+    members_stop(&fixture.node->members);
+    members_stop(&fixture.node->members);
     read_answer(&answer);
     ck_assert(answer.is_unknown);
 }
@@ -224,7 +202,6 @@ START_TEST(removal_that_leaves_too_few_who_vote_is_refused)
     const bool may_vote = _i == 3;
 
     fixture_lead();
-    fixture.node->status.api_options.key_size_max = RK_KEY_SIZE_MAX;
     fixture.others_check.differs = differs ? 1 : 0;
     if (has_entries) {
         fixture_reply("/raft/append", "n3",
@@ -255,98 +232,36 @@ START_TEST(voter_counts_once_it_has_said_that_its_log_is_whole)
     struct wire_admin_answer answer;
 
     fixture_lead();
-    fixture.node->status.api_options.key_size_max = RK_KEY_SIZE_MAX;
     ask("DELETE", "/v1/cluster/members/n3", "");
     read_answer(&answer);
     ck_assert_uint_eq(answer.http_status, 409);
+    ck_assert(!answer.is_unknown);
 }
 END_TEST
 
-/* -- on the node that was asked -- */
-
-enum { CLIENTS_MAX = 6 };
-
-static struct client {
-    struct http_exchange exchange;
-    struct http_request http;
-    struct admin_request asked;
-    struct api_call call;
-    struct client_admin admin;
-    struct client_request request;
-} clients[CLIENTS_MAX];
-
-static void client_begin(uint32_t i, enum admin_type type, uint64_t ms)
+START_TEST(request_from_another_cluster_is_refused_with_403)
 {
-    struct client *client = &clients[i];
-
-    memset(client, 0, sizeof(*client));
-    client->http = (struct http_request){.method_name = "GET", .target = "/v1/cluster/members"};
-    client->asked.type = type;
-    client->call.request = &client->http;
-    client->call.admin = &client->asked;
-    client->admin.call = &client->call;
-    client->request = (struct client_request){
-        .kind = CLIENT_ADMIN,
-        .exchange = &client->exchange,
-        .admin = &client->admin,
-        .give_up_ms = fixture.now_ms + ms,
-    };
-    rk_buf_init(&client->admin.body, 4096);
-    members_ask(&fixture.node->members, &client->request);
-}
-
-static void turn(void)
-{
-    members_go_on();
-    completions_flush(&fixture.node->completions);
-}
-
-static void answer_client(enum rk_status status)
-{
-    const struct wire_admin_answer answer = {
-        .envelope = fixture_envelope(fixture_peer("n2")),
-        .status = status,
-    };
+    struct wire_admin admin = {.method = "DELETE", .target = text_bytes("/v1/cluster/members/n3")};
     struct rk_buf body;
 
+    lead_healthy_cluster();
+    admin.envelope = fixture_envelope(fixture_peer("n2"));
+    admin.envelope.cluster_low++;
     rk_buf_init(&body, 4096);
-    wire_encode_admin_answer(&answer, &body);
-    fixture_answer(fixture_post_to("/raft/admin", "n2"), &body);
-}
-
-START_TEST(answer_that_leaves_the_outcome_open_is_not_asked_for_again)
-{
-    static const enum rk_status statuses[] = {RK_UNKNOWN, RK_IO, RK_BUSY};
-
-    fixture_form();
-    follow_n2();
-    client_begin(0, ADMIN_REMOVE, 1000);
-    turn();
-    answer_client(statuses[_i]);
-    turn();
-    ck_assert_uint_eq(clients[0].exchange.answers, 1);
-    ck_assert_int_eq(clients[0].request.status, RK_UNKNOWN);
+    wire_encode_admin(&admin, &body);
+    fixture_request(&exchange, "/raft/admin", &body);
+    ck_assert_uint_eq(exchange.status, 403);
+    ck_assert(!fixture.node->context.membership.is_joint);
+    rk_buf_done(&body);
 }
 END_TEST
 
-/* Asked again it would stand behind those that came after it, and wait as long as they may. */
-START_TEST(client_that_was_given_back_gives_up_at_its_own_time)
+START_TEST(forwarded_removal_removes_the_named_member)
 {
-    fixture_form();
-    follow_n2();
-    client_begin(0, ADMIN_REMOVE, 100);
-    turn();
-    client_begin(1, ADMIN_REMOVE, 5000);
-    answer_client(RK_NOT_LEADER);
-    ck_assert_ptr_eq(fixture.node->members.waiting.clients.first, &clients[0].request);
-    ck_assert_ptr_eq(fixture.node->members.waiting.clients.last, &clients[1].request);
-    ck_assert_uint_eq(fixture.node->members.waiting.clients.count, 2);
-    fixture.node->context.now_ms += 100;
-    turn();
-    ck_assert_uint_eq(clients[0].exchange.answers, 1);
-    ck_assert_int_eq(clients[0].request.status, RK_NO_LEADER);
-    ck_assert_uint_eq(clients[1].exchange.answers, 0);
-    fixture_lose(fixture_post_to("/raft/admin", "n2"), RK_NOT_FOUND);
+    lead_healthy_cluster();
+    ask("DELETE", "/v1/cluster/members/n3", "");
+    ck_assert_uint_eq(exchange.answers, 0);
+    ck_assert(!membership_by_name(&fixture.node->context.membership, "n3")->is_voter);
 }
 END_TEST
 
@@ -362,6 +277,6 @@ TEST_SUITE(node_members)
     tcase_add_test(tcase, change_that_waits_at_the_stop_is_answered_once);
     tcase_add_loop_test(tcase, removal_that_leaves_too_few_who_vote_is_refused, 0, 4);
     tcase_add_test(tcase, voter_counts_once_it_has_said_that_its_log_is_whole);
-    tcase_add_loop_test(tcase, answer_that_leaves_the_outcome_open_is_not_asked_for_again, 0, 3);
-    tcase_add_test(tcase, client_that_was_given_back_gives_up_at_its_own_time);
+    tcase_add_test(tcase, request_from_another_cluster_is_refused_with_403);
+    tcase_add_test(tcase, forwarded_removal_removes_the_named_member);
 }

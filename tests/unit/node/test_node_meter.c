@@ -33,7 +33,7 @@ static void write_begin(void)
     const size_t at = rk_frame_begin(&request.frame, RAFT_ENTRY_COMMAND);
     sm_command_encode(&put, &request.frame);
     rk_frame_end(&request.frame, at);
-    node_writes_add(fixture.node, &request);
+    writes_wait(&fixture.node->writes, &request);
 }
 
 static void go_on(uint64_t ms)
@@ -58,7 +58,7 @@ static void lead(void)
 {
     fixture_lead();
     fixture_apply();
-    apply_report(&fixture.node->applier, &fixture.node->context, fixture.node);
+    apply_report(&fixture.node->applier);
 }
 
 START_TEST(times_of_a_write_follow_each_other)
@@ -89,7 +89,7 @@ START_TEST(write_whose_fate_is_open_has_no_time)
     lead();
     write_begin();
     fixture_writes_turn();
-    proposals_fail(&fixture.node->writes.proposals, fixture.node);
+    outcomes_fail(&fixture.node->proposals.outcomes);
     completions_flush(&fixture.node->completions);
 
     ck_assert_int_eq(request.status, RK_UNKNOWN);
@@ -104,10 +104,10 @@ START_TEST(read_waits_until_its_round_is_confirmed)
     lead();
     begin(CLIENT_READ, RK_MEASURE_READ_WAIT);
     reads_ask(&fixture.node->reads, &request);
-    reads_turn(&fixture.node->reads, &fixture.node->context, fixture.node);
+    reads_turn(&fixture.node->reads);
     go_on(READ_MS);
     fixture.node->reads.batches.first->is_confirmed = true;
-    reads_applied(&fixture.node->reads, &fixture.node->context);
+    reads_applied(&fixture.node->reads);
     completions_flush(&fixture.node->completions);
 
     ck_assert_int_eq(request.status, RK_OK);

@@ -14,8 +14,8 @@ static void set_up(void)
     fixture_open();
     fixture_lead();
     peer = fixture_peer("n3");
-    tail_done(&fixture.node->tail);
-    tail_init(&fixture.node->tail, (struct raft_entry_id){.term = 1, .index = LOG_LAST}, 9);
+    tail_done(&fixture.node->log.tail);
+    tail_init(&fixture.node->log.tail, (struct raft_entry_id){.term = 1, .index = LOG_LAST}, 9);
     const struct raft_message append = {
         .type = RAFT_APPEND_REQUEST,
         .to = peer->id,
@@ -23,7 +23,7 @@ static void set_up(void)
         .append_request = {.previous = {.term = 1, .index = 3}, .entries_last = 200},
     };
     peer->appends.queue.count = 0;
-    node_send(fixture.node, &append);
+    messages_send(&fixture.node->transport, &append);
 }
 
 /* How many jobs of that type wait. */
@@ -55,13 +55,13 @@ static void finish_reading(uint64_t took_us, uint64_t commits)
 
     job->took_us = took_us;
     fixture.node->context.view.commit_index += commits;
-    node_append_read(fixture.node, job);
+    messages_entries_read(&fixture.node->transport, job);
     disk_job_free(job);
 }
 
 static void appends_turn_now(void)
 {
-    appends_turn(&fixture.node->peers, &fixture.node->context, &fixture.node->tail, fixture.node);
+    appends_turn(&fixture.node->transport);
 }
 
 START_TEST(after_a_read_for_a_peer_that_lags_the_disk_is_the_writes)
@@ -90,7 +90,7 @@ START_TEST(another_append_does_not_end_the_pause)
     };
 
     finish_reading(TOOK_US, 1);
-    node_send(fixture.node, &append);
+    messages_send(&fixture.node->transport, &append);
     ck_assert_uint_eq(jobs_of(DISK_READ), 0);
 }
 END_TEST
@@ -121,9 +121,8 @@ static void compacted(uint64_t took_us)
     struct disk_job *job = take_job(DISK_COMPACT);
 
     job->took_us = took_us;
-    job->base =
-        (struct raft_entry_id){.term = 1, .index = node_log_base(fixture.node)->id.index + 8};
-    log_cut_done(&fixture.node->snaps.cut, &fixture.node->context, job, fixture.node);
+    job->base = (struct raft_entry_id){.term = 1, .index = fixture.node->log.base.id.index + 8};
+    compaction_done(&fixture.node->snaps.compaction, job);
     disk_job_free(job);
 }
 
@@ -132,22 +131,22 @@ static void begin_compaction(uint32_t slice_entries)
 {
     disk_job_free(take_job(DISK_READ));
     fixture.node->context.view.base.index = LOG_LAST;
-    fixture.node->snaps.cut.slice_entries = slice_entries;
-    node_snapshot_turn(fixture.node);
+    fixture.node->snaps.compaction.slice_entries = slice_entries;
+    snapshots_turn(&fixture.node->snaps);
 }
 
 START_TEST(after_a_slice_of_compaction_the_disk_is_the_writes)
 {
     begin_compaction(64);
     compacted(TOOK_US);
-    node_snapshot_turn(fixture.node);
+    snapshots_turn(&fixture.node->snaps);
     ck_assert_uint_eq(jobs_of(DISK_COMPACT), 0);
-    ck_assert_uint_eq(node_snapshot_deadline_ms(fixture.node), fixture.now_ms + PAUSE_MS);
+    ck_assert_uint_eq(snapshots_deadline_ms(&fixture.node->snaps), fixture.now_ms + PAUSE_MS);
     fixture.node->context.now_ms += PAUSE_MS - 1;
-    node_snapshot_turn(fixture.node);
+    snapshots_turn(&fixture.node->snaps);
     ck_assert_uint_eq(jobs_of(DISK_COMPACT), 0);
     fixture.node->context.now_ms++;
-    node_snapshot_turn(fixture.node);
+    snapshots_turn(&fixture.node->snaps);
     ck_assert_uint_eq(jobs_of(DISK_COMPACT), 1);
 }
 END_TEST
@@ -155,13 +154,13 @@ END_TEST
 START_TEST(slices_of_compaction_are_as_long_as_they_may_take)
 {
     begin_compaction(64);
-    compacted(LOG_CUT_SLICE_US + 1);
-    ck_assert_uint_eq(fixture.node->snaps.cut.slice_entries, 32);
+    compacted(COMPACTION_SLICE_US + 1);
+    ck_assert_uint_eq(fixture.node->snaps.compaction.slice_entries, 32);
     fixture.node->context.now_ms += 100;
-    node_snapshot_turn(fixture.node);
+    snapshots_turn(&fixture.node->snaps);
     ck_assert_uint_eq(fixture.jobs[fixture.jobs_count - 1]->entries_max, 32);
-    compacted(LOG_CUT_SLICE_US);
-    ck_assert_uint_eq(fixture.node->snaps.cut.slice_entries, 64);
+    compacted(COMPACTION_SLICE_US);
+    ck_assert_uint_eq(fixture.node->snaps.compaction.slice_entries, 64);
 }
 END_TEST
 

@@ -13,7 +13,7 @@ static void lead(void)
     fixture_open();
     fixture.options.max_state_size = LIMIT;
     fixture_lead();
-    node_quota_turn(fixture.node);
+    quota_turn(&fixture.node->proposals.quota, &fixture.node->context, &fixture.node->peers);
 }
 
 static void frame_of(const struct sm_command *command, struct rk_buf *frame)
@@ -38,7 +38,7 @@ static enum rk_status propose(struct sm_command command)
     struct rk_buf frame;
 
     frame_of(&command, &frame);
-    const enum rk_status status = node_propose(fixture.node, &frame, nobody);
+    const enum rk_status status = proposals_add(&fixture.node->proposals, &frame, nobody);
     rk_buf_done(&frame);
     return status;
 }
@@ -67,7 +67,7 @@ static void fill(void)
 
 static uint64_t limit(void)
 {
-    node_quota_turn(fixture.node);
+    quota_turn(&fixture.node->proposals.quota, &fixture.node->context, &fixture.node->peers);
     return fixture.node->context.state_limit;
 }
 
@@ -78,7 +78,7 @@ START_TEST(writes_count_before_they_are_applied)
     fixture_writes_turn();
     ck_assert_int_eq(propose(put("d")), RK_QUOTA);
     commit();
-    ck_assert_uint_eq(fixture.node->writes.proposals.growth, 0);
+    ck_assert_uint_eq(fixture.node->proposals.growth, 0);
     ck_assert_int_eq(propose(put("d")), RK_QUOTA);
     ck_assert_int_eq(propose(put("a")), RK_OK);
 }
@@ -95,14 +95,14 @@ END_TEST
 
 START_TEST(abandoned_writes_stop_counting)
 {
-    struct proposals *proposals = &fixture.node->writes.proposals;
+    struct proposals *proposals = &fixture.node->proposals;
 
     fill();
     fixture_writes_turn();
     if (_i == 0) {
-        proposals_fail(proposals, fixture.node);
+        outcomes_fail(&proposals->outcomes);
     } else {
-        proposals_truncate(proposals, 1, fixture.node);
+        outcomes_truncate(&proposals->outcomes, 1);
     }
     ck_assert_uint_eq(proposals->growth, 0);
 }
@@ -110,7 +110,7 @@ END_TEST
 
 START_TEST(new_leader_adds_nothing_until_it_has_applied_the_log)
 {
-    fixture.node->applier.term--;
+    fixture.node->context.applied_term--;
     ck_assert_int_eq(propose(put("a")), RK_NOT_LEADER);
     ck_assert_int_eq(propose((struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX}), RK_OK);
 }
@@ -131,13 +131,33 @@ START_TEST(smallest_limit_of_the_voters_is_in_force)
 }
 END_TEST
 
+static void heartbeat_with_limit(struct wire_quota quota)
+{
+    const struct peer *leader = fixture_peer("n2");
+    const struct raft_message heartbeat = {.type = RAFT_HEARTBEAT_REQUEST,
+                                           .from = leader->id,
+                                           .to = fixture.node->context.id,
+                                           .term = 2};
+    struct wire_envelope envelope = fixture_envelope(leader);
+    struct http_exchange exchange;
+    struct rk_buf body;
+
+    envelope.quota = quota;
+    rk_buf_init(&body, 4096);
+    wire_encode_message(&envelope, &heartbeat, NULL, (struct rk_bytes){0}, &body);
+    fixture_request(&exchange, "/raft/append", &body);
+    fixture_persist();
+    ck_assert_uint_eq(exchange.status, 200);
+    fixture_exchange_done(&exchange);
+}
+
 START_TEST(heartbeat_replaces_an_outdated_limit)
 {
-    node_quota_learn(fixture.node, &(struct wire_quota){100, fixture_peer("n3")->id});
+    heartbeat_with_limit((struct wire_quota){100, fixture_peer("n3")->id});
     ck_assert_uint_eq(limit(), 100);
-    node_quota_learn(fixture.node, &(struct wire_quota){0, 0}); /* from an older version */
+    heartbeat_with_limit((struct wire_quota){0, 0}); /* from an older version */
     ck_assert_uint_eq(limit(), 100);
-    node_quota_learn(fixture.node, &(struct wire_quota){200, fixture_peer("n2")->id});
+    heartbeat_with_limit((struct wire_quota){200, fixture_peer("n2")->id});
     ck_assert_uint_eq(limit(), 200);
 }
 END_TEST

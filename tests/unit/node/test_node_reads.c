@@ -11,7 +11,7 @@ static struct http_exchange exchanges[READS_MAX];
 /* The part's own turn, in which it asks for read indexes. */
 static void ask_on(void)
 {
-    reads_turn(&fixture.node->reads, &fixture.node->context, fixture.node);
+    reads_turn(&fixture.node->reads);
 }
 
 /* A client's read that comes in now and may wait for `ms`. */
@@ -32,7 +32,7 @@ static void turn(void)
 {
     ask_on();
     fixture_apply();
-    reads_applied(&fixture.node->reads, &fixture.node->context);
+    reads_applied(&fixture.node->reads);
     completions_flush(&fixture.node->completions);
 }
 
@@ -49,7 +49,7 @@ static void confirm_round(uint64_t round)
 /* The newest heartbeat that n2 was sent. */
 static uint64_t round_sent(void)
 {
-    struct wire_message *sent = fixture.node->core.decoded;
+    struct wire_message *sent = fixture.node->receiver.decoded;
     const char *reason = NULL;
     const struct fixture_post *post = fixture_post_to("/raft/append", "n2");
 
@@ -70,12 +70,12 @@ START_TEST(stale_reads_of_a_node_just_started_wait_for_what_its_log_held)
     node->status.numbers.has_caught_up = false;
     node->status.log_end_at_start = 5;
     node->context.view.last.index = 7;
-    node_status_turn(node);
+    status_turn(&node->status);
     ck_assert(!node_has_caught_up(node));
 
     node->context.view.last.index =
         node->context.view.commit_index; /* no leader has the end of it */
-    node_status_turn(node);
+    status_turn(&node->status);
     ck_assert(node_has_caught_up(node));
 }
 END_TEST
@@ -225,7 +225,7 @@ START_TEST(stop_ends_every_read)
 {
     fixture_lead();
     (void)read_begin(0, 1000);
-    reads_stop(&fixture.node->reads, &fixture.node->context, fixture.node);
+    reads_stop(&fixture.node->reads);
 
     completions_flush(&fixture.node->completions);
     ck_assert(reads_are_idle(&fixture.node->reads));
@@ -259,7 +259,7 @@ END_TEST
 START_TEST(lease_serves_reads_but_strict_ones)
 {
     fixture.options.lease_reads = true;
-    node_restart_core(fixture.node, &(struct raft_restored){.base = {0}});
+    consensus_start(&fixture.node->consensus, &(struct raft_restored){.base = {0}});
     fixture_lead();
     confirm_round(round_sent());
     turn();
@@ -283,29 +283,6 @@ START_TEST(lease_serves_reads_but_strict_ones)
 END_TEST
 
 /* -- a whole turn, in which nothing comes of the disk or the sockets -- */
-
-struct rk_queue *disk_results(struct disk_thread *disk)
-{
-    (void)disk;
-    return fixture.snap_results; /* any that is empty */
-}
-
-void node_sockets_accept(struct node *node)
-{
-    (void)node;
-}
-
-void node_sockets_run(struct node *node)
-{
-    (void)node;
-}
-
-uint64_t node_sockets_deadline_ms(const struct node *node, uint64_t now_ms)
-{
-    (void)node;
-    (void)now_ms;
-    return UINT64_MAX;
-}
 
 START_TEST(round_reaches_a_follower_that_stands_by_after_its_pause)
 {

@@ -25,14 +25,14 @@ static void set_up(void)
     fixture_receive(&exchange, "n2", &heartbeat);
     fixture_persist();
     fixture_exchange_done(&exchange);
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     lose_all("/raft/identity");
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 
 static bool asks(void)
 {
-    node_identity_turn(fixture.node);
+    handshake_turn(&fixture.node->bootstrap);
     return fixture_post_to("/raft/identity", "n2") != NULL;
 }
 
@@ -153,7 +153,7 @@ START_TEST(pitfall_86_removed_node_has_nothing_to_read)
     fixture_apply();
     fixture.node->status.numbers.has_caught_up = true;
     be_removed();
-    node_status_turn(fixture.node);
+    status_turn(&fixture.node->status);
     ck_assert(!node_has_caught_up(fixture.node));
 }
 END_TEST
@@ -162,7 +162,7 @@ END_TEST
 START_TEST(removed_node_becomes_a_member_again_when_told_so)
 {
     be_removed();
-    fixture_wait(NODE_LOST_MS);
+    fixture_wait(HANDSHAKE_MEMBER_INTERVAL_MS);
     ck_assert(asks());
     struct wire_identity word = word_of("n3", true);
     word.asked_is_member = true;
@@ -186,8 +186,8 @@ static void claim(void)
     node->identity.before = node->context.membership;
     node->context.standing = STANDING_CLAIMING;
     node->identity.seen_cluster = node->context.membership.cluster;
-    node->identity.due_ms = 0;
-    node_set_peers(node);
+    node->bootstrap.due_ms = 0;
+    peers_update(&node->peers, &node->context);
 }
 
 /* A newcomer has got entries, but not yet the one that names it: what it serves would grow old for ever. */
@@ -202,7 +202,7 @@ START_TEST(pitfall_86_newcomer_that_was_removed_hears_of_it)
     hear("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REMOVED);
 
-    fixture_wait(NODE_LOST_MS);
+    fixture_wait(HANDSHAKE_MEMBER_INTERVAL_MS);
     ck_assert(asks());
     word.asked_is_member = true;
     word.asked_id = fixture.node->context.id;
@@ -241,7 +241,7 @@ START_TEST(pitfall_86_leader_that_came_later_is_asked_and_removes)
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 
     lose_all("/raft/identity");
-    fixture_wait(NODE_LOST_MS);
+    fixture_wait(HANDSHAKE_MEMBER_INTERVAL_MS);
     ck_assert(asks());
     word.envelope.from = 77;
     fixture_identify(post_to_contact(), &word);
@@ -258,7 +258,8 @@ START_TEST(leader_that_others_follow_is_asked_rather_than_a_former_one)
     hear("n3", &word);
     word = word_with_leader("n2", "127.0.0.1:8308");
     hear("n2", &word);
-    ck_assert_str_eq(node_peer(fixture.node, NODE_CONTACT_LEADER)->address, "127.0.0.1:8309");
+    ck_assert_str_eq(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER)->address,
+                     "127.0.0.1:8309");
 }
 END_TEST
 
@@ -269,7 +270,7 @@ START_TEST(node_that_led_does_not_ask_itself)
     const struct wire_identity word =
         word_with_leader("n3", fixture.node->context.options->peer_advertise);
     hear("n3", &word);
-    ck_assert(node_peer(fixture.node, NODE_CONTACT_LEADER) == NULL);
+    ck_assert(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER) == NULL);
 }
 END_TEST
 
@@ -282,15 +283,15 @@ START_TEST(leader_that_was_named_is_forgotten_when_one_is_heard)
     fall_silent();
     const struct wire_identity word = word_with_leader("n3", "127.0.0.1:8309");
     hear("n3", &word);
-    ck_assert(node_peer(fixture.node, NODE_CONTACT_LEADER) != NULL);
+    ck_assert(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER) != NULL);
     fixture_receive(&exchange, "n2", &heartbeat);
     fixture_persist();
     fixture_exchange_done(&exchange);
     lose_all("/raft/identity");
-    fixture.node->context.now_ms += NODE_LOST_MS;
+    fixture.node->context.now_ms += HANDSHAKE_MEMBER_INTERVAL_MS;
     fixture.node->context.view.leader_contact_ms = fixture.node->context.now_ms;
-    node_identity_turn(fixture.node);
-    ck_assert(node_peer(fixture.node, NODE_CONTACT_LEADER) == NULL);
+    handshake_turn(&fixture.node->bootstrap);
+    ck_assert(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER) == NULL);
 }
 END_TEST
 

@@ -1,4 +1,4 @@
-/* Which snapshot a node starts from, and what becomes of the others. */
+/* Tests of which snapshot a node loads at startup, and which others it keeps. */
 #include <check.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@ enum { LOST_INDEX = 50, TIME_MS = 70000 };
 
 static struct membership membership;
 
-/* A new directory; the cluster was formed by one like it. */
+/* A new data directory, like the one that bootstrapped the cluster. */
 static void set_up(void)
 {
     fixture_open();
@@ -20,7 +20,7 @@ static void set_up(void)
     fixture_open();
 }
 
-/* Noted down, and in the log's place; its file is nowhere. */
+/* Records a snapshot that replaces the log and has no file. */
 static struct log_store *store_of_a_lost_snapshot(void)
 {
     const struct log_store_mem_options options = {.node_name = "n1", .incarnation = 1};
@@ -37,9 +37,9 @@ static struct log_store *store_of_a_lost_snapshot(void)
     return store;
 }
 
-/* What the first start says of the damage, the second must say too: it may not take a log that begins
- * in the middle for a whole one. */
-START_TEST(a_log_that_cannot_do_without_its_snapshot_is_refused_at_every_start)
+/* The second start must report the corruption too, and must not mistake a log that begins in the
+ * middle for a complete one. */
+START_TEST(log_without_its_snapshot_is_refused_at_every_start)
 {
     char message[256] = "";
     const struct node_start_options start = {.options = &fixture.options,
@@ -55,7 +55,7 @@ START_TEST(a_log_that_cannot_do_without_its_snapshot_is_refused_at_every_start)
 }
 END_TEST
 
-/* A snapshot of a state that has applied `index`, in `snaps` and noted down. */
+/* Writes a snapshot at `index` to `snaps`, and records it. */
 static void make_one(struct snap_store *snaps, struct log_store *store, raft_index index)
 {
     const struct sm_place place = {.term = 1, .index = index, .time_ms = TIME_MS};
@@ -84,7 +84,7 @@ static void make_one(struct snap_store *snaps, struct log_store *store, raft_ind
     snap_job_free(job);
 }
 
-/* This node has been up in term 1; its log is empty. */
+/* The node has run in term 1, and its log is empty. */
 static struct node_start_options start_again(void)
 {
     const struct log_store_mem_options options = {.node_name = "n1",
@@ -94,13 +94,13 @@ static struct node_start_options start_again(void)
     struct log_store *store = log_store_mem_new(&options);
 
     ck_assert_int_eq(log_store_write(store, writes, 1), RK_OK);
-    tail_done(&fixture.node->tail);
+    tail_done(&fixture.node->log.tail);
     return (struct node_start_options){
         .options = &fixture.options, .store = store, .snaps = snap_store_mem_new()};
 }
 
-/* The newest may be found damaged at the next start, not at this one. */
-START_TEST(the_one_before_stays_over_a_start_while_the_log_reaches_back)
+/* The newest snapshot may turn out to be corrupt at a later start. */
+START_TEST(previous_snapshot_is_kept_while_the_log_reaches_back_to_it)
 {
     const struct node_start_options start = start_again();
     char message[256] = "";
@@ -110,7 +110,7 @@ START_TEST(the_one_before_stays_over_a_start_while_the_log_reaches_back)
     make_one(start.snaps, start.store, 7);
     ck_assert_int_eq(node_startup(fixture.node, &start, message, sizeof(message)), RK_OK);
     ck_assert_uint_eq(fixture.node->context.last_applied, 7);
-    ck_assert_uint_eq(fixture.node->snaps.noted.count, 2);
+    ck_assert_uint_eq(fixture.node->snaps.list.count, 2);
     ck_assert_uint_eq(start.store->snapshots_count, 2);
     ck_assert_int_eq(snap_store_load(start.snaps, (struct raft_entry_id){1, 4}, NULL, NULL, &found),
                      RK_OK);
@@ -119,7 +119,7 @@ START_TEST(the_one_before_stays_over_a_start_while_the_log_reaches_back)
 }
 END_TEST
 
-/* Sessions and locks end by it: it may not begin anew because no entry is left to tell it. */
+/* Sessions and locks expire by cluster time, so it must not restart when the log is empty. */
 START_TEST(cluster_time_comes_back_from_a_snapshot_that_holds_the_whole_log)
 {
     const struct node_start_options start = start_again();
@@ -127,7 +127,7 @@ START_TEST(cluster_time_comes_back_from_a_snapshot_that_holds_the_whole_log)
 
     make_one(start.snaps, start.store, 4);
     ck_assert_int_eq(node_startup(fixture.node, &start, message, sizeof(message)), RK_OK);
-    ck_assert_uint_eq(cluster_time_ms(&fixture.node->time, fixture.node->context.now_ms + 3),
+    ck_assert_uint_eq(cluster_time_ms(&fixture.node->log.time, fixture.node->context.now_ms + 3),
                       TIME_MS + 3);
     snap_store_close(start.snaps);
     log_store_close(start.store);
@@ -137,7 +137,7 @@ END_TEST
 TEST_SUITE(node_startup)
 {
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
-    tcase_add_test(tcase, a_log_that_cannot_do_without_its_snapshot_is_refused_at_every_start);
-    tcase_add_test(tcase, the_one_before_stays_over_a_start_while_the_log_reaches_back);
+    tcase_add_test(tcase, log_without_its_snapshot_is_refused_at_every_start);
+    tcase_add_test(tcase, previous_snapshot_is_kept_while_the_log_reaches_back_to_it);
     tcase_add_test(tcase, cluster_time_comes_back_from_a_snapshot_that_holds_the_whole_log);
 }

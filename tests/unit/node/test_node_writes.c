@@ -12,13 +12,13 @@ static void write_pend(struct raft_entry_id id)
 {
     exchange = (struct http_exchange){.answers = 0};
     request = (struct client_request){.kind = CLIENT_WRITE, .exchange = &exchange};
-    pending_add(&fixture.node->writes.proposals.pending, id,
+    pending_add(&fixture.node->proposals.outcomes.pending, id,
                 (struct origin){.type = ORIGIN_CLIENT, .client = &request});
 }
 
 static void truncate_pending(raft_index truncate_from)
 {
-    proposals_truncate(&fixture.node->writes.proposals, truncate_from, fixture.node);
+    outcomes_truncate(&fixture.node->proposals.outcomes, truncate_from);
 }
 
 /* Pitfall 113: an older copy may have been seen elsewhere, so this is not "not done". */
@@ -44,7 +44,7 @@ START_TEST(write_before_what_is_truncated_goes_on_waiting)
     completions_flush(&fixture.node->completions);
 
     ck_assert_uint_eq(exchange.answers, 0);
-    ck_assert_uint_eq(pending_count(&fixture.node->writes.proposals.pending), 1);
+    ck_assert_uint_eq(pending_count(&fixture.node->proposals.outcomes.pending), 1);
 }
 END_TEST
 
@@ -54,7 +54,7 @@ START_TEST(pitfall_113_pending_write_that_is_given_up_has_an_unknown_outcome)
     fixture_lead();
     write_pend(
         (struct raft_entry_id){.term = 1, .index = fixture.node->context.view.last.index + 1});
-    proposals_fail(&fixture.node->writes.proposals, fixture.node);
+    outcomes_fail(&fixture.node->proposals.outcomes);
     completions_flush(&fixture.node->completions);
 
     ck_assert_uint_eq(exchange.answers, 1);
@@ -83,9 +83,10 @@ static void propose(const struct sm_command *command)
     const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_COMMAND);
     sm_command_encode(command, &frame);
     rk_frame_end(&frame, begin);
-    ck_assert_int_eq(node_propose(fixture.node, &frame, (struct origin){.type = ORIGIN_NOBODY}),
-                     RK_OK);
-    proposals_flush(&fixture.node->writes.proposals, &fixture.node->context, fixture.node);
+    ck_assert_int_eq(
+        proposals_add(&fixture.node->proposals, &frame, (struct origin){.type = ORIGIN_NOBODY}),
+        RK_OK);
+    proposals_flush(&fixture.node->proposals);
 }
 
 static void propose_noop(void)
@@ -132,7 +133,7 @@ START_TEST(turn_of_large_entries_ends_in_time)
 END_TEST
 
 /* The entry after the last applied one is applied now; it is of `term`. */
-static void apply_next(raft_term term)
+static void apply_from_disk(raft_term term)
 {
     struct disk_job *job = disk_job_new(DISK_READ);
 
@@ -141,8 +142,7 @@ static void apply_next(raft_term term)
     rk_frame_end(&job->frames, rk_frame_begin(&job->frames, RAFT_ENTRY_NOOP));
     (void)rk_frame_seal(job->frames.data, (uint32_t)job->frames.size,
                         &(struct rk_frame_place){.term = term, .index = job->first});
-    apply_read(&fixture.node->applier, &fixture.node->context, job, fixture.node->turned_us,
-               fixture.node);
+    node_apply_read(fixture.node, job);
     disk_job_free(job);
     completions_flush(&fixture.node->completions);
 }
@@ -152,7 +152,7 @@ START_TEST(pitfall_114_entry_of_another_term_is_not_the_waiters)
 {
     fixture_lead();
     write_pend((struct raft_entry_id){.term = 1, .index = fixture.node->context.last_applied + 1});
-    apply_next(2);
+    apply_from_disk(2);
 
     ck_assert_uint_eq(exchange.answers, 1);
     ck_assert_int_eq(request.status, RK_UNKNOWN);
@@ -163,7 +163,7 @@ START_TEST(entry_of_the_waiters_term_is_its_own)
 {
     fixture_lead();
     write_pend((struct raft_entry_id){.term = 1, .index = fixture.node->context.last_applied + 1});
-    apply_next(1);
+    apply_from_disk(1);
 
     ck_assert_uint_eq(exchange.answers, 1);
     ck_assert_int_eq(request.status, RK_OK);

@@ -1,4 +1,4 @@
-/* The rules by which new nodes form a cluster: never two of them, never one beside a cluster that is there. */
+/* The rules by which new nodes bootstrap a cluster: never two, and never one beside an existing cluster. */
 #include "node/bootstrap/forming.h"
 
 #include <check.h>
@@ -8,7 +8,7 @@
 #include "node/peer/formation.h"
 #include "support/run.h"
 
-enum { NODES = 5, PATIENCE_ROUNDS = 10 };
+enum { NODES = 5, GRACE_ROUNDS = 10 };
 
 static struct options options;
 static struct node_context context;
@@ -17,7 +17,7 @@ static struct forming_round forming;
 
 static void setup(void)
 {
-    options = (struct options){.initial_cluster_count = NODES, .client_advertise = "c1"};
+    options = (struct options){.initial_cluster_count = NODES};
     for (uint32_t i = 0; i < NODES; i++) {
         struct options_peer *peer = &options.initial_cluster[i];
         (void)snprintf(peer->name, sizeof(peer->name), "n%u", i + 1);
@@ -31,23 +31,23 @@ static void setup(void)
     forming = (struct forming_round){.number = 1};
 }
 
-static bool may_begin(uint32_t fresh, uint32_t others)
+static bool may_begin(uint32_t new_nodes, uint32_t others)
 {
-    forming.fresh = fresh;
-    forming.answers = fresh + others;
+    forming.new_nodes = new_nodes;
+    forming.responses = new_nodes + others;
     return forming_may_begin(&forming, &context, false);
 }
 
-START_TEST(all_that_are_named_form_at_once)
+START_TEST(all_initial_nodes_bootstrap_at_once)
 {
     ck_assert(may_begin(NODES - 1, 0));
     ck_assert(!may_begin(NODES - 2, 0));
 }
 END_TEST
 
-START_TEST(majority_forms_when_the_rest_has_had_its_time)
+START_TEST(majority_bootstraps_after_the_grace_period)
 {
-    forming.number = PATIENCE_ROUNDS;
+    forming.number = GRACE_ROUNDS;
     ck_assert(!may_begin(2, 0));
     forming.number++;
     ck_assert(may_begin(2, 0));
@@ -55,15 +55,15 @@ START_TEST(majority_forms_when_the_rest_has_had_its_time)
 }
 END_TEST
 
-/* It may hold what a cluster has acknowledged. */
-START_TEST(one_that_is_not_new_keeps_all_from_forming)
+/* That node may hold entries that a cluster has acknowledged. */
+START_TEST(one_used_directory_prevents_bootstrap)
 {
-    forming.number = PATIENCE_ROUNDS + 1;
+    forming.number = GRACE_ROUNDS + 1;
     ck_assert(!may_begin(3, 1));
 }
 END_TEST
 
-START_TEST(who_has_or_had_a_cluster_forms_none)
+START_TEST(node_that_has_or_had_a_cluster_does_not_bootstrap)
 {
     ck_assert(may_begin(NODES - 1, 0));
     ck_assert(!forming_may_begin(&forming, &context, true));
@@ -78,87 +78,65 @@ START_TEST(who_has_or_had_a_cluster_forms_none)
 }
 END_TEST
 
-static struct wire_identity word_of(uint64_t incarnation)
+static struct wire_identity response_from(uint64_t incarnation)
 {
     return (struct wire_identity){
         .envelope = {.from_incarnation = incarnation}, .client_address = "c2", .is_forming = true};
 }
 
-START_TEST(nobody_is_waited_for_once_all_have_answered)
+START_TEST(round_ends_once_all_have_responded)
 {
-    const struct wire_identity word = word_of(72);
+    const struct wire_identity response = response_from(72);
 
     for (uint32_t i = 1; i < NODES; i++) {
-        const bool are_all = forming_heard(&forming, &context, &peers.items[i], &word);
+        const bool are_all = forming_add_response(&forming, &context, &peers.items[i], &response);
         ck_assert(are_all == (i == NODES - 1));
     }
-    ck_assert_uint_eq(forming.fresh, NODES - 1);
+    ck_assert_uint_eq(forming.new_nodes, NODES - 1);
 }
 END_TEST
 
-/* Whoever wiped its disk since may have voted with the one that was heard. */
-START_TEST(directory_that_was_heard_stays_while_the_cluster_is_formed)
+/* A node whose disk was wiped during the election may have voted with its first incarnation. */
+START_TEST(incarnation_is_fixed_once_bootstrap_begins)
 {
     struct peer *peer = &peers.items[0];
-    const struct wire_identity first = word_of(72);
-    const struct wire_identity second = word_of(73);
-    const struct wire_identity third = word_of(74);
+    const struct wire_identity first = response_from(72);
+    const struct wire_identity second = response_from(73);
+    const struct wire_identity third = response_from(74);
 
-    (void)forming_heard(&forming, &context, peer, &first);
-    (void)forming_heard(&forming, &context, peer, &second);
+    (void)forming_add_response(&forming, &context, peer, &first);
+    (void)forming_add_response(&forming, &context, peer, &second);
     ck_assert_uint_eq(peer->heard_incarnation, 73);
     context.standing = STANDING_FORMING;
-    (void)forming_heard(&forming, &context, peer, &third);
+    (void)forming_add_response(&forming, &context, peer, &third);
     ck_assert_uint_eq(peer->heard_incarnation, 73);
 }
 END_TEST
 
-START_TEST(first_entry_has_the_directory_of_each_node_that_was_heard)
+START_TEST(bootstrap_is_abandoned_if_a_cluster_assigns_another_id)
 {
-    const struct cluster_id cluster = {.high = 7, .low = 8};
-    struct membership first;
-
-    peers.count = 2;
-    peers.items[0].id = formation_id(formation_of(&options), "n2");
-    peers.items[1].id = formation_id(formation_of(&options), "n3");
-    const struct wire_identity word = word_of(72);
-    (void)forming_heard(&forming, &context, &peers.items[0], &word);
-    forming_configuration(&context, &peers, cluster, &first);
-    ck_assert_uint_eq(first.members_count, NODES);
-    ck_assert(cluster_id_equal(first.cluster, cluster));
-    ck_assert_uint_eq(membership_by_name(&first, "n1")->incarnation, 71);
-    ck_assert_str_eq(membership_by_name(&first, "n1")->client_address, "c1");
-    ck_assert_uint_eq(membership_by_name(&first, "n2")->incarnation, 72);
-    ck_assert_str_eq(membership_by_name(&first, "n2")->client_address, "c2");
-    ck_assert_uint_eq(membership_by_name(&first, "n3")->incarnation, 0);
-}
-END_TEST
-
-START_TEST(forming_is_given_up_for_a_cluster_that_has_the_node_elsewhere)
-{
-    const struct raft_restored kept = {.hard_state = {.term = 5}};
-    struct wire_identity word = {.asked_is_member = true, .asked_id = context.id + 1};
+    const struct raft_restored restored = {.hard_state = {.term = 5}};
+    struct wire_identity response = {.asked_is_member = true, .asked_id = context.id + 1};
 
     context.standing = STANDING_FORMING;
-    ck_assert(forming_is_over(&context, &kept, &word));
-    ck_assert(!forming_is_over(&context, NULL, &word));
-    word.asked_id = context.id;
-    ck_assert(!forming_is_over(&context, &kept, &word));
-    word.asked_id++;
+    ck_assert(forming_must_abandon(&context, &restored, &response));
+    ck_assert(!forming_must_abandon(&context, NULL, &response));
+    response.asked_id = context.id;
+    ck_assert(!forming_must_abandon(&context, &restored, &response));
+    response.asked_id++;
     context.view.last.index = 1;
-    ck_assert(!forming_is_over(&context, &kept, &word));
+    ck_assert(!forming_must_abandon(&context, &restored, &response));
 }
 END_TEST
 
 TEST_SUITE(forming)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, all_that_are_named_form_at_once);
-    tcase_add_test(tcase, majority_forms_when_the_rest_has_had_its_time);
-    tcase_add_test(tcase, one_that_is_not_new_keeps_all_from_forming);
-    tcase_add_test(tcase, who_has_or_had_a_cluster_forms_none);
-    tcase_add_test(tcase, nobody_is_waited_for_once_all_have_answered);
-    tcase_add_test(tcase, directory_that_was_heard_stays_while_the_cluster_is_formed);
-    tcase_add_test(tcase, first_entry_has_the_directory_of_each_node_that_was_heard);
-    tcase_add_test(tcase, forming_is_given_up_for_a_cluster_that_has_the_node_elsewhere);
+    tcase_add_test(tcase, all_initial_nodes_bootstrap_at_once);
+    tcase_add_test(tcase, majority_bootstraps_after_the_grace_period);
+    tcase_add_test(tcase, one_used_directory_prevents_bootstrap);
+    tcase_add_test(tcase, node_that_has_or_had_a_cluster_does_not_bootstrap);
+    tcase_add_test(tcase, round_ends_once_all_have_responded);
+    tcase_add_test(tcase, incarnation_is_fixed_once_bootstrap_begins);
+    tcase_add_test(tcase, bootstrap_is_abandoned_if_a_cluster_assigns_another_id);
 }

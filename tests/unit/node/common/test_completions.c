@@ -1,4 +1,4 @@
-/* Answers on their way back: each once, to its own loop, and a loop is woken once for many. */
+/* Tests that each request returns once to its own HTTP loop, and that a batch wakes the loop once. */
 #include "node/common/completions.h"
 
 #include <check.h>
@@ -24,7 +24,7 @@ void http_server_complete_many(struct http_server *server, const struct http_com
     completed += count;
 }
 
-/* Never looked into. */
+/* The pointer is never dereferenced. */
 static struct http_server *loop(uintptr_t number)
 {
     return (struct http_server *)number;
@@ -63,7 +63,7 @@ START_TEST(loop_is_woken_once_for_all_its_requests)
 }
 END_TEST
 
-START_TEST(more_than_there_is_room_for_go_before_the_flush)
+START_TEST(full_batch_is_sent_before_the_flush)
 {
     add(REQUESTS);
     ck_assert_uint_eq(completed, COMPLETIONS_MAX);
@@ -84,15 +84,15 @@ START_TEST(request_goes_back_to_its_own_loop)
 }
 END_TEST
 
-static void take_back(struct client_request *request)
+static void on_completed(struct client_request *request)
 {
     ck_assert_int_eq(request->status, RK_BUSY);
     completed++;
 }
 
-START_TEST(request_of_no_loop_goes_back_by_its_function)
+START_TEST(request_with_a_callback_is_completed_through_it)
 {
-    requests[0].completed = take_back;
+    requests[0].completed = on_completed;
     completions_add(&completions, &requests[0], RK_BUSY);
     ck_assert_uint_eq(completed, 0);
     completions_flush(&completions);
@@ -106,7 +106,7 @@ TEST_SUITE(completions)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, loop_is_woken_once_for_all_its_requests);
-    tcase_add_test(tcase, more_than_there_is_room_for_go_before_the_flush);
+    tcase_add_test(tcase, full_batch_is_sent_before_the_flush);
     tcase_add_test(tcase, request_goes_back_to_its_own_loop);
-    tcase_add_test(tcase, request_of_no_loop_goes_back_by_its_function);
+    tcase_add_test(tcase, request_with_a_callback_is_completed_through_it);
 }

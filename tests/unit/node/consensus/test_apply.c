@@ -1,382 +1,224 @@
-/* Committed entries on their way into the state, and what readers see of it. */
+/* Tests of applying committed entries and publishing the state, on a leader. */
 #include "node/consensus/apply.h"
 
-#include <check.h>
-#include <string.h>
-#include <unistd.h>
-
-#include "base/clock.h"
-#include "node/common/end.h"
-#include "node/consensus/step.h"
-#include "node/peer/peers.h"
-#include "node/peer/replica_check.h"
-#include "node/propose/leader.h"
-#include "node/propose/levels.h"
-#include "node/snapshot/snapshots.h"
-#include "node/status/status.h"
+#include "node/common/command_frame.h"
 #include "support/run.h"
+#include "unit/node/node_fixture.h"
 
-enum { SELF = 1, OTHER = 2, TERM = 5, FIRST = 11, ENDED = 9, TURNED_US = 77 };
+enum { FIRST = 2, TURNED_US = 77 }; /* entry 1 is the configuration */
 
-static struct options options = {.feature_level_max = RK_FEATURE_LEVEL_MAX};
-static struct node_context context;
-static struct node_applier applier;
-static struct sm *sm;
-static struct tail tail;
-static struct root_board *board;
-static struct completions completions;
-static struct waits waits;
-static struct node_peers peers;
-static struct disk_job *asked; /* of the disk */
-static raft_index heard;       /* the others, of this entry */
-static uint64_t committed_us;  /* and when it was committed */
-static raft_index reported;    /* to the core */
-static raft_index match_index; /* of the follower */
-static uint64_t now_us;
-static uint64_t look_us; /* so much later it is at each look at the clock */
-static bool is_readable;
-static enum rk_status end_status; /* with which the process is to end */
+static struct node *node;
+static struct rk_buf on_disk; /* the entries that were dropped from memory */
 
-/* -- what the part asks of the others -- */
-
-uint64_t rk_monotonic_us(void)
-{
-    now_us += look_us;
-    return now_us;
-}
-
-uint64_t rk_monotonic_ms(void)
-{
-    return now_us / 1000;
-}
-
-uint64_t rk_boottime_ms(void)
-{
-    return now_us / 1000;
-}
-
-uint64_t rk_wall_ms(void)
-{
-    return 1;
-}
-
-uint64_t rk_random_u64(void)
-{
-    return 1;
-}
-
-void node_end(struct node *node, enum rk_status status, const char *event, raft_index index)
-{
-    (void)node;
-    (void)event;
-    ck_assert_int_eq(status, end_status);
-    ck_assert_uint_le(index, context.last_applied + 1);
-    _exit(ENDED);
-}
-
-void node_disk_submit(struct node *node, struct disk_job *job)
-{
-    (void)node;
-    ck_assert_ptr_null(asked);
-    asked = job;
-}
-
-void node_entry_applied(struct node *node, const struct rk_frame *frame,
-                        uint64_t entry_committed_us, struct sm_result *result)
-{
-    (void)node;
-    ck_assert_uint_eq(frame->index, context.last_applied);
-    ck_assert_uint_eq(frame->index, result->index);
-    heard = frame->index;
-    committed_us = entry_committed_us;
-}
-
-enum rk_status node_step(struct node *node, const struct raft_event *event)
-{
-    (void)node;
-    ck_assert_int_eq(event->type, RAFT_EVENT_APPLIED);
-    reported = context.view.last_applied = event->index;
-    return RK_OK;
-}
-
-enum rk_status node_progress(const struct node *node, raft_node_id id, struct raft_peer_view *ret)
-{
-    (void)node;
-    ck_assert_uint_eq(id, OTHER);
-    ret->match_index = match_index;
-    return RK_OK;
-}
-
-void node_status_changed(struct node *node)
-{
-    (void)node;
-}
-
-bool node_feature_is_readable(const struct node *node)
-{
-    (void)node;
-    return is_readable;
-}
-
-uint64_t node_snapshot_oldest_version(const struct node *node)
-{
-    (void)node;
-    return UINT64_MAX;
-}
-
-void http_server_complete_many(struct http_server *server, const struct http_completion *items,
-                               uint32_t count)
-{
-    (void)server;
-    (void)items;
-    (void)count;
-}
-
-#ifdef RK_TEST_HOOKS
-struct rk_bytes node_hook_command(struct node *node, struct rk_bytes command)
-{
-    (void)node;
-    return command;
-}
-#endif
-
-/* -- */
-
-/* A snapshot stands for all before FIRST. */
 static void setup(void)
 {
-    const struct raft_entry_id last = {.term = TERM - 1, .index = FIRST - 1};
-
-    context = (struct node_context){
-        .options = &options,
-        .id = SELF,
-        .membership = {.members_count = 2},
-        .view = {.role = RAFT_LEADER, .commit_index = last.index, .last_applied = last.index},
-    };
-    sm = sm_new();
-    board = root_board_new(1);
-    peers = (struct node_peers){.count = 1, .items = {{.id = OTHER}}};
-    waits_open(&waits, &completions);
-    tail_init(&tail, last, 0);
-    applier = (struct node_applier){
-        .around = {.sm = &sm, .tail = &tail, .board = board, .waits = &waits, .peers = &peers},
-        .published = last.index};
-    apply_set(&applier, &context, last, 0);
-    is_readable = true;
+    fixture_open();
+    fixture_lead();
+    node = fixture.node;
+    rk_buf_init(&on_disk, 4096);
 }
 
 static void teardown(void)
 {
-    if (asked != NULL) {
-        disk_job_free(asked);
-    }
-    waits_close(&waits);
-    tail_done(&tail);
-    root_board_free(board);
-    sm_free(sm);
+    rk_buf_done(&on_disk);
+    fixture_close();
 }
 
-/* Puts `size` bytes as the value of "k". */
-static void encode_put(uint32_t size, struct rk_buf *frame)
+static void append_put(uint32_t size, struct origin origin)
 {
-    static const uint8_t value[1 << 20];
-    const struct sm_command put = {
+    static const uint8_t value[1 << 19];
+    struct rk_buf frame = command_frame(&(struct sm_command){
         .type = SM_COMMAND_KV_PUT,
         .put = {.key = {.data = (const uint8_t *)"k", .size = 1},
                 .value = {.data = value, .size = size}},
-    };
+    });
 
-    const size_t begin = rk_frame_begin(frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(&put, frame);
-    rk_frame_end(frame, begin);
+    ck_assert_int_eq(proposals_add(&node->proposals, &frame, origin), RK_OK);
+    proposals_flush(&node->proposals);
+    fixture_persist();
 }
 
-static void seal(struct rk_buf *frame, raft_index index)
-{
-    (void)rk_frame_seal(frame->data, (uint32_t)frame->size,
-                        &(struct rk_frame_place){.term = TERM, .index = index});
-}
-
-static void append_frame(struct rk_buf *frame)
-{
-    seal(frame, tail.last + 1);
-    struct block *block = block_take(frame);
-    const struct tail_entry entry = {
-        .term = TERM,
-        .frame = {.data = block->data, .size = (uint32_t)block->size},
-        .block = block,
-    };
-    tail_append(&tail, &entry);
-    block_unref(block);
-}
-
-static void append(uint32_t count, uint32_t size)
+static void append_puts(uint32_t count, uint32_t size)
 {
     for (uint32_t i = 0; i < count; i++) {
-        struct rk_buf frame;
-        rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
-        encode_put(size, &frame);
-        append_frame(&frame);
+        append_put(size, (struct origin){.type = ORIGIN_NOBODY});
     }
 }
 
-static void turn(void)
+/* One follower's acknowledgment commits the entries. It does not apply them. */
+static void acknowledge(const char *name, raft_index index)
 {
-    apply_turn(&applier, &context, NULL);
+    fixture_reply("/raft/append", name,
+                  &(struct raft_message){
+                      .type = RAFT_APPEND_RESPONSE,
+                      .term = 1,
+                      .append_response = {.accepted = true, .match = index, .sequence = 1},
+                  });
+    ck_assert_uint_ge(node->context.view.commit_index, index);
 }
 
-static struct sm_root published(void)
+static void commit_all(void)
 {
-    const struct sm_root root = *root_acquire(board, 0);
-
-    root_release(board, 0);
-    return root;
+    acknowledge("n2", node->log.tail.last);
 }
 
-START_TEST(what_is_committed_is_applied_and_seen)
+START_TEST(committed_entries_are_applied_and_published)
 {
-    append(3, 10);
-    context.view.commit_index = FIRST + 1;
-    turn();
-    ck_assert_uint_eq(context.last_applied, FIRST + 1);
-    ck_assert_uint_eq(heard, FIRST + 1);
-    ck_assert_uint_eq(published().last_applied, FIRST + 1);
-    ck_assert_uint_eq(published().last_term, TERM);
-}
-END_TEST
+    append_puts(3, 10);
+    acknowledge("n2", FIRST + 1);
+    fixture_apply();
 
-START_TEST(configuration_makes_the_cluster_firm)
-{
-    struct rk_buf frame;
-
-    rk_buf_init(&frame, 4096);
-    rk_frame_end(&frame, rk_frame_begin(&frame, RAFT_ENTRY_CONFIG));
-    append_frame(&frame);
-    turn();
-    ck_assert(!context.is_firm);
-    context.view.commit_index = FIRST;
-    turn();
-    ck_assert(context.is_firm);
-    ck_assert_uint_eq(heard, FIRST);
+    const struct sm_root *root = root_acquire(fixture.board, 0);
+    ck_assert_uint_eq(node->context.last_applied, FIRST + 1);
+    ck_assert_uint_eq(root->last_applied, FIRST + 1);
+    ck_assert_uint_eq(root->last_term, 1);
+    root_release(fixture.board, 0);
 }
 END_TEST
 
-START_TEST(turn_of_large_entries_ends_in_time)
+START_TEST(applied_configuration_commits_the_cluster_id)
 {
-    append(3, 64 << 10);
-    context.view.commit_index = tail.last;
-    look_us = NODE_APPLY_TURN_US + 1;
-    turn();
-    ck_assert_uint_eq(context.last_applied, FIRST);
-    ck_assert(apply_is_due(&applier));
-    look_us = 0;
-    turn();
-    ck_assert_uint_eq(context.last_applied, tail.last);
+    const struct membership membership = node->context.membership;
+
+    ck_assert_int_eq(proposals_add_membership(&node->proposals, &membership), RK_OK);
+    fixture_persist();
+    commit_all();
+    node->context.is_firm = false;
+    fixture_apply();
+    ck_assert(node->context.is_firm);
 }
 END_TEST
 
-/* -- from the disk: FIRST and the one after it have left memory -- */
-
-static void ask(void)
+START_TEST(run_stops_at_its_time_limit_and_the_next_is_due)
 {
-    append(4, 10);
-    tail_done(&tail);
-    tail_init(&tail, (struct raft_entry_id){.term = TERM, .index = FIRST + 1}, 0);
-    append(1, 10);
-    context.view.commit_index = tail.last;
-    turn();
+    append_puts(3, 64 << 10);
+    commit_all();
+    fixture.look_us = NODE_APPLY_TURN_US + 1;
+    fixture_apply();
+    ck_assert_uint_eq(node->context.last_applied, FIRST);
+    ck_assert(node->applier.is_due);
+
+    fixture.look_us = 0;
+    fixture_apply();
+    ck_assert_uint_eq(node->context.last_applied, FIRST + 2);
+    ck_assert(!node->applier.is_due);
+}
+END_TEST
+
+/* -- entries that are only on disk -- */
+
+/* Commits FIRST .. FIRST + 2, of which only the last is in memory, and starts to apply them. */
+static void start_disk_read(struct origin first_origin)
+{
+    struct tail *tail = &node->log.tail;
+
+    append_put(10, first_origin);
+    append_puts(1, 10);
+    for (raft_index index = FIRST; index <= tail->last; index++) {
+        const struct rk_bytes frame = tail_get(tail, index)->frame;
+        rk_buf_append(&on_disk, frame.data, frame.size);
+    }
+    const uint64_t chain = tail_get(tail, tail->last)->chain;
+    tail_done(tail);
+    tail_init(tail, node->context.view.last, chain);
+    append_puts(1, 10);
+    commit_all();
+    fixture_apply();
 }
 
-static void come(enum rk_status status)
+static void finish_disk_read(enum rk_status status)
 {
-    struct disk_job *job = asked;
+    ck_assert_uint_eq(fixture.jobs_count, 1);
+    struct disk_job *job = fixture.jobs[--fixture.jobs_count];
 
-    asked = NULL;
+    ck_assert_int_eq(job->type, DISK_READ);
+    ck_assert_uint_eq(job->first, FIRST);
+    ck_assert_uint_eq(job->last, FIRST + 1);
     job->status = status;
-    rk_buf_init(&job->frames, 1 << 16);
-    for (raft_index i = job->first; i <= job->last; i++) {
-        struct rk_buf frame;
-        rk_buf_init(&frame, 4096);
-        encode_put(10, &frame);
-        seal(&frame, i);
-        rk_buf_append(&job->frames, frame.data, (uint32_t)frame.size);
-        rk_buf_done(&frame);
-    }
-    apply_read(&applier, &context, job, TURNED_US, NULL);
+    rk_buf_append(&job->frames, on_disk.data, on_disk.size);
+    node->turned_us = TURNED_US;
+    node_apply_read(node, job);
     disk_job_free(job);
 }
 
-START_TEST(entries_that_left_memory_are_asked_of_the_disk_once)
+START_TEST(entries_that_are_not_in_memory_are_read_from_disk_once)
 {
-    ask();
-    ck_assert_ptr_nonnull(asked);
-    ck_assert_int_eq(asked->type, DISK_READ);
-    ck_assert_uint_eq(asked->first, FIRST);
-    ck_assert_uint_eq(asked->last, FIRST + 1);
-    turn();
-    come(RK_OK);
-    ck_assert_uint_eq(heard, FIRST + 1);
-    ck_assert_uint_eq(committed_us, TURNED_US);
-    turn();
-    ck_assert_uint_eq(context.last_applied, FIRST + 2);
-    ck_assert_ptr_null(asked);
+    static struct http_exchange exchange;
+    static struct client_request write = {
+        .kind = CLIENT_WRITE, .exchange = &exchange, .passed_us = 1};
+
+    start_disk_read((struct origin){.type = ORIGIN_CLIENT, .client = &write});
+    fixture_apply();
+    finish_disk_read(RK_OK);
+    ck_assert_uint_eq(node->context.last_applied, FIRST + 1);
+    ck_assert_uint_eq(write.result.index, FIRST);
+    ck_assert_uint_eq(write.passed_us, TURNED_US);
+
+    fixture_apply();
+    ck_assert_uint_eq(node->context.last_applied, FIRST + 2);
+    ck_assert_uint_eq(fixture.jobs_count, 0);
+    sm_result_done(&write.result);
 }
 END_TEST
 
-START_TEST(entries_that_a_snapshot_has_overtaken_are_dropped)
+START_TEST(read_is_ignored_if_a_snapshot_was_installed_meanwhile)
 {
-    ask();
-    apply_set(&applier, &context, (struct raft_entry_id){.term = TERM, .index = FIRST + 1}, 0);
-    come(RK_OK);
-    ck_assert_uint_eq(heard, 0);
-    ck_assert_uint_eq(context.last_applied, FIRST + 1);
+    start_disk_read((struct origin){.type = ORIGIN_NOBODY});
+    apply_set(&node->context, (struct raft_entry_id){.term = 1, .index = FIRST + 1}, 0);
+    finish_disk_read(RK_OK);
+    ck_assert_uint_eq(sm_publish(node->context.sm).last_applied, FIRST - 1);
 }
 END_TEST
 
-/* -- the core and memory -- */
+/* -- reporting -- */
 
-static void apply_large(void)
+static void apply_large_entries(void)
 {
-    append(4, 1 << 19);
-    context.view.commit_index = context.view.durable_index = tail.last;
-    turn();
-    apply_report(&applier, &context, NULL);
+    append_puts(4, 1 << 19);
+    commit_all();
+    fixture_apply();
+    apply_report(&node->applier);
 }
 
-START_TEST(core_hears_how_far_this_node_is)
+START_TEST(core_is_told_the_last_applied_index)
 {
-    apply_report(&applier, &context, NULL);
-    ck_assert_uint_eq(reported, 0);
-    apply_large();
-    ck_assert_uint_eq(reported, tail.last);
+    apply_large_entries();
+    ck_assert_uint_eq(node->context.view.last_applied, FIRST + 3);
 }
 END_TEST
 
-START_TEST(leader_keeps_in_memory_what_a_follower_lacks)
+START_TEST(leader_keeps_entries_in_memory_until_all_followers_have_them)
 {
-    match_index = FIRST - 1;
-    apply_large();
-    ck_assert_uint_eq(tail.first, FIRST);
-    match_index = tail.last;
-    apply_large();
-    ck_assert_uint_gt(tail.first, FIRST);
+    apply_large_entries();
+    ck_assert_uint_le(node->log.tail.first, FIRST);
+    acknowledge("n3", node->log.tail.last);
+    apply_large_entries();
+    ck_assert_uint_gt(node->log.tail.first, FIRST);
 }
 END_TEST
 
-/* -- the node ends: each of these with ENDED -- */
+/* -- fatal errors -- */
 
-START_TEST(entry_that_cannot_be_read_ends_the_node)
+static void expect_exit(enum rk_status status)
 {
-    append(1, 10);
-    tail.slots[FIRST & (tail.slots_count - 1)].frame.size--;
-    context.view.commit_index = FIRST;
-    end_status = RK_CORRUPT;
-    turn();
+    fixture.is_end_expected = true;
+    fixture.end_status = status;
+}
+
+START_TEST(unreadable_entry_is_fatal)
+{
+    struct tail *tail = &node->log.tail;
+
+    append_puts(1, 10);
+    commit_all();
+    tail->slots[FIRST & (tail->slots_count - 1)].frame.size--;
+    expect_exit(RK_CORRUPT);
+    fixture_apply();
 }
 END_TEST
 
-/* Others apply it, so it may not be skipped. */
-START_TEST(pitfall_141_unknown_command_ends_the_node)
+/* Other members apply the command, so this one must not skip it. */
+START_TEST(pitfall_141_unknown_command_is_fatal)
 {
     struct rk_buf frame;
 
@@ -384,43 +226,47 @@ START_TEST(pitfall_141_unknown_command_ends_the_node)
     const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_COMMAND);
     rk_buf_append_text(&frame, "\xff");
     rk_frame_end(&frame, begin);
-    append_frame(&frame);
-    context.view.commit_index = FIRST;
-    end_status = RK_CORRUPT;
-    turn();
+    struct raft_entry entry = {.type = RAFT_ENTRY_COMMAND, .frame = rk_buf_bytes(&frame)};
+    struct block *block = block_take(&frame);
+    ck_assert_int_eq(consensus_propose(&node->consensus, &entry, &block, 1), RK_OK);
+    block_unref(block);
+    fixture_persist();
+    commit_all();
+    expect_exit(RK_CORRUPT);
+    fixture_apply();
 }
 END_TEST
 
-START_TEST(pitfall_141_state_of_a_newer_version_ends_the_node)
+START_TEST(pitfall_141_state_of_a_newer_version_is_fatal)
 {
-    append(1, 10);
-    context.view.commit_index = FIRST;
-    is_readable = false;
-    end_status = RK_BEHIND;
-    turn();
+    append_puts(1, 10);
+    commit_all();
+    fixture.options.feature_level_max = sm_feature_level(node->context.sm) - 1;
+    expect_exit(RK_BEHIND);
+    fixture_apply();
 }
 END_TEST
 
-START_TEST(entries_that_the_disk_cannot_give_end_the_node)
+START_TEST(failed_disk_read_is_fatal)
 {
-    ask();
-    end_status = RK_IO;
-    come(RK_IO);
+    start_disk_read((struct origin){.type = ORIGIN_NOBODY});
+    expect_exit(RK_IO);
+    finish_disk_read(RK_IO);
 }
 END_TEST
 
 TEST_SUITE(apply)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, what_is_committed_is_applied_and_seen);
-    tcase_add_test(tcase, configuration_makes_the_cluster_firm);
-    tcase_add_test(tcase, turn_of_large_entries_ends_in_time);
-    tcase_add_test(tcase, entries_that_left_memory_are_asked_of_the_disk_once);
-    tcase_add_test(tcase, entries_that_a_snapshot_has_overtaken_are_dropped);
-    tcase_add_test(tcase, core_hears_how_far_this_node_is);
-    tcase_add_test(tcase, leader_keeps_in_memory_what_a_follower_lacks);
-    tcase_add_exit_test(tcase, entry_that_cannot_be_read_ends_the_node, ENDED);
-    tcase_add_exit_test(tcase, pitfall_141_unknown_command_ends_the_node, ENDED);
-    tcase_add_exit_test(tcase, pitfall_141_state_of_a_newer_version_ends_the_node, ENDED);
-    tcase_add_exit_test(tcase, entries_that_the_disk_cannot_give_end_the_node, ENDED);
+    tcase_add_test(tcase, committed_entries_are_applied_and_published);
+    tcase_add_test(tcase, applied_configuration_commits_the_cluster_id);
+    tcase_add_test(tcase, run_stops_at_its_time_limit_and_the_next_is_due);
+    tcase_add_test(tcase, entries_that_are_not_in_memory_are_read_from_disk_once);
+    tcase_add_test(tcase, read_is_ignored_if_a_snapshot_was_installed_meanwhile);
+    tcase_add_test(tcase, core_is_told_the_last_applied_index);
+    tcase_add_test(tcase, leader_keeps_entries_in_memory_until_all_followers_have_them);
+    tcase_add_exit_test(tcase, unreadable_entry_is_fatal, FIXTURE_ENDED);
+    tcase_add_exit_test(tcase, pitfall_141_unknown_command_is_fatal, FIXTURE_ENDED);
+    tcase_add_exit_test(tcase, pitfall_141_state_of_a_newer_version_is_fatal, FIXTURE_ENDED);
+    tcase_add_exit_test(tcase, failed_disk_read_is_fatal, FIXTURE_ENDED);
 }

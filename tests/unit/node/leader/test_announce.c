@@ -1,58 +1,39 @@
-/* When a change of the registry is worth a round of heartbeats. */
-#include "node/leader/announce.h"
-#include "support/run.h"
+/* When a committed registry change gets an extra round of Raft heartbeats. */
+#include "unit/node/propose/leader_fixture.h"
 
-enum { CHANGE = 7 };
+static const struct sm_command write_command = {.type = SM_COMMAND_KV_DELETE_PREFIX};
 
-static struct node_context context;
-static struct announcement_state state;
-static raft_index matches[4];
-
-enum rk_status node_progress(const struct node *node, raft_node_id id, struct raft_peer_view *ret)
+static bool is_due(raft_index index)
 {
-    (void)node;
-    *ret = (struct raft_peer_view){.match_index = matches[id]};
-    return RK_OK;
+    return announce_is_due(&fixture.node->announced, context, index);
 }
 
-static bool is_due(void)
+START_TEST(each_follower_is_notified_once_when_it_has_the_entry)
 {
-    return announce_is_due(&state, &context, CHANGE, NULL);
-}
-
-static void setup(void)
-{
-    context = (struct node_context){
-        .id = 1,
-        .membership = {.members_count = 3, .members = {{.id = 1}, {.id = 2}, {.id = 3}}},
-        .view = {.role = RAFT_LEADER, .last = {.index = CHANGE}},
-        .last_applied = CHANGE,
-    };
-    matches[2] = CHANGE;
-}
-
-START_TEST(each_follower_is_told_once_when_it_has_the_entry)
-{
-    ck_assert(is_due());
-    ck_assert(!is_due());
-    matches[3] = CHANGE;
-    ck_assert(is_due());
-    ck_assert(!is_due());
+    commit_command(&write_command);
+    const raft_index change = context->last_applied;
+    ck_assert(is_due(change));
+    ck_assert(!is_due(change));
+    acknowledge("n3");
+    ck_assert(is_due(change));
+    ck_assert(!is_due(change));
 }
 END_TEST
 
-START_TEST(round_waits_until_nothing_more_is_being_written)
+START_TEST(round_waits_until_no_entry_is_in_flight)
 {
-    context.view.last.index++;
-    ck_assert(!is_due());
-    context.last_applied++;
-    ck_assert(is_due());
+    const raft_index change = context->last_applied;
+
+    (void)proposals_add_own(proposals, &write_command);
+    ck_assert(!is_due(change));
+    commit();
+    ck_assert(is_due(change));
 }
 END_TEST
 
 TEST_SUITE(announce)
 {
-    tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, each_follower_is_told_once_when_it_has_the_entry);
-    tcase_add_test(tcase, round_waits_until_nothing_more_is_being_written);
+    tcase_add_checked_fixture(tcase, leader_open, fixture_close);
+    tcase_add_test(tcase, each_follower_is_notified_once_when_it_has_the_entry);
+    tcase_add_test(tcase, round_waits_until_no_entry_is_in_flight);
 }

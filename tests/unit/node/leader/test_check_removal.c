@@ -9,7 +9,7 @@
 
 enum { MINUTE_MS = 60 * 1000 };
 
-static void a_goes_after(uint32_t ms)
+static void a_is_removed_after(uint32_t ms)
 {
     pass_ms(ms);
     ck_assert(shows("\"ID\":\"a\""));
@@ -17,13 +17,13 @@ static void a_goes_after(uint32_t ms)
     ck_assert(!shows("\"ID\":\"a\""));
 }
 
-START_TEST(instance_goes_after_its_own_time_but_not_within_a_minute)
+START_TEST(instance_is_removed_after_its_own_time_but_not_within_a_minute)
 {
     options.reap_critical_after_ms = 1000;
-    enrol("a", REMOVED_AFTER("90s"));
-    a_goes_after(90000);
-    enrol("a", REMOVED_AFTER("1s"));
-    a_goes_after(MINUTE_MS);
+    enroll("a", REMOVED_AFTER("90s"));
+    a_is_removed_after(90000);
+    enroll("a", REMOVED_AFTER("1s"));
+    a_is_removed_after(MINUTE_MS);
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
 }
 END_TEST
@@ -35,35 +35,35 @@ START_TEST(time_of_a_check_in_the_catalog_is_honoured)
            "\"Check\":{\"Name\":\"c\","
            "\"ServiceID\":\"a\",\"Definition\":{\"DeregisterCriticalServiceAfter\":\"2m\"}}}",
            200, "true");
-    a_goes_after(2 * MINUTE_MS);
+    a_is_removed_after(2 * MINUTE_MS);
 }
 END_TEST
 
 START_TEST(without_a_time_of_its_own_the_setting_counts_and_0_is_never)
 {
-    enrol("a", FAILING);
+    enroll("a", FAILING);
     pass_ms(10 * MINUTE_MS);
     options.reap_critical_after_ms = 15 * MINUTE_MS;
-    a_goes_after(5 * MINUTE_MS);
+    a_is_removed_after(5 * MINUTE_MS);
 }
 END_TEST
 
-START_TEST(recovery_begins_the_time_anew_and_a_note_does_not)
+START_TEST(recovery_restarts_the_removal_time_and_a_note_does_not)
 {
-    enrol("a", REMOVED_AFTER("1m"));
+    enroll("a", REMOVED_AFTER("1m"));
     pass_ms(50000);
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
-    ck_assert(beat("a", REGISTRY_CRITICAL, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, ""));
     pass_ms(50000);
-    ck_assert(beat("a", REGISTRY_CRITICAL, "still"));
-    a_goes_after(10000);
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, "still"));
+    a_is_removed_after(10000);
 }
 END_TEST
 
 START_TEST(maintenance_removes_nothing)
 {
     options.reap_critical_after_ms = 1000;
-    enrol("a", PASSING);
+    enroll("a", PASSING);
     expect("PUT", "/v1/agent/service/maintenance/a?node=h&enable=true", "", 200, "");
     expect("PUT", "/v1/agent/maintenance?node=h&enable=true", "", 200, "");
     pass_ms(10 * MINUTE_MS);
@@ -101,7 +101,7 @@ static uint64_t instances_count(void)
     return registry_counts(&root).instances;
 }
 
-START_TEST(clock_stands_still_while_three_and_over_a_third_are_silent)
+START_TEST(removals_halt_while_three_and_over_a_third_are_unreachable)
 {
     instances_set("web", "live", 0, 5, "");
     instances_set("web", "cut", 0, 2, SILENT);
@@ -215,8 +215,8 @@ START_TEST(expired_ttls_halt_removals_until_their_host_answers)
 {
     ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
     for (char id[] = "a"; *id <= 'c'; (*id)++) {
-        enrol(id,
-              "\"TTL\":\"10s\",\"Status\":\"passing\",\"DeregisterCriticalServiceAfter\":\"1m\"");
+        enroll(id,
+               "\"TTL\":\"10s\",\"Status\":\"passing\",\"DeregisterCriticalServiceAfter\":\"1m\"");
     }
     pass_ms(10 * MINUTE_MS);
     ck_assert_uint_eq(instances_count(), 3);
@@ -234,35 +234,28 @@ START_TEST(dead_host_loses_the_instances_that_have_no_check)
     ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
     expect("PUT", "/v1/agent/service/register?node=h", "{\"Name\":\"web\",\"ID\":\"a\"}", 200, "");
     host_report(REGISTRY_CRITICAL, "");
-    enrol("b", PASSING);
-    a_goes_after(MINUTE_MS);
+    enroll("b", PASSING);
+    a_is_removed_after(MINUTE_MS);
     ck_assert(shows("\"ID\":\"b\""));
 }
 END_TEST
 
-START_TEST(same_registration_again_begins_the_time_anew)
+START_TEST(same_registration_again_restarts_the_removal_time)
 {
-    struct registry_registration again = {.node = bytes_of("h")};
-    struct rk_buf checks;
-
-    enrol("a", REMOVED_AFTER("1m"));
+    enroll("a", REMOVED_AFTER("1m"));
     pass_ms(50000);
-    rk_buf_init(&checks, REGISTRY_RECORD_SIZE_MAX);
-    registry_check_put(&checks, bytes_of("a"), bytes_of(""));
-    again.checks = rk_buf_bytes(&checks);
-    check_expiry_registered(&expiry, &context, harness.sm, &again);
-    rk_buf_done(&checks);
-    a_goes_after(MINUTE_MS);
+    note_registration("a");
+    a_is_removed_after(MINUTE_MS);
 }
 END_TEST
 
-START_TEST(sidecar_goes_with_its_instance)
+START_TEST(sidecar_is_removed_with_its_instance)
 {
     expect("PUT", "/v1/agent/service/register?node=h",
            "{\"Name\":\"web\",\"ID\":\"a\",\"Connect\":{\"SidecarService\":{}},"
            "\"Check\":{" REMOVED_AFTER("1m") "}}",
            200, "");
-    a_goes_after(MINUTE_MS);
+    a_is_removed_after(MINUTE_MS);
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
 }
 END_TEST
@@ -270,12 +263,12 @@ END_TEST
 TEST_SUITE(check_removal)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, instance_goes_after_its_own_time_but_not_within_a_minute);
+    tcase_add_test(tcase, instance_is_removed_after_its_own_time_but_not_within_a_minute);
     tcase_add_test(tcase, time_of_a_check_in_the_catalog_is_honoured);
     tcase_add_test(tcase, without_a_time_of_its_own_the_setting_counts_and_0_is_never);
-    tcase_add_test(tcase, recovery_begins_the_time_anew_and_a_note_does_not);
+    tcase_add_test(tcase, recovery_restarts_the_removal_time_and_a_note_does_not);
     tcase_add_test(tcase, maintenance_removes_nothing);
-    tcase_add_test(tcase, clock_stands_still_while_three_and_over_a_third_are_silent);
+    tcase_add_test(tcase, removals_halt_while_three_and_over_a_third_are_unreachable);
     tcase_add_loop_test(tcase, only_failures_without_a_response_halt_removals, 0,
                         sizeof(failures) / sizeof(failures[0]));
     tcase_add_loop_test(tcase, replaced_instances_do_not_halt_removals, 0, 2);
@@ -284,6 +277,6 @@ TEST_SUITE(check_removal)
     tcase_add_test(tcase, partition_that_spares_the_two_newest_of_six_halts_removals);
     tcase_add_test(tcase, expired_ttls_halt_removals_until_their_host_answers);
     tcase_add_test(tcase, dead_host_loses_the_instances_that_have_no_check);
-    tcase_add_test(tcase, same_registration_again_begins_the_time_anew);
-    tcase_add_test(tcase, sidecar_goes_with_its_instance);
+    tcase_add_test(tcase, same_registration_again_restarts_the_removal_time);
+    tcase_add_test(tcase, sidecar_is_removed_with_its_instance);
 }

@@ -3,16 +3,15 @@
 #include "unit/node/leader/expiry_fixture.h"
 #include "unit/support/log_capture.h"
 
-#define TTL(time) "\"Status\":\"passing\",\"TTL\":\"" time "\""
 #define REMOVABLE ",\"DeregisterCriticalServiceAfter\":\"1m\""
 
-static void enrol_many(uint32_t count, const char *check)
+static void enroll_many(uint32_t count, const char *check)
 {
     char id[16];
 
     for (uint32_t i = 0; i < count; i++) {
         (void)snprintf(id, sizeof(id), "%u", i);
-        enrol(id, check);
+        enroll(id, check);
     }
 }
 
@@ -20,40 +19,17 @@ static void single_turn(void)
 {
     catch_up();
     context.last_applied = harness.index;
-    check_expiry_turn(&expiry, &context, harness.sm, NULL);
+    check_expiry_turn(&expiry);
 }
 
 static uint64_t wait_ms(void)
 {
-    return check_expiry_deadline_ms(&expiry, &context) - context.now_ms;
+    return check_expiry_deadline_ms(&expiry) - context.now_ms;
 }
 
 static uint64_t timers_count(void)
 {
     return omap_total(expiry.timers.by_key.root).count;
-}
-
-static void begin_term(void)
-{
-    context.view.hard_state.term++;
-    turn();
-}
-
-static void expires_after(uint32_t ms)
-{
-    pass_ms(ms);
-    ck_assert(!shows("critical"));
-    pass_ms(1);
-    ck_assert(shows("critical"));
-}
-
-static struct registry_item check_of(const char *id)
-{
-    const struct registry_root root = sm_registry(harness.sm);
-    struct registry_item item;
-
-    quick_assert(registry_get(&root, REGISTRY_CHECK, bytes_of("h"), bytes_of(id), &item));
-    return item;
 }
 
 START_TEST(clock_counts_two_ticks_of_a_long_step_and_nothing_of_a_stall)
@@ -81,10 +57,10 @@ START_TEST(update_of_an_unknown_check_or_one_without_a_ttl_is_rejected)
     struct sm_command_check update = {.node = bytes_of("h"), .id = bytes_of("a")};
     enum sm_reason reason = SM_DONE;
 
-    ck_assert(!check_expiry_renew(&expiry, &context, harness.sm, &update, &reason));
+    ck_assert(!check_expiry_renew(&expiry, &update, &reason));
     ck_assert_int_eq(reason, SM_CHECK_UNKNOWN);
-    enrol("a", "\"Status\":\"passing\",\"TCP\":\"localhost:80\",\"Interval\":\"1s\"");
-    ck_assert(!check_expiry_renew(&expiry, &context, harness.sm, &update, &reason));
+    enroll("a", "\"Status\":\"passing\",\"TCP\":\"localhost:80\",\"Interval\":\"1s\"");
+    ck_assert(!check_expiry_renew(&expiry, &update, &reason));
     ck_assert_int_eq(reason, SM_CHECK_HAS_NO_TTL);
     turn();
     ck_assert_uint_eq(timers_count(), 0);
@@ -93,7 +69,7 @@ END_TEST
 
 START_TEST(ttl_is_rounded_up_to_milliseconds)
 {
-    enrol("a", _i == 0 ? TTL("1ns") : TTL("1000001ns"));
+    enroll("a", _i == 0 ? TTL("1ns") : TTL("1000001ns"));
     expires_after(1 + (uint32_t)_i);
 }
 END_TEST
@@ -101,7 +77,7 @@ END_TEST
 START_TEST(expiry_and_removal_are_logged)
 {
     rk_log_set_level(RK_LOG_INFO);
-    enrol("a", TTL("1s") REMOVABLE);
+    enroll("a", TTL("1s") REMOVABLE);
     pass_ms(1001);
     ck_assert_str_eq(log_capture_take(), "info ttl_expired host=h check=a\n");
     pass_ms(60001);
@@ -125,13 +101,13 @@ END_TEST
 START_TEST(halt_and_resumption_of_removals_are_logged_once)
 {
     ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
-    enrol_many(3, TTL("1s"));
+    enroll_many(3, TTL("1s"));
     rk_log_set_level(RK_LOG_WARN);
     pass_ms(2000);
     ck_assert_str_eq(log_capture_take(),
                      "warn removals_halted of=instances critical=3 checked=3\n");
     rk_log_set_level(RK_LOG_INFO);
-    ck_assert(beat("0", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("0", REGISTRY_PASSING, ""));
     pass_ms(500);
     ck_assert_str_eq(log_capture_take(),
                      "info removals_resumed of=instances critical=2 checked=3\n");
@@ -140,7 +116,7 @@ END_TEST
 
 START_TEST(leader_wakes_each_tick_and_when_a_timer_is_due)
 {
-    enrol("a", TTL("150ms"));
+    enroll("a", TTL("150ms"));
     turn();
     ck_assert_uint_eq(wait_ms(), CHECK_CLOCK_TICK_MS);
     pass_ms(100);
@@ -153,10 +129,10 @@ END_TEST
 
 START_TEST(idle_timers_are_examined_each_minute_on_a_whole_second)
 {
-    enrol("a", TTL("1h"));
+    enroll("a", TTL("1h"));
     turn();
     pass_ms(1234);
-    ck_assert(!beat("a", REGISTRY_PASSING, ""));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
     ck_assert_uint_eq(check_timers_first(&expiry.timers)->due.at_ms, 61000);
 }
 END_TEST
@@ -164,12 +140,12 @@ END_TEST
 START_TEST(expiries_in_close_succession_share_an_entry)
 {
     for (char id[] = "a"; *id <= 'c'; (*id)++) {
-        enrol(id, TTL("1s"));
+        enroll(id, TTL("1s"));
         pass_ms(1);
     }
     pass_ms(998);
     ck_assert_uint_eq(entries, 1);
-    context.now_ms += CHECK_EXPIRY_GATHER_MS - 1;
+    context.now_ms += CHECK_EXPIRY_BATCH_MS - 1;
     single_turn();
     ck_assert(entries == 1 && wait_ms() == 1);
     pass_ms(1);
@@ -180,7 +156,7 @@ END_TEST
 
 START_TEST(work_per_iteration_is_limited)
 {
-    enrol_many(CHECK_EXPIRY_TURN_MAX + 5, TTL("1h"));
+    enroll_many(CHECK_EXPIRY_TURN_MAX + 5, TTL("1h"));
     single_turn();
     ck_assert(timers_count() == CHECK_EXPIRY_TURN_MAX && wait_ms() == 0);
     turn();
@@ -197,16 +173,16 @@ START_TEST(work_per_iteration_is_limited)
     single_turn();
     ck_assert(timers_count() == 5 && wait_ms() == 0);
     single_turn();
-    ck_assert_uint_eq(check_expiry_deadline_ms(&expiry, &context), UINT64_MAX);
+    ck_assert_uint_eq(check_expiry_deadline_ms(&expiry), UINT64_MAX);
 }
 END_TEST
 
 START_TEST(new_leader_times_nothing_before_it_has_applied_an_entry_of_its_term)
 {
-    enrol("a", TTL("1s"));
+    enroll("a", TTL("1s"));
     catch_up();
     context.view.hard_state.term++;
-    check_expiry_turn(&expiry, &context, harness.sm, NULL);
+    check_expiry_turn(&expiry);
     ck_assert_uint_eq(timers_count(), 0);
 }
 END_TEST
@@ -215,7 +191,7 @@ START_TEST(clock_entries_come_after_20_ms_and_then_after_each_eighth_of_the_term
 {
     uint64_t elapsed_ms = 0;
 
-    enrol("a", TTL("1h"));
+    enroll("a", TTL("1h"));
     pass_ms(5000);
     begin_term();
     for (uint32_t count = 0; count < 30; count++) {
@@ -236,63 +212,26 @@ END_TEST
 
 START_TEST(removal_of_the_last_awaited_check_stops_the_clock_entries)
 {
-    enrol("a", TTL("1h"));
+    enroll("a", TTL("1h"));
     begin_term();
-    enrol("b", TTL("1h"));
+    enroll("b", TTL("1h"));
     expect("PUT", "/v1/agent/service/deregister/a?node=h", "", 200, "");
     pass_ms(61000);
     ck_assert_uint_eq(expiry.timers.awaited_count, 0);
 }
 END_TEST
 
-/* Reports the last entry as this command, inside the wrappers of an idempotency key and an ACL token. */
-static void note_wrapped(const struct sm_command *command)
-{
-    struct rk_buf inner;
-    struct rk_buf outer;
-
-    rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
-    rk_buf_init(&outer, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(command, &inner);
-    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_GUARDED}, &outer);
-    sm_command_encode(
-        &(struct sm_command){
-            .type = SM_COMMAND_ONCE,
-            .once = {.token = bytes_of("key"), .window_ms = 1000, .command = rk_buf_bytes(&inner)}},
-        &outer);
-    note_applied(context.view.hard_state.term, ++harness.index, rk_buf_bytes(&outer));
-    rk_buf_done(&inner);
-    rk_buf_done(&outer);
-}
-
-static void note_registration(const char *id)
-{
-    const struct registry_item check = check_of(id);
-    struct rk_buf record;
-    struct rk_buf checks;
-
-    rk_buf_init(&record, RK_COMMAND_SIZE_MAX);
-    registry_record_write(&check.record, &record);
-    rk_buf_init(&checks, RK_COMMAND_SIZE_MAX);
-    registry_check_put(&checks, check.id, rk_buf_bytes(&record));
-    note_wrapped(&(struct sm_command){
-        .type = SM_COMMAND_REGISTER,
-        .registration = {.node = check.node, .checks = rk_buf_bytes(&checks)}});
-    rk_buf_done(&record);
-    rk_buf_done(&checks);
-}
-
 /* A check that has been silent for 20 ms of logged time. */
-static void enrol_silent(void)
+static void enroll_silent(void)
 {
-    enrol("a", TTL("1s"));
+    enroll("a", TTL("1s"));
     begin_term();
     pass_ms(20);
 }
 
 START_TEST(repeated_registration_restarts_the_ttl_on_leaders_and_followers)
 {
-    enrol_silent();
+    enroll_silent();
     if (_i == 0) {
         context.now_ms += 15;
         note_registration("a");
@@ -311,7 +250,7 @@ END_TEST
 
 START_TEST(only_a_restore_cancels_the_logged_silence)
 {
-    enrol_silent();
+    enroll_silent();
     if (_i == 0) {
         note_wrapped(
             &(struct sm_command){.type = SM_COMMAND_KV_PUT, .put = {.key = bytes_of("k")}});
@@ -332,14 +271,14 @@ START_TEST(silence_is_the_sum_of_the_last_4096_earlier_terms)
 {
     struct check_silence *silence = &expiry.silence;
 
-    enrol("a", TTL("1h"));
+    enroll("a", TTL("1h"));
     catch_up();
     const struct registry_item check = check_of("a");
     for (raft_term term = 2; term < CHECK_SILENCE_TERMS_MAX + 10; term++) {
         const uint64_t earlier = term - 2;
         note_applied(term, ++harness.index, bytes_of(""));
         quick_assert(check_silence_ms(silence, &check, term) ==
-                     3 * sooner_ms(earlier, CHECK_SILENCE_TERMS_MAX));
+                     3 * rk_min_u64(earlier, CHECK_SILENCE_TERMS_MAX));
         check_silence_elapsed(silence, 1);
         check_silence_elapsed(silence, 3);
         quick_assert(check_silence_ms(silence, &check, term + 1) == 0);
@@ -352,14 +291,14 @@ END_TEST
 
 START_TEST(first_applied_entry_of_a_term_counts_as_an_entry_of_that_term)
 {
-    enrol("a", TTL("1h"));
+    enroll("a", TTL("1h"));
     const struct registry_item check = check_of("a");
     const struct registry_root root = sm_registry(harness.sm);
 
     catch_up();
     note_applied(2, ++harness.index, bytes_of(""));
     ck_assert(!check_silence_is_logged(&expiry.silence, &check, 2));
-    check_silence_heard(&expiry.silence, &root, &check);
+    check_silence_restarted(&expiry.silence, &root, &check);
     ck_assert(check_silence_is_logged(&expiry.silence, &check, 2));
     ck_assert(!check_silence_is_logged(&expiry.silence, &check, 3));
     check_silence_elapsed(&expiry.silence, 50);
@@ -370,10 +309,10 @@ END_TEST
 
 START_TEST(expiry_reports_the_latest_note_also_if_it_is_empty_or_logged)
 {
-    enrol("a", TTL("1s"));
-    ck_assert(beat("a", REGISTRY_PASSING, "logged"));
-    ck_assert(!beat("a", REGISTRY_PASSING, "unlogged"));
-    ck_assert(!beat("a", REGISTRY_PASSING, _i == 0 ? "" : "logged"));
+    enroll("a", TTL("1s"));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, "logged"));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, "unlogged"));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, _i == 0 ? "" : "logged"));
     expires_after(1000);
     ck_assert(shows(_i == 0 ? "\"TTL expired\"" : "follows): logged\""));
 }
@@ -381,10 +320,10 @@ END_TEST
 
 START_TEST(new_registration_discards_an_unlogged_note)
 {
-    enrol("a", TTL("1s"));
-    ck_assert(beat("a", REGISTRY_PASSING, "logged"));
-    ck_assert(!beat("a", REGISTRY_PASSING, "unlogged"));
-    enrol("a", TTL("2s"));
+    enroll("a", TTL("1s"));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, "logged"));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, "unlogged"));
+    enroll("a", TTL("2s"));
     expires_after(2000);
     ck_assert(!shows("unlogged"));
 }
@@ -392,22 +331,22 @@ END_TEST
 
 START_TEST(first_update_after_an_expiry_may_log_another_note_at_once)
 {
-    enrol("a", TTL("1s"));
-    ck_assert(beat("a", REGISTRY_CRITICAL, "first"));
-    ck_assert(beat("a", REGISTRY_CRITICAL, "second"));
-    ck_assert(!beat("a", REGISTRY_CRITICAL, "third"));
+    enroll("a", TTL("1s"));
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, "first"));
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, "second"));
+    ck_assert(!update_ttl("a", REGISTRY_CRITICAL, "third"));
     pass_ms(1001);
-    ck_assert(beat("a", REGISTRY_CRITICAL, "fourth"));
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, "fourth"));
 }
 END_TEST
 
 START_TEST(failing_update_starts_a_ttl_too)
 {
-    enrol("a", TTL("1s"));
-    ck_assert(beat("a", REGISTRY_CRITICAL, "first"));
+    enroll("a", TTL("1s"));
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, "first"));
     pass_ms(1001);
     ck_assert(shows("TTL expired"));
-    ck_assert(beat("a", REGISTRY_CRITICAL, "second"));
+    ck_assert(update_ttl("a", REGISTRY_CRITICAL, "second"));
     ck_assert(shows("\"second\""));
 }
 END_TEST

@@ -1,21 +1,11 @@
-/* When a TTL is over, and which heartbeats take an entry. */
+/* When a TTL expires, and which TTL updates need a log entry. */
 #include "registry/report.h"
 #include "support/run.h"
 #include "unit/node/leader/expiry_fixture.h"
 
-#define TTL(time) "\"Status\":\"passing\",\"TTL\":\"" time "\""
-
-static void expires_after(uint32_t ms)
+START_TEST(ttl_begins_at_registration_and_expires_after_its_time)
 {
-    pass_ms(ms);
-    ck_assert(!shows("critical"));
-    pass_ms(1);
-    ck_assert(shows("critical"));
-}
-
-START_TEST(ttl_begins_at_registration_and_is_over_after_its_time)
-{
-    enrol("a", TTL("100ms"));
+    enroll("a", TTL("100ms"));
     expires_after(100);
     ck_assert(shows("\"Output\":\"TTL expired\""));
     pass_ms(200000);
@@ -23,61 +13,61 @@ START_TEST(ttl_begins_at_registration_and_is_over_after_its_time)
 }
 END_TEST
 
-START_TEST(heartbeats_that_change_nothing_take_no_entry)
+START_TEST(updates_that_change_nothing_take_no_entry)
 {
-    enrol("a", TTL("90s"));
+    enroll("a", TTL("90s"));
     for (int i = 0; i < 5; i++) {
         pass_ms(90000);
-        ck_assert(!beat("a", REGISTRY_PASSING, ""));
+        ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
     }
     expires_after(90000);
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
     expires_after(90000);
 }
 END_TEST
 
 START_TEST(first_new_note_is_written_at_once_and_the_next_after_five_minutes)
 {
-    enrol("a", TTL("1h"));
-    ck_assert(beat("a", REGISTRY_PASSING, "1"));
+    enroll("a", TTL("1h"));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, "1"));
     pass_ms(CHECK_NOTE_INTERVAL_MS - 1);
-    ck_assert(!beat("a", REGISTRY_PASSING, "2"));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, "2"));
     pass_ms(1);
-    ck_assert(beat("a", REGISTRY_PASSING, "3"));
-    ck_assert(beat("a", REGISTRY_WARNING, ""));
-    ck_assert(beat("a", REGISTRY_WARNING, "first of this status"));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, "3"));
+    ck_assert(update_ttl("a", REGISTRY_WARNING, ""));
+    ck_assert(update_ttl("a", REGISTRY_WARNING, "first of this status"));
 }
 END_TEST
 
-START_TEST(expiry_tells_the_last_note_even_if_it_was_not_written)
+START_TEST(expiry_reports_the_last_note_even_if_it_was_not_written)
 {
     static char long_note[REGISTRY_TEXT_SIZE_MAX + 1];
 
     memset(long_note, 'x', REGISTRY_TEXT_SIZE_MAX);
-    enrol("a", TTL("1s"));
-    ck_assert(beat("a", REGISTRY_PASSING, "written"));
-    ck_assert(!beat("a", REGISTRY_PASSING, long_note));
+    enroll("a", TTL("1s"));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, "written"));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, long_note));
     expires_after(1000);
     ck_assert(shows("TTL expired (last output before timeout follows): xxx"));
 }
 END_TEST
 
-START_TEST(heartbeat_behind_a_proposed_expiry_takes_an_entry)
+START_TEST(update_after_a_proposed_expiry_takes_an_entry)
 {
-    enrol("a", TTL("1s"));
+    enroll("a", TTL("1s"));
     is_committing = false;
     pass_ms(1001);
     ck_assert_uint_eq(entries, 1);
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
 }
 END_TEST
 
 START_TEST(expiry_does_not_count_for_a_check_that_has_changed_since)
 {
-    enrol("a", TTL("1s"));
+    enroll("a", TTL("1s"));
     is_committing = false;
     pass_ms(1001);
-    enrol("a", TTL("2s"));
+    enroll("a", TTL("2s"));
     commit();
     is_committing = true;
     expires_after(2000);
@@ -103,7 +93,7 @@ static void stall(uint32_t ms)
 
 START_TEST(deposed_leader_expires_nothing_and_the_next_grants_a_whole_ttl)
 {
-    enrol("a", TTL("1s"));
+    enroll("a", TTL("1s"));
     pass_ms(900);
     context.view.role = RAFT_FOLLOWER;
     pass_ms(900);
@@ -118,7 +108,7 @@ START_TEST(dead_check_expires_however_often_leaders_change)
     static const uint32_t terms_ms[] = {30, 150, 1000, 9000, 20000, 29999};
     uint32_t silent_ms = 29999;
 
-    enrol("a", TTL("30s"));
+    enroll("a", TTL("30s"));
     pass_ms(silent_ms);
     while (!shows("critical")) {
         elect_after(0);
@@ -134,16 +124,16 @@ END_TEST
 
 START_TEST(only_the_first_update_of_a_term_is_logged_and_it_stops_the_clock_entries)
 {
-    enrol("a", TTL("30s"));
+    enroll("a", TTL("30s"));
     pass_ms(10000);
     ck_assert_uint_eq(clock_entries, 0);
     elect_after(0);
     pass_ms(10000);
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
     const raft_index index = harness.index;
     for (int i = 0; i < 20; i++) {
         pass_ms(10000);
-        ck_assert(!beat("a", REGISTRY_PASSING, ""));
+        ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
     }
     ck_assert_uint_eq(harness.index, index);
     ck_assert_uint_lt(clock_entries, 50);
@@ -153,14 +143,14 @@ END_TEST
 /* The clock entries for "dead" must not count against "a", whose later updates are not logged. */
 START_TEST(term_in_which_a_check_was_updated_does_not_count_against_it)
 {
-    enrol("a", TTL("30s"));
-    enrol("dead", TTL("1h"));
+    enroll("a", TTL("30s"));
+    enroll("dead", TTL("1h"));
     elect_after(0);
     pass_ms(20000);
     elect_after(0);
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
     pass_ms(25000);
-    ck_assert(!beat("a", REGISTRY_PASSING, ""));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
     elect_after(0);
     expires_after(30000);
 }
@@ -168,11 +158,11 @@ END_TEST
 
 START_TEST(update_cancels_the_inherited_silence)
 {
-    enrol("a", TTL("30s"));
+    enroll("a", TTL("30s"));
     elect_after(0);
     pass_ms(20000);
     elect_after(0);
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
     expires_after(30000);
 }
 END_TEST
@@ -185,9 +175,9 @@ START_TEST(ttl_restarts_when_a_logged_update_is_applied)
         .check = {.status = REGISTRY_PASSING, .node = bytes_of("h"), .id = bytes_of("a")}};
     enum sm_reason reason = SM_DONE;
 
-    enrol("a", TTL("3s"));
+    enroll("a", TTL("3s"));
     elect_after(0);
-    ck_assert(check_expiry_renew(&expiry, &context, harness.sm, &update.check, &reason));
+    ck_assert(check_expiry_renew(&expiry, &update.check, &reason));
     pass_ms(2000);
     apply(&update);
     expires_after(3000);
@@ -196,7 +186,7 @@ END_TEST
 
 START_TEST(time_without_a_leader_does_not_count)
 {
-    enrol("a", TTL("30s"));
+    enroll("a", TTL("30s"));
     for (int i = 0; i < 5; i++) {
         elect_after(600000);
         pass_ms(5999);
@@ -208,7 +198,7 @@ END_TEST
 /* The skipped entry may have been an update. */
 START_TEST(silence_is_forgotten_when_entries_are_skipped)
 {
-    enrol("a", TTL("30s"));
+    enroll("a", TTL("30s"));
     elect_after(0);
     pass_ms(10000);
     harness.index += 2;
@@ -227,9 +217,9 @@ START_TEST(entries_of_removed_checks_do_not_accumulate)
     for (int i = 0; i < 100; i++) {
         (void)snprintf(id, sizeof(id), "%d", i);
         (void)snprintf(path, sizeof(path), "/v1/agent/service/deregister/%d?node=h", i);
-        enrol(id, TTL("30s"));
+        enroll(id, TTL("30s"));
         elect_after(0);
-        ck_assert(beat(id, REGISTRY_PASSING, ""));
+        ck_assert(update_ttl(id, REGISTRY_PASSING, ""));
         expect("PUT", path, "", 200, "");
     }
     ck_assert_uint_lt(omap_total(expiry.silence.logged.root).count, 10);
@@ -238,7 +228,7 @@ END_TEST
 
 START_TEST(stall_does_not_count_and_adds_a_third_of_the_ttl)
 {
-    enrol("a", TTL("900ms"));
+    enroll("a", TTL("900ms"));
     pass_ms(500);
     stall(CHECK_CLOCK_STALL_MS - 1); /* counts as two ticks */
     stall(60000);
@@ -248,7 +238,7 @@ END_TEST
 
 START_TEST(dead_check_expires_however_often_the_leader_stalls)
 {
-    enrol("a", TTL("30s"));
+    enroll("a", TTL("30s"));
     for (int i = 0; i < 7; i++) {
         pass_ms(5000);
         stall(1200);
@@ -259,11 +249,11 @@ END_TEST
 
 START_TEST(expiry_that_the_log_refuses_is_proposed_again)
 {
-    enrol("a", TTL("1s"));
+    enroll("a", TTL("1s"));
     is_refusing = true;
     pass_ms(2000);
     is_refusing = false;
-    pass_ms(CHECK_EXPIRY_GATHER_MS);
+    pass_ms(CHECK_EXPIRY_BATCH_MS);
     ck_assert(shows("critical"));
 }
 END_TEST
@@ -275,7 +265,7 @@ START_TEST(very_many_expire_at_once_in_full_entries)
 
     for (int i = 0; i < COUNT; i++) {
         (void)snprintf(id, sizeof(id), "%d", i);
-        enrol(id, TTL("1s"));
+        enroll(id, TTL("1s"));
     }
     pass_ms(1001);
     expect("GET", "/v1/health/service/web?passing", "", 200, "[]");
@@ -285,22 +275,22 @@ END_TEST
 
 START_TEST(timer_of_a_removed_check_is_forgotten)
 {
-    enrol("a", TTL("1000h"));
+    enroll("a", TTL("1000h"));
     turn();
     expect("PUT", "/v1/agent/service/deregister/a?node=h", "", 200, "");
     pass_ms(60000);
-    ck_assert_uint_eq(check_expiry_deadline_ms(&expiry, &context), UINT64_MAX);
+    ck_assert_uint_eq(check_expiry_deadline_ms(&expiry), UINT64_MAX);
 }
 END_TEST
 
 TEST_SUITE(check_ttl)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, ttl_begins_at_registration_and_is_over_after_its_time);
-    tcase_add_test(tcase, heartbeats_that_change_nothing_take_no_entry);
+    tcase_add_test(tcase, ttl_begins_at_registration_and_expires_after_its_time);
+    tcase_add_test(tcase, updates_that_change_nothing_take_no_entry);
     tcase_add_test(tcase, first_new_note_is_written_at_once_and_the_next_after_five_minutes);
-    tcase_add_test(tcase, expiry_tells_the_last_note_even_if_it_was_not_written);
-    tcase_add_test(tcase, heartbeat_behind_a_proposed_expiry_takes_an_entry);
+    tcase_add_test(tcase, expiry_reports_the_last_note_even_if_it_was_not_written);
+    tcase_add_test(tcase, update_after_a_proposed_expiry_takes_an_entry);
     tcase_add_test(tcase, expiry_does_not_count_for_a_check_that_has_changed_since);
     tcase_add_test(tcase, deposed_leader_expires_nothing_and_the_next_grants_a_whole_ttl);
     tcase_add_loop_test(tcase, dead_check_expires_however_often_leaders_change, 0, 6);

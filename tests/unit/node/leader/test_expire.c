@@ -1,194 +1,130 @@
-/* What is over in cluster time, proposed by the leader; the log is played here. */
-#include "node/leader/expire.h"
+/* When the leader proposes the expiry of keys with a TTL. */
+#include "unit/node/propose/leader_fixture.h"
 
-#include "support/run.h"
-#include "support/sm_commands.h"
+enum { TTL_MS = 100 };
 
-enum { TERM = 1, TTL_MS = 100 };
-
-static const struct node_context leader = {
-    .now_ms = 1000,
-    .membership = {.members_count = 3},
-    .view = {.role = RAFT_LEADER, .hard_state = {.term = TERM}, .is_term_committed = true},
-};
-
-static struct node_context context;
-static struct cluster_time cluster_time;
-static struct node_expiry expiry;
-static struct sm *sm;
-static struct rk_buf entry; /* as it was proposed last */
-static uint32_t ends;       /* things that it ends */
-static uint32_t asked;      /* times that one was to be proposed */
-static bool is_refusing;
-
-struct raft_entry_id node_propose_own(struct node *node, const struct sm_command *command)
+/* Returns the number of entries that one iteration proposes after `ms`. */
+static uint64_t turn_after(uint64_t ms)
 {
-    ck_assert_ptr_null(node);
-    ck_assert_uint_eq(command->expire.term, TERM);
-    asked++;
-    ends = command->expire.count;
-    rk_buf_reset(&entry);
-    sm_command_encode(command, &entry);
-    return (struct raft_entry_id){.term = TERM,
-                                  .index = is_refusing ? 0 : context.last_applied + 1};
-}
+    const raft_index before = context->view.last.index;
 
-static void commit(void)
-{
-    const struct sm_place place = {.term = TERM, .index = ++context.last_applied};
-    struct sm_result result;
-
-    ck_assert_int_eq(sm_apply(sm, &place, rk_buf_bytes(&entry), &result), RK_OK);
-    sm_result_done(&result);
-}
-
-static void turn(void)
-{
-    expiry_turn(&expiry, &context, &cluster_time, sm, NULL);
+    advance_ms(ms);
+    expiry_turn(&fixture.node->expiry);
+    return context->view.last.index - before;
 }
 
 static uint64_t deadline_ms(void)
 {
-    return expiry_deadline_ms(&expiry, &context, &cluster_time, sm);
+    return expiry_deadline_ms(&fixture.node->expiry);
 }
 
-/* So many keys that live for TTL_MS from now on. */
-static void make_keys(uint32_t count)
+static uint64_t keys_count(void)
 {
-    sm_now_ms = cluster_time_ms(&cluster_time, context.now_ms);
-    for (uint32_t i = 0; i < count; i++) {
-        const raft_index index = ++context.last_applied;
-        const struct rk_bytes key = {.data = (const uint8_t *)&index, .size = sizeof(index)};
-        (void)sm_do(sm, index,
-                    &(struct sm_command){.type = SM_COMMAND_KV_PUT_TTL,
-                                         .put = {.key = key, .ttl_ms = TTL_MS}});
+    return omap_total(sm_view(context->sm).kv).count;
+}
+
+static void put_keys(uint32_t count)
+{
+    static uint32_t number;
+    const struct rk_bytes key = {.data = (const uint8_t *)&number, .size = sizeof(number)};
+
+    for (uint32_t i = 0; i < count; i++, number++) {
+        ck_assert_int_eq(add_command(&(struct sm_command){.type = SM_COMMAND_KV_PUT_TTL,
+                                                          .put = {.key = key, .ttl_ms = TTL_MS}}),
+                         RK_OK);
     }
+    commit();
 }
 
-static void setup(void)
-{
-    context = leader;
-    cluster_time = (struct cluster_time){.is_running = false};
-    cluster_time_note(&cluster_time, 5000, context.now_ms);
-    expiry = (struct node_expiry){.retry_ms = 0};
-    sm = sm_new();
-    rk_buf_init(&entry, RK_COMMAND_SIZE_MAX);
-}
-
-static void teardown(void)
-{
-    rk_buf_done(&entry);
-    sm_free(sm);
-}
-
-START_TEST(what_is_over_is_ended_when_its_time_has_come_and_not_before)
+START_TEST(keys_expire_at_their_deadline_and_not_before)
 {
     ck_assert_uint_eq(deadline_ms(), UINT64_MAX);
-    make_keys(3);
-    ck_assert_uint_eq(deadline_ms(), context.now_ms + TTL_MS);
-    context.now_ms += TTL_MS - 1;
-    turn();
-    ck_assert_uint_eq(asked, 0);
-    context.now_ms += 1;
-    turn();
-    ck_assert_uint_eq(asked, 1);
-    ck_assert_uint_eq(ends, 3);
+    put_keys(3);
+    ck_assert_uint_eq(deadline_ms(), context->now_ms + TTL_MS);
+    ck_assert_uint_eq(turn_after(TTL_MS - 1), 0);
+    ck_assert_uint_eq(turn_after(1), 1);
+    commit();
+    ck_assert_uint_eq(keys_count(), 0);
 }
 END_TEST
 
-/* Pitfall 131. */
-START_TEST(one_entry_is_under_way_at_a_time)
+START_TEST(pitfall_131_one_expiry_is_in_flight_at_a_time)
 {
-    make_keys(1);
-    context.now_ms += 10 * TTL_MS;
-    turn();
-    context.now_ms += 10 * TTL_MS;
-    turn();
-    ck_assert_uint_eq(asked, 1);
+    put_keys(1);
+    ck_assert_uint_eq(turn_after(TTL_MS), 1);
+    ck_assert_uint_eq(turn_after(TTL_MS), 0);
     ck_assert_uint_eq(deadline_ms(), UINT64_MAX);
     commit();
-    turn();
-    ck_assert_uint_eq(asked, 1); /* nothing is left */
+    ck_assert_uint_eq(turn_after(0), 0);
 }
 END_TEST
 
-/* It may be lost with the leader that proposed it. */
-START_TEST(entry_of_a_former_term_holds_nothing_up)
+/* That entry may have been lost with its term. */
+START_TEST(entry_of_an_earlier_term_does_not_delay_an_expiry)
 {
-    expiry.proposed = (struct raft_entry_id){.term = TERM - 1, .index = 1000};
-    make_keys(1);
-    context.now_ms += TTL_MS;
-    turn();
-    ck_assert_uint_eq(asked, 1);
+    fixture.node->expiry.proposed = (struct raft_entry_id){.term = 0, .index = 1000};
+    put_keys(1);
+    ck_assert_uint_eq(turn_after(TTL_MS), 1);
 }
 END_TEST
 
-/* Pitfall 123. */
-START_TEST(who_does_not_lead_ends_nothing)
+START_TEST(pitfall_123_follower_proposes_no_expiry)
 {
-    context.view.role = RAFT_FOLLOWER;
-    make_keys(1);
-    context.now_ms += TTL_MS;
-    turn();
-    ck_assert_uint_eq(asked, 0);
+    put_keys(1);
+    step_down();
+    ck_assert_uint_eq(turn_after(TTL_MS), 0);
+    ck_assert(context_may_retry(context)); /* the core has not rejected a proposal */
     ck_assert_uint_eq(deadline_ms(), UINT64_MAX);
 }
 END_TEST
 
-START_TEST(what_was_not_taken_is_proposed_again_after_a_moment)
+START_TEST(rejected_expiry_is_retried_after_a_pause)
 {
-    is_refusing = true;
-    make_keys(1);
-    context.now_ms += 10 * TTL_MS;
-    turn();
-    ck_assert_uint_eq(deadline_ms(), context.now_ms + EXPIRY_RETRY_MS);
-    context.now_ms += EXPIRY_RETRY_MS - 1;
-    turn();
-    ck_assert_uint_eq(asked, 1);
-    context.now_ms += 1;
-    turn();
-    ck_assert_uint_eq(asked, 2);
+    put_keys(1);
+    fixture.node->log.is_nearly_full = true;
+    ck_assert_uint_eq(turn_after(TTL_MS + EXPIRY_RETRY_MS), 0);
+    fixture.node->log.is_nearly_full = false;
+    ck_assert_uint_eq(deadline_ms(), context->now_ms + EXPIRY_RETRY_MS);
+    ck_assert_uint_eq(turn_after(EXPIRY_RETRY_MS - 1), 0);
+    ck_assert_uint_eq(turn_after(1), 1);
 }
 END_TEST
 
-START_TEST(what_ends_one_by_one_is_gathered)
+START_TEST(expiries_in_close_succession_share_an_entry)
 {
     for (int i = 0; i < 3; i++) {
-        make_keys(1);
-        context.now_ms += 1;
+        put_keys(1);
+        advance_ms(1);
     }
-    context.now_ms += TTL_MS - 3;
-    turn();
-    ck_assert_uint_eq(ends, 1);
+    ck_assert_uint_eq(turn_after(TTL_MS - 3), 1);
     commit();
-    ck_assert_uint_eq(deadline_ms(), context.now_ms + EXPIRY_RETRY_MS);
-    context.now_ms += EXPIRY_RETRY_MS;
-    turn();
-    ck_assert_uint_eq(ends, 2);
+    ck_assert_uint_eq(keys_count(), 2);
+    ck_assert_uint_eq(deadline_ms(), context->now_ms + EXPIRY_RETRY_MS);
+    ck_assert_uint_eq(turn_after(EXPIRY_RETRY_MS), 1);
+    commit();
+    ck_assert_uint_eq(keys_count(), 0);
 }
 END_TEST
 
-START_TEST(of_very_many_slice_follows_slice)
+START_TEST(backlog_is_drained_without_pauses)
 {
-    make_keys(SM_EXPIRE_KEYS_MAX + 1);
-    context.now_ms += TTL_MS + EXPIRY_RETRY_MS;
-    turn();
-    ck_assert_uint_eq(ends, SM_EXPIRE_KEYS_MAX);
+    put_keys(SM_EXPIRE_KEYS_MAX + 1);
+    ck_assert_uint_eq(turn_after(TTL_MS + EXPIRY_RETRY_MS), 1);
     commit();
-    ck_assert_uint_eq(deadline_ms(), context.now_ms);
-    turn();
-    ck_assert_uint_eq(ends, 1);
+    ck_assert_uint_eq(keys_count(), 1);
+    ck_assert_uint_eq(deadline_ms(), context->now_ms);
+    ck_assert_uint_eq(turn_after(0), 1);
 }
 END_TEST
 
 TEST_SUITE(expire)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, what_is_over_is_ended_when_its_time_has_come_and_not_before);
-    tcase_add_test(tcase, one_entry_is_under_way_at_a_time);
-    tcase_add_test(tcase, entry_of_a_former_term_holds_nothing_up);
-    tcase_add_test(tcase, who_does_not_lead_ends_nothing);
-    tcase_add_test(tcase, what_was_not_taken_is_proposed_again_after_a_moment);
-    tcase_add_test(tcase, what_ends_one_by_one_is_gathered);
-    tcase_add_test(tcase, of_very_many_slice_follows_slice);
+    tcase_add_checked_fixture(tcase, leader_open_upgraded, fixture_close);
+    tcase_add_test(tcase, keys_expire_at_their_deadline_and_not_before);
+    tcase_add_test(tcase, pitfall_131_one_expiry_is_in_flight_at_a_time);
+    tcase_add_test(tcase, entry_of_an_earlier_term_does_not_delay_an_expiry);
+    tcase_add_test(tcase, pitfall_123_follower_proposes_no_expiry);
+    tcase_add_test(tcase, rejected_expiry_is_retried_after_a_pause);
+    tcase_add_test(tcase, expiries_in_close_succession_share_an_entry);
+    tcase_add_test(tcase, backlog_is_drained_without_pauses);
 }

@@ -3,15 +3,14 @@
 #include "registry/report.h"
 #include "unit/node/leader/expiry_fixture.h"
 
-#define TTL(time) "\"Status\":\"passing\",\"TTL\":\"" time "\""
-#define SILENT    "Agent not live or unreachable: last answer on port 80"
+#define SILENT "Agent not live or unreachable: last answer on port 80"
 
-static void enrol_remote(const char *check)
+static void enroll_remote(const char *check)
 {
     static const uint8_t address[] = {[10] = 0xff, 0xff, 10, 1, 1, 7};
 
     memcpy(harness.peer, address, sizeof(address));
-    enrol("a", check);
+    enroll("a", check);
     turn();
 }
 
@@ -32,7 +31,7 @@ static bool report(const char *id, enum registry_status status, const char *outp
                                                           .modify_index = check.modify_index,
                                                           .status = status,
                                                           .output = bytes_of(output)});
-    check_expiry_filter(&expiry, &context, harness.sm, rk_buf_bytes(&items), &kept);
+    check_expiry_filter(&expiry, rk_buf_bytes(&items), &kept);
     const bool is_kept = kept.size > 0;
     if (is_kept) {
         apply(
@@ -50,11 +49,11 @@ static bool report_silence(void)
 
 START_TEST(host_stays_passing_until_its_updates_stop)
 {
-    enrol_remote(TTL("15s"));
+    enroll_remote(TTL("15s"));
     for (int i = 0; i < 30; i++) {
         pass_ms(5000);
         ck_assert(!report_silence());
-        ck_assert(!beat("a", REGISTRY_PASSING, ""));
+        ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
     }
     pass_ms(15000);
     ck_assert(!report_silence());
@@ -66,8 +65,8 @@ END_TEST
 
 START_TEST(other_reports_are_kept)
 {
-    enrol_remote(TTL("15s"));
-    enrol("b", "\"TCP\":\"localhost:80\",\"Interval\":\"1s\"");
+    enroll_remote(TTL("15s"));
+    enroll("b", "\"TCP\":\"localhost:80\",\"Interval\":\"1s\"");
     ck_assert(report("b", REGISTRY_CRITICAL, "timeout"));
     ck_assert(report(REGISTRY_HOST_CHECK, REGISTRY_PASSING, "alive"));
 }
@@ -75,12 +74,12 @@ END_TEST
 
 START_TEST(update_revives_a_critical_host_and_keeps_its_port)
 {
-    enrol_remote(TTL("15s"));
+    enroll_remote(TTL("15s"));
     pass_ms(20000);
     ck_assert(report_silence());
     pass_ms(20000);
     ck_assert(shows(SILENT));
-    ck_assert(beat("a", REGISTRY_PASSING, ""));
+    ck_assert(update_ttl("a", REGISTRY_PASSING, ""));
     turn();
     ck_assert(!shows("critical"));
     ck_assert(shows("Agent alive and sending TTL updates: last answer on port 80"));
@@ -94,12 +93,12 @@ END_TEST
 
 START_TEST(long_ttl_counts_for_a_minute_or_an_hour_once_the_probes_proved_wrong)
 {
-    enrol_remote(TTL("24h"));
+    enroll_remote(TTL("24h"));
     pass_ms(HOST_LIVENESS_MS_MAX);
     ck_assert(!report_silence());
     pass_ms(1);
     ck_assert(report_silence());
-    ck_assert(!beat("a", REGISTRY_PASSING, ""));
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
     pass_ms(HOST_LIVENESS_REVIVED_MS_MAX);
     ck_assert(!report_silence());
     pass_ms(1);
@@ -109,7 +108,7 @@ END_TEST
 
 START_TEST(new_leader_waits_for_the_next_update)
 {
-    enrol_remote(TTL("15s"));
+    enroll_remote(TTL("15s"));
     pass_ms(14000);
     context.view.hard_state.term++;
     ck_assert(!report_silence());

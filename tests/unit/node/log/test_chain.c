@@ -1,4 +1,4 @@
-/* How entries join those that are here, on a leader and on who follows it. */
+/* Tests of the log's hash chain on a leader and a follower. */
 #include "node/log/chain.h"
 
 #include <check.h>
@@ -34,7 +34,7 @@ static void teardown(void)
     }
 }
 
-/* A proposal: its header is room still. */
+/* Returns an entry whose header is not written yet. */
 static struct raft_entry propose(struct rk_buf *frame, raft_index index, const char *body)
 {
     rk_buf_init(frame, 1024);
@@ -75,7 +75,7 @@ static bool follow(const struct raft_entry *entry)
     return true;
 }
 
-START_TEST(entries_of_a_leader_follow_each_other_where_its_log_is_held)
+START_TEST(follower_reaches_the_chain_hash_of_the_leader)
 {
     uint64_t chains[2] = {0, 0};
 
@@ -90,8 +90,8 @@ START_TEST(entries_of_a_leader_follow_each_other_where_its_log_is_held)
 }
 END_TEST
 
-/* Term and index agree, and the entry before them did, too: only the chain tells. */
-START_TEST(entry_behind_another_history_does_not_follow)
+/* The terms and indexes of both logs match, so only the chain hash shows the divergence. */
+START_TEST(entry_of_a_diverged_log_is_rejected)
 {
     const struct raft_entry first = lead(0, "x");
     const struct raft_entry second = lead(1, "y");
@@ -103,7 +103,7 @@ START_TEST(entry_behind_another_history_does_not_follow)
 }
 END_TEST
 
-START_TEST(entry_that_is_not_what_its_message_says_does_not_follow)
+START_TEST(entry_with_a_wrong_term_or_body_is_rejected)
 {
     struct raft_entry entry = lead(0, "x");
 
@@ -117,7 +117,7 @@ START_TEST(entry_that_is_not_what_its_message_says_does_not_follow)
 }
 END_TEST
 
-/* An append of the leader's entries behind BASE. */
+/* Builds an append of the leader's entries after BASE. */
 static void receive(void)
 {
     for (uint32_t i = 0; i < ENTRIES; i++) {
@@ -141,7 +141,7 @@ static void assert_end(raft_index last, uint64_t expected)
     ck_assert_uint_eq(chain, expected);
 }
 
-START_TEST(end_that_is_held_is_cut_off)
+START_TEST(entries_in_memory_are_truncated)
 {
     receive();
     ck_assert(follow(&received.entries[0]));
@@ -151,8 +151,8 @@ START_TEST(end_that_is_held_is_cut_off)
 }
 END_TEST
 
-/* The log had it before this start: the leader's own words say what it goes on from. */
-START_TEST(end_that_was_never_held_goes_as_the_append_says)
+/* After a restart the entries are only on disk, so the chain hash comes from the append. */
+START_TEST(truncation_before_the_tail_restarts_it)
 {
     const struct raft_entry_id last = {.term = 1, .index = BASE + 50};
     uint64_t chain = 0;
@@ -175,9 +175,9 @@ END_TEST
 TEST_SUITE(chain)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, entries_of_a_leader_follow_each_other_where_its_log_is_held);
-    tcase_add_test(tcase, entry_behind_another_history_does_not_follow);
-    tcase_add_test(tcase, entry_that_is_not_what_its_message_says_does_not_follow);
-    tcase_add_test(tcase, end_that_is_held_is_cut_off);
-    tcase_add_test(tcase, end_that_was_never_held_goes_as_the_append_says);
+    tcase_add_test(tcase, follower_reaches_the_chain_hash_of_the_leader);
+    tcase_add_test(tcase, entry_of_a_diverged_log_is_rejected);
+    tcase_add_test(tcase, entry_with_a_wrong_term_or_body_is_rejected);
+    tcase_add_test(tcase, entries_in_memory_are_truncated);
+    tcase_add_test(tcase, truncation_before_the_tail_restarts_it);
 }

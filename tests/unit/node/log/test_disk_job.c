@@ -1,12 +1,12 @@
-/* What a job for the disk holds, and for how long. */
+/* Tests of the memory that a disk job owns. */
 #include "node/log/disk_job.h"
 
 #include <check.h>
 
 #include "support/run.h"
 
-/* The core's outputs are made anew with its next step, and the disk may take longer. */
-START_TEST(job_has_a_write_of_its_own)
+/* The core's next step overwrites its outputs, possibly before the write is done. */
+START_TEST(job_copies_the_write)
 {
     const struct raft_config config = {.voters_count = 1};
     struct raft_snapshot snapshot = {.id = {.term = 1, .index = 6}};
@@ -30,7 +30,7 @@ START_TEST(job_has_a_write_of_its_own)
 }
 END_TEST
 
-/* The tail may hold them for longer. */
+/* The tail may keep its own references for longer. */
 START_TEST(job_holds_blocks_until_it_is_freed)
 {
     const struct raft_entry entry = {.id = {.term = 1, .index = 7}};
@@ -50,6 +50,6 @@ END_TEST
 
 TEST_SUITE(disk_job)
 {
-    tcase_add_test(tcase, job_has_a_write_of_its_own);
+    tcase_add_test(tcase, job_copies_the_write);
     tcase_add_test(tcase, job_holds_blocks_until_it_is_freed);
 }

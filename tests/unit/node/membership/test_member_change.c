@@ -159,7 +159,8 @@ START_TEST(learner_that_is_to_stay_one_does)
     plan(ADMIN_ADD);
     caught_up(5);
     ck_assert(!member_change_due(&now, &facts, &next));
-    ck_assert(!member_change_is_open(&now, &facts));
+    who("n5");
+    plan(ADMIN_PROMOTE); /* no change is in flight */
 }
 END_TEST
 
@@ -438,7 +439,6 @@ START_TEST(change_is_refused_while_one_is_in_flight)
     plan(ADMIN_REMOVE);
     who("n2");
     ck_assert_refused(ADMIN_REMOVE, ADMIN_IN_FLIGHT);
-    ck_assert(member_change_is_open(&now, &facts));
 }
 END_TEST
 
@@ -454,7 +454,8 @@ START_TEST(change_is_refused_while_a_candidate_catches_up_but_it_can_be_given_up
     ck_assert_refused(ADMIN_ADD, ADMIN_IN_FLIGHT);
     who("n5");
     plan(ADMIN_REMOVE);
-    ck_assert(!member_change_is_open(&now, &facts));
+    who("n3");
+    plan(ADMIN_REMOVE);
 }
 END_TEST
 

@@ -1,4 +1,4 @@
-/* Appends to one peer that wait to be sent. */
+/* The queue of unsent AppendEntries requests. */
 #include "node/peer/append_queue.h"
 
 #include <check.h>
@@ -32,7 +32,7 @@ static void assert_taken(raft_index up_to, raft_index previous, uint32_t count)
     ck_assert_uint_eq(taken.append_request.entries_count, count);
 }
 
-START_TEST(appends_leave_in_their_order)
+START_TEST(requests_leave_in_order)
 {
     ck_assert(add(0, 3));
     ck_assert(add(3, 5));
@@ -42,7 +42,7 @@ START_TEST(appends_leave_in_their_order)
 }
 END_TEST
 
-START_TEST(rest_of_one_that_was_too_long_follows)
+START_TEST(remainder_of_a_split_request_stays_queued)
 {
     ck_assert(add(0, 5));
     assert_taken(2, 0, 2);
@@ -53,8 +53,8 @@ START_TEST(rest_of_one_that_was_too_long_follows)
 }
 END_TEST
 
-/* The core has given them up, and begins again from where the logs meet. */
-START_TEST(what_does_not_follow_takes_the_place_of_all)
+/* The core has abandoned the earlier requests and restarts where the logs match. */
+START_TEST(discontinuous_request_replaces_the_queue)
 {
     ck_assert(add(0, 3));
     ck_assert(add(3, 5));
@@ -64,7 +64,7 @@ START_TEST(what_does_not_follow_takes_the_place_of_all)
 }
 END_TEST
 
-START_TEST(full_queue_takes_no_more_and_goes_round)
+START_TEST(full_queue_rejects_requests_and_wraps_around)
 {
     for (raft_index i = 0; i < APPEND_QUEUE_MAX; i++) {
         ck_assert(add(i, i + 1));
@@ -79,7 +79,7 @@ START_TEST(full_queue_takes_no_more_and_goes_round)
 }
 END_TEST
 
-START_TEST(appends_are_joined_as_far_as_one_can_hold)
+START_TEST(requests_are_merged_up_to_the_entry_limit)
 {
     ck_assert(add(0, 3) && add(3, RAFT_WRITE_ENTRIES_MAX));
     ck_assert(add(RAFT_WRITE_ENTRIES_MAX, RAFT_WRITE_ENTRIES_MAX + 1));
@@ -93,9 +93,9 @@ END_TEST
 TEST_SUITE(append_queue)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, appends_leave_in_their_order);
-    tcase_add_test(tcase, rest_of_one_that_was_too_long_follows);
-    tcase_add_test(tcase, what_does_not_follow_takes_the_place_of_all);
-    tcase_add_test(tcase, full_queue_takes_no_more_and_goes_round);
-    tcase_add_test(tcase, appends_are_joined_as_far_as_one_can_hold);
+    tcase_add_test(tcase, requests_leave_in_order);
+    tcase_add_test(tcase, remainder_of_a_split_request_stays_queued);
+    tcase_add_test(tcase, discontinuous_request_replaces_the_queue);
+    tcase_add_test(tcase, full_queue_rejects_requests_and_wraps_around);
+    tcase_add_test(tcase, requests_are_merged_up_to_the_entry_limit);
 }

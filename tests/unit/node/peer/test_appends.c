@@ -1,98 +1,24 @@
-/* Entries on their way to one peer: from the tail, from the disk, and as much as the line takes. */
+/* AppendEntries requests to one peer: from the log cache, from the disk, and flow control. */
 #include "node/peer/appends.h"
 
-#include <check.h>
-#include <string.h>
-
 #include "base/frame.h"
-#include "node/consensus/step.h"
-#include "node/log/disk_job.h"
-#include "node/log/tail.h"
-#include "node/peer/messages.h"
-#include "node/peer/peers.h"
-#include "node/snapshot/snapshots.h"
 #include "support/run.h"
+#include "unit/node/node_fixture.h"
 
 enum {
-    SELF = 1,
-    PEER = 2,
     TERM = 3,
     LOG_LAST = 12,
-    POSTS_MAX = 32,
     SMALL = 10,
-    LARGE = 500 * 1000, /* three of them are more than an append aims at */
+    LARGE = 500 * 1000, /* three of them exceed the target size of a request */
     TOOK_US = 5000,
     PAUSE_MS = 11,
 };
 
-static struct node_context context;
-static struct node_peers peers;
-static struct peer *const peer = &peers.items[0];
-static struct tail tail;
-static struct log_base base;
+static struct node *node;
+static struct node_context *context;
+static struct peer *peer;
 static struct rk_buf frames[LOG_LAST + 1];
 static uint64_t chains[LOG_LAST + 1];
-
-static struct disk_job *reading;
-static enum rk_status post_status;
-static struct {
-    raft_index previous;
-    raft_index last;
-    raft_index commit;
-    uint64_t bytes;
-} posts[POSTS_MAX];
-static uint32_t posts_count;
-
-/* -- those who post and read -- */
-
-struct wire_envelope node_envelope(const struct node *node, raft_node_id to)
-{
-    (void)node;
-    return (struct wire_envelope){.from = SELF,
-                                  .to = to,
-                                  .from_incarnation = 1,
-                                  .protocol = RK_PROTOCOL_VERSION,
-                                  .election_timeout_ms = 400};
-}
-
-const struct log_base *node_log_base(const struct node *node)
-{
-    (void)node;
-    return &base;
-}
-
-void node_disk_submit(struct node *node, struct disk_job *job)
-{
-    (void)node;
-    ck_assert_ptr_null(reading);
-    reading = job;
-}
-
-/* The receiver's own check is that every entry follows the one before. */
-enum rk_status node_post_message(struct node *node, const struct peer *to,
-                                 const struct raft_message *message, struct rk_buf *body)
-{
-    static struct wire_message decoded;
-    const char *reason = NULL;
-
-    (void)node;
-    ck_assert_ptr_eq(to, peer);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(body), wire_path(message->type), true, &decoded, &reason),
-        RK_OK);
-    const struct raft_append_request *append = &decoded.message.append_request;
-    ck_assert_uint_eq(append->entries_last, append->previous.index + append->entries_count);
-    ck_assert_uint_eq(decoded.extra.previous_chain, chains[append->previous.index]);
-    posts[posts_count].previous = append->previous.index;
-    posts[posts_count].last = append->entries_last;
-    posts[posts_count].commit = append->leader_commit;
-    posts[posts_count].bytes = body->size;
-    posts_count++;
-    rk_buf_done(body);
-    return post_status;
-}
-
-/* -- a log, the end of which is in the tail -- */
 
 static void make_entry(raft_index index, uint32_t size)
 {
@@ -122,7 +48,7 @@ static void hold(raft_index index)
         .frame = {.data = block->data, .size = (uint32_t)block->size},
         .block = block,
     };
-    tail_append(&tail, &entry);
+    tail_append(&node->log.tail, &entry);
     block_unref(block);
 }
 
@@ -131,54 +57,60 @@ static void make_log(raft_index held_first, uint32_t entry_size)
     for (raft_index i = 1; i <= LOG_LAST; i++) {
         make_entry(i, entry_size);
     }
-    tail_done(&tail);
-    tail_init(&tail, (struct raft_entry_id){.term = TERM, .index = held_first - 1},
+    tail_done(&node->log.tail);
+    tail_init(&node->log.tail, (struct raft_entry_id){.term = TERM, .index = held_first - 1},
               chains[held_first - 1]);
     for (raft_index i = held_first; i <= LOG_LAST; i++) {
         hold(i);
     }
 }
 
+/* A leader whose log cache holds the entries from 8 on. */
 static void setup(void)
 {
-    context = (struct node_context){
-        .now_ms = 1000,
-        .view = {.role = RAFT_LEADER, .hard_state = {.term = TERM}, .commit_index = 5},
-    };
-    memset(&peers, 0, sizeof(peers));
-    peers.count = 1;
-    peer->id = PEER;
-    base = (struct log_base){.chain = 0};
-    posts_count = 0;
-    post_status = RK_OK;
+    fixture_open();
+    node = fixture.node;
+    context = &node->context;
+    context->view =
+        (struct raft_view){.role = RAFT_LEADER, .hard_state = {.term = TERM}, .commit_index = 5};
+    peer = fixture_peer("n2");
     make_log(8, SMALL);
 }
 
 static void teardown(void)
 {
-    tail_done(&tail);
     for (raft_index i = 1; i <= LOG_LAST; i++) {
         rk_buf_done(&frames[i]);
     }
-    if (reading != NULL) {
-        disk_job_free(reading);
-        reading = NULL;
-    }
+    fixture_close();
+}
+
+static void compact_to(raft_index index)
+{
+    node->log.base =
+        (struct log_base){.id = {.term = TERM, .index = index}, .chain = chains[index]};
+}
+
+/* The read that the disk thread has been given. */
+static struct disk_job *reading(void)
+{
+    ck_assert_uint_eq(fixture.jobs_count, 1);
+    return fixture.jobs[0];
 }
 
 static void pump(void)
 {
-    appends_pump(peer, &context, &tail, NULL);
+    appends_pump(&node->transport, peer);
 }
 
-/* The core wants the peer to have what follows `previous`, up to `last`. */
+/* Queues a request for the entries after `previous`, up to `last`. */
 static void add(raft_index previous, raft_index last)
 {
     const struct raft_message message = {
         .type = RAFT_APPEND_REQUEST,
-        .from = SELF,
-        .to = PEER,
-        .term = context.view.hard_state.term,
+        .from = context->id,
+        .to = peer->id,
+        .term = context->view.hard_state.term,
         .append_request = {.previous = {.term = previous > 0 ? TERM : 0, .index = previous},
                            .entries_last = last},
     };
@@ -186,147 +118,155 @@ static void add(raft_index previous, raft_index last)
     appends_add(&peer->appends, &message);
 }
 
-static void send(raft_index previous, raft_index last)
+static void add_and_pump(raft_index previous, raft_index last)
 {
     add(previous, last);
     pump();
 }
 
-/* The disk thread has read what it was asked for. */
 static void finish_reading(enum rk_status status)
 {
-    struct disk_job *job = reading;
+    struct disk_job *job = reading();
 
-    ck_assert_ptr_nonnull(job);
-    reading = NULL;
+    fixture.jobs_count = 0;
     job->status = status;
     job->took_us = TOOK_US;
     rk_buf_init(&job->frames, job->bytes_max);
     for (raft_index i = job->first; status == RK_OK && i <= job->last; i++) {
         rk_buf_append(&job->frames, frames[i].data, frames[i].size);
     }
-    appends_read(peer, &context, NULL, job);
-    pump();
-    disk_job_free(job);
+    messages_entries_read(&node->transport, job);
+    node_log_finish(&node->log, job);
 }
 
-static void assert_post(uint32_t number, raft_index previous, raft_index last)
+/* Decoding verifies that each entry follows the previous one. Returns the leader's commit index. */
+static raft_index assert_post(uint32_t number, raft_index previous, raft_index last)
 {
-    ck_assert_uint_gt(posts_count, number);
-    ck_assert_uint_eq(posts[number].previous, previous);
-    ck_assert_uint_eq(posts[number].last, last);
+    static struct wire_message decoded;
+    const struct raft_append_request *append = &decoded.message.append_request;
+    const struct fixture_post *post = &fixture.posts[number];
+    const char *reason = NULL;
+
+    ck_assert_uint_gt(fixture.posts_count, number);
+    ck_assert_int_eq(
+        wire_decode_message(rk_buf_bytes(&post->body), post->path, true, &decoded, &reason), RK_OK);
+    ck_assert_uint_eq(append->previous.index, previous);
+    ck_assert_uint_eq(append->entries_last, last);
+    ck_assert_uint_eq(append->entries_count, last - previous);
+    ck_assert_uint_eq(decoded.extra.previous_chain, chains[previous]);
+    return append->leader_commit;
 }
 
-/* -- from the tail -- */
+/* -- from the log cache -- */
 
-START_TEST(entries_in_the_tail_leave_at_once)
+START_TEST(cached_entries_are_sent_at_once)
 {
-    send(7, 9);
-    send(9, 12);
-    ck_assert_uint_eq(posts_count, 2);
+    add_and_pump(7, 9);
+    add_and_pump(9, 12);
+    ck_assert_uint_eq(fixture.posts_count, 2);
     assert_post(0, 7, 9);
     assert_post(1, 9, 12);
     ck_assert(!appends_give_up(&peer->appends));
 }
 END_TEST
 
-START_TEST(many_large_entries_leave_as_the_line_takes_them)
+START_TEST(bytes_in_flight_are_limited)
 {
     make_log(1, LARGE);
-    send(0, LOG_LAST);
-    ck_assert_uint_eq(posts_count, 2); /* with the second it is full */
+    add_and_pump(0, LOG_LAST);
+    ck_assert_uint_eq(fixture.posts_count, 2); /* the second one reaches the limit */
     assert_post(0, 0, 3);
     assert_post(1, 3, 6);
     pump();
-    ck_assert_uint_eq(posts_count, 2);
-    appends_returned(&peer->appends, posts[0].bytes);
+    ck_assert_uint_eq(fixture.posts_count, 2);
+    appends_returned(&peer->appends, fixture.posts[0].body.size);
     pump();
-    ck_assert_uint_eq(posts_count, 3);
+    ck_assert_uint_eq(fixture.posts_count, 3);
     assert_post(2, 6, 9);
 }
 END_TEST
 
-START_TEST(appends_of_a_former_term_do_not_leave)
+START_TEST(requests_of_an_earlier_term_are_dropped)
 {
     add(7, 9);
-    context.view.hard_state.term++;
+    context->view.hard_state.term++;
     pump();
     add(7, 9);
-    context.view.role = RAFT_FOLLOWER;
+    context->view.role = RAFT_FOLLOWER;
     pump();
-    ck_assert_uint_eq(posts_count, 0);
+    ck_assert_uint_eq(fixture.posts_count, 0);
     ck_assert_uint_eq(peer->appends.queue.count, 0);
 }
 END_TEST
 
 /* -- from the disk -- */
 
-START_TEST(older_entries_are_read_and_sent_in_their_order)
+START_TEST(evicted_entries_are_read_and_sent_in_order)
 {
-    send(3, 6);
-    send(6, 9);
-    ck_assert_uint_eq(posts_count, 0);
-    ck_assert_uint_eq(reading->first, 3); /* for its chain */
-    ck_assert_uint_eq(reading->last, 6);
+    add_and_pump(3, 6);
+    add_and_pump(6, 9);
+    ck_assert_uint_eq(fixture.posts_count, 0);
+    ck_assert_uint_eq(reading()->first, 3); /* for its chain hash */
+    ck_assert_uint_eq(reading()->last, 6);
     finish_reading(RK_OK);
     assert_post(0, 3, 6);
-    ck_assert_uint_eq(reading->first, 6);
+    ck_assert_uint_eq(reading()->first, 6);
     finish_reading(RK_OK);
     assert_post(1, 6, 9);
 }
 END_TEST
 
-START_TEST(first_entry_of_the_log_follows_what_was_compacted)
+START_TEST(first_entry_follows_the_base_of_the_log)
 {
-    base = (struct log_base){.id = {.term = TERM, .index = 4}, .chain = chains[4]};
-    send(4, 6);
-    ck_assert_uint_eq(reading->first, 5);
+    compact_to(4);
+    add_and_pump(4, 6);
+    ck_assert_uint_eq(reading()->first, 5);
     finish_reading(RK_OK);
     assert_post(0, 4, 6);
 }
 END_TEST
 
-START_TEST(question_for_the_end_of_what_was_compacted_needs_no_disk)
+START_TEST(probe_at_the_base_needs_no_read)
 {
-    base = (struct log_base){.id = {.term = TERM, .index = 4}, .chain = chains[4]};
-    send(4, 4);
+    compact_to(4);
+    add_and_pump(4, 4);
     assert_post(0, 4, 4);
-    ck_assert_ptr_null(reading);
+    ck_assert_uint_eq(fixture.jobs_count, 0);
 }
 END_TEST
 
-/* Between the two terms another leader may have put others in their place. */
-START_TEST(entries_read_in_a_former_term_are_read_again)
+/* Another leader may have replaced the entries between the two terms. */
+START_TEST(entries_read_in_an_earlier_term_are_read_again)
 {
-    send(3, 6);
-    context.view.hard_state.term++;
-    send(3, 5);
+    add_and_pump(3, 6);
+    context->view.hard_state.term++;
+    add_and_pump(3, 5);
     finish_reading(RK_OK);
-    ck_assert_uint_eq(posts_count, 0);
-    ck_assert_uint_eq(reading->last, 5);
+    ck_assert_uint_eq(fixture.posts_count, 0);
+    ck_assert_uint_eq(reading()->last, 5);
 }
 END_TEST
 
-/* The disk is the writes' for a moment, unless it is this peer that they wait for. */
+/* The disk is left to writes, unless commits depend on this peer. */
 START_TEST(next_read_waits_while_others_commit)
 {
-    send(3, 4);
-    send(4, 5);
-    context.view.commit_index++;
+    add_and_pump(3, 4);
+    add_and_pump(4, 5);
+    context->view.commit_index++;
     finish_reading(RK_OK);
-    ck_assert_ptr_null(reading);
-    ck_assert_uint_eq(appends_deadline_ms(&peers), context.now_ms + PAUSE_MS);
-    context.now_ms += PAUSE_MS - 1;
-    appends_turn(&peers, &context, &tail, NULL);
-    ck_assert_ptr_null(reading);
-    context.now_ms++;
-    appends_turn(&peers, &context, &tail, NULL);
-    ck_assert_ptr_nonnull(reading);
-    ck_assert_uint_eq(appends_deadline_ms(&peers), UINT64_MAX);
+    ck_assert_uint_eq(fixture.jobs_count, 0);
+    ck_assert_uint_eq(appends_deadline_ms(&node->peers), context->now_ms + PAUSE_MS);
+    context->now_ms += PAUSE_MS - 1;
+    appends_turn(&node->transport);
+    ck_assert_uint_eq(fixture.jobs_count, 0);
+    context->now_ms++;
+    appends_turn(&node->transport);
+    ck_assert_uint_eq(fixture.jobs_count, 1);
+    ck_assert_uint_eq(appends_deadline_ms(&node->peers), UINT64_MAX);
 }
 END_TEST
 
-/* -- what the core hears -- */
+/* -- failures -- */
 
 static void assert_given_up(void)
 {
@@ -335,67 +275,68 @@ static void assert_given_up(void)
     ck_assert_uint_eq(peer->appends.queue.count, 0);
 }
 
-START_TEST(core_hears_that_entries_are_gone_from_the_log)
+START_TEST(compacted_entries_are_reported_to_the_core)
 {
-    base = (struct log_base){.id = {.term = TERM, .index = 4}, .chain = chains[4]};
-    send(3, 6);
+    compact_to(4);
+    add_and_pump(3, 6);
     assert_given_up();
-    send(5, 6);
+    add_and_pump(5, 6);
     finish_reading(RK_COMPACTED);
     assert_given_up();
-    ck_assert_uint_eq(posts_count, 0);
+    ck_assert_uint_eq(fixture.posts_count, 0);
 }
 END_TEST
 
-START_TEST(core_hears_that_nothing_can_be_posted)
+START_TEST(failed_post_is_reported_to_the_core)
 {
-    post_status = RK_BUSY;
-    send(7, 8);
-    send(8, 9);
-    ck_assert_uint_eq(posts_count, 1);
+    static struct peer unknown = {.id = 7};
+
+    peer = &unknown; /* transport_post() fails */
+    add_and_pump(7, 8);
+    add_and_pump(8, 9);
+    ck_assert_uint_eq(peer->appends.queue.count, 1); /* the second was not attempted */
     ck_assert_uint_eq(peer->appends.bytes_in_flight, 0);
     assert_given_up();
 }
 END_TEST
 
-START_TEST(core_hears_that_the_peer_is_given_a_moment)
+START_TEST(backoff_is_reported_to_the_core)
 {
-    peer->health.retry_at_ms = context.now_ms + 1;
-    send(7, 8);
+    peer->health.retry_at_ms = context->now_ms + 1;
+    add_and_pump(7, 8);
     assert_given_up();
-    ck_assert_uint_eq(posts_count, 0);
+    ck_assert_uint_eq(fixture.posts_count, 0);
 }
 END_TEST
 
-/* A peer that left and came back began to count anew. */
-START_TEST(more_may_come_back_than_is_under_way)
+/* The count restarts at zero when a peer is removed and added again. */
+START_TEST(bytes_in_flight_do_not_underflow)
 {
-    send(7, 8);
-    appends_returned(&peer->appends, posts[0].bytes + 1);
+    add_and_pump(7, 8);
+    appends_returned(&peer->appends, fixture.posts[0].body.size + 1);
     ck_assert_uint_eq(peer->appends.bytes_in_flight, 0);
 }
 END_TEST
 
-START_TEST(follower_that_stands_by_gets_several_appends_as_one)
+START_TEST(follower_on_standby_gets_merged_requests)
 {
-    peer->standby = (struct standby){.is_on = {true}, .due_ms = {context.now_ms + 1}};
-    send(7, 9);
-    send(9, 12);
-    ck_assert_uint_eq(posts_count, 0);
-    context.now_ms++;
-    context.view.commit_index = 12;
+    peer->standby = (struct standby){.is_on = {true}, .due_ms = {context->now_ms + 1}};
+    add_and_pump(7, 9);
+    add_and_pump(9, 12);
+    ck_assert_uint_eq(fixture.posts_count, 0);
+    context->now_ms++;
+    context->view.commit_index = 12;
     pump();
-    ck_assert_uint_eq(posts_count, 1);
-    assert_post(0, 7, 12);
-    ck_assert_uint_eq(posts[0].commit, 12);
+    ck_assert_uint_eq(fixture.posts_count, 1);
+    ck_assert_uint_eq(assert_post(0, 7, 12), 12);
 }
 END_TEST
 
-START_TEST(large_entries_wait_for_no_pause)
+START_TEST(large_entries_are_not_delayed_by_standby)
 {
     make_log(8, LARGE);
-    peer->standby = (struct standby){.is_on = {true}, .due_ms = {context.now_ms + 1}};
-    send(11, 12);
+    peer->standby = (struct standby){.is_on = {true}, .due_ms = {context->now_ms + 1}};
+    add_and_pump(11, 12);
     assert_post(0, 11, 12);
 }
 END_TEST
@@ -403,18 +344,18 @@ END_TEST
 TEST_SUITE(appends)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, entries_in_the_tail_leave_at_once);
-    tcase_add_test(tcase, many_large_entries_leave_as_the_line_takes_them);
-    tcase_add_test(tcase, appends_of_a_former_term_do_not_leave);
-    tcase_add_test(tcase, older_entries_are_read_and_sent_in_their_order);
-    tcase_add_test(tcase, first_entry_of_the_log_follows_what_was_compacted);
-    tcase_add_test(tcase, question_for_the_end_of_what_was_compacted_needs_no_disk);
-    tcase_add_test(tcase, entries_read_in_a_former_term_are_read_again);
+    tcase_add_test(tcase, cached_entries_are_sent_at_once);
+    tcase_add_test(tcase, bytes_in_flight_are_limited);
+    tcase_add_test(tcase, requests_of_an_earlier_term_are_dropped);
+    tcase_add_test(tcase, evicted_entries_are_read_and_sent_in_order);
+    tcase_add_test(tcase, first_entry_follows_the_base_of_the_log);
+    tcase_add_test(tcase, probe_at_the_base_needs_no_read);
+    tcase_add_test(tcase, entries_read_in_an_earlier_term_are_read_again);
     tcase_add_test(tcase, next_read_waits_while_others_commit);
-    tcase_add_test(tcase, core_hears_that_entries_are_gone_from_the_log);
-    tcase_add_test(tcase, core_hears_that_nothing_can_be_posted);
-    tcase_add_test(tcase, core_hears_that_the_peer_is_given_a_moment);
-    tcase_add_test(tcase, more_may_come_back_than_is_under_way);
-    tcase_add_test(tcase, follower_that_stands_by_gets_several_appends_as_one);
-    tcase_add_test(tcase, large_entries_wait_for_no_pause);
+    tcase_add_test(tcase, compacted_entries_are_reported_to_the_core);
+    tcase_add_test(tcase, failed_post_is_reported_to_the_core);
+    tcase_add_test(tcase, backoff_is_reported_to_the_core);
+    tcase_add_test(tcase, bytes_in_flight_do_not_underflow);
+    tcase_add_test(tcase, follower_on_standby_gets_merged_requests);
+    tcase_add_test(tcase, large_entries_are_not_delayed_by_standby);
 }

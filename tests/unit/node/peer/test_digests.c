@@ -1,4 +1,4 @@
-/* Who is wrong, when members that applied the same entries do not hold the same. */
+/* The history of state digests and their comparison. */
 #include "node/peer/digests.h"
 
 #include <check.h>
@@ -9,108 +9,109 @@
 enum { RIGHT = 100, WRONG, OTHER, MEMBERS_MAX = 6 };
 
 static struct digests digests;
-static struct digest_said said[MEMBERS_MAX];
+static struct digest_report reports[MEMBERS_MAX];
 static uint32_t count;
 
-/* Member after member, as of now; 0: it has not said. The first is who judges. */
-static void say(uint64_t digest)
+/* Adds the next member's report; 0: unknown. The first member is the leader. */
+static void report(uint64_t digest)
 {
-    said[count] = (struct digest_said){.id = count + 1, .is_known = digest != 0, .digest = digest};
+    reports[count] =
+        (struct digest_report){.id = count + 1, .is_known = digest != 0, .digest = digest};
     count++;
 }
 
-static void judge(const struct raft_config *config)
+static void compare(const struct raft_config *config)
 {
-    digests_judge(config, 1, said, count);
+    digests_compare(config, 1, reports, count);
 }
 
 static const struct raft_config three = {.voters = {1, 2, 3}, .voters_count = 3};
 
-START_TEST(who_differs_from_a_quorum_is_wrong)
+START_TEST(member_that_disagrees_with_a_quorum_has_diverged)
 {
-    say(RIGHT);
-    say(WRONG);
-    say(RIGHT);
-    judge(&three);
-    ck_assert_int_eq(said[0].verdict, VERDICT_NONE);
-    ck_assert_int_eq(said[1].verdict, VERDICT_WRONG);
-    ck_assert_int_eq(said[2].verdict, VERDICT_NONE);
+    report(RIGHT);
+    report(WRONG);
+    report(RIGHT);
+    compare(&three);
+    ck_assert_int_eq(reports[0].verdict, VERDICT_NONE);
+    ck_assert_int_eq(reports[1].verdict, VERDICT_DIVERGED);
+    ck_assert_int_eq(reports[2].verdict, VERDICT_NONE);
 }
 END_TEST
 
-START_TEST(who_judges_may_be_the_wrong_one)
+START_TEST(leader_may_be_the_diverged_member)
 {
-    say(WRONG);
-    say(RIGHT);
-    say(RIGHT);
-    judge(&three);
-    ck_assert_int_eq(said[0].verdict, VERDICT_WRONG);
-    ck_assert_int_eq(said[1].verdict, VERDICT_NONE);
+    report(WRONG);
+    report(RIGHT);
+    report(RIGHT);
+    compare(&three);
+    ck_assert_int_eq(reports[0].verdict, VERDICT_DIVERGED);
+    ck_assert_int_eq(reports[1].verdict, VERDICT_NONE);
 }
 END_TEST
 
-START_TEST(without_a_quorum_it_stays_open)
+START_TEST(difference_without_a_quorum_is_undecided)
 {
-    say(RIGHT);
-    say(WRONG);
-    say(0);
-    judge(&three);
-    ck_assert_int_eq(said[0].verdict, VERDICT_NONE);
-    ck_assert_int_eq(said[1].verdict, VERDICT_OPEN);
-    ck_assert_int_eq(said[2].verdict, VERDICT_NONE);
+    report(RIGHT);
+    report(WRONG);
+    report(0);
+    compare(&three);
+    ck_assert_int_eq(reports[0].verdict, VERDICT_NONE);
+    ck_assert_int_eq(reports[1].verdict, VERDICT_UNDECIDED);
+    ck_assert_int_eq(reports[2].verdict, VERDICT_NONE);
 }
 END_TEST
 
-START_TEST(nothing_is_open_where_the_judge_has_nothing_to_compare)
+START_TEST(nothing_is_undecided_if_the_leader_has_no_digest)
 {
-    say(0);
-    say(WRONG);
-    say(RIGHT);
-    judge(&three);
-    ck_assert_int_eq(said[1].verdict, VERDICT_NONE);
-    ck_assert_int_eq(said[2].verdict, VERDICT_NONE);
+    report(0);
+    report(WRONG);
+    report(RIGHT);
+    compare(&three);
+    ck_assert_int_eq(reports[1].verdict, VERDICT_NONE);
+    ck_assert_int_eq(reports[2].verdict, VERDICT_NONE);
 }
 END_TEST
 
 /* Two learners with the same mistake are no majority. */
-START_TEST(learner_is_judged_and_does_not_judge)
+START_TEST(learner_is_checked_but_not_counted)
 {
     const struct raft_config config = {
         .voters = {1, 2, 3}, .voters_count = 3, .learners = {4, 5}, .learners_count = 2};
 
-    say(RIGHT);
-    say(RIGHT);
-    say(0);
-    say(WRONG);
-    say(WRONG);
-    judge(&config);
-    ck_assert_int_eq(said[0].verdict, VERDICT_NONE);
-    ck_assert_int_eq(said[3].verdict, VERDICT_WRONG);
-    ck_assert_int_eq(said[4].verdict, VERDICT_WRONG);
+    report(RIGHT);
+    report(RIGHT);
+    report(0);
+    report(WRONG);
+    report(WRONG);
+    compare(&config);
+    ck_assert_int_eq(reports[0].verdict, VERDICT_NONE);
+    ck_assert_int_eq(reports[3].verdict, VERDICT_DIVERGED);
+    ck_assert_int_eq(reports[4].verdict, VERDICT_DIVERGED);
 }
 END_TEST
 
-START_TEST(while_voters_are_replaced_both_majorities_must_agree)
+START_TEST(joint_configuration_needs_both_majorities)
 {
     const struct raft_config config = {
         .voters = {4, 5, 6}, .voters_count = 3, .old_voters = {1, 2, 3}, .old_voters_count = 3};
 
-    say(RIGHT);
-    say(RIGHT);
-    say(0);
-    say(OTHER);
-    say(OTHER);
-    say(RIGHT);
-    judge(&config);
-    ck_assert_int_eq(said[0].verdict, VERDICT_NONE);
-    ck_assert_int_eq(said[3].verdict, VERDICT_OPEN);
-    said[4].digest = RIGHT;
-    judge(&config);
-    ck_assert_int_eq(said[3].verdict, VERDICT_WRONG);
+    report(RIGHT);
+    report(RIGHT);
+    report(0);
+    report(OTHER);
+    report(OTHER);
+    report(RIGHT);
+    compare(&config);
+    ck_assert_int_eq(reports[0].verdict, VERDICT_NONE);
+    ck_assert_int_eq(reports[3].verdict, VERDICT_UNDECIDED);
+    reports[4].digest = RIGHT;
+    compare(&config);
+    ck_assert_int_eq(reports[3].verdict, VERDICT_DIVERGED);
 }
 END_TEST
 
-START_TEST(digest_is_kept_of_the_entries_that_all_come_by)
+START_TEST(digest_is_recorded_at_fixed_intervals)
 {
     struct sm *sm = sm_new();
     const struct sm_command_put put = {.key = bytes_of("k"), .value = bytes_of("v")};
@@ -127,7 +128,7 @@ START_TEST(digest_is_kept_of_the_entries_that_all_come_by)
 }
 END_TEST
 
-START_TEST(oldest_digest_goes_first)
+START_TEST(oldest_digest_is_evicted_first)
 {
     struct sm *sm = sm_new();
 
@@ -144,12 +145,12 @@ END_TEST
 
 TEST_SUITE(digests)
 {
-    tcase_add_test(tcase, who_differs_from_a_quorum_is_wrong);
-    tcase_add_test(tcase, who_judges_may_be_the_wrong_one);
-    tcase_add_test(tcase, without_a_quorum_it_stays_open);
-    tcase_add_test(tcase, nothing_is_open_where_the_judge_has_nothing_to_compare);
-    tcase_add_test(tcase, learner_is_judged_and_does_not_judge);
-    tcase_add_test(tcase, while_voters_are_replaced_both_majorities_must_agree);
-    tcase_add_test(tcase, digest_is_kept_of_the_entries_that_all_come_by);
-    tcase_add_test(tcase, oldest_digest_goes_first);
+    tcase_add_test(tcase, member_that_disagrees_with_a_quorum_has_diverged);
+    tcase_add_test(tcase, leader_may_be_the_diverged_member);
+    tcase_add_test(tcase, difference_without_a_quorum_is_undecided);
+    tcase_add_test(tcase, nothing_is_undecided_if_the_leader_has_no_digest);
+    tcase_add_test(tcase, learner_is_checked_but_not_counted);
+    tcase_add_test(tcase, joint_configuration_needs_both_majorities);
+    tcase_add_test(tcase, digest_is_recorded_at_fixed_intervals);
+    tcase_add_test(tcase, oldest_digest_is_evicted_first);
 }

@@ -1,4 +1,4 @@
-/* What the nodes of a new cluster agree on without a word. */
+/* The members and IDs that are derived from initial-cluster. */
 #include "node/peer/formation.h"
 
 #include <check.h>
@@ -18,7 +18,7 @@ static void setup(void)
     };
 }
 
-/* Nodes of several versions form a cluster together: another value would part them. */
+/* Nodes of different versions must be able to bootstrap together. */
 START_TEST(fingerprint_and_ids_are_the_same_in_every_version)
 {
     const uint64_t formation = formation_of(&options);
@@ -28,7 +28,7 @@ START_TEST(fingerprint_and_ids_are_the_same_in_every_version)
 }
 END_TEST
 
-START_TEST(order_in_which_the_nodes_are_named_does_not_matter)
+START_TEST(order_of_the_nodes_does_not_matter)
 {
     const uint64_t formation = formation_of(&options);
     const struct options_peer first = options.initial_cluster[0];
@@ -54,7 +54,7 @@ START_TEST(every_name_and_address_counts)
 }
 END_TEST
 
-/* Those that form would count it as one of them. */
+/* Bootstrapping nodes would otherwise count it as one of them. */
 START_TEST(node_that_joins_has_no_fingerprint)
 {
     options.join[0] = 'a';
@@ -62,7 +62,7 @@ START_TEST(node_that_joins_has_no_fingerprint)
 }
 END_TEST
 
-START_TEST(members_are_voters_that_nobody_has_seen)
+START_TEST(members_are_voters_without_incarnations)
 {
     struct membership members;
     struct raft_config config;
@@ -87,8 +87,8 @@ TEST_SUITE(formation)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, fingerprint_and_ids_are_the_same_in_every_version);
-    tcase_add_test(tcase, order_in_which_the_nodes_are_named_does_not_matter);
+    tcase_add_test(tcase, order_of_the_nodes_does_not_matter);
     tcase_add_test(tcase, every_name_and_address_counts);
     tcase_add_test(tcase, node_that_joins_has_no_fingerprint);
-    tcase_add_test(tcase, members_are_voters_that_nobody_has_seen);
+    tcase_add_test(tcase, members_are_voters_without_incarnations);
 }

@@ -1,4 +1,4 @@
-/* Whose word a node takes. */
+/* Acceptance of messages from other nodes. */
 #include "node/peer/peer_trust.h"
 
 #include <check.h>
@@ -34,21 +34,21 @@ static void setup(void)
                                       .election_timeout_ms = 300};
 }
 
-static const char *refusal(bool may_be_unwritten)
+static const char *refusal(bool may_be_unrecorded)
 {
-    const char *reason = peer_trust_refusal(&context, &sender, &envelope, may_be_unwritten);
+    const char *reason = peer_trust_refusal(&context, &sender, &envelope, may_be_unrecorded);
 
     return reason != NULL ? reason : "";
 }
 
-START_TEST(member_with_its_directory_is_heard)
+START_TEST(recorded_incarnation_is_accepted)
 {
     ck_assert_str_eq(refusal(false), "");
 }
 END_TEST
 
-/* It has forgotten what it promised. */
-START_TEST(member_with_a_new_directory_is_not_heard_whatever_it_says)
+/* It has forgotten its votes and acknowledgments. */
+START_TEST(new_incarnation_is_always_rejected)
 {
     envelope.from_incarnation++;
     ck_assert_ptr_nonnull(strstr(refusal(false), "its data directory was lost"));
@@ -56,7 +56,7 @@ START_TEST(member_with_a_new_directory_is_not_heard_whatever_it_says)
 }
 END_TEST
 
-START_TEST(member_that_is_not_written_down_is_heard_only_where_that_may_be)
+START_TEST(unrecorded_member_is_accepted_only_where_allowed)
 {
     sender.incarnation = 0;
     ck_assert_str_eq(refusal(false), "the sender's incarnation is not written down yet");
@@ -64,57 +64,57 @@ START_TEST(member_that_is_not_written_down_is_heard_only_where_that_may_be)
 }
 END_TEST
 
-START_TEST(another_cluster_is_heard_only_while_the_own_is_uncertain)
+START_TEST(another_cluster_is_accepted_only_until_the_id_is_committed)
 {
     envelope.cluster_low++;
-    ck_assert_str_eq(refusal(false), "the sender is of another cluster");
+    ck_assert_str_eq(refusal(false), "the sender belongs to another cluster");
     context.is_firm = false;
     ck_assert_str_eq(refusal(false), "");
     sender.is_known = false;
-    ck_assert_str_eq(refusal(false), "the sender is of another cluster");
+    ck_assert_str_eq(refusal(false), "the sender belongs to another cluster");
 }
 END_TEST
 
-START_TEST(place_in_a_cluster_is_claimed_from_that_one_alone)
+START_TEST(joining_node_accepts_only_the_expected_cluster)
 {
     context.standing = STANDING_CLAIMING;
     sender.expected = cluster;
     ck_assert_str_eq(refusal(false), "");
     sender.expected.high++;
-    ck_assert_str_eq(refusal(false), "the sender is of another cluster, or of none yet");
+    ck_assert_str_eq(refusal(false), "the sender belongs to another cluster, or to none yet");
 }
 END_TEST
 
-static bool may_stand(raft_term term, struct raft_entry_id last)
+static bool may_campaign(raft_term term, struct raft_entry_id last)
 {
     const struct raft_message request = {
         .type = RAFT_VOTE_REQUEST, .from = OTHER, .term = term, .vote_request = {.last = last}};
 
-    return peer_trust_may_stand(&context, &request);
+    return peer_trust_may_campaign(&context, &request);
 }
 
-/* The entry that wrote the candidate down is one that this node lacks. */
-START_TEST(candidate_may_be_unwritten_if_its_log_goes_on_where_this_one_ends)
+/* This node lacks the entry that recorded the candidate. */
+START_TEST(unrecorded_candidate_needs_a_more_recent_log)
 {
     const struct raft_entry_id own = context.view.last;
 
-    ck_assert(may_stand(TERM + 1, (struct raft_entry_id){.term = TERM, .index = own.index + 1}));
-    ck_assert(may_stand(TERM + 1, (struct raft_entry_id){.term = TERM + 1, .index = 2}));
-    ck_assert(!may_stand(TERM + 1, own));
-    ck_assert(!may_stand(TERM + 1, (struct raft_entry_id){.term = TERM - 1, .index = 99}));
-    ck_assert(!may_stand(TERM + 1, (struct raft_entry_id){0}));
+    ck_assert(may_campaign(TERM + 1, (struct raft_entry_id){.term = TERM, .index = own.index + 1}));
+    ck_assert(may_campaign(TERM + 1, (struct raft_entry_id){.term = TERM + 1, .index = 2}));
+    ck_assert(!may_campaign(TERM + 1, own));
+    ck_assert(!may_campaign(TERM + 1, (struct raft_entry_id){.term = TERM - 1, .index = 99}));
+    ck_assert(!may_campaign(TERM + 1, (struct raft_entry_id){0}));
 }
 END_TEST
 
-/* What was promised in a term may have been promised to the directory that was there before. */
-START_TEST(unwritten_candidate_is_heard_in_a_new_term_alone)
+/* In the current term, this node may have voted for the previous data directory. */
+START_TEST(unrecorded_candidate_needs_a_new_term)
 {
-    ck_assert(!may_stand(TERM, (struct raft_entry_id){.term = TERM, .index = 11}));
+    ck_assert(!may_campaign(TERM, (struct raft_entry_id){.term = TERM, .index = 11}));
 }
 END_TEST
 
-/* Its answer is how a candidate of an old term hears of this one: without it the two never elect anybody. */
-START_TEST(pre_vote_of_an_unwritten_candidate_is_answered_in_any_term)
+/* The response tells a candidate with an old term the current one. Without it no election could succeed. */
+START_TEST(unrecorded_candidate_may_pre_vote_in_any_term)
 {
     const struct raft_message request = {
         .type = RAFT_VOTE_REQUEST,
@@ -122,27 +122,25 @@ START_TEST(pre_vote_of_an_unwritten_candidate_is_answered_in_any_term)
         .term = TERM - 1,
         .vote_request = {.pre_vote = true, .last = {.term = TERM, .index = 11}}};
 
-    ck_assert(peer_trust_may_stand(&context, &request));
+    ck_assert(peer_trust_may_campaign(&context, &request));
 }
 END_TEST
 
-/* What was heard while forming is of no weight later: that directory may never have been written down. */
-START_TEST(incarnation_that_was_heard_counts_while_forming_alone)
+/* An incarnation reported during bootstrap may never have been recorded. */
+START_TEST(reported_incarnation_counts_only_during_bootstrap)
 {
     sender.incarnation = 0;
     sender.heard_incarnation = DIRECTORY + 1;
     ck_assert_str_eq(refusal(true), "");
     context.standing = STANDING_FORMING;
-    ck_assert_str_eq(refusal(true),
-                     "the sender's incarnation changed while the cluster was being formed");
+    ck_assert_str_eq(refusal(true), "the sender's incarnation changed during bootstrap");
 }
 END_TEST
 
-START_TEST(leader_may_be_unwritten_if_the_cluster_is_certain)
+START_TEST(unrecorded_leader_is_accepted_if_the_cluster_id_is_committed)
 {
     ck_assert(peer_trust_may_lead(&context, &envelope, TERM));
-    context.is_firm =
-        false; /* the leader says that it is the same one, and says so only if certain */
+    context.is_firm = false; /* the leader sends a cluster ID only once it is committed */
     ck_assert(peer_trust_may_lead(&context, &envelope, TERM));
     envelope.cluster_high = 0;
     envelope.cluster_low = 0;
@@ -150,7 +148,7 @@ START_TEST(leader_may_be_unwritten_if_the_cluster_is_certain)
 }
 END_TEST
 
-START_TEST(leader_may_be_unwritten_if_this_node_elected_it)
+START_TEST(unrecorded_leader_is_accepted_if_this_node_voted_for_it)
 {
     context.is_firm = false;
     envelope.cluster_high = 0;
@@ -164,15 +162,15 @@ END_TEST
 TEST_SUITE(peer_trust)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, member_with_its_directory_is_heard);
-    tcase_add_test(tcase, member_with_a_new_directory_is_not_heard_whatever_it_says);
-    tcase_add_test(tcase, member_that_is_not_written_down_is_heard_only_where_that_may_be);
-    tcase_add_test(tcase, another_cluster_is_heard_only_while_the_own_is_uncertain);
-    tcase_add_test(tcase, place_in_a_cluster_is_claimed_from_that_one_alone);
-    tcase_add_test(tcase, candidate_may_be_unwritten_if_its_log_goes_on_where_this_one_ends);
-    tcase_add_test(tcase, unwritten_candidate_is_heard_in_a_new_term_alone);
-    tcase_add_test(tcase, pre_vote_of_an_unwritten_candidate_is_answered_in_any_term);
-    tcase_add_test(tcase, incarnation_that_was_heard_counts_while_forming_alone);
-    tcase_add_test(tcase, leader_may_be_unwritten_if_the_cluster_is_certain);
-    tcase_add_test(tcase, leader_may_be_unwritten_if_this_node_elected_it);
+    tcase_add_test(tcase, recorded_incarnation_is_accepted);
+    tcase_add_test(tcase, new_incarnation_is_always_rejected);
+    tcase_add_test(tcase, unrecorded_member_is_accepted_only_where_allowed);
+    tcase_add_test(tcase, another_cluster_is_accepted_only_until_the_id_is_committed);
+    tcase_add_test(tcase, joining_node_accepts_only_the_expected_cluster);
+    tcase_add_test(tcase, unrecorded_candidate_needs_a_more_recent_log);
+    tcase_add_test(tcase, unrecorded_candidate_needs_a_new_term);
+    tcase_add_test(tcase, unrecorded_candidate_may_pre_vote_in_any_term);
+    tcase_add_test(tcase, reported_incarnation_counts_only_during_bootstrap);
+    tcase_add_test(tcase, unrecorded_leader_is_accepted_if_the_cluster_id_is_committed);
+    tcase_add_test(tcase, unrecorded_leader_is_accepted_if_this_node_voted_for_it);
 }

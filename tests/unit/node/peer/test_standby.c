@@ -1,4 +1,4 @@
-/* Which followers stand by, and when they are sent to. This node is 1; peer i is member i + 2. */
+/* Delayed replication to followers outside the fastest quorum. This node is 1; peer i is member i + 2. */
 #include "node/peer/standby.h"
 
 #include <string.h>
@@ -27,28 +27,28 @@ static void setup(void)
     have_voters(3);
 }
 
-static void hear(uint32_t peer, struct raft_message answer)
+static void receive(uint32_t peer, struct raft_message response)
 {
-    standby_heard(&peers.items[peer].standby, &answer);
+    standby_heard(&peers.items[peer].standby, &response);
     standby_choose(&peers, &context);
 }
 
 static void accept_in(raft_term term, uint32_t peer, raft_index match)
 {
-    hear(peer, (struct raft_message){.type = RAFT_APPEND_RESPONSE,
-                                     .term = term,
-                                     .append_response = {.accepted = true, .match = match}});
+    receive(peer, (struct raft_message){.type = RAFT_APPEND_RESPONSE,
+                                        .term = term,
+                                        .append_response = {.accepted = true, .match = match}});
 }
 
 static void confirm(uint32_t peer, uint64_t round)
 {
-    hear(peer, (struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE,
-                                     .term = 1,
-                                     .heartbeat_response = {.round = round}});
+    receive(peer, (struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE,
+                                        .term = 1,
+                                        .heartbeat_response = {.round = round}});
 }
 
-/* An s for each peer that stands by for appends. */
-static const char *picture(void)
+/* An s for each peer whose appends are on standby. */
+static const char *standby_map(void)
 {
     static char text[RAFT_MEMBERS_MAX + 1];
 
@@ -69,53 +69,53 @@ static uint32_t passing_of_100(void)
     return count;
 }
 
-START_TEST(slower_follower_stands_by_until_it_overtakes)
+START_TEST(slower_follower_is_on_standby_until_it_overtakes)
 {
     accept_in(1, 0, 5);
     accept_in(1, 1, 5);
-    ck_assert_str_eq(picture(), "-s");
+    ck_assert_str_eq(standby_map(), "-s");
     accept_in(1, 1, 6);
-    ck_assert_str_eq(picture(), "s-");
+    ck_assert_str_eq(standby_map(), "s-");
 }
 END_TEST
 
-START_TEST(heartbeats_go_to_the_quickest_whatever_its_log_holds)
+START_TEST(heartbeat_standby_is_independent_of_append_standby)
 {
     accept_in(1, 0, 5);
     confirm(0, 7);
     confirm(1, 8);
-    ck_assert_str_eq(picture(), "-s");
+    ck_assert_str_eq(standby_map(), "-s");
     ck_assert(peers.items[0].standby.is_on[STANDBY_HEARTBEATS]);
     ck_assert(!second->is_on[STANDBY_HEARTBEATS]);
 }
 END_TEST
 
-START_TEST(answers_of_a_former_term_do_not_count)
+START_TEST(responses_of_an_earlier_term_do_not_count)
 {
     accept_in(1, 0, 50);
     accept_in(2, 1, 6);
     accept_in(2, 0, 5);
-    ck_assert_str_eq(picture(), "s-");
+    ck_assert_str_eq(standby_map(), "s-");
 }
 END_TEST
 
-START_TEST(learner_makes_no_majority)
+START_TEST(learner_does_not_count_toward_the_majority)
 {
     context.membership.members[1].is_voter = false;
     accept_in(1, 0, 5);
-    ck_assert_str_eq(picture(), "--");
+    ck_assert_str_eq(standby_map(), "--");
 }
 END_TEST
 
-START_TEST(nobody_stands_by_in_a_joint_configuration)
+START_TEST(joint_configuration_has_no_standby)
 {
     context.membership.is_joint = true;
     accept_in(1, 0, 5);
-    ck_assert_str_eq(picture(), "--");
+    ck_assert_str_eq(standby_map(), "--");
 }
 END_TEST
 
-START_TEST(majority_never_stands_by)
+START_TEST(majority_is_never_on_standby)
 {
     struct rk_prng prng;
 
@@ -134,7 +134,7 @@ START_TEST(majority_never_stands_by)
 }
 END_TEST
 
-START_TEST(after_a_burst_one_passes_in_each_pause)
+START_TEST(after_a_burst_one_message_passes_per_pause)
 {
     accept_in(1, 0, 5);
     ck_assert_uint_eq(passing_of_100(), STANDBY_BURST);
@@ -147,7 +147,7 @@ START_TEST(after_a_burst_one_passes_in_each_pause)
 }
 END_TEST
 
-START_TEST(what_passed_at_once_is_not_owed)
+START_TEST(undelayed_messages_incur_no_debt)
 {
     ck_assert_uint_eq(passing_of_100(), 100);
     accept_in(1, 0, 5);
@@ -156,17 +156,17 @@ START_TEST(what_passed_at_once_is_not_owed)
 }
 END_TEST
 
-START_TEST(follower_with_clients_is_sent_to_at_once)
+START_TEST(follower_that_serves_reads_is_not_delayed)
 {
     accept_in(1, 0, 5);
     (void)passing_of_100();
     standby_serves(second, context.now_ms);
     ck_assert(standby_release(second, STANDBY_APPENDS, context.now_ms));
     accept_in(1, 0, 6);
-    ck_assert_str_eq(picture(), "--");
+    ck_assert_str_eq(standby_map(), "--");
     context.now_ms += STANDBY_SERVING_MS;
     accept_in(1, 0, 7);
-    ck_assert_str_eq(picture(), "-s");
+    ck_assert_str_eq(standby_map(), "-s");
 }
 END_TEST
 
@@ -175,21 +175,21 @@ START_TEST(leader_with_a_slow_disk_needs_both_followers)
     context.view.durable_index = 3;
     accept_in(1, 0, 5);
     accept_in(1, 1, 4);
-    ck_assert_str_eq(picture(), "--");
+    ck_assert_str_eq(standby_map(), "--");
 }
 END_TEST
 
 TEST_SUITE(standby)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, slower_follower_stands_by_until_it_overtakes);
-    tcase_add_test(tcase, heartbeats_go_to_the_quickest_whatever_its_log_holds);
-    tcase_add_test(tcase, answers_of_a_former_term_do_not_count);
-    tcase_add_test(tcase, learner_makes_no_majority);
-    tcase_add_test(tcase, nobody_stands_by_in_a_joint_configuration);
-    tcase_add_test(tcase, majority_never_stands_by);
-    tcase_add_test(tcase, after_a_burst_one_passes_in_each_pause);
-    tcase_add_test(tcase, what_passed_at_once_is_not_owed);
-    tcase_add_test(tcase, follower_with_clients_is_sent_to_at_once);
+    tcase_add_test(tcase, slower_follower_is_on_standby_until_it_overtakes);
+    tcase_add_test(tcase, heartbeat_standby_is_independent_of_append_standby);
+    tcase_add_test(tcase, responses_of_an_earlier_term_do_not_count);
+    tcase_add_test(tcase, learner_does_not_count_toward_the_majority);
+    tcase_add_test(tcase, joint_configuration_has_no_standby);
+    tcase_add_test(tcase, majority_is_never_on_standby);
+    tcase_add_test(tcase, after_a_burst_one_message_passes_per_pause);
+    tcase_add_test(tcase, undelayed_messages_incur_no_debt);
+    tcase_add_test(tcase, follower_that_serves_reads_is_not_delayed);
     tcase_add_test(tcase, leader_with_a_slow_disk_needs_both_followers);
 }

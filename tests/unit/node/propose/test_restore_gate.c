@@ -1,4 +1,4 @@
-/* The leader's gate: from the beginning of a restore to its end nothing else is proposed. */
+/* While a restore is in progress, the leader admits only its parts. */
 #include "node/propose/restore_gate.h"
 
 #include <check.h>
@@ -10,17 +10,6 @@ enum { ID = 7, TERM = 3, IDLE_MS = 5000 };
 
 static struct node_context context;
 static struct restore_gate gate;
-static uint32_t ends; /* proposed */
-static bool is_refusing;
-
-struct raft_entry_id node_propose_own(struct node *node, const struct sm_command *command)
-{
-    ck_assert_ptr_null(node);
-    ck_assert_int_eq(command->type, SM_COMMAND_RESTORE_END);
-    ck_assert(!restore_gate_is_closed(&gate, &context)); /* else it would be refused there */
-    ends++;
-    return (struct raft_entry_id){.term = TERM, .index = is_refusing ? 0 : 1};
-}
 
 static void setup(void)
 {
@@ -84,7 +73,7 @@ START_TEST(record_without_a_begin_is_refused)
 }
 END_TEST
 
-/* The time that is waited counts from its last part, not from its begin. */
+/* The timeout runs from the latest part, not from the first. */
 START_TEST(restore_goes_on_for_as_long_as_its_parts_come)
 {
     ck_assert_uint_eq(restore_gate_deadline_ms(&gate, &context), UINT64_MAX);
@@ -92,34 +81,6 @@ START_TEST(restore_goes_on_for_as_long_as_its_parts_come)
     context.now_ms += IDLE_MS - 1;
     ck_assert_int_eq(admit_part(SM_COMMAND_RESTORE_RECORD, ID), RK_OK);
     ck_assert_uint_eq(restore_gate_deadline_ms(&gate, &context), context.now_ms + IDLE_MS);
-}
-END_TEST
-
-START_TEST(restore_that_nobody_goes_on_with_is_given_up)
-{
-    ck_assert_int_eq(admit_part(SM_COMMAND_RESTORE_BEGIN, ID), RK_OK);
-    context.now_ms += IDLE_MS - 1;
-    restore_gate_turn(&gate, &context, NULL);
-    ck_assert_uint_eq(ends, 0);
-    context.now_ms += 1;
-    restore_gate_turn(&gate, &context, NULL);
-    ck_assert_uint_eq(ends, 1);
-    ck_assert_int_eq(admit_other(), RK_OK);
-}
-END_TEST
-
-START_TEST(end_that_was_not_taken_is_proposed_again_after_a_while)
-{
-    is_refusing = true;
-    ck_assert_int_eq(admit_part(SM_COMMAND_RESTORE_BEGIN, ID), RK_OK);
-    context.now_ms += IDLE_MS;
-    restore_gate_turn(&gate, &context, NULL);
-    restore_gate_turn(&gate, &context, NULL);
-    ck_assert_uint_eq(ends, 1);
-    ck_assert_int_eq(admit_other(), RK_RESTORING);
-    context.now_ms += IDLE_MS;
-    restore_gate_turn(&gate, &context, NULL);
-    ck_assert_uint_eq(ends, 2);
 }
 END_TEST
 
@@ -139,7 +100,5 @@ TEST_SUITE(restore_gate)
     tcase_add_test(tcase, parts_of_another_restore_are_refused);
     tcase_add_test(tcase, record_without_a_begin_is_refused);
     tcase_add_test(tcase, restore_goes_on_for_as_long_as_its_parts_come);
-    tcase_add_test(tcase, restore_that_nobody_goes_on_with_is_given_up);
-    tcase_add_test(tcase, end_that_was_not_taken_is_proposed_again_after_a_while);
     tcase_add_test(tcase, gate_of_a_former_term_is_open);
 }

@@ -1,371 +1,401 @@
-/* Writes that a follower sends to the leader: what travels together, and what becomes of each. */
-#include "node/request/forward.h"
+/* Write forwarding, on the follower and on the leader. */
+#include "unit/node/request/write_fixture.h"
 
-#include <check.h>
-#include <string.h>
-
-#include "base/frame.h"
-#include "network/wire.h"
-#include "node/peer/peers.h"
-#include "node/propose/levels.h"
-#include "node/request/writes.h"
-#include "node/requests.h"
+#include "node/propose/forward_response.h"
 #include "support/run.h"
 
-enum { SELF = 1, LEADER = 2, TIMEOUT_MS = 400, REQUESTS_MAX = 16, POSTS_MAX = 16 };
+/* -- on a follower -- */
 
-static struct options options = {.election_timeout_ms = TIMEOUT_MS};
-static struct node_context context;
-static struct client_list small;
-static struct client_list large;
-static struct forwards forwards;
-static struct client_request requests[REQUESTS_MAX];
-static uint32_t requests_count;
-static uint32_t answers[REQUESTS_MAX];
-static struct outgoing outgoings[POSTS_MAX];
-static uint32_t posts_count;
-static uint32_t timeout_ms; /* of the last post */
-static enum rk_status post_status;
-static const struct client_request *unreadable; /* to the leader */
-static bool may_retry;
+static struct sent {
+    enum rk_status link_status; /* what the link returns for a batch */
+    uint32_t count;
+    uint32_t writes_count; /* of the latest batch, like the next */
+    uint32_t timeout_ms;
+} sent;
 
-/* -- what the part asks of the others -- */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker prescribes the names */
+__typeof__(link_post) __real_link_post, __wrap_link_post;
 
-struct wire_envelope node_envelope(const struct node *node, raft_node_id to)
+/* NOLINTNEXTLINE(readability-function-size): link_post() has these parameters */
+enum rk_status __wrap_link_post(struct link *link, enum link_class class, const char *address,
+                                const char *path, struct rk_buf *body, uint32_t timeout_ms,
+                                uint64_t cookie)
 {
-    (void)node;
-    return (struct wire_envelope){
-        .cluster_high = 1,
-        .from = SELF,
-        .to = to,
-        .from_incarnation = 1,
-        .protocol = RK_PROTOCOL_VERSION,
-        .election_timeout_ms = TIMEOUT_MS,
-    };
-}
-
-struct outgoing *node_outgoing_new(struct node *node, enum outgoing_type type, raft_node_id peer)
-{
-    (void)node;
-    outgoings[posts_count] = (struct outgoing){.type = type, .peer = peer};
-    return &outgoings[posts_count];
-}
-
-void node_outgoing_free(struct node *node, struct outgoing *freed)
-{
-    (void)node;
-    ck_assert_uint_eq(freed->items.count, 0);
-}
-
-enum rk_status node_post(struct node *node, enum link_class class, const char *path,
-                         struct rk_buf *body, uint32_t posted_timeout_ms, struct outgoing *posted)
-{
-    struct wire_forward decoded;
+    static struct wire_forward batch;
     const char *reason = NULL;
 
-    (void)node;
-    ck_assert_int_eq(class, LINK_BULK);
-    ck_assert_str_eq(path, "/raft/forward");
-    ck_assert_int_eq(wire_decode_forward(rk_buf_bytes(body), &decoded, &reason), RK_OK);
-    ck_assert_uint_eq(decoded.envelope.to, LEADER);
-    ck_assert_uint_eq(decoded.count, posted->items.count);
-    rk_buf_done(body);
-    timeout_ms = posted_timeout_ms;
-    posts_count += post_status == RK_OK;
-    return post_status;
-}
-
-void node_feature_fall_back(struct node *node, struct rk_buf *frame)
-{
-    (void)node;
-    (void)frame;
-}
-
-bool node_feature_may_forward(struct node *node, struct rk_bytes command)
-{
-    (void)node;
-    return unreadable == NULL ||
-           command.data != rk_frame_body(rk_buf_bytes(&unreadable->frame)).data;
-}
-
-void node_complete(struct node *node, struct client_request *request, enum rk_status status)
-{
-    (void)node;
-    request->status = status;
-    answers[request - requests]++;
-}
-
-void node_refuse_behind(struct node *node, struct client_request *request)
-{
-    node_complete(node, request, RK_BEHIND);
-}
-
-bool node_may_retry(const struct node *node)
-{
-    (void)node;
-    return may_retry;
-}
-
-void node_retry_later(struct node *node)
-{
-    (void)node;
-    may_retry = false;
-}
-
-/* -- */
-
-static void setup(void)
-{
-    context = (struct node_context){
-        .options = &options,
-        .id = SELF,
-        .view = {.role = RAFT_FOLLOWER, .leader = LEADER},
-    };
-    may_retry = true;
-    post_status = RK_OK;
-    forwards_open(&forwards, &small, &large);
-}
-
-static void teardown(void)
-{
-    for (uint32_t i = 0; i < requests_count; i++) {
-        rk_buf_done(&requests[i].frame);
-        sm_result_done(&requests[i].result);
+    if (strcmp(path, "/raft/forward") == 0) {
+        if (sent.link_status != RK_OK) {
+            rk_buf_done(body);
+            return sent.link_status;
+        }
+        ck_assert_int_eq(class, LINK_BULK);
+        ck_assert_int_eq(wire_decode_forward(rk_buf_bytes(body), &batch, &reason), RK_OK);
+        ck_assert_uint_eq(batch.envelope.to, fixture_peer("n2")->id);
+        sent.count++;
+        sent.writes_count = batch.count;
+        sent.timeout_ms = timeout_ms;
     }
+    return __real_link_post(link, class, address, path, body, timeout_ms, cookie);
 }
 
-static struct client_request *wait_in(struct client_list *list, size_t size)
+static void follow(void)
 {
-    struct client_request *request = &requests[requests_count];
-
-    requests_count++;
-    *request = (struct client_request){.kind = CLIENT_WRITE};
-    sm_result_init(&request->result);
-    rk_buf_init(&request->frame, RK_FRAME_SIZE_MAX);
-    const size_t begin = rk_frame_begin(&request->frame, RAFT_ENTRY_COMMAND);
-    memset(rk_buf_extend(&request->frame, size), 'x', size);
-    rk_frame_end(&request->frame, begin);
-    client_list_push(list, request);
-    return request;
+    sent = (struct sent){.link_status = RK_OK};
+    lead();
+    depose();
 }
 
-static void turn(void)
+START_TEST(queued_writes_are_sent_in_one_batch)
 {
-    forwards_turn(&forwards, &context, NULL);
-}
-
-START_TEST(all_that_wait_travel_together)
-{
-    (void)wait_in(&small, 10);
-    (void)wait_in(&small, 10);
+    follow();
+    (void)put(2, SMALL);
     turn();
-    ck_assert_uint_eq(posts_count, 1);
-    ck_assert_uint_eq(small.count, 0);
-    ck_assert_int_eq(outgoings[0].type, OUTGOING_FORWARD);
-    ck_assert_uint_eq(outgoings[0].peer, LEADER);
-    ck_assert_ptr_eq(outgoings[0].items.first, &requests[0]);
-    ck_assert(!forwards_are_idle(&forwards));
+    ck_assert_uint_eq(sent.count, 1);
+    ck_assert_uint_eq(sent.writes_count, 2);
+    ck_assert_uint_eq(sent.timeout_ms, NODE_FORWARD_TIMEOUT_MS);
+    ck_assert_uint_eq(writes->waiting.count, 0);
+    ck_assert(!forwards_are_idle(&writes->forwards));
 }
 END_TEST
 
-START_TEST(large_ones_travel_alone_and_have_time_to_wait_at_the_leader)
+START_TEST(large_writes_have_their_own_batch_with_a_longer_timeout)
 {
-    (void)wait_in(&small, 10);
+    follow();
+    (void)put(1, LARGE_SIZE);
+    (void)put(1, SMALL);
     turn();
-    ck_assert_uint_eq(timeout_ms, FORWARD_ANSWER_MS);
-    (void)wait_in(&large, 10);
-    turn();
-    ck_assert_uint_eq(timeout_ms, FORWARD_ANSWER_MS + context_patience_ms(&context));
+    ck_assert_uint_eq(sent.count, 2);
+    ck_assert_uint_eq(sent.timeout_ms, NODE_FORWARD_TIMEOUT_MS + context_patience_ms(context));
 }
 END_TEST
 
-START_TEST(only_so_many_batches_are_under_way)
+START_TEST(batches_in_flight_are_limited)
 {
+    follow();
     for (uint32_t i = 0; i <= FORWARDS_MAX; i++) {
-        (void)wait_in(&small, FORWARD_BYTES_MAX);
+        (void)put(1, SMALL);
+        turn();
     }
-    for (uint32_t i = 0; i <= FORWARDS_LARGE_MAX; i++) {
-        (void)wait_in(&large, FORWARD_BYTES_MAX);
-    }
+    (void)put((FORWARDS_LARGE_MAX * FORWARD_BYTES_MAX / HALF_MIB) + 1, HALF_MIB);
     turn();
-    ck_assert_uint_eq(posts_count, FORWARDS_MAX + FORWARDS_LARGE_MAX);
-    ck_assert_uint_eq(small.count, 1);
-    ck_assert_uint_eq(large.count, 1);
+    ck_assert_uint_eq(sent.count, FORWARDS_MAX + FORWARDS_LARGE_MAX);
+    ck_assert_uint_eq(writes->waiting.count, 1);
+    ck_assert_uint_eq(writes->large.own.count, 1);
 }
 END_TEST
 
-START_TEST(what_cannot_be_sent_waits_in_its_place)
+START_TEST(batch_that_cannot_be_sent_returns_to_the_front)
 {
-    (void)wait_in(&small, FORWARD_BYTES_MAX);
-    (void)wait_in(&small, 10);
-    post_status = RK_BUSY;
+    follow();
+    const struct client_request *first = put(3, HALF_MIB);
+    sent.link_status = RK_BUSY;
     turn();
-    ck_assert_uint_eq(small.count, 2);
-    ck_assert_ptr_eq(small.first, &requests[0]);
-    ck_assert(forwards_are_idle(&forwards));
+    ck_assert_uint_eq(writes->large.own.count, 3);
+    ck_assert_ptr_eq(writes->large.own.first, first);
+    ck_assert(forwards_are_idle(&writes->forwards));
 }
 END_TEST
 
-START_TEST(what_the_leader_cannot_read_is_refused_and_nothing_else)
+START_TEST(only_writes_that_the_leader_cannot_read_are_rejected)
 {
-    (void)wait_in(&small, 10);
-    unreadable = wait_in(&small, 10);
+    fixture.others_level = RK_FEATURE_LEVEL_FIRST;
+    follow();
+    const struct client_request *request = submit(guarded(put_frame(SMALL), true));
+    (void)put((uint32_t)_i, SMALL);
     turn();
-    ck_assert_int_eq(unreadable->status, RK_BEHIND);
-    ck_assert_uint_eq(outgoings[0].items.count, 1);
-    unreadable = wait_in(&small, 10);
-    turn();
-    ck_assert_int_eq(unreadable->status, RK_BEHIND);
-    ck_assert_uint_eq(posts_count, 1); /* of nothing no batch is made */
+    ck_assert_int_eq(status_of(request), RK_BEHIND);
+    ck_assert_int_eq(sent.count, _i);
+    ck_assert_int_eq(sent.writes_count, _i);
 }
 END_TEST
 
-/* -- what comes back for the first batch -- */
-
-static void come_back(enum rk_status status, uint32_t http_status, struct rk_bytes body)
+/* Sends a batch of `count` writes, queues one more, and returns the first. */
+static const struct client_request *forward_writes(uint32_t count, uint32_t value_size)
 {
-    const struct link_result result = {.status = status, .http_status = http_status, .body = body};
-
-    forwards_answered(&forwards, &outgoings[0], &result, NULL);
+    follow();
+    const struct client_request *first = put(count, value_size);
+    turn();
+    (void)put(1, value_size);
+    return first;
 }
 
-/* The leader says that of two writes, and `index` of those that it did. */
-static void answer(enum rk_status first, enum rk_status second, raft_index index)
+enum { RESULT_INDEX = 42 };
+
+/* The leader reports two writes: the first was applied, the second has this status. */
+static void respond(enum rk_status status)
 {
-    static struct wire_forward_answer answer;
-    struct sm_result done;
-    struct rk_buf result;
+    static struct wire_forward_answer response;
+    struct sm_result result;
+    struct rk_buf encoded;
     struct rk_buf body;
 
-    sm_result_init(&done);
-    done.index = index;
-    rk_buf_init(&result, SM_RESULT_SIZE_MAX);
-    sm_result_encode(&done, &result);
-    answer = (struct wire_forward_answer){
-        .envelope = node_envelope(NULL, SELF),
-        .term = 1,
+    sm_result_init(&result);
+    result.index = RESULT_INDEX;
+    rk_buf_init(&encoded, SM_RESULT_SIZE_MAX);
+    sm_result_encode(&result, &encoded);
+    response = (struct wire_forward_answer){
+        .envelope = fixture_envelope(fixture_peer("n2")),
+        .term = 2,
         .count = 2,
-        .items = {{.status = first}, {.status = second}},
+        .items = {{.status = RK_OK, .result = rk_buf_bytes(&encoded)}, {.status = status}},
     };
-    for (uint32_t i = 0; i < 2; i++) {
-        if (answer.items[i].status == RK_OK) {
-            answer.items[i].result = rk_buf_bytes(&result);
-        }
-    }
     rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
-    wire_encode_forward_answer(&answer, &body);
-    come_back(RK_OK, 200, rk_buf_bytes(&body));
-    rk_buf_done(&body);
-    rk_buf_done(&result);
+    wire_encode_forward_answer(&response, &body);
+    fixture_answer(fixture_post_to("/raft/forward", "n2"), &body);
+    rk_buf_done(&encoded);
 }
 
-/* Two are under way, and a third has come since. */
-static void send_two(struct client_list *list)
+static void respond_with_garbage(enum rk_status status, uint32_t http_status)
 {
-    (void)wait_in(list, 10);
-    (void)wait_in(list, 10);
+    struct fixture_post *post = fixture_post_to("/raft/forward", "n2");
+
+    post->is_answered = true;
+    node_link_result(fixture.node, &(struct link_result){.cookie = post->cookie,
+                                                         .status = status,
+                                                         .http_status = http_status,
+                                                         .body = {(const uint8_t *)"{}", 2}});
+    ck_assert(forwards_are_idle(&writes->forwards));
+}
+
+START_TEST(each_write_gets_its_own_result)
+{
+    const struct client_request *requests = forward_writes(2, SMALL);
+
+    respond(RK_BUSY);
+    ck_assert_int_eq(status_of(&requests[0]), RK_OK);
+    ck_assert_uint_eq(requests[0].result.index, RESULT_INDEX);
+    ck_assert_int_eq(status_of(&requests[1]), RK_BUSY);
+    ck_assert(forwards_are_idle(&writes->forwards));
+}
+END_TEST
+
+START_TEST(write_that_was_not_appended_is_retried_first_after_a_delay)
+{
+    const struct client_request *requests = forward_writes(2, SMALL);
+
+    respond(RK_NOT_LEADER);
+    ck_assert_int_eq(status_of(&requests[1]), PENDING);
+    ck_assert_ptr_eq(writes->waiting.first, &requests[1]);
+    ck_assert_ptr_eq(writes->waiting.last, &requests[2]);
     turn();
-    (void)wait_in(list, 10);
-}
-
-START_TEST(each_write_has_its_own_answer)
-{
-    send_two(&small);
-    answer(RK_OK, RK_BUSY, 42);
-    ck_assert_int_eq(requests[0].status, RK_OK);
-    ck_assert_uint_eq(requests[0].result.index, 42);
-    ck_assert_int_eq(requests[1].status, RK_BUSY);
-    ck_assert_uint_eq(answers[0] + answers[1], 2);
-    ck_assert(forwards_are_idle(&forwards));
-}
-END_TEST
-
-START_TEST(write_that_was_not_appended_waits_in_its_old_place)
-{
-    send_two(&small);
-    answer(RK_OK, RK_NOT_LEADER, 42);
-    ck_assert_uint_eq(answers[1], 0);
-    ck_assert_ptr_eq(small.first, &requests[1]);
-    ck_assert_ptr_eq(small.last, &requests[2]);
-    turn(); /* not at once */
-    ck_assert_uint_eq(posts_count, 1);
-    may_retry = true;
+    ck_assert_uint_eq(sent.count, 1);
+    advance(NODE_RETRY_MS);
     turn();
-    ck_assert_uint_eq(posts_count, 2);
+    ck_assert_uint_eq(sent.count, 2);
 }
 END_TEST
 
-static void expect_all_wait(const struct client_list *list)
+START_TEST(batch_that_never_arrived_is_retried)
 {
-    ck_assert_uint_eq(list->count, 3);
-    ck_assert_ptr_eq(list->first, &requests[0]);
-    ck_assert(!may_retry);
-    ck_assert(forwards_are_idle(&forwards));
-}
+    const struct client_request *first = forward_writes(2, SMALL);
 
-START_TEST(batch_that_never_got_there_waits_again)
-{
-    send_two(&small);
-    come_back(RK_NOT_FOUND, 0, (struct rk_bytes){0});
-    expect_all_wait(&small);
+    respond_with_garbage(RK_NOT_FOUND, 0);
+    ck_assert_uint_eq(writes->waiting.count, 3);
+    ck_assert_ptr_eq(writes->waiting.first, first);
+    ck_assert(!context_may_retry(context));
 }
 END_TEST
 
-START_TEST(batch_that_was_refused_whole_waits_again)
+START_TEST(batch_that_was_refused_is_retried)
 {
-    send_two(&large);
-    come_back(RK_OK, 403, (struct rk_bytes){0});
-    expect_all_wait(&large);
+    const struct client_request *first = forward_writes(2, LARGE_SIZE);
+
+    respond_with_garbage(RK_OK, 403);
+    ck_assert_uint_eq(writes->large.own.count, 3);
+    ck_assert_ptr_eq(writes->large.own.first, first);
+    ck_assert(!context_may_retry(context));
 }
 END_TEST
 
-static void expect_unknown(void)
+/* A retry could apply the writes twice. */
+START_TEST(pitfall_113_batch_without_a_valid_response_has_an_unknown_outcome)
 {
-    ck_assert_int_eq(requests[0].status, RK_UNKNOWN);
-    ck_assert_int_eq(requests[1].status, RK_UNKNOWN);
-    ck_assert_uint_eq(answers[0] + answers[1], 2);
-    ck_assert_uint_eq(small.count, 1);
-}
+    const struct client_request *requests = forward_writes(3, SMALL);
 
-/* Sent again it might be done twice. */
-START_TEST(pitfall_113_batch_without_an_answer_has_an_unknown_outcome)
-{
-    send_two(&small);
-    come_back(RK_UNKNOWN, 0, (struct rk_bytes){0});
-    expect_unknown();
-}
-END_TEST
-
-START_TEST(answer_that_cannot_be_read_tells_nothing)
-{
-    send_two(&small);
-    come_back(RK_OK, 200, (struct rk_bytes){.data = (const uint8_t *)"{}", .size = 2});
-    expect_unknown();
+    if (_i == 0) {
+        respond_with_garbage(RK_UNKNOWN, 0);
+    } else if (_i == 1) {
+        respond_with_garbage(RK_OK, 200);
+    } else {
+        respond(RK_BUSY); /* one result is missing */
+    }
+    ck_assert_int_eq(status_of(&requests[0]), RK_UNKNOWN);
+    ck_assert_int_eq(status_of(&requests[2]), RK_UNKNOWN);
+    ck_assert_uint_eq(writes->waiting.count, 1);
 }
 END_TEST
 
-START_TEST(answer_to_another_number_of_writes_tells_nothing)
+/* -- on the leader -- */
+
+static raft_index index_of(const struct batch *batch, uint32_t item)
 {
-    (void)wait_in(&small, 10);
-    turn();
-    answer(RK_OK, RK_OK, 42);
-    ck_assert_int_eq(requests[0].status, RK_UNKNOWN);
+    struct sm_result result;
+
+    sm_result_init(&result);
+    ck_assert_int_eq(sm_result_decode(response_to(batch)->items[item].result, &result), RK_OK);
+    const raft_index index = result.index;
+    sm_result_done(&result);
+    return index;
+}
+
+/* Proposes a batch of `count` writes, and returns the origin of the first. The test reports their outcomes. */
+static struct origin intercept_batch(uint32_t count, const struct batch **ret)
+{
+    struct proposals *proposals = &fixture.node->proposals;
+    struct rk_buf frames[4];
+
+    lead();
+    for (uint32_t i = 0; i < count; i++) {
+        frames[i] = put_frame(SMALL);
+    }
+    *ret = receive_batch(frames, count);
+    ck_assert_uint_eq(proposals->count, count);
+    const struct origin first = proposals->origins[0];
+    for (uint32_t i = 0; i < count; i++) {
+        ck_assert_uint_eq(proposals->origins[i].item, i);
+        proposals->origins[i].type = ORIGIN_NOBODY;
+    }
+    return first;
+}
+
+static void report_applied(struct origin origin, uint32_t item, size_t body_size)
+{
+    struct sm_result result;
+
+    sm_result_init(&result);
+    result.index = RESULT_INDEX + item;
+    if (body_size > 0) {
+        memset(rk_buf_extend(&result.body, body_size), 0, body_size);
+    }
+    origin.item = item;
+    origin_done(context, origin, RK_OK, &result);
+    sm_result_done(&result);
+}
+
+START_TEST(response_waits_for_the_last_write_of_the_batch)
+{
+    const struct batch *batch = NULL;
+    const struct origin origin = intercept_batch(2, &batch);
+
+    report_applied(origin, 1, 0);
+    ck_assert_int_eq(batch_status(batch), PENDING);
+    report_applied(origin, 0, 0);
+    ck_assert_uint_eq(response_to(batch)->envelope.to, fixture_peer("n2")->id);
+    ck_assert_uint_eq(response_to(batch)->term, 1);
+    ck_assert_uint_eq(response_to(batch)->count, 2);
+    ck_assert_uint_eq(index_of(batch, 0), RESULT_INDEX);
+    ck_assert_uint_eq(index_of(batch, 1), RESULT_INDEX + 1);
+}
+END_TEST
+
+START_TEST(result_that_does_not_fit_the_response_is_unknown)
+{
+    const struct batch *batch = NULL;
+    const struct origin origin = intercept_batch(4, &batch);
+
+    for (uint32_t i = 0; i < 4; i++) {
+        report_applied(origin, i, i < 3 ? FORWARDED_RESULTS_MAX / 3 : 0);
+    }
+    ck_assert_int_eq(response_to(batch)->items[1].status, RK_OK);
+    ck_assert_int_eq(response_to(batch)->items[2].status, RK_UNKNOWN);
+    ck_assert_int_eq(response_to(batch)->items[3].status, RK_OK);
+    ck_assert_uint_eq(index_of(batch, 3), RESULT_INDEX + 3);
+}
+END_TEST
+
+START_TEST(only_a_leader_with_a_committed_term_accepts_writes)
+{
+    lead();
+    if (_i == 0) {
+        context->view.role = RAFT_FOLLOWER;
+    } else {
+        context->view.is_term_committed = false;
+    }
+    ck_assert_int_eq(batch_status(receive_one(put_frame(SMALL))), RK_NOT_LEADER);
+    ck_assert_uint_eq(fixture.node->proposals.count, 0);
+}
+END_TEST
+
+START_TEST(pitfall_141_invalid_commands_do_not_enter_the_log)
+{
+    struct rk_buf frames[2] = {command_frame(
+        &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 2})};
+
+    rk_buf_init(&frames[1], RK_FRAME_SIZE_MAX);
+    const size_t begin = rk_frame_begin(&frames[1], RAFT_ENTRY_COMMAND);
+    rk_buf_append_text(&frames[1], "\xff");
+    rk_frame_end(&frames[1], begin);
+    lead();
+    const struct wire_forward_answer *response = response_to(receive_batch(frames, 2));
+    ck_assert_int_eq(response->items[0].status, RK_INVALID);
+    ck_assert_int_eq(response->items[1].status, RK_INVALID);
+    ck_assert_uint_eq(fixture.node->proposals.count, 0);
+}
+END_TEST
+
+START_TEST(rejected_write_carries_the_reason)
+{
+    fixture.others_level = RK_FEATURE_LEVEL_FIRST;
+    lead();
+    const struct batch *batch = receive_one(guarded(put_frame(SMALL), true));
+    const struct rk_bytes result = response_to(batch)->items[0].result;
+    ck_assert_int_eq(batch_status(batch), RK_BEHIND);
+    ck_assert_ptr_nonnull(memmem(result.data, result.size, "too old", 7));
+}
+END_TEST
+
+START_TEST(batch_from_another_cluster_is_refused)
+{
+    static struct wire_forward forward;
+    struct rk_buf frame = put_frame(SMALL);
+    struct batch *batch = &clients.batches[clients.batches_count++];
+
+    lead();
+    forward.envelope = fixture_envelope(fixture_peer("n2"));
+    forward.envelope.cluster_low++;
+    forward.count = 1;
+    forward.payloads[0] = payload_of(&frame);
+    rk_buf_init(&batch->body, RK_PEER_BODY_SIZE_MAX);
+    wire_encode_forward(&forward, &batch->body);
+    fixture_request(&batch->exchange, "/raft/forward", &batch->body);
+    ck_assert_uint_eq(batch->exchange.status, 403);
+    ck_assert_uint_eq(fixture.node->proposals.count, 0);
+    rk_buf_done(&frame);
+}
+END_TEST
+
+START_TEST(malformed_batch_is_refused)
+{
+    struct batch *batch = &clients.batches[clients.batches_count++];
+
+    lead();
+    rk_buf_init(&batch->body, RK_PEER_BODY_SIZE_MAX);
+    rk_buf_append_text(&batch->body, "{}");
+    fixture_request(&batch->exchange, "/raft/forward", &batch->body);
+    ck_assert_uint_eq(batch->exchange.status, 400);
 }
 END_TEST
 
 TEST_SUITE(forward)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, all_that_wait_travel_together);
-    tcase_add_test(tcase, large_ones_travel_alone_and_have_time_to_wait_at_the_leader);
-    tcase_add_test(tcase, only_so_many_batches_are_under_way);
-    tcase_add_test(tcase, what_cannot_be_sent_waits_in_its_place);
-    tcase_add_test(tcase, what_the_leader_cannot_read_is_refused_and_nothing_else);
-    tcase_add_test(tcase, each_write_has_its_own_answer);
-    tcase_add_test(tcase, write_that_was_not_appended_waits_in_its_old_place);
-    tcase_add_test(tcase, batch_that_never_got_there_waits_again);
-    tcase_add_test(tcase, batch_that_was_refused_whole_waits_again);
-    tcase_add_test(tcase, pitfall_113_batch_without_an_answer_has_an_unknown_outcome);
-    tcase_add_test(tcase, answer_that_cannot_be_read_tells_nothing);
-    tcase_add_test(tcase, answer_to_another_number_of_writes_tells_nothing);
+    tcase_add_checked_fixture(tcase, write_fixture_open, write_fixture_close);
+    tcase_add_test(tcase, queued_writes_are_sent_in_one_batch);
+    tcase_add_test(tcase, large_writes_have_their_own_batch_with_a_longer_timeout);
+    tcase_add_test(tcase, batches_in_flight_are_limited);
+    tcase_add_test(tcase, batch_that_cannot_be_sent_returns_to_the_front);
+    tcase_add_loop_test(tcase, only_writes_that_the_leader_cannot_read_are_rejected, 0, 2);
+    tcase_add_test(tcase, each_write_gets_its_own_result);
+    tcase_add_test(tcase, write_that_was_not_appended_is_retried_first_after_a_delay);
+    tcase_add_test(tcase, batch_that_never_arrived_is_retried);
+    tcase_add_test(tcase, batch_that_was_refused_is_retried);
+    tcase_add_loop_test(tcase, pitfall_113_batch_without_a_valid_response_has_an_unknown_outcome, 0,
+                        3);
+    tcase_add_test(tcase, response_waits_for_the_last_write_of_the_batch);
+    tcase_add_test(tcase, result_that_does_not_fit_the_response_is_unknown);
+    tcase_add_loop_test(tcase, only_a_leader_with_a_committed_term_accepts_writes, 0, 2);
+    tcase_add_test(tcase, pitfall_141_invalid_commands_do_not_enter_the_log);
+    tcase_add_test(tcase, rejected_write_carries_the_reason);
+    tcase_add_test(tcase, batch_from_another_cluster_is_refused);
+    tcase_add_test(tcase, malformed_batch_is_refused);
 }

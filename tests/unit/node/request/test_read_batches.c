@@ -1,4 +1,4 @@
-/* Pitfall 101: a read is answered when its index is confirmed and applied, and none passes another. */
+/* Pitfall 101: a batch is served when its read index is confirmed and applied, and in order. */
 #include "node/request/read_batches.h"
 
 #include <check.h>
@@ -58,7 +58,7 @@ START_TEST(later_read_waits_for_the_one_before)
 }
 END_TEST
 
-START_TEST(newest_is_taken_back_alone)
+START_TEST(drop_last_removes_only_the_newest_batch)
 {
     struct read_batch *first = add(1);
 
@@ -72,20 +72,20 @@ START_TEST(newest_is_taken_back_alone)
 }
 END_TEST
 
-START_TEST(what_is_confirmed_outlives_a_change_of_the_leader)
+START_TEST(confirmed_batches_survive_a_change_of_leader)
 {
     for (uint64_t number = 1; number <= 4; number++) {
         (void)add(number);
     }
     confirm(2, 5);
-    struct read_batches open = read_batches_take_open(&batches);
+    struct read_batches unconfirmed = read_batches_take_unconfirmed(&batches);
     ck_assert_uint_eq(batches.first->number, 2);
     ck_assert_ptr_eq(batches.first, batches.last);
     for (uint64_t number = 1; number <= 4; number += number == 1 ? 2 : 1) {
-        ck_assert_uint_eq(open.first->number, number);
-        read_batches_drop_first(&open);
+        ck_assert_uint_eq(unconfirmed.first->number, number);
+        read_batches_drop_first(&unconfirmed);
     }
-    ck_assert_ptr_null(open.last);
+    ck_assert_ptr_null(unconfirmed.last);
 }
 END_TEST
 
@@ -94,6 +94,6 @@ TEST_SUITE(read_batches)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, read_is_due_when_it_is_confirmed_and_its_index_applied);
     tcase_add_test(tcase, later_read_waits_for_the_one_before);
-    tcase_add_test(tcase, newest_is_taken_back_alone);
-    tcase_add_test(tcase, what_is_confirmed_outlives_a_change_of_the_leader);
+    tcase_add_test(tcase, drop_last_removes_only_the_newest_batch);
+    tcase_add_test(tcase, confirmed_batches_survive_a_change_of_leader);
 }

@@ -1,444 +1,364 @@
-/* Linearizable reads (diss. 6.4) without a node: core, leader and lease are this file's. */
-#include "node/request/reads.h"
+/* Linearizable reads (dissertation 6.4). test_node_reads.c covers leases and most timeouts. */
+#include "unit/node/request/reads_fixture.h"
 
-#include <check.h>
-
-#include "node/consensus/apply.h"
-#include "node/consensus/step.h"
-#include "node/node.h"
-#include "node/request/read_index.h"
-#include "node/request/waits.h"
-#include "node/requests.h"
-#include "node/status/status.h"
 #include "support/run.h"
 
-enum { SELF = 1, OTHER = 2, START_MS = 1000, PATIENCE_MS = 500, REQUESTS_MAX = 4, OPEN = -1 };
+enum { TIMEOUT_MS = 300, BACKLOG = 1100, PENDING = -1 };
 
-static struct options options;
-static struct node_context context;
-static struct node_reads reads;
-static struct client_request requests[REQUESTS_MAX];
-static int outcomes[REQUESTS_MAX]; /* OPEN, or the status of its one end */
-static struct remote_read remote;
-static int remote_outcome;
-static raft_index remote_index;
+static struct node_reads *reads;
+static struct client_request requests[BACKLOG];
+static int outcomes[BACKLOG];       /* PENDING, or the status of the only completion */
+static struct http_exchange remote; /* a follower's read-index request */
 
-static uint64_t core_number; /* of the last read that the core took */
-static bool is_core_full;
-static struct client_list asked; /* travel with the newest question to the leader */
-static uint32_t questions;
-static enum rk_status post_status;
-static raft_index leaders_index; /* 0: no answer */
-static bool is_pausing;
-static bool has_lease;
-
-/* -- what the part asks of the others -- */
-
-static void end(const struct client_request *request, enum rk_status status)
+static void completed(struct client_request *request)
 {
-    int *outcome = &outcomes[request - requests];
-
-    ck_assert_int_eq(*outcome, OPEN);
-    *outcome = (int)status;
+    ck_assert_int_eq(outcomes[request - requests], PENDING);
+    outcomes[request - requests] = (int)request->status;
 }
 
-void node_complete(struct node *node, struct client_request *request, enum rk_status status)
+static void add_read(uint32_t i)
 {
-    (void)node;
-    end(request, status);
+    outcomes[i] = PENDING;
+    requests[i] = (struct client_request){
+        .kind = CLIENT_READ, .completed = completed, .give_up_ms = fixture.now_ms + TIMEOUT_MS};
+    reads_ask(reads, &requests[i]);
 }
 
-void waits_add(struct waits *waits, struct client_request *request)
+static void add_remote(void)
 {
-    (void)waits;
-    end(request, RK_OK);
-}
-
-enum rk_status node_step(struct node *node, const struct raft_event *event)
-{
-    (void)node;
-    ck_assert_int_eq(event->type, RAFT_EVENT_READ);
-    if (is_core_full) {
-        return RK_BUSY;
-    }
-    core_number = event->read_number;
-    return RK_OK;
-}
-
-void node_retry_later(struct node *node)
-{
-    (void)node;
-    is_pausing = true;
-}
-
-bool node_may_retry(const struct node *node)
-{
-    (void)node;
-    return !is_pausing;
-}
-
-uint64_t node_retry_deadline_ms(const struct node *node)
-{
-    (void)node;
-    return is_pausing ? context.now_ms + 5 : UINT64_MAX;
-}
-
-bool node_lease_holds(const struct node *node, raft_index last_applied)
-{
-    (void)node;
-    return has_lease && last_applied == context.last_applied;
-}
-
-raft_index node_published_index(const struct node *node)
-{
-    (void)node;
-    return context.last_applied;
-}
-
-void node_lag_heard(struct node *node, raft_index committed)
-{
-    (void)node;
-    ck_assert_uint_eq(committed, leaders_index);
-}
-
-enum rk_status read_index_ask(const struct node_context *ours, struct client_list *clients,
-                              struct node *node)
-{
-    (void)ours;
-    (void)node;
-    if (post_status == RK_OK) {
-        questions++;
-        client_list_move(&asked, clients);
-    }
-    return post_status;
-}
-
-bool read_index_answered(const struct link_result *result, raft_index *ret, struct node *node)
-{
-    (void)result;
-    (void)node;
-    *ret = leaders_index;
-    return leaders_index != 0;
-}
-
-struct remote_read *read_index_received(struct http_exchange *exchange, struct node *node)
-{
-    (void)node;
-    return exchange != NULL ? &remote : NULL;
-}
-
-void read_index_answer(const struct node_context *ours, struct remote_read *answered,
-                       enum rk_status status, raft_index read_index, struct node *node)
-{
-    (void)ours;
-    (void)node;
-    ck_assert_ptr_eq(answered, &remote);
-    ck_assert_int_eq(remote_outcome, OPEN);
-    remote_outcome = (int)status;
-    remote_index = read_index;
-}
-
-/* -- */
-
-static void setup(void)
-{
-    options = (struct options){.lease_reads = false};
-    context = (struct node_context){
-        .options = &options,
-        .now_ms = START_MS,
-        .id = SELF,
-        .membership = {.members_count = 3},
-        .view = {.role = RAFT_LEADER, .leader = SELF},
-        .last_applied = 5,
-    };
-    reads = (struct node_reads){.waits = NULL};
-    for (uint32_t i = 0; i < REQUESTS_MAX; i++) {
-        outcomes[i] = OPEN;
-    }
-    remote = (struct remote_read){.from = OTHER};
-    remote_outcome = OPEN;
-    remote_index = 0;
-    core_number = 0;
-    is_core_full = false;
-    asked = (struct client_list){0};
-    questions = 0;
-    post_status = RK_OK;
-    leaders_index = 0;
-    is_pausing = false;
-    has_lease = false;
-}
-
-static void teardown(void)
-{
-    reads_stop(&reads, &context, NULL);
-    ck_assert(reads.batches.first == NULL);
-}
-
-static void follow(void)
-{
-    context.view.role = RAFT_FOLLOWER;
-    context.view.leader = OTHER;
+    receive_read_index(&remote, encode_read_index(read_index_from("n2", 0)));
 }
 
 static void turn(void)
 {
-    reads_turn(&reads, &context, NULL);
-    reads_applied(&reads, &context);
+    reads_turn(reads);
+    fixture_apply();
+    reads_applied(reads);
+    completions_flush(&fixture.node->completions);
 }
 
-/* A client's read that comes in now. */
-static void ask(uint32_t i)
+/* n2 acknowledges the latest heartbeat, which completes a quorum. */
+static void confirm_round(void)
 {
-    requests[i] =
-        (struct client_request){.kind = CLIENT_READ, .give_up_ms = context.now_ms + PATIENCE_MS};
-    reads_ask(&reads, &requests[i]);
+    const struct fixture_post *post = fixture_post_to("/raft/append", "n2");
+    struct wire_message *sent = fixture.node->receiver.decoded;
+    const char *reason = NULL;
+
+    ck_assert_ptr_nonnull(post);
+    ck_assert_int_eq(
+        wire_decode_message(rk_buf_bytes(&post->body), post->path, true, sent, &reason), RK_OK);
+    ck_assert_int_eq(sent->message.type, RAFT_HEARTBEAT_REQUEST);
+    fixture_reply(
+        "/raft/append", "n2",
+        &(struct raft_message){
+            .type = RAFT_HEARTBEAT_RESPONSE,
+            .term = 1,
+            .heartbeat_response = {.round = sent->message.heartbeat_request.round, .last = 1},
+        });
 }
 
-/* Another node's question that comes in now. */
-static void receive(void)
+static struct fixture_post *request_to_leader(void)
 {
-    static char exchange;
-
-    reads_received(&reads, (struct http_exchange *)(void *)&exchange, NULL);
+    return fixture_post_to("/raft/read-index", "n3");
 }
 
-static void confirm(uint64_t number, raft_index read_index)
+static void leader_responds(raft_index read_index)
 {
-    static struct raft_outputs outputs; /* too large for the stack */
+    struct rk_buf body = encode_read_index(read_index_from("n3", read_index));
 
-    outputs.reads_count = 1;
-    outputs.reads[0] = number;
-    outputs.read_indexes[0] = read_index;
-    reads_confirmed(&reads, &context, &outputs, NULL);
+    ck_assert_ptr_nonnull(request_to_leader());
+    fixture_answer(request_to_leader(), &body);
 }
 
-/* The newest question comes back. */
-static void leader_answers(raft_index read_index)
+/* Serves the reads that are due as if entries were applied only up to `index`. */
+static void serve_at(raft_index index)
 {
-    leaders_index = read_index;
-    reads_answered(&reads, &asked, NULL, NULL);
-    ck_assert_uint_eq(asked.count, 0);
+    const raft_index last_applied = fixture.node->context.last_applied;
+
+    fixture.node->context.last_applied = index;
+    reads_applied(reads);
+    fixture.node->context.last_applied = last_applied;
+    completions_flush(&fixture.node->completions);
+}
+
+/* A leader that has applied entry 1 and has no heartbeat in flight to n2. */
+static void setup(void)
+{
+    fixture_open();
+    fixture_lead();
+    confirm_round();
+    reads = &fixture.node->reads;
+    remote = (struct http_exchange){.answers = 0};
+}
+
+static void teardown(void)
+{
+    fixture_close();
+    fixture_exchange_done(&remote);
 }
 
 START_TEST(read_is_served_when_its_index_is_confirmed_and_applied)
 {
-    ask(0);
+    add_read(0);
     turn();
-    ck_assert_int_eq(outcomes[0], OPEN);
-    confirm(core_number, 6);
-    turn();
-    ck_assert_int_eq(outcomes[0], OPEN);
-    context.last_applied = 6;
-    turn();
+    confirm_round();
+    serve_at(0);
+    ck_assert_int_eq(outcomes[0], PENDING);
+    serve_at(1);
     ck_assert_int_eq(outcomes[0], RK_OK);
-    ck_assert(reads_are_idle(&reads));
+    ck_assert(reads_are_idle(reads));
 }
 END_TEST
 
-/* Pitfall 98: a read that comes while a round is under way gets one of its own. */
-START_TEST(reads_that_wait_together_share_a_round_and_later_ones_do_not)
+/* Pitfall 98. */
+START_TEST(waiting_reads_share_a_round_and_later_reads_need_another)
 {
-    ask(0);
-    ask(1);
+    add_read(0);
+    add_read(1);
     turn();
-    const uint64_t first = core_number;
-    ask(2);
+    add_read(2);
     turn();
-    ck_assert_uint_eq(core_number, first + 1);
-    confirm(first, 5);
+    confirm_round();
     turn();
     ck_assert_int_eq(outcomes[0], RK_OK);
     ck_assert_int_eq(outcomes[1], RK_OK);
-    ck_assert_int_eq(outcomes[2], OPEN);
+    ck_assert_int_eq(outcomes[2], PENDING);
 }
 END_TEST
 
-START_TEST(reads_that_the_core_has_no_room_for_wait)
+START_TEST(requested_round_is_over_once_confirmed)
 {
-    is_core_full = true;
-    ask(0);
-    receive();
+    const uint64_t round = reads_want_round(reads);
+
     turn();
-    is_core_full = false;
+    ck_assert(!reads_round_is_over(reads, round));
+    confirm_round();
     turn();
-    confirm(core_number, 5);
-    turn();
-    ck_assert_int_eq(outcomes[0], RK_OK);
-    ck_assert_int_eq(remote_outcome, RK_OK);
+    ck_assert(reads_round_is_over(reads, round));
 }
 END_TEST
 
-START_TEST(other_nodes_question_is_answered_when_its_round_is_confirmed)
+/* Each step of the core reports only some of the confirmed batches, and one iteration of the event loop
+ * may step it many times before it delivers the results. */
+START_TEST(backlog_of_confirmations_fits_into_the_results)
 {
-    receive();
+    for (uint32_t i = 0; i < BACKLOG; i++) {
+        add_read(i);
+        reads_turn(reads);
+    }
+    add_remote();
     turn();
-    ck_assert_int_eq(remote_outcome, OPEN);
-    confirm(core_number, 9); /* whoever asks applies that far itself */
-    ck_assert_int_eq(remote_outcome, RK_OK);
-    ck_assert_uint_eq(remote_index, 9);
+    confirm_round();
+    confirm_round();
+    for (uint32_t i = 0; i < BACKLOG / RAFT_OUT_READS_MAX; i++) {
+        consensus_turn(&fixture.node->consensus);
+    }
+    turn();
+    confirm_round();
+    turn();
+    for (uint32_t i = 0; i < BACKLOG; i++) {
+        ck_assert_int_eq(outcomes[i], RK_OK);
+    }
+    ck_assert_int_eq(decode_read_index(&remote.body).status, RK_OK);
 }
 END_TEST
 
-START_TEST(question_to_who_does_not_lead_is_refused)
+/* The context is made to claim a leadership that the core does not have. */
+START_TEST(reads_that_the_core_rejects_keep_waiting)
 {
-    follow();
-    receive();
-    turn();
-    ck_assert_int_eq(remote_outcome, RK_NOT_LEADER);
+    follow_n3();
+    add_read(0);
+    add_remote();
+    fixture.node->context.view.role = RAFT_LEADER;
+    reads_turn(reads);
+    ck_assert_ptr_eq(reads->waiting.first, &requests[0]);
+    ck_assert_ptr_nonnull(reads->remotes);
+    ck_assert_ptr_null(reads->batches.first);
 }
 END_TEST
 
-START_TEST(follower_asks_one_question_for_all_that_wait)
+START_TEST(follower_gets_its_read_index_when_the_round_is_confirmed)
 {
-    follow();
-    ask(0);
-    ask(1);
+    add_remote();
     turn();
-    ck_assert_uint_eq(questions, 1);
-    leader_answers(6);
+    ck_assert_uint_eq(remote.answers, 0);
+    confirm_round();
+    const struct wire_read_index response = decode_read_index(&remote.body);
+    ck_assert_uint_eq(remote.answers, 1);
+    ck_assert_uint_eq(response.envelope.to, fixture_peer("n2")->id);
+    ck_assert_uint_eq(response.term, 1);
+    ck_assert_int_eq(response.status, RK_OK);
+    ck_assert_uint_eq(response.read_index, 1);
+}
+END_TEST
+
+START_TEST(follower_gives_out_no_read_index)
+{
+    follow_n3();
+    add_remote();
     turn();
-    ck_assert_int_eq(outcomes[0], OPEN);
-    context.last_applied = 6;
+    ck_assert_int_eq(decode_read_index(&remote.body).status, RK_NOT_LEADER);
+}
+END_TEST
+
+START_TEST(follower_sends_one_request_for_all_waiting_reads)
+{
+    follow_n3();
+    add_read(0);
+    add_read(1);
     turn();
+    leader_responds(6);
+    ck_assert_ptr_null(request_to_leader());
+    ck_assert_uint_eq(fixture.node->context.leader_commit, 6);
+    serve_at(5);
+    ck_assert_int_eq(outcomes[0], PENDING);
+    serve_at(6);
     ck_assert_int_eq(outcomes[0], RK_OK);
     ck_assert_int_eq(outcomes[1], RK_OK);
 }
 END_TEST
 
-START_TEST(questions_under_way_are_bounded)
+START_TEST(requests_in_flight_are_bounded)
 {
-    follow();
+    follow_n3();
+    const uint32_t before = fixture.posts_count;
     for (uint32_t i = 0; i <= NODE_READ_INDEX_MAX; i++) {
-        ask(i);
+        add_read(i);
         turn();
     }
-    ck_assert_uint_eq(questions, NODE_READ_INDEX_MAX);
-    leader_answers(5);
+    ck_assert_uint_eq(fixture.posts_count - before, NODE_READ_INDEX_MAX);
+    leader_responds(1);
     turn();
-    ck_assert_uint_eq(questions, NODE_READ_INDEX_MAX + 1);
-    leader_answers(5);
-    leader_answers(5);
+    ck_assert_uint_eq(fixture.posts_count - before, NODE_READ_INDEX_MAX + 1);
 }
 END_TEST
 
-/* In its old place: who came first gives up first. */
-START_TEST(question_without_an_answer_is_asked_again_after_a_pause)
+/* The read keeps its place in the queue, which is ordered by timeout. */
+START_TEST(lost_request_is_repeated_after_a_pause)
 {
-    follow();
-    ask(0);
+    follow_n3();
+    add_read(0);
     turn();
-    ask(1);
-    leader_answers(0);
-    ck_assert_ptr_eq(reads.waiting.first, &requests[0]);
+    add_read(1);
+    fixture_lose(request_to_leader(), RK_UNKNOWN);
+    ck_assert_ptr_eq(reads->waiting.first, &requests[0]);
     turn();
-    ck_assert_uint_eq(questions, 1);
-    ck_assert_uint_eq(reads_deadline_ms(&reads, NULL), node_retry_deadline_ms(NULL));
-    is_pausing = false;
+    ck_assert_ptr_null(request_to_leader());
+    ck_assert_uint_eq(reads_deadline_ms(reads), fixture.now_ms + NODE_RETRY_MS);
+    fixture_wait(NODE_RETRY_MS);
     turn();
-    ck_assert_uint_eq(questions, 2);
-    leader_answers(5);
+    leader_responds(1);
     turn();
     ck_assert_int_eq(outcomes[0], RK_OK);
 }
 END_TEST
 
-START_TEST(question_that_cannot_be_sent_leaves_all_waiting)
+START_TEST(request_that_cannot_be_sent_leaves_the_reads_waiting)
 {
-    follow();
-    post_status = RK_BUSY;
-    ask(0);
+    follow_n3();
+    fixture.node->peers.count = 0;
+    add_read(0);
     turn();
-    ck_assert_int_eq(outcomes[0], OPEN);
-    ck_assert_uint_eq(reads.in_flight, 0);
-    ck_assert_uint_eq(reads.waiting.count, 1);
+    fixture.node->peers.count = 2;
+    ck_assert_int_eq(outcomes[0], PENDING);
+    ck_assert_uint_eq(reads->in_flight, 0);
+    ck_assert_uint_eq(reads->waiting.count, 1);
 }
 END_TEST
 
-START_TEST(read_without_a_leader_ends_at_its_time)
+START_TEST(read_without_a_leader_fails_at_its_timeout)
 {
-    follow();
-    context.view.leader = 0;
-    ask(0);
-    ck_assert_uint_eq(reads_deadline_ms(&reads, NULL), START_MS + PATIENCE_MS);
-    context.now_ms += PATIENCE_MS - 1;
+    struct node_context *context = &fixture.node->context;
+
+    follow_n3();
+    context->view.leader = 0;
+    add_read(0);
+    ck_assert_uint_eq(reads_deadline_ms(reads), context->now_ms + TIMEOUT_MS);
+    context->now_ms += TIMEOUT_MS - 1;
     turn();
-    ck_assert_int_eq(outcomes[0], OPEN);
-    context.now_ms++;
+    ck_assert_int_eq(outcomes[0], PENDING);
+    context->now_ms++;
     turn();
     ck_assert_int_eq(outcomes[0], RK_NO_LEADER);
 }
 END_TEST
 
-/* The round of one is never confirmed, the other waits for this node alone. */
-START_TEST(read_under_way_ends_by_saying_what_it_waited_for)
+START_TEST(pending_batch_sets_a_deadline)
 {
-    const bool is_confirmed = _i == 1;
-
-    ask(0);
+    add_read(0);
     turn();
-    if (is_confirmed) {
-        confirm(core_number, 6);
-    }
-    context.now_ms += PATIENCE_MS;
-    ck_assert_uint_le(reads_deadline_ms(&reads, NULL), context.now_ms);
-    turn();
-    ck_assert_int_eq(outcomes[0], is_confirmed ? RK_LAGGING : RK_NO_LEADER);
+    ck_assert_uint_le(reads_deadline_ms(reads), fixture.now_ms + NODE_EXPIRE_MS);
 }
 END_TEST
 
-START_TEST(lease_serves_at_once_all_but_strict_reads)
+START_TEST(expired_lease_serves_no_read)
 {
-    options.lease_reads = true;
-    has_lease = true;
-    ask(0);
-    ask(1);
-    requests[1].is_strict = true;
+    fixture.options.lease_reads = true;
+    lease_publish(&fixture.node->consensus.lease, fixture.now_ms, 1);
+    add_read(0);
+    turn();
+    ck_assert_int_eq(outcomes[0], PENDING);
+}
+END_TEST
+
+/* Read 0 is confirmed, read 1 and the follower's request are unconfirmed, read 2 is in no batch. */
+static void add_reads_at_every_stage(void)
+{
+    add_read(0);
+    turn();
+    confirm_round();
+    add_read(1);
+    add_remote();
+    reads_turn(reads);
+    add_read(2);
+}
+
+START_TEST(lost_leadership_keeps_confirmed_reads_and_retries_the_rest)
+{
+    add_reads_at_every_stage();
+    follow_n3();
+    ck_assert_int_eq(decode_read_index(&remote.body).status, RK_NOT_LEADER);
+    ck_assert_ptr_eq(reads->waiting.first, &requests[1]);
+    ck_assert_ptr_eq(reads->waiting.last, &requests[2]);
     turn();
     ck_assert_int_eq(outcomes[0], RK_OK);
-    ck_assert_int_eq(outcomes[1], OPEN);
-    has_lease = false;
-    ask(2);
-    turn();
-    ck_assert_int_eq(outcomes[2], OPEN);
+    ck_assert_int_eq(outcomes[1], PENDING);
 }
 END_TEST
 
-START_TEST(lost_leadership_keeps_what_is_confirmed_and_asks_again_for_the_rest)
+START_TEST(confirmation_and_loss_of_leadership_may_be_delivered_together)
 {
-    ask(0);
+    const struct raft_message acknowledgement = {.type = RAFT_HEARTBEAT_RESPONSE,
+                                                 .from = fixture_peer("n2")->id,
+                                                 .to = fixture.node->context.id,
+                                                 .term = 1,
+                                                 .heartbeat_response = {.round = 2, .last = 1}};
+    const struct raft_event event = {.type = RAFT_EVENT_RECEIVED, .message = &acknowledgement};
+
+    add_read(0);
     turn();
-    confirm(core_number, 6);
-    ask(1);
-    receive();
+    add_read(1);
     turn();
-    ask(2);
-    follow();
-    reads_retry(&reads, &context, NULL);
-    ck_assert_int_eq(remote_outcome, RK_NOT_LEADER);
-    ck_assert_ptr_eq(reads.waiting.first, &requests[1]);
-    ck_assert_ptr_eq(reads.waiting.last, &requests[2]);
-    context.last_applied = 6;
+    ck_assert_int_eq(consensus_step(&fixture.node->consensus, &event), RK_OK);
+    ck_assert_uint_eq(fixture.node->consensus.results.reads_count, 1);
+    follow_n3();
     turn();
     ck_assert_int_eq(outcomes[0], RK_OK);
-    leader_answers(6);
+    ck_assert_int_eq(outcomes[1], PENDING);
+    ck_assert_ptr_nonnull(request_to_leader());
 }
 END_TEST
 
-START_TEST(stop_ends_every_read)
+START_TEST(stop_fails_every_read)
 {
-    ask(0);
-    turn();
-    confirm(core_number, 6);
-    ask(1);
-    receive();
-    turn();
-    ask(2);
-    reads_stop(&reads, &context, NULL);
+    add_reads_at_every_stage();
+    reads_stop(reads);
+    completions_flush(&fixture.node->completions);
     for (uint32_t i = 0; i < 3; i++) {
         ck_assert_int_eq(outcomes[i], RK_NO_LEADER);
     }
-    ck_assert_int_eq(remote_outcome, RK_NOT_LEADER);
-    ck_assert(reads_are_idle(&reads));
+    ck_assert_int_eq(decode_read_index(&remote.body).status, RK_NOT_LEADER);
+    ck_assert(reads_are_idle(reads));
 }
 END_TEST
 
@@ -446,17 +366,20 @@ TEST_SUITE(reads)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, read_is_served_when_its_index_is_confirmed_and_applied);
-    tcase_add_test(tcase, reads_that_wait_together_share_a_round_and_later_ones_do_not);
-    tcase_add_test(tcase, reads_that_the_core_has_no_room_for_wait);
-    tcase_add_test(tcase, other_nodes_question_is_answered_when_its_round_is_confirmed);
-    tcase_add_test(tcase, question_to_who_does_not_lead_is_refused);
-    tcase_add_test(tcase, follower_asks_one_question_for_all_that_wait);
-    tcase_add_test(tcase, questions_under_way_are_bounded);
-    tcase_add_test(tcase, question_without_an_answer_is_asked_again_after_a_pause);
-    tcase_add_test(tcase, question_that_cannot_be_sent_leaves_all_waiting);
-    tcase_add_test(tcase, read_without_a_leader_ends_at_its_time);
-    tcase_add_loop_test(tcase, read_under_way_ends_by_saying_what_it_waited_for, 0, 2);
-    tcase_add_test(tcase, lease_serves_at_once_all_but_strict_reads);
-    tcase_add_test(tcase, lost_leadership_keeps_what_is_confirmed_and_asks_again_for_the_rest);
-    tcase_add_test(tcase, stop_ends_every_read);
+    tcase_add_test(tcase, waiting_reads_share_a_round_and_later_reads_need_another);
+    tcase_add_test(tcase, requested_round_is_over_once_confirmed);
+    tcase_add_test(tcase, backlog_of_confirmations_fits_into_the_results);
+    tcase_add_test(tcase, reads_that_the_core_rejects_keep_waiting);
+    tcase_add_test(tcase, follower_gets_its_read_index_when_the_round_is_confirmed);
+    tcase_add_test(tcase, follower_gives_out_no_read_index);
+    tcase_add_test(tcase, follower_sends_one_request_for_all_waiting_reads);
+    tcase_add_test(tcase, requests_in_flight_are_bounded);
+    tcase_add_test(tcase, lost_request_is_repeated_after_a_pause);
+    tcase_add_test(tcase, request_that_cannot_be_sent_leaves_the_reads_waiting);
+    tcase_add_test(tcase, read_without_a_leader_fails_at_its_timeout);
+    tcase_add_test(tcase, pending_batch_sets_a_deadline);
+    tcase_add_test(tcase, expired_lease_serves_no_read);
+    tcase_add_test(tcase, lost_leadership_keeps_confirmed_reads_and_retries_the_rest);
+    tcase_add_test(tcase, confirmation_and_loss_of_leadership_may_be_delivered_together);
+    tcase_add_test(tcase, stop_fails_every_read);
 }

@@ -1,470 +1,266 @@
-/* Clients' writes: which of them wait, whom they go to, and when they are given up. */
-#include "node/request/writes.h"
+/* The queue of local clients' writes: limits, batching, retries and timeouts. */
+#include "unit/node/request/write_fixture.h"
 
-#include <check.h>
-#include <string.h>
-
-#include "node/propose/levels.h"
-#include "node/propose/quota.h"
-#include "node/request/forwarded.h"
-#include "node/request/propose.h"
-#include "node/requests.h"
 #include "support/run.h"
 
-enum { SELF = 1, OTHER = 2, TIMEOUT_MS = 400, WAITING_MAX = 30, GIVE_UP_MS = 5000, MIB = 1 << 20 };
-
-static const enum rk_status no_word = RK_INVALID; /* nobody here says that */
-
-static struct options options = {.election_timeout_ms = TIMEOUT_MS,
-                                 .max_pending_writes = WAITING_MAX};
-static struct node_context context;
-static struct tail tail;
-static struct node_peers peers;
-static struct node_writes writes;
-static struct client_request requests[WAITING_MAX + 1];
-static uint32_t requests_count;
-static struct client_list proposed;
-static enum rk_status add_status;
-static uint32_t flushed; /* times that what was proposed before went to the core */
-static uint32_t forward_turns;
-static struct http_exchange *batch; /* the last forwarded one that was looked into, and how */
-static enum rk_status batch_status;
-static bool may_retry;
-
-/* -- what the part asks of the others -- */
-
-void proposals_open(struct proposals *proposals)
+START_TEST(leader_proposes_all_queued_writes_in_one_batch)
 {
-    proposals->expire_ms = UINT64_MAX;
-}
+    const struct client_request *first = put(2, SMALL);
 
-void proposals_close(struct proposals *proposals)
-{
-    (void)proposals;
-}
-
-/* The core takes it at once. */
-enum rk_status node_propose(struct node *node, struct rk_buf *frame, struct origin origin)
-{
-    (void)node;
-    if (add_status == RK_OK) {
-        const struct tail_entry entry = {.frame = {.size = (uint32_t)frame->size},
-                                         .block = block_take(frame)};
-        tail_append(&tail, &entry);
-        block_unref(entry.block);
-        context.view.last.index = tail.last;
-        client_list_push(&proposed, origin.client);
-    }
-    return add_status;
-}
-
-void proposals_flush(struct proposals *proposals, const struct node_context *context_,
-                     struct node *node)
-{
-    (void)proposals;
-    (void)context_;
-    (void)node;
-    flushed = proposed.count;
-}
-
-void proposals_expire(struct proposals *proposals, const struct node_context *context_,
-                      struct node *node)
-{
-    (void)proposals;
-    (void)context_;
-    (void)node;
-}
-
-void proposals_fail(struct proposals *proposals, struct node *node)
-{
-    (void)proposals;
-    (void)node;
-}
-
-void forwards_open(struct forwards *forwards, struct client_list *small, struct client_list *large)
-{
-    (void)forwards;
-    ck_assert_ptr_eq(small, &writes.waiting);
-    ck_assert_ptr_eq(large, &writes.large.own);
-}
-
-void forwards_turn(struct forwards *forwards, const struct node_context *context_,
-                   struct node *node)
-{
-    (void)forwards;
-    (void)context_;
-    (void)node;
-    forward_turns++;
-}
-
-bool forwards_are_idle(const struct forwards *forwards)
-{
-    (void)forwards;
-    return true;
-}
-
-void forwarded_take(const struct node_context *context_, struct http_exchange *exchange,
-                    enum rk_status status, struct node *node)
-{
-    (void)context_;
-    (void)node;
-    batch = exchange;
-    batch_status = status;
-}
-
-enum rk_status node_progress(const struct node *node, raft_node_id id, struct raft_peer_view *ret)
-{
-    (void)node;
-    (void)id;
-    (void)ret;
-    return RK_NOT_FOUND;
-}
-
-const char *node_quota_reason(struct node *node)
-{
-    (void)node;
-    return "the state is full";
-}
-
-const char *node_feature_reason(const struct node *node)
-{
-    (void)node;
-    return "n3 is too old";
-}
-
-void node_complete(struct node *node, struct client_request *request, enum rk_status status)
-{
-    (void)node;
-    ck_assert_int_eq(request->status, no_word);
-    request->status = status;
-}
-
-bool node_may_retry(const struct node *node)
-{
-    (void)node;
-    return may_retry;
-}
-
-void node_retry_later(struct node *node)
-{
-    (void)node;
-    may_retry = false;
-}
-
-uint64_t node_retry_deadline_ms(const struct node *node)
-{
-    (void)node;
-    return may_retry ? UINT64_MAX : context.now_ms + 1;
-}
-
-/* -- */
-
-static void lead(void)
-{
-    context.view.role = RAFT_LEADER;
-    context.view.leader = SELF;
-    context.view.is_term_committed = true;
-}
-
-/* Nobody leads yet. */
-static void setup(void)
-{
-    context = (struct node_context){
-        .options = &options,
-        .now_ms = 1000,
-        .id = SELF,
-        .membership = {.members_count = 3},
-        .view = {.role = RAFT_FOLLOWER},
-    };
-    tail_init(&tail, (struct raft_entry_id){.index = 0}, 0);
-    writes_open(&writes, &tail, &peers);
-    may_retry = true;
-}
-
-static void teardown(void)
-{
-    writes_close(&writes);
-    tail_done(&tail);
-    for (uint32_t i = 0; i < requests_count; i++) {
-        rk_buf_done(&requests[i].frame);
-        sm_result_done(&requests[i].result);
-    }
-}
-
-static struct client_request *take(size_t size)
-{
-    struct client_request *request = &requests[requests_count];
-
-    requests_count++;
-    *request =
-        (struct client_request){.kind = CLIENT_WRITE, .status = no_word, .give_up_ms = GIVE_UP_MS};
-    sm_result_init(&request->result);
-    rk_buf_init(&request->frame, size);
-    (void)rk_buf_extend(&request->frame, size);
-    writes_take(&writes, &context, request, NULL);
-    return request;
-}
-
-static void turn(void)
-{
-    writes_turn(&writes, &context, NULL);
-}
-
-START_TEST(leader_proposes_all_that_wait_at_once)
-{
-    const struct client_request *first = take(10);
-    (void)take(10);
     turn();
-    ck_assert_uint_eq(proposed.count, 0);
+    ck_assert_uint_eq(writes->waiting.count, 2);
     lead();
     turn();
-    ck_assert_uint_eq(flushed, 2);
-    ck_assert_ptr_eq(proposed.first, first);
+    ck_assert_uint_eq(fixture.jobs_count, 1);
+    replicate();
+    ck_assert_int_eq(status_of(first), RK_OK);
+    ck_assert_uint_eq(first[0].result.index, 2);
+    ck_assert_uint_eq(first[1].result.index, 3);
 }
 END_TEST
 
-START_TEST(leader_whose_term_has_not_committed_proposes_nothing)
+START_TEST(leader_proposes_nothing_before_its_term_is_committed)
 {
     lead();
-    context.view.is_term_committed = false;
-    (void)take(10);
-    (void)take(MIB);
+    context->view.is_term_committed = false;
+    (void)put(1, SMALL);
+    (void)put(1, HALF_MIB);
     turn();
-    ck_assert_uint_eq(proposed.count, 0);
+    ck_assert_uint_eq(last_index(), 1);
 }
 END_TEST
 
-START_TEST(follower_sends_writes_on)
+START_TEST(follower_forwards_once_it_knows_a_leader)
 {
-    (void)take(10);
+    fixture_form();
+    (void)put(1, SMALL);
     turn();
-    ck_assert_uint_eq(forward_turns, 0);
-    context.view.leader = OTHER;
+    ck_assert(forwards_are_idle(&writes->forwards));
+    context->view.leader = fixture_peer("n2")->id;
     turn();
-    ck_assert_uint_eq(forward_turns, 1);
+    ck_assert_ptr_nonnull(fixture_post_to("/raft/forward", "n2"));
 }
 END_TEST
 
-START_TEST(one_write_too_many_is_refused)
+START_TEST(small_and_large_writes_count_against_max_pending_writes)
 {
-    for (uint32_t i = 0; i < WAITING_MAX; i++) {
-        ck_assert_int_eq(take(i % 2 == 0 ? 10 : LARGE_SIZE)->status, no_word);
-    }
-    ck_assert_int_eq(take(10)->status, RK_BUSY);
+    fixture.options.max_pending_writes = 4;
+    (void)put(2, SMALL);
+    ck_assert_int_eq(status_of(put(2, LARGE_SIZE) + 1), PENDING);
+    ck_assert_int_eq(status_of(put(1, SMALL)), RK_BUSY);
 }
 END_TEST
 
-START_TEST(large_writes_past_their_bound_are_refused_and_small_ones_are_not)
+START_TEST(full_queue_of_large_writes_still_accepts_small_ones)
 {
-    for (uint32_t i = 0; i < LARGE_WAITING_MAX / MIB; i++) {
-        ck_assert_int_eq(take(MIB)->status, no_word);
-    }
-    ck_assert_int_eq(take(MIB)->status, RK_BUSY);
-    ck_assert_int_eq(take(10)->status, no_word);
+    (void)put(LARGE_WAITING_MAX / HALF_MIB - 1, HALF_MIB);
+    ck_assert_int_eq(status_of(put(1, HALF_MIB)), PENDING);
+    ck_assert_int_eq(status_of(put(1, HALF_MIB)), RK_BUSY);
+    ck_assert_int_eq(status_of(put(1, SMALL)), PENDING);
 }
 END_TEST
 
-/* Heartbeats come in between. */
-START_TEST(turn_proposes_only_some_large_writes)
-{
-    lead();
-    for (uint32_t i = 0; i < 4; i++) {
-        (void)take(LARGE_TURN_BYTES / 2);
-    }
-    turn();
-    ck_assert_uint_eq(flushed, 2);
-    ck_assert(writes_are_due(&writes, &context, NULL));
-    turn();
-    ck_assert_uint_eq(flushed, 4);
-    ck_assert(!writes_are_due(&writes, &context, NULL));
-}
-END_TEST
-
-/* Until it is known whether all members can read it. */
-START_TEST(write_that_may_not_be_proposed_yet_is_tried_again_later)
+START_TEST(large_writes_per_iteration_are_limited)
 {
     lead();
-    const struct client_request *request = take(10);
-    add_status = RK_NOT_LEADER;
+    (void)put(4, LARGE_TURN_BYTES / 2);
     turn();
-    ck_assert_int_eq(request->status, no_word);
-    ck_assert_uint_eq(writes_deadline_ms(&writes, NULL), context.now_ms + 1);
-    add_status = RK_OK;
+    ck_assert_uint_eq(last_index(), 1 + 2);
+    ck_assert(writes_are_due(writes));
     turn();
-    ck_assert_uint_eq(proposed.count, 0);
-    may_retry = true;
-    turn();
-    ck_assert_ptr_eq(proposed.first, request);
+    ck_assert_uint_eq(last_index(), 1 + 4);
+    ck_assert(!writes_are_due(writes));
 }
 END_TEST
 
-START_TEST(write_that_is_refused_says_why)
+/* A guarded write has to wait for the entry that raises the feature level. */
+START_TEST(write_that_is_not_admitted_yet_is_retried_after_a_delay)
 {
     lead();
-    const struct client_request *request = take(10);
-    add_status = RK_BEHIND;
+    const struct client_request *request = submit(guarded(put_frame(SMALL), true));
     turn();
+    replicate();
+    ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms + NODE_RETRY_MS);
+    turn();
+    ck_assert_uint_eq(last_index(), 2);
+    ck_assert_int_eq(status_of(request), PENDING);
+    advance(NODE_RETRY_MS);
+    turn();
+    replicate();
+    ck_assert_int_eq(status_of(request), RK_OK);
+}
+END_TEST
+
+START_TEST(rejected_write_gets_the_status_and_the_reason)
+{
+    fixture.others_level = RK_FEATURE_LEVEL_FIRST;
+    lead();
+    const struct client_request *request = execute(guarded(put_frame(SMALL), true));
     ck_assert_int_eq(request->status, RK_BEHIND);
-    ck_assert_uint_eq(request->result.body.size, strlen(node_feature_reason(NULL)));
-    request = take(10);
-    add_status = RK_FULL;
-    turn();
-    ck_assert_int_eq(request->status, RK_FULL);
+    ck_assert_ptr_nonnull(
+        memmem(request->result.body.data, request->result.body.size, "too old", 7));
+    fill_state();
 }
 END_TEST
 
-START_TEST(write_without_a_leader_is_given_up_in_time)
+START_TEST(write_without_a_leader_times_out)
 {
-    const struct client_request *request = take(10);
+    const struct client_request *request = put(1, SMALL);
 
-    ck_assert_uint_eq(writes_deadline_ms(&writes, NULL), GIVE_UP_MS);
-    context.now_ms = GIVE_UP_MS - 1;
+    ck_assert_uint_eq(writes_deadline_ms(writes), request->give_up_ms);
+    advance(context_patience_ms(context) - 1);
     turn();
-    ck_assert_int_eq(request->status, no_word);
-    context.now_ms++;
+    ck_assert_int_eq(status_of(request), PENDING);
+    advance(1);
     turn();
-    ck_assert_int_eq(request->status, RK_NO_LEADER);
-    ck_assert_uint_eq(writes_deadline_ms(&writes, NULL), UINT64_MAX);
+    ck_assert_int_eq(status_of(request), RK_NO_LEADER);
+    ck_assert_uint_eq(writes_deadline_ms(writes), UINT64_MAX);
 }
 END_TEST
 
-/* It has waited for those before it. */
-START_TEST(large_write_that_waited_in_vain_says_that_the_queue_is_full_where_there_is_a_leader)
+START_TEST(large_write_times_out_as_busy_if_there_is_a_leader)
 {
-    const bool is_led = _i == 1;
-    const struct client_request *request = take(LARGE_SIZE);
-
-    context.view.leader = is_led ? OTHER : 0;
-    context.now_ms = GIVE_UP_MS;
+    fixture_form();
+    const struct client_request *request = put(1, LARGE_SIZE);
+    ck_assert(!writes_are_idle(writes));
+    context->view.leader = _i == 1 ? fixture_peer("n2")->id : 0;
+    advance(context_patience_ms(context));
     turn();
-    ck_assert_int_eq(request->status, is_led ? RK_BUSY : RK_NO_LEADER);
+    ck_assert_int_eq(status_of(request), _i == 1 ? RK_BUSY : RK_NO_LEADER);
 }
 END_TEST
 
-/* Never looked into. */
-static struct http_exchange *exchange(uintptr_t number)
-{
-    return (struct http_exchange *)number;
-}
-
-START_TEST(forwarded_batch_has_its_turn)
+static const struct batch *hold_batch(void)
 {
     lead();
-    ck_assert(large_hold(&writes.large, &context, exchange(1)));
+    saturate();
+    const struct batch *batch = receive_one(put_frame(LARGE_SIZE));
     turn();
-    ck_assert_ptr_eq(batch, exchange(1));
-    ck_assert_int_eq(batch_status, RK_OK);
+    ck_assert_uint_eq(writes->large.held_count, 1);
+    return batch;
+}
+
+START_TEST(held_batch_is_proposed_when_there_is_room)
+{
+    const struct batch *batch = hold_batch();
+
+    replicate();
+    turn();
+    replicate();
+    ck_assert_int_eq(batch_status(batch), RK_OK);
 }
 END_TEST
 
-START_TEST(forwarded_batch_that_waited_in_vain_is_refused)
+START_TEST(held_batch_times_out_without_an_entry)
+{
+    const struct batch *batch = hold_batch();
+    const raft_index last = last_index();
+
+    ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms + context_patience_ms(context));
+    advance(context_patience_ms(context));
+    turn();
+    ck_assert_int_eq(batch_status(batch), RK_BUSY);
+    ck_assert_uint_eq(last_index(), last);
+}
+END_TEST
+
+START_TEST(deposed_leader_returns_held_batches)
+{
+    const struct batch *batch = hold_batch();
+
+    depose();
+    turn();
+    ck_assert_int_eq(batch_status(batch), RK_NOT_LEADER);
+}
+END_TEST
+
+START_TEST(stop_completes_every_write)
+{
+    const struct batch *batch = hold_batch();
+    const struct client_request *small = put(1, SMALL);
+    const struct client_request *large = put(1, LARGE_SIZE);
+
+    ck_assert(!writes_are_idle(writes));
+    writes_stop(writes);
+    ck_assert_int_eq(status_of(&clients.requests[0]), RK_UNKNOWN);
+    ck_assert_int_eq(status_of(small), RK_NO_LEADER);
+    ck_assert_int_eq(status_of(large), RK_NO_LEADER);
+    ck_assert_int_eq(batch_status(batch), RK_NOT_LEADER);
+}
+END_TEST
+
+/* Leaves one write queued behind uncommitted entries, and returns the last index. */
+static raft_index delay_small_batch(void)
 {
     lead();
-    ck_assert(large_hold(&writes.large, &context, exchange(1)));
-    context.now_ms = writes_deadline_ms(&writes, NULL);
+    (void)put(WRITES_GATHER_BEHIND, SMALL);
     turn();
-    ck_assert_ptr_eq(batch, exchange(1));
-    ck_assert_int_eq(batch_status, RK_BUSY);
+    (void)put(1, SMALL);
+    turn();
+    ck_assert_uint_eq(last_index(), 1 + WRITES_GATHER_BEHIND);
+    return last_index();
+}
+
+START_TEST(small_batch_is_proposed_when_the_log_is_committed)
+{
+    const raft_index last = delay_small_batch();
+
+    replicate();
+    turn();
+    ck_assert_uint_eq(last_index(), last + 1);
 }
 END_TEST
 
-START_TEST(who_leads_no_more_gives_forwarded_batches_back)
+START_TEST(small_batch_is_proposed_when_it_has_grown)
 {
-    ck_assert(large_hold(&writes.large, &context, exchange(1)));
-    turn();
-    ck_assert_ptr_eq(batch, exchange(1));
-    ck_assert_int_eq(batch_status, RK_NOT_LEADER);
-}
-END_TEST
+    const raft_index last = delay_small_batch();
 
-START_TEST(stop_ends_every_write)
-{
-    const struct client_request *small = take(10);
-    const struct client_request *large = take(LARGE_SIZE);
-
-    ck_assert(large_hold(&writes.large, &context, exchange(1)));
-    ck_assert(!writes_are_idle(&writes));
-    writes_stop(&writes, &context, NULL);
-    ck_assert_int_eq(small->status, RK_NO_LEADER);
-    ck_assert_int_eq(large->status, RK_NO_LEADER);
-    ck_assert_int_eq(batch_status, RK_NOT_LEADER);
-    ck_assert(writes_are_idle(&writes));
-}
-END_TEST
-
-static void have_one_wait_behind_nine(void)
-{
-    lead();
-    for (int i = 0; i < 9; i++) {
-        (void)take(10);
-    }
+    (void)put(5, SMALL);
     turn();
-    (void)take(10);
-    turn();
-    ck_assert_uint_eq(flushed, 9);
-}
-
-START_TEST(small_batch_goes_when_the_large_one_is_committed)
-{
-    have_one_wait_behind_nine();
-    context.view.commit_index = 9;
-    turn();
-    ck_assert_uint_eq(flushed, 10);
-}
-END_TEST
-
-START_TEST(small_batch_goes_when_it_has_grown)
-{
-    have_one_wait_behind_nine();
-    for (int i = 0; i < 5; i++) {
-        (void)take(10);
-    }
-    turn();
-    ck_assert_uint_eq(flushed, 15);
+    ck_assert_uint_eq(last_index(), last + 6);
 }
 END_TEST
 
 START_TEST(small_batch_does_not_wait_for_a_slow_commit)
 {
-    have_one_wait_behind_nine();
-    context.now_ms += WRITES_GATHER_MS;
-    ck_assert_uint_eq(writes_deadline_ms(&writes, NULL), context.now_ms);
+    const raft_index last = delay_small_batch();
+
+    advance(WRITES_GATHER_MS);
+    ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms);
     turn();
-    ck_assert_uint_eq(flushed, 10);
-    ck_assert_uint_eq(writes_deadline_ms(&writes, NULL), UINT64_MAX);
+    ck_assert_uint_eq(last_index(), last + 1);
+    ck_assert_uint_eq(writes_deadline_ms(writes), UINT64_MAX);
 }
 END_TEST
 
-START_TEST(who_leads_no_more_gathers_nothing)
+START_TEST(deposed_leader_cancels_the_batching_delay)
 {
-    have_one_wait_behind_nine();
-    context.view.role = RAFT_FOLLOWER;
+    (void)delay_small_batch();
+    depose();
     turn();
-    ck_assert_uint_eq(writes_deadline_ms(&writes, NULL), GIVE_UP_MS);
+    ck_assert_uint_gt(writes_deadline_ms(writes), context->now_ms + WRITES_GATHER_MS);
 }
 END_TEST
 
 TEST_SUITE(writes)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, leader_proposes_all_that_wait_at_once);
-    tcase_add_test(tcase, leader_whose_term_has_not_committed_proposes_nothing);
-    tcase_add_test(tcase, follower_sends_writes_on);
-    tcase_add_test(tcase, one_write_too_many_is_refused);
-    tcase_add_test(tcase, large_writes_past_their_bound_are_refused_and_small_ones_are_not);
-    tcase_add_test(tcase, turn_proposes_only_some_large_writes);
-    tcase_add_test(tcase, write_that_may_not_be_proposed_yet_is_tried_again_later);
-    tcase_add_test(tcase, write_that_is_refused_says_why);
-    tcase_add_test(tcase, write_without_a_leader_is_given_up_in_time);
-    tcase_add_loop_test(
-        tcase, large_write_that_waited_in_vain_says_that_the_queue_is_full_where_there_is_a_leader,
-        0, 2);
-    tcase_add_test(tcase, forwarded_batch_has_its_turn);
-    tcase_add_test(tcase, forwarded_batch_that_waited_in_vain_is_refused);
-    tcase_add_test(tcase, who_leads_no_more_gives_forwarded_batches_back);
-    tcase_add_test(tcase, stop_ends_every_write);
-    tcase_add_test(tcase, small_batch_goes_when_the_large_one_is_committed);
-    tcase_add_test(tcase, small_batch_goes_when_it_has_grown);
+    tcase_add_checked_fixture(tcase, write_fixture_open, write_fixture_close);
+    tcase_add_test(tcase, leader_proposes_all_queued_writes_in_one_batch);
+    tcase_add_test(tcase, leader_proposes_nothing_before_its_term_is_committed);
+    tcase_add_test(tcase, follower_forwards_once_it_knows_a_leader);
+    tcase_add_test(tcase, small_and_large_writes_count_against_max_pending_writes);
+    tcase_add_test(tcase, full_queue_of_large_writes_still_accepts_small_ones);
+    tcase_add_test(tcase, large_writes_per_iteration_are_limited);
+    tcase_add_test(tcase, write_that_is_not_admitted_yet_is_retried_after_a_delay);
+    tcase_add_test(tcase, rejected_write_gets_the_status_and_the_reason);
+    tcase_add_test(tcase, write_without_a_leader_times_out);
+    tcase_add_loop_test(tcase, large_write_times_out_as_busy_if_there_is_a_leader, 0, 2);
+    tcase_add_test(tcase, held_batch_is_proposed_when_there_is_room);
+    tcase_add_test(tcase, held_batch_times_out_without_an_entry);
+    tcase_add_test(tcase, deposed_leader_returns_held_batches);
+    tcase_add_test(tcase, stop_completes_every_write);
+    tcase_add_test(tcase, small_batch_is_proposed_when_the_log_is_committed);
+    tcase_add_test(tcase, small_batch_is_proposed_when_it_has_grown);
     tcase_add_test(tcase, small_batch_does_not_wait_for_a_slow_commit);
-    tcase_add_test(tcase, who_leads_no_more_gathers_nothing);
+    tcase_add_test(tcase, deposed_leader_cancels_the_batching_delay);
 }

@@ -1,375 +1,305 @@
-/* A snapshot on its way to a peer: the messages are another part's, and so is the file. */
-#include "node/snapshot/sending.h"
-
-#include <check.h>
-
+/* Tests of snapshot/sending.c: the leader sends its snapshot of entry 1 to n3. */
 #include "base/log.h"
-#include "node/consensus/step.h"
-#include "node/peer/peers.h"
-#include "node/snapshot/snapshot_messages.h"
-#include "node/snapshot/snapshots.h"
-#include "node/status/status.h"
-#include "support/run.h"
+#include "unit/node/snapshot/snapshot_support.h"
 
-enum { SELF = 1, PEER = 2, TERM = 7, INDEX = 50, SIZE = 3000, LAG_MAX = 900, RATE = 100 * 1000 };
-
-static struct options options = {.snapshot_rate = RATE};
-static struct node_context context;
-static struct node_peers peers;
 static struct peer *peer;
-static struct snap_info held;
-static bool is_held;
-static struct raft_snapshot offered;
-static struct snap_job *asked;   /* of the worker: a piece */
-static struct outgoing outgoing; /* the last that was sent */
-static uint32_t posts;           /* under way */
-static enum rk_status post_status;
-static struct rk_bytes piece; /* that was sent with it */
-static struct wire_snapshot_answer answer;
-static bool is_answered;          /* else nothing that counts has come back */
-static enum raft_event_type told; /* the last that the core heard */
 
-/* -- what the part asks of the others -- */
-
-struct peer *node_peer(struct node *node, raft_node_id id)
+static void exchange_heartbeat(void)
 {
-    (void)node;
-    return id == PEER ? peer : NULL;
+    fixture_wait(50);
+    fixture_reply("/raft/append", "n3",
+                  &(struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE, .term = 1});
 }
 
-const struct snap_info *node_snapshot_find(const struct node *node, struct raft_entry_id id)
-{
-    (void)node;
-    return is_held && id.index == INDEX ? &held : NULL;
-}
-
-void node_snap_submit(struct node *node, struct snap_job *job)
-{
-    (void)node;
-    ck_assert_ptr_null(asked);
-    ck_assert_int_eq(job->type, SNAP_PIECE);
-    asked = job;
-}
-
-void snapshot_question_make(const struct node_sending *sending, const struct snap_info *info,
-                            raft_node_id to, struct rk_bytes made_piece, struct rk_buf *ret,
-                            struct node *node)
-{
-    (void)sending;
-    (void)node;
-    ck_assert_ptr_eq(info, &held);
-    ck_assert_uint_eq(to, PEER);
-    piece = made_piece;
-    rk_buf_init(ret, 0);
-}
-
-bool snapshot_answer_read(const struct link_result *result, raft_node_id from,
-                          struct wire_snapshot_answer *ret, struct node *node)
-{
-    (void)result;
-    (void)node;
-    ck_assert_uint_eq(from, PEER);
-    *ret = answer;
-    return is_answered;
-}
-
-struct outgoing *node_outgoing_new(struct node *node, enum outgoing_type type, raft_node_id id)
-{
-    (void)node;
-    outgoing = (struct outgoing){.type = type, .peer = id};
-    return &outgoing;
-}
-
-void node_outgoing_free(struct node *node, struct outgoing *freed)
-{
-    (void)node;
-    (void)freed;
-}
-
-enum rk_status node_post(struct node *node, enum link_class class, const char *path,
-                         struct rk_buf *body, uint32_t timeout_ms, struct outgoing *posted)
-{
-    (void)node;
-    (void)body;
-    (void)posted;
-    ck_assert_int_eq(class, LINK_SNAPSHOT);
-    ck_assert_str_eq(path, "/raft/snapshot");
-    ck_assert_uint_eq(timeout_ms, SENDING_TIMEOUT_MS);
-    posts += post_status == RK_OK;
-    return post_status;
-}
-
-enum rk_status node_step(struct node *node, const struct raft_event *event)
-{
-    (void)node;
-    told = event->type;
-    return RK_OK;
-}
-
-uint64_t log_cut_lag_max(const struct node_context *unused)
-{
-    (void)unused;
-    return LAG_MAX;
-}
-
-void node_status_changed(struct node *node)
-{
-    (void)node;
-}
-
-/* -- */
-
+/* The log of n3 is empty and the leader's is compacted, so the core offers the snapshot. */
 static void setup(void)
 {
-    context = (struct node_context){
-        .options = &options,
-        .now_ms = 5000,
-        .id = SELF,
-        .view = {.role = RAFT_LEADER, .hard_state = {.term = TERM}, .last = {.index = INDEX}},
-    };
-    peers = (struct node_peers){.count = 1, .items = {{.id = PEER, .name = "n2"}}};
-    peer = &peers.items[0];
-    held = (struct snap_info){.ref = {.id = {.term = 6, .index = INDEX}, .size = SIZE}};
-    offered = (struct raft_snapshot){.id = held.ref.id};
-    is_held = true;
-}
-
-static void teardown(void)
-{
-    if (asked != NULL) {
-        snap_job_free(asked);
+    open_leader();
+    peer = fixture_peer("n3");
+    write_snapshot();
+    finish_recording();
+    while (fixture_post_to("/raft/append", "n3") != NULL) {
+        fixture_lose(fixture_post_to("/raft/append", "n3"), RK_UNKNOWN);
     }
+    consensus_report_unreachable(&fixture.node->consensus);
+    exchange_heartbeat();
 }
 
-static void offer(uint64_t sequence)
+static struct fixture_post *in_flight(void)
 {
-    const struct raft_message message = {
-        .type = RAFT_SNAPSHOT_REQUEST,
-        .term = TERM,
-        .snapshot_request = {.snapshot = &offered, .sequence = sequence},
-    };
-
-    sending_begin(peer, &context, &message, NULL);
+    return fixture_post_to("/raft/snapshot", "n3");
 }
 
-static void come_back(void)
+static struct wire_snapshot request(void)
 {
-    const struct link_result result = {.status = RK_OK};
+    struct wire_snapshot decoded;
+    const char *reason = NULL;
 
-    posts--;
-    sending_answered(&context, &outgoing, &result, NULL);
+    ck_assert_ptr_nonnull(in_flight());
+    ck_assert_int_eq(in_flight()->class, LINK_SNAPSHOT);
+    ck_assert_uint_eq(in_flight()->timeout_ms, SENDING_TIMEOUT_MS);
+    ck_assert_int_eq(wire_decode_snapshot(rk_buf_bytes(&in_flight()->body), &decoded, &reason),
+                     RK_OK);
+    return decoded;
 }
 
-/* The peer has so much. */
-static void say(uint64_t offset)
+static struct wire_snapshot_answer progress(uint64_t offset)
 {
-    is_answered = true;
-    answer = (struct wire_snapshot_answer){.term = TERM, .offset = offset};
-    come_back();
+    return (struct wire_snapshot_answer){.envelope = fixture_envelope(peer),
+                                         .term = 1,
+                                         .sequence = request().sequence,
+                                         .offset = offset};
 }
 
-static void read_piece(enum rk_status status, size_t size)
+static void respond_with_status(struct wire_snapshot_answer response, uint32_t http_status)
 {
-    struct snap_job *job = asked;
+    struct fixture_post *post = in_flight();
+    struct rk_buf body;
 
-    asked = NULL;
-    job->status = status;
-    rk_buf_init(&job->bytes, SNAP_PIECE_SIZE);
-    (void)rk_buf_extend(&job->bytes, size);
-    sending_read(&context, job, NULL);
-    snap_job_free(job);
+    rk_buf_init(&body, BODY_MAX);
+    wire_encode_snapshot_answer(&response, &body);
+    post->is_answered = true;
+    node_link_result(fixture.node, &(struct link_result){.cookie = post->cookie,
+                                                         .status = RK_OK,
+                                                         .http_status = http_status,
+                                                         .body = rk_buf_bytes(&body)});
+    rk_buf_done(&body);
 }
 
-static void turn(void)
+static void report_progress(uint64_t offset)
 {
-    sending_turn(&peers, &context, NULL);
+    respond_with_status(progress(offset), 200);
 }
 
-START_TEST(peer_is_asked_first_what_it_has)
+static void report_final(bool is_accepted)
 {
-    offer(1);
-    ck_assert_uint_eq(posts, 1);
-    ck_assert_uint_eq(piece.size, 0);
-    ck_assert(sending_uses(&peers, held.ref.id));
-    say(1000);
-    ck_assert_int_eq(told, RAFT_EVENT_SNAPSHOT_PROGRESS);
-    ck_assert_uint_eq(asked->offset, 1000);
-    read_piece(RK_OK, 500);
-    ck_assert_uint_eq(posts, 1);
-    ck_assert_uint_eq(piece.size, 500);
-}
-END_TEST
+    struct wire_snapshot_answer response = progress(0);
 
-START_TEST(pieces_leave_at_the_rate_asked_for)
+    response.is_over = true;
+    response.accepted = is_accepted;
+    response.match = is_accepted ? 1 : 0;
+    respond_with_status(response, 200);
+}
+
+static void read_chunk(size_t size)
 {
-    offer(1);
-    say(0);
-    read_piece(RK_OK, 1000);
-    say(1000);
-    ck_assert_ptr_null(asked);
-    ck_assert_uint_eq(sending_deadline_ms(&peers, &context), context.now_ms + 10);
-    context.now_ms += 10;
-    turn();
-    ck_assert_uint_eq(asked->offset, 1000);
+    memset(rk_buf_extend(&snap_job(SNAP_PIECE)->bytes, size), 0, size);
+    finish_snap_job(SNAP_PIECE, RK_OK);
 }
-END_TEST
 
-/* The peer builds the state, and is asked whether it has. */
-START_TEST(peer_that_has_all_is_asked_until_it_is_over)
+static void offer(struct peer *to, raft_index index, uint64_t sequence)
 {
-    offer(1);
-    say(SIZE);
-    ck_assert_uint_eq(posts, 1);
-    say(SIZE);
-    ck_assert_uint_eq(posts, 0);
-    context.now_ms += SENDING_POLL_MS;
-    turn();
-    ck_assert_uint_eq(posts, 1);
-    answer = (struct wire_snapshot_answer){.term = TERM, .is_over = true, .accepted = true};
-    come_back();
-    ck_assert_int_eq(told, RAFT_EVENT_RECEIVED);
-    ck_assert(!sending_uses(&peers, held.ref.id));
-    ck_assert_uint_eq(sending_deadline_ms(&peers, &context), UINT64_MAX);
-}
-END_TEST
+    const struct snapshot_offer offered = {
+        .to = to->id, .term = 1, .sequence = sequence, .id = {.term = 1, .index = index}};
 
-/* Not at once: a step may not be entered from inside another. */
+    sending_begin(&snaps->env, to, &offered);
+}
+
+static struct raft_peer_view core_view(void)
+{
+    struct raft_peer_view view;
+
+    ck_assert_int_eq(raft_peer_view(context->raft, peer->id, &view), RK_OK);
+    return view;
+}
+
+/* The transfer has ended, and the core learns of it in the next iteration. */
 static void expect_failure(void)
 {
-    ck_assert(!sending_uses(&peers, held.ref.id));
-    ck_assert_int_ne(told, RAFT_EVENT_SNAPSHOT_FAILED);
-    ck_assert_uint_eq(sending_deadline_ms(&peers, &context), context.now_ms);
+    ck_assert(!peer->sending.is_active);
+    ck_assert_uint_eq(core_view().snapshot_index, 1);
+    ck_assert_uint_eq(sending_deadline_ms(&snaps->env), context->now_ms);
     turn();
-    ck_assert_int_eq(told, RAFT_EVENT_SNAPSHOT_FAILED);
+    ck_assert_uint_eq(core_view().snapshot_index, 0);
+    ck_assert_uint_eq(sending_deadline_ms(&snaps->env), UINT64_MAX);
 }
 
-START_TEST(piece_without_an_answer_ends_the_transfer)
+START_TEST(transfer_resumes_at_the_offset_that_the_peer_reports)
 {
-    offer(1);
-    is_answered = false;
-    come_back();
+    struct membership membership;
+
+    ck_assert_uint_eq(request().piece.size, 0);
+    report_progress(1000);
+    ck_assert_uint_eq(snap_job(SNAP_PIECE)->offset, 1000);
+    read_chunk(5);
+    const struct wire_snapshot sent = request();
+    ck_assert(sent.offset == 1000 && sent.piece.size == 5);
+    ck_assert(sent.envelope.to == peer->id && sent.term == 1);
+    ck_assert(sent.last.index == 1 && sent.size == FILE_SIZE && sent.digest == FILE_DIGEST);
+    ck_assert_int_eq(membership_decode(sent.config, &membership), RK_OK);
+    ck_assert_uint_eq(membership.members_count, 3);
+}
+END_TEST
+
+START_TEST(chunks_are_rate_limited)
+{
+    fixture.options.snapshot_rate = 100000;
+    report_progress(0);
+    read_chunk(1000);
+    report_progress(1000);
+    ck_assert_uint_eq(snap_jobs(SNAP_PIECE), 0);
+    ck_assert_uint_eq(sending_deadline_ms(&snaps->env), context->now_ms + 10);
+    advance_clock(10);
+    turn();
+    ck_assert_uint_eq(snap_job(SNAP_PIECE)->offset, 1000);
+}
+END_TEST
+
+START_TEST(peer_with_the_whole_file_is_polled_until_it_accepts)
+{
+    report_progress(FILE_SIZE);
+    report_progress(FILE_SIZE);
+    ck_assert_ptr_null(in_flight());
+    advance_clock(SENDING_POLL_MS);
+    turn();
+    report_final(true);
+    ck_assert_uint_eq(core_view().match_index, 1);
+    ck_assert(!peer->sending.is_active);
+    ck_assert_uint_eq(sending_deadline_ms(&snaps->env), UINT64_MAX);
+}
+END_TEST
+
+/* The core repeats its offer if a transfer makes no progress for some election timeouts. */
+START_TEST(progress_keeps_the_offer_alive)
+{
+    const uint64_t sequence = request().sequence;
+
+    for (uint32_t i = 0; i < 40; i++) {
+        advance_clock(fixture.options.election_timeout_ms / 4);
+        exchange_heartbeat();
+        turn();
+        report_progress(FILE_SIZE);
+    }
+    ck_assert_uint_eq(peer->sending.sequence, sequence);
+}
+END_TEST
+
+START_TEST(lost_request_fails_the_transfer)
+{
+    fixture_lose(in_flight(), RK_UNKNOWN);
     expect_failure();
 }
 END_TEST
 
-START_TEST(piece_that_cannot_be_sent_ends_the_transfer)
+START_TEST(invalid_response_fails_the_transfer)
 {
-    post_status = RK_BUSY;
-    offer(1);
+    struct wire_snapshot_answer response = progress(0);
+
+    if (_i == 1) {
+        response.offset = FILE_SIZE + 1;
+    } else if (_i == 2) {
+        response.envelope = fixture_envelope(fixture_peer("n2"));
+    } else if (_i == 3) {
+        response.term = NODE_TERM_MAX + 1;
+    } else if (_i == 4) {
+        response.envelope.cluster_low++;
+    }
+    respond_with_status(response, _i == 0 ? 403 : 200);
     expect_failure();
 }
 END_TEST
 
-START_TEST(file_that_cannot_be_read_ends_the_transfer)
+/* The transport cannot send to a peer that is not in its table. */
+START_TEST(request_that_cannot_be_sent_fails_the_transfer)
 {
-    offer(1);
-    say(0);
-    read_piece(RK_IO, 0);
-    expect_failure();
+    static struct peer unknown = {.id = 99};
+
+    offer(&unknown, 1, 1);
+    ck_assert(unknown.sending.is_failed_due);
+    ck_assert(!unknown.sending.is_active && !unknown.sending.is_busy);
 }
 END_TEST
 
 START_TEST(unreadable_file_is_an_error_unless_a_newer_snapshot_replaced_it)
 {
-    offer(1);
-    say(0);
-    is_held = _i == 1;
     const uint64_t errors = rk_log_count(RK_LOG_ERROR);
-    read_piece(RK_NOT_FOUND, 0);
+
+    report_progress(0);
+    snaps->list.count = (uint32_t)_i;
+    snap_job(SNAP_PIECE)->status = RK_NOT_FOUND;
+    sending_read(&snaps->env, snap_job(SNAP_PIECE));
     expect_failure();
-    ck_assert_uint_eq(rk_log_count(RK_LOG_ERROR) - errors, is_held ? 1 : 0);
+    ck_assert_uint_eq(rk_log_count(RK_LOG_ERROR) - errors, (uint64_t)_i);
 }
 END_TEST
 
-START_TEST(offer_of_one_that_is_gone_fails)
+START_TEST(offer_of_a_removed_snapshot_fails)
 {
-    is_held = false;
-    offer(1);
-    expect_failure();
-}
-END_TEST
-
-START_TEST(peer_that_says_more_than_there_is_ends_the_transfer)
-{
-    offer(1);
-    say(SIZE + 1);
+    offer(peer, 7, 3);
     expect_failure();
 }
 END_TEST
 
-/* Pitfall 71: what the peer needs afterwards is kept in the log. */
-START_TEST(pitfall_71_transfer_that_holds_much_of_the_log_back_is_given_up)
+START_TEST(pitfall_71_transfer_that_holds_back_too_much_of_the_log_fails)
 {
-    offer(1);
-    context.view.last.index = INDEX + LAG_MAX + 1;
-    say(0);
+    context->view.last.index = 1 + compaction_lag_max(context);
+    report_progress(FILE_SIZE);
+    ck_assert(peer->sending.is_active);
+    context->view.last.index = 2 + compaction_lag_max(context);
+    report_progress(FILE_SIZE);
     expect_failure();
 }
 END_TEST
 
-START_TEST(answer_to_the_offer_before_says_nothing)
+START_TEST(response_to_the_previous_offer_is_ignored)
 {
-    offer(1);
-    offer(2);
-    ck_assert_uint_eq(posts, 1); /* one piece at a time */
-    say(1000);
-    ck_assert_ptr_null(asked);
-    ck_assert_uint_eq(posts, 1); /* the new offer */
-    ck_assert_uint_eq(outgoing.sequence, 2);
+    const uint64_t sequence = request().sequence;
+
+    offer(peer, 1, sequence + 1);
+    ck_assert_uint_eq(request().sequence, sequence); /* only one request is in flight */
+    report_progress(1000);
+    ck_assert_uint_eq(snap_jobs(SNAP_PIECE), 0);
+    ck_assert_uint_eq(request().sequence, sequence + 1);
 }
 END_TEST
 
-START_TEST(who_leads_no_more_sends_no_more)
+START_TEST(former_leader_stops_sending)
 {
-    offer(1);
-    context.view.role = RAFT_FOLLOWER;
-    say(0);
-    ck_assert_ptr_null(asked);
-    ck_assert(!sending_uses(&peers, held.ref.id));
+    report_progress(FILE_SIZE);
+    report_progress(FILE_SIZE);
+    advance_clock(SENDING_POLL_MS);
+    context->view.role = RAFT_FOLLOWER;
+    turn();
+    ck_assert_ptr_null(in_flight());
+    ck_assert(!peer->sending.is_active);
 }
 END_TEST
 
-static void refuse(void)
+START_TEST(backoff_doubles_while_the_peer_rejects_the_snapshot)
 {
-    is_answered = true;
-    answer = (struct wire_snapshot_answer){.term = TERM, .is_over = true};
-    come_back();
-}
+    static const uint64_t waits_ms[] = {1000, 2000, 4000, 8000, 16000, 30000, 30000};
 
-/* Its disk may be full. */
-START_TEST(peer_that_cannot_take_one_is_left_alone_for_longer_each_time)
-{
-    offer(1);
-    for (uint64_t wait_ms = SENDING_REFUSED_MS; wait_ms < 4 * SENDING_REFUSED_MAX_MS;
-         wait_ms *= 2) {
-        const uint64_t least_ms =
-            wait_ms < SENDING_REFUSED_MAX_MS ? wait_ms : SENDING_REFUSED_MAX_MS;
-        refuse();
-        offer(1);
-        ck_assert_uint_eq(posts, 0);
-        ck_assert_uint_eq(sending_deadline_ms(&peers, &context), context.now_ms + least_ms);
-        context.now_ms += least_ms;
+    for (size_t i = 0; i < sizeof(waits_ms) / sizeof(waits_ms[0]); i++) {
+        const uint64_t due_ms = context->now_ms + waits_ms[i];
+        report_final(false);
+        exchange_heartbeat(); /* the core repeats its offer */
         turn();
-        ck_assert_uint_eq(posts, 1);
+        ck_assert_ptr_null(in_flight());
+        ck_assert_uint_eq(sending_deadline_ms(&snaps->env), due_ms);
+        advance_clock(due_ms - context->now_ms);
+        turn();
+        report_progress(FILE_SIZE);
     }
+    report_final(true);
+    ck_assert(peer->snapshot_retry_ms == 0 && peer->snapshots_refused == 0);
 }
 END_TEST
 
 TEST_SUITE(sending)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, peer_is_asked_first_what_it_has);
-    tcase_add_test(tcase, pieces_leave_at_the_rate_asked_for);
-    tcase_add_test(tcase, peer_that_has_all_is_asked_until_it_is_over);
-    tcase_add_test(tcase, piece_without_an_answer_ends_the_transfer);
-    tcase_add_test(tcase, piece_that_cannot_be_sent_ends_the_transfer);
-    tcase_add_test(tcase, file_that_cannot_be_read_ends_the_transfer);
+    tcase_add_checked_fixture(tcase, setup, fixture_close);
+    tcase_add_test(tcase, transfer_resumes_at_the_offset_that_the_peer_reports);
+    tcase_add_test(tcase, chunks_are_rate_limited);
+    tcase_add_test(tcase, peer_with_the_whole_file_is_polled_until_it_accepts);
+    tcase_add_test(tcase, progress_keeps_the_offer_alive);
+    tcase_add_test(tcase, lost_request_fails_the_transfer);
+    tcase_add_loop_test(tcase, invalid_response_fails_the_transfer, 0, 5);
+    tcase_add_test(tcase, request_that_cannot_be_sent_fails_the_transfer);
     tcase_add_loop_test(tcase, unreadable_file_is_an_error_unless_a_newer_snapshot_replaced_it, 0,
                         2);
-    tcase_add_test(tcase, offer_of_one_that_is_gone_fails);
-    tcase_add_test(tcase, peer_that_says_more_than_there_is_ends_the_transfer);
-    tcase_add_test(tcase, pitfall_71_transfer_that_holds_much_of_the_log_back_is_given_up);
-    tcase_add_test(tcase, answer_to_the_offer_before_says_nothing);
-    tcase_add_test(tcase, who_leads_no_more_sends_no_more);
-    tcase_add_test(tcase, peer_that_cannot_take_one_is_left_alone_for_longer_each_time);
+    tcase_add_test(tcase, offer_of_a_removed_snapshot_fails);
+    tcase_add_test(tcase, pitfall_71_transfer_that_holds_back_too_much_of_the_log_fails);
+    tcase_add_test(tcase, response_to_the_previous_offer_is_ignored);
+    tcase_add_test(tcase, former_leader_stops_sending);
+    tcase_add_test(tcase, backoff_doubles_while_the_peer_rejects_the_snapshot);
 }

@@ -1,162 +1,233 @@
-/* What another thread sees of the node, whatever the node's own thread does. */
+/* Readiness and liveness as other threads see them. */
 #include "node/status/status.h"
 
-#include <check.h>
-#include <string.h>
-
-#include "base/clock.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
+#include "unit/node/node_fixture.h"
 
-enum { TIMEOUT_MS = 400, STUCK_MS = 5000, SELF = 1, LEADER = 2 };
+enum { TIMEOUT_MS = 400, LATE_MS = 2 * TIMEOUT_MS, CATALOG_MS = 10 * TIMEOUT_MS, STUCK_MS = 5000 };
 
-static uint64_t now_ms;
-static struct node_status status;
+static struct node_context *context;
+static struct node_status *status;
 static struct node_view view;
+static uint64_t disk_since_ms;
 
-uint64_t rk_monotonic_ms(void)
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker prescribes the names */
+uint64_t __wrap_disk_busy_since_ms(const struct disk_thread *disk);
+
+uint64_t __wrap_disk_busy_since_ms(const struct disk_thread *disk)
 {
-    return now_ms;
+    (void)disk;
+    return disk_since_ms;
 }
 
-/* A follower that is well. */
+/* Runs the node thread after `ms`, in contact with its leader or quorum. */
+static void turn_after(uint64_t ms)
+{
+    fixture.now_ms += ms;
+    context->now_ms = fixture.now_ms;
+    context->view.leader_contact_ms = fixture.now_ms;
+    context->is_status_stale = true;
+    status_turn(status);
+}
+
+/* "": the node is ready. */
+static void check_reason(const char *reason)
+{
+    view_copy(status, &view);
+    ck_assert_str_eq(view.not_ready_reason, reason);
+    ck_assert(view.is_ready == (reason[0] == '\0'));
+}
+
+/* "": the node is alive. */
+static void check_liveness(const char *reason)
+{
+    view_copy(status, &view);
+    ck_assert_str_eq(view.not_alive_reason, reason);
+    ck_assert(view.is_alive == (reason[0] == '\0'));
+}
+
+/* A leader that is ready. */
 static void setup(void)
 {
-    now_ms = 100000;
-    status = (struct node_status){
-        .api_options.election_timeout_ms = TIMEOUT_MS,
-        .numbers = {.last_applied = 5,
-                    .leader_contact_ms = now_ms,
-                    .turned_at_ms = now_ms,
-                    .behind_since_ms = UINT64_MAX,
-                    .is_listed = true,
-                    .has_caught_up = true,
-                    .version = 1},
-        .view = {.node_id = SELF, .has_leader = true, .leader = LEADER, .is_ready = true},
-    };
-    (void)pthread_mutex_init(&status.lock, NULL);
-    view_copy(&status, &view, false, 0);
-    ck_assert(view.is_ready && view.is_alive);
+    disk_since_ms = 0;
+    fixture_open();
+    fixture_lead();
+    context = &fixture.node->context;
+    status = &fixture.node->status;
+    context->standing = STANDING_MEMBER;
+    status->numbers.is_listed = true;
+    turn_after(STUCK_MS);
+    check_reason("");
 }
 
-static void teardown(void)
+static void follow(void)
 {
-    (void)pthread_mutex_destroy(&status.lock);
+    context->view.role = RAFT_FOLLOWER;
+    context->view.leader = fixture_peer("n2")->id;
+    turn_after(0);
 }
 
-static void check_not_ready(const char *reason)
+START_TEST(refresh_copies_the_numbers_always_and_the_rest_by_version)
 {
-    ck_assert(!view.is_ready);
-    ck_assert_str_eq(view.not_ready_reason, reason);
-}
-
-START_TEST(numbers_are_of_this_moment_and_the_rest_of_its_version)
-{
-    uint64_t version = 1;
-
+    follow();
+    uint64_t version = status->numbers.version;
     view = (struct node_view){.term = 3};
-    status.view.term = 4;
-    status.numbers.last_applied = 6;
-    now_ms += 7;
-    view_refresh(&status, &view, &version);
-    ck_assert_uint_eq(view.last_applied, 6);
+    fixture.now_ms += 7;
+    view_refresh(status, &view, &version);
+    ck_assert_uint_eq(view.last_applied, 1);
     ck_assert_uint_eq(view.leader_contact_age_ms, 7);
     ck_assert_uint_eq(view.term, 3);
-    status.numbers.version = 2;
-    view_refresh(&status, &view, &version);
-    ck_assert_uint_eq(view.term, 4);
-    ck_assert_uint_eq(version, 2);
+    turn_after(0);
+    view_refresh(status, &view, &version);
+    ck_assert_uint_eq(view.term, 1);
+    ck_assert_uint_eq(version, status->numbers.version);
 }
 END_TEST
 
-START_TEST(leader_that_is_silent_makes_a_node_unready_without_a_turn_of_its_own)
+START_TEST(follower_without_contact_becomes_unready_even_if_its_thread_is_stuck)
 {
-    now_ms += 2 * TIMEOUT_MS;
-    view_copy(&status, &view, false, 0);
-    ck_assert(view.is_ready);
-    now_ms += 1;
-    view_copy(&status, &view, false, 0);
-    check_not_ready("the leader was last heard 801 ms ago");
+    follow();
+    fixture.now_ms += LATE_MS;
+    check_reason("");
+    fixture.now_ms++;
+    check_reason("the leader was last heard 801 ms ago");
 }
 END_TEST
 
-START_TEST(leader_without_a_quorum_is_not_ready)
+START_TEST(follower_that_never_had_contact_is_not_ready)
 {
-    status.view.leader = SELF;
-    now_ms += 2 * TIMEOUT_MS + 1;
-    view_copy(&status, &view, false, 0);
-    check_not_ready("no quorum has answered for 801 ms");
-    ck_assert_uint_eq(view.leader_contact_age_ms, 0);
-}
-END_TEST
-
-START_TEST(leader_that_was_never_heard_counts_as_silent)
-{
-    status.numbers.leader_contact_ms = 0;
-    view_copy(&status, &view, false, 0);
+    follow();
+    status->numbers.leader_contact_ms = 0;
+    view_copy(status, &view);
     ck_assert(!view.is_ready);
     ck_assert_uint_eq(view.leader_contact_age_ms, UINT64_MAX);
 }
 END_TEST
 
-START_TEST(leader_is_ready_when_it_may_answer_reads)
+START_TEST(leader_without_a_quorum_is_not_ready)
 {
-    status.view.is_ready = false;
-    view_copy(&status, &view, false, 0);
-    check_not_ready("no entry of this leader's term is committed yet");
+    fixture.now_ms += LATE_MS + 1;
+    check_reason("no quorum has answered for 801 ms");
+    ck_assert_uint_eq(view.leader_contact_age_ms, 0);
 }
 END_TEST
 
-START_TEST(what_the_node_says_itself_goes_before_what_follows_from_numbers)
+START_TEST(leader_is_not_ready_before_an_entry_of_its_term_is_committed)
 {
-    memcpy(status.view.not_ready_reason, "removed", sizeof("removed"));
-    status.numbers.leader_contact_ms = 0;
-    view_copy(&status, &view, false, 0);
-    check_not_ready("removed");
-    view_copy(&status, &view, true, 0);
-    check_not_ready("this node is stopping");
+    context->view.is_term_committed = false;
+    turn_after(0);
+    check_reason("no entry of this leader's term is committed yet");
 }
 END_TEST
 
-START_TEST(node_that_lags_is_not_ready)
+START_TEST(stopping_precedes_the_published_reason_which_precedes_lost_contact)
 {
-    status.numbers.has_caught_up = false;
-    view_copy(&status, &view, false, 0);
-    check_not_ready("it has not applied yet what is committed");
+    context->standing = STANDING_REFUSED;
+    memcpy(fixture.node->identity.refused_reason, "refused", sizeof("refused"));
+    turn_after(0);
+    fixture.now_ms += LATE_MS + 1;
+    check_reason("refused");
+    fixture.node->stop_by_ms = 1;
+    check_reason("this node is stopping");
 }
 END_TEST
 
-START_TEST(loop_that_does_not_turn_is_not_alive)
+START_TEST(node_is_not_ready_before_it_has_caught_up)
 {
-    now_ms += STUCK_MS;
-    view_copy(&status, &view, false, 0);
-    ck_assert(view.is_alive);
-    now_ms += 1;
-    view_copy(&status, &view, false, 0);
-    ck_assert(!view.is_alive);
-    ck_assert_str_eq(view.not_alive_reason, "the node loop has not turned for 5001 ms");
+    status->numbers.has_caught_up = false;
+    context->last_applied--;
+    turn_after(0);
+    check_reason("it has not applied yet what is committed");
+    context->last_applied++;
+    turn_after(0);
+    check_reason("");
 }
 END_TEST
 
-START_TEST(disk_that_does_not_answer_is_not_alive)
+START_TEST(node_that_lags_longer_than_a_read_may_take_is_not_ready)
 {
-    view_copy(&status, &view, false, now_ms - STUCK_MS);
-    ck_assert(view.is_alive);
-    view_copy(&status, &view, false, now_ms - STUCK_MS - 1);
-    ck_assert(!view.is_alive);
-    ck_assert_str_eq(view.not_alive_reason, "the disk has not answered for 5001 ms");
+    context_note_leader_commit(context, context->last_applied + 1);
+    turn_after(0);
+    turn_after(LATE_MS);
+    check_reason("");
+    fixture.now_ms++;
+    check_reason("it lags: what was committed 801 ms ago is not applied yet");
+}
+END_TEST
+
+/* A follower under load never catches up completely. */
+START_TEST(node_that_is_always_slightly_behind_is_ready)
+{
+    for (int i = 0; i < 20; i++) {
+        context_note_leader_commit(context, context->last_applied + 2);
+        turn_after(TIMEOUT_MS);
+        check_reason("");
+        context->last_applied++;
+    }
+}
+END_TEST
+
+START_TEST(node_is_not_ready_before_it_is_in_the_catalog)
+{
+    const struct sm_command set = {
+        .type = SM_COMMAND_NODE_SET,
+        .node = {.term = 1, .name = bytes_of("n1"), .id = context->id, .status = SM_CHECK_PASSING}};
+
+    status->numbers.is_listed = false;
+    turn_after(0);
+    check_reason("the catalog does not have this node yet");
+    (void)sm_do(context->sm, context->last_applied + 1, &set);
+    turn_after(0);
+    check_reason("");
+}
+END_TEST
+
+/* The leader adds no node while a member is too old to read that entry. */
+START_TEST(wait_for_the_catalog_times_out)
+{
+    status->numbers.is_listed = false;
+    turn_after(0);
+    turn_after(CATALOG_MS - 1);
+    check_reason("the catalog does not have this node yet");
+    turn_after(1);
+    check_reason("");
+}
+END_TEST
+
+START_TEST(node_with_a_stuck_event_loop_is_not_alive)
+{
+    fixture.now_ms += STUCK_MS;
+    check_liveness("");
+    fixture.now_ms++;
+    check_liveness("the node loop has not turned for 5001 ms");
+}
+END_TEST
+
+START_TEST(node_with_a_stuck_disk_is_not_alive)
+{
+    disk_since_ms = fixture.now_ms;
+    turn_after(STUCK_MS);
+    check_liveness("");
+    turn_after(1);
+    check_liveness("the disk has not answered for 5001 ms");
 }
 END_TEST
 
 TEST_SUITE(view)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, numbers_are_of_this_moment_and_the_rest_of_its_version);
-    tcase_add_test(tcase, leader_that_is_silent_makes_a_node_unready_without_a_turn_of_its_own);
+    tcase_add_checked_fixture(tcase, setup, fixture_close);
+    tcase_add_test(tcase, refresh_copies_the_numbers_always_and_the_rest_by_version);
+    tcase_add_test(tcase, follower_without_contact_becomes_unready_even_if_its_thread_is_stuck);
+    tcase_add_test(tcase, follower_that_never_had_contact_is_not_ready);
     tcase_add_test(tcase, leader_without_a_quorum_is_not_ready);
-    tcase_add_test(tcase, leader_that_was_never_heard_counts_as_silent);
-    tcase_add_test(tcase, leader_is_ready_when_it_may_answer_reads);
-    tcase_add_test(tcase, what_the_node_says_itself_goes_before_what_follows_from_numbers);
-    tcase_add_test(tcase, node_that_lags_is_not_ready);
-    tcase_add_test(tcase, loop_that_does_not_turn_is_not_alive);
-    tcase_add_test(tcase, disk_that_does_not_answer_is_not_alive);
+    tcase_add_test(tcase, leader_is_not_ready_before_an_entry_of_its_term_is_committed);
+    tcase_add_test(tcase, stopping_precedes_the_published_reason_which_precedes_lost_contact);
+    tcase_add_test(tcase, node_is_not_ready_before_it_has_caught_up);
+    tcase_add_test(tcase, node_that_lags_longer_than_a_read_may_take_is_not_ready);
+    tcase_add_test(tcase, node_that_is_always_slightly_behind_is_ready);
+    tcase_add_test(tcase, node_is_not_ready_before_it_is_in_the_catalog);
+    tcase_add_test(tcase, wait_for_the_catalog_times_out);
+    tcase_add_test(tcase, node_with_a_stuck_event_loop_is_not_alive);
+    tcase_add_test(tcase, node_with_a_stuck_disk_is_not_alive);
 }

@@ -1,0 +1,86 @@
+#include "node/bootstrap/bootstrap.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/heap.h"
+#include "node/bootstrap/join.h"
+#include "node/peer/formation.h"
+
+void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals)
+{
+    struct transport *transport = proposals->consensus->transport;
+
+    *bootstrap = (struct bootstrap){
+        .context = transport->context,
+        .identity = transport->identity,
+        .peers = transport->peers,
+        .transport = transport,
+        .consensus = proposals->consensus,
+        .proposals = proposals,
+    };
+}
+
+void bootstrap_close(struct bootstrap *bootstrap)
+{
+    if (bootstrap->restored != NULL) {
+        rk_heap_free((void *)(uintptr_t)bootstrap->restored->runs);
+        rk_heap_free(bootstrap->restored);
+    }
+}
+
+void bootstrap_keep(struct bootstrap *bootstrap, const struct raft_restored *restored)
+{
+    const size_t count = restored->runs_count > 0 ? restored->runs_count : 1;
+    struct raft_trail_run *runs = rk_heap_zalloc(count, sizeof(*runs));
+
+    RK_ASSERT(bootstrap->restored == NULL);
+    if (restored->runs_count > 0) {
+        memcpy(runs, restored->runs, restored->runs_count * sizeof(*runs));
+    }
+    bootstrap->restored = rk_heap_alloc(sizeof(*bootstrap->restored));
+    *bootstrap->restored = *restored;
+    bootstrap->restored->runs = runs;
+}
+
+void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *self)
+{
+    char reason[NODE_REASON_SIZE];
+
+    (void)snprintf(
+        reason, sizeof(reason),
+        "the cluster knows this node at peer address %s: if it has moved, tell the cluster "
+        "with `raftkv member update %s %s`",
+        self->peer_address, self->name, bootstrap->context->options->peer_advertise);
+    identity_refuse(bootstrap->identity, bootstrap->context, reason);
+}
+
+enum rk_status bootstrap_start(struct bootstrap *bootstrap, const char **reason)
+{
+    struct node_context *context = bootstrap->context;
+    struct node_identity *identity = bootstrap->identity;
+    const struct join_start start =
+        join_at_start(context, &identity->before, bootstrap_lacks_entries(bootstrap));
+
+    bootstrap->formation = formation_of(context->options);
+    identity->drawn_cluster = (struct cluster_id){.high = rk_random_u64(), .low = rk_random_u64()};
+    context->id = start.id;
+    context->standing = STANDING_ASKING;
+    if (start.error != NULL) {
+        *reason = start.error;
+        return RK_CONFLICT;
+    }
+    if (start.standing == STANDING_REFUSED) {
+        RK_ASSERT(start.moved != NULL);
+        bootstrap_refuse_moved(bootstrap, start.moved);
+    } else {
+        context->standing = start.standing;
+    }
+    if (start.standing == STANDING_MEMBER || start.standing == STANDING_CLAIMING) {
+        identity->seen_cluster = context->membership.cluster;
+        identity_follow_configuration(context);
+    }
+    peers_update(bootstrap->peers, context);
+    return RK_OK;
+}

@@ -1,0 +1,89 @@
+#include "node/bootstrap/record_member.h"
+
+#include <string.h>
+
+#include "base/log.h"
+#include "node/common/context.h"
+#include "node/peer/peers.h"
+#include "node/peer/transport.h"
+
+static void record(struct proposals *proposals, const struct member *member,
+                   const struct wire_identity *sender)
+{
+    const struct node_context *context = proposals->context;
+    struct membership next = context->membership;
+    struct member *updated = &next.members[member - context->membership.members];
+
+    updated->incarnation = sender->envelope.from_incarnation;
+    memcpy(updated->client_address, sender->client_address, sizeof(updated->client_address));
+    if (proposals_add_membership(proposals, &next) == RK_OK) {
+        rk_log(RK_LOG_INFO, "identity", "member_written_down", RK_TEXT("member", updated->name),
+               RK_END);
+    } /* otherwise the member repeats its handshake */
+}
+
+static bool is_sent_by(const struct member *member, const struct wire_identity *sender)
+{
+    return sender->envelope.from_incarnation != 0 && sender->envelope.from == member->id &&
+           strcmp(member->peer_address, sender->peer_address) == 0;
+}
+
+/* A rejected node repeats its handshake, and is accepted once it is upgraded. */
+static bool check_feature_level(const struct proposals *proposals, const struct member *member,
+                                const struct wire_envelope *envelope)
+{
+    struct peer *peer = peers_find(proposals->peers, member->id);
+    const uint32_t level = envelope_feature_level(envelope);
+    const uint32_t needed = sm_feature_level(proposals->context->sm);
+
+    if (level < needed && peer != NULL && !peer->is_age_reported) {
+        peer->is_age_reported = true;
+        rk_log(RK_LOG_WARN, "identity", "new_member_is_too_old", RK_TEXT("member", member->name),
+               RK_U64("level", level), RK_U64("cluster_level", needed), RK_END);
+    }
+    return level >= needed;
+}
+
+void record_member_from_handshake(struct proposals *proposals, const struct wire_identity *sender)
+{
+    const struct node_context *context = proposals->context;
+    const struct member *member = membership_by_name(&context->membership, sender->node_name);
+
+    if (member == NULL || !context_is_leader(context)) {
+        return;
+    }
+    const bool needs_update = member->incarnation == 0
+                                  ? check_feature_level(proposals, member, &sender->envelope)
+                                  : member->incarnation == sender->envelope.from_incarnation &&
+                                        strcmp(member->client_address, sender->client_address) != 0;
+    if (needs_update && context->view.is_term_committed && is_sent_by(member, sender)) {
+        record(proposals, member, sender);
+    }
+}
+
+static bool has_own_addresses(const struct node_context *context, const struct member *self)
+{
+    return strcmp(self->peer_address, context->options->peer_advertise) == 0 &&
+           strcmp(self->client_address, context->options->client_advertise) == 0;
+}
+
+void record_member_turn(const struct node_context *context, struct proposals *proposals)
+{
+    const struct options *options = context->options;
+    const struct member *known = membership_by_id(&context->membership, context->id);
+
+    if (known == NULL || (known->incarnation != 0 && has_own_addresses(context, known)) ||
+        !context->view.is_config_committed || context->membership.is_joint) {
+        return;
+    }
+    struct membership next = context->membership;
+    struct member *self = &next.members[known - context->membership.members];
+    self->incarnation = context->incarnation;
+    memcpy(self->peer_address, options->peer_advertise, sizeof(self->peer_address));
+    memcpy(self->client_address, options->client_advertise, sizeof(self->client_address));
+    if (proposals_add_membership(proposals, &next) == RK_OK) {
+        rk_log(RK_LOG_INFO, "identity", "own_addresses_written_down",
+               RK_TEXT("peer_address", options->peer_advertise),
+               RK_TEXT("client_address", options->client_advertise), RK_END);
+    } /* otherwise leadership is being transferred, and the next leader records them */
+}

@@ -1,0 +1,46 @@
+/* command_frame.h -- commands in unsealed log frames, the form in which writes pass through the node.
+ * Thread: any. */
+#ifndef RK_NODE_COMMON_COMMAND_FRAME_H
+#define RK_NODE_COMMON_COMMAND_FRAME_H
+
+#include "base/assert.h"
+#include "base/frame.h"
+#include "statemachine/command.h"
+
+/* The caller owns the returned buffer. */
+static inline struct rk_buf command_frame(const struct sm_command *command)
+{
+    struct rk_buf frame;
+
+    rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
+    const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_COMMAND);
+    sm_command_encode(command, &frame);
+    rk_frame_end(&frame, begin);
+    RK_ASSERT(!frame.overflowed);
+    return frame;
+}
+
+/* The command was encoded by this node or validated when it was forwarded. *ret points into `frame`. */
+static inline void command_frame_decode(const struct rk_buf *frame, struct sm_command *ret)
+{
+    const enum rk_status status = sm_command_decode(rk_frame_body(rk_buf_bytes(frame)), ret);
+
+    RK_ASSERT(status == RK_OK);
+}
+
+/* `command` may point into `frame`. */
+static inline void command_frame_replace(struct rk_buf *frame, const struct sm_command *command)
+{
+    const struct rk_buf replacement = command_frame(command);
+
+    rk_buf_done(frame);
+    *frame = replacement;
+}
+
+/* The type of the command, or of the one inside it if it is SM_COMMAND_GUARDED. */
+static inline uint8_t command_frame_type(const struct rk_buf *frame)
+{
+    return *sm_command_unguarded(rk_frame_body(rk_buf_bytes(frame))).data;
+}
+
+#endif

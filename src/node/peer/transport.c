@@ -1,0 +1,248 @@
+#include "node/peer/transport.h"
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/heap.h"
+#include "node/common/completions.h"
+#include "node/peer/peer_trust.h"
+#include "node/peer/peers.h"
+#include "node/peer/replica_check.h"
+
+enum {
+    APPEND_TIMEOUTS = 4,        /* election timeouts, plus the time to transmit the append */
+    APPEND_BYTES_PER_MS = 1024, /* a slow link */
+    REASON_SIZE_MAX = 4096,
+};
+
+struct wire_envelope transport_envelope(const struct transport *transport, raft_node_id to)
+{
+    const struct node_context *context = transport->context;
+    const struct cluster_id cluster = identity_cluster(transport->identity, context);
+
+    return (struct wire_envelope){
+        .cluster_high = cluster.high,
+        .cluster_low = cluster.low,
+        .from = context->id,
+        .to = to,
+        .from_incarnation = context->incarnation,
+        .feature_level = context->options->feature_level_max,
+        .protocol = RK_PROTOCOL_VERSION,
+        .election_timeout_ms = context->options->election_timeout_ms,
+    };
+}
+
+/* -- requests to peers -- */
+
+enum rk_status transport_post(struct transport *transport, struct outgoing *request,
+                              enum link_class class, const char *path, struct rk_buf *body,
+                              uint32_t timeout_ms)
+{
+    const struct peer *peer = peers_find(transport->peers, request->peer);
+
+    if (peer == NULL) {
+        rk_buf_done(body);
+        return RK_INVALID;
+    }
+    struct outgoing *outgoing = rk_heap_alloc(sizeof(*outgoing));
+    *outgoing = *request;
+    outgoing->previous = NULL;
+    outgoing->next = transport->outgoings;
+    if (outgoing->next != NULL) {
+        outgoing->next->previous = outgoing;
+    }
+    transport->outgoings = outgoing;
+
+    const enum rk_status status = link_post(transport->link, class, peer->address, path, body,
+                                            timeout_ms, (uint64_t)(uintptr_t)outgoing);
+    if (status == RK_OK) {
+        request->items = (struct client_list){0};
+    } else {
+        transport_finish(transport, outgoing);
+    }
+    return status;
+}
+
+uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_t bytes)
+{
+    return APPEND_TIMEOUTS * context->options->election_timeout_ms +
+           (uint32_t)(bytes / APPEND_BYTES_PER_MS);
+}
+
+enum rk_status transport_post_message(struct transport *transport, raft_node_id to,
+                                      const struct raft_message *message, struct rk_buf *body)
+{
+    const bool is_append = message->type == RAFT_APPEND_REQUEST;
+    struct outgoing request = {
+        .type = OUTGOING_MESSAGE,
+        .peer = to,
+        .message_type = message->type,
+        .term = message->term,
+        .bytes = body->size,
+        .sent_us = is_append ? rk_monotonic_us() : 0,
+    };
+    const uint32_t timeout_ms = is_append
+                                    ? transport_append_timeout_ms(transport->context, body->size)
+                                    : transport->context->options->election_timeout_ms;
+
+    return transport_post(transport, &request, is_append ? LINK_BULK : LINK_CONTROL,
+                          wire_path(message->type), body, timeout_ms);
+}
+
+void transport_finish(struct transport *transport, struct outgoing *outgoing)
+{
+    RK_ASSERT((outgoing == transport->outgoings) == (outgoing->previous == NULL));
+    if (outgoing->next != NULL) {
+        outgoing->next->previous = outgoing->previous;
+    }
+    if (outgoing == transport->outgoings) {
+        transport->outgoings = outgoing->next;
+    } else {
+        outgoing->previous->next = outgoing->next;
+    }
+    rk_heap_free(outgoing);
+}
+
+/* A write that was sent may have been applied; a read has changed nothing. */
+void transport_stop(struct transport *transport)
+{
+    for (struct outgoing *sent = transport->outgoings; sent != NULL; sent = sent->next) {
+        const bool is_write = sent->type == OUTGOING_FORWARD || sent->type == OUTGOING_ADMIN;
+        while (sent->items.first != NULL) {
+            completions_add(transport->context->completions, client_list_pop(&sent->items),
+                            is_write ? RK_UNKNOWN : RK_NO_LEADER);
+        }
+    }
+}
+
+void transport_close(struct transport *transport)
+{
+    while (transport->outgoings != NULL) {
+        transport_finish(transport, transport->outgoings);
+    }
+}
+
+/* -- requests from peers -- */
+
+struct deferred_response {
+    uint32_t http_status;
+    struct rk_buf body;
+};
+
+static void send_response(struct http_exchange *exchange, uint32_t http_status, struct rk_buf *body)
+{
+    struct http_response response;
+
+    http_response_init(&response, body->size_max);
+    response.status = http_status;
+    response.body = *body;
+    rk_buf_init(body, body->size_max);
+    http_response_header_static(&response, "Content-Type",
+                                http_status == 200 ? "application/json"
+                                                   : "text/plain; charset=utf-8");
+    http_exchange_respond(exchange, &response);
+}
+
+/* Responding during the dispatch costs a third of suspending the request and resuming it. */
+static void respond(struct transport *transport, struct http_exchange *exchange,
+                    uint32_t http_status, struct rk_buf *body)
+{
+    if (exchange == transport->current) {
+        transport->current = NULL;
+        send_response(exchange, http_status, body);
+        return;
+    }
+    struct deferred_response *deferred = rk_heap_alloc(sizeof(*deferred));
+    *deferred = (struct deferred_response){.http_status = http_status, .body = *body};
+    rk_buf_init(body, body->size_max);
+    transport->has_responses = true;
+    http_server_complete(transport->server, exchange, deferred);
+}
+
+void transport_respond(struct transport *transport, struct http_exchange *exchange,
+                       struct rk_buf *body)
+{
+    respond(transport, exchange, 200, body);
+}
+
+void transport_refuse(struct transport *transport, struct http_exchange *exchange,
+                      uint32_t http_status, const char *reason)
+{
+    struct rk_buf body;
+
+    rk_log(RK_LOG_DEBUG, "peer", "refused", RK_TEXT("reason", reason), RK_END);
+    rk_buf_init(&body, REASON_SIZE_MAX);
+    rk_buf_append_text(&body, reason);
+    respond(transport, exchange, http_status, &body);
+}
+
+void transport_complete(void *context, struct http_exchange *exchange, void *completion)
+{
+    struct deferred_response *deferred = completion;
+
+    (void)context;
+    send_response(exchange, deferred->http_status, &deferred->body);
+    rk_heap_free(deferred);
+}
+
+/* -- validation -- */
+
+static const char *refusal(struct transport *transport, const struct wire_envelope *envelope,
+                           bool may_be_unrecorded)
+{
+    struct node_context *context = transport->context;
+    struct peer *peer = peers_find(transport->peers, envelope->from);
+    const struct peer_trust sender = {
+        .is_known = peer != NULL,
+        .incarnation = peer != NULL ? peer->incarnation : 0,
+        .heard_incarnation = peer != NULL ? peer->heard_incarnation : 0,
+        .expected = identity_cluster(transport->identity, context),
+    };
+    const char *reason = peer_trust_refusal(context, &sender, envelope, may_be_unrecorded);
+
+    if (reason == NULL && peer != NULL && peer->feature_level != envelope_feature_level(envelope)) {
+        peer->feature_level = envelope_feature_level(envelope);
+        context->is_status_stale = true;
+    }
+    return reason;
+}
+
+const char *transport_refusal(struct transport *transport, const struct wire_envelope *envelope)
+{
+    return refusal(transport, envelope, false);
+}
+
+const char *transport_leader_refusal(struct transport *transport,
+                                     const struct wire_envelope *envelope, raft_term term)
+{
+    return refusal(transport, envelope, peer_trust_may_lead(transport->context, envelope, term));
+}
+
+const char *transport_message_refusal(struct transport *transport,
+                                      const struct wire_message *decoded)
+{
+    const struct raft_message *message = &decoded->message;
+
+    /* Further elections would take such a term beyond what the wire format can hold. */
+    if (message->term > NODE_TERM_MAX) {
+        return "the term is too large";
+    }
+    if (transport->check->differs > 0 &&
+        (message->type == RAFT_VOTE_REQUEST || message->type == RAFT_TIMEOUT_NOW)) {
+        return "this node's state has diverged, so it neither votes nor leads";
+    }
+    if (message->type == RAFT_APPEND_REQUEST || message->type == RAFT_HEARTBEAT_REQUEST) {
+        return transport_leader_refusal(transport, &decoded->envelope, message->term);
+    }
+    return refusal(transport, &decoded->envelope,
+                   message->type == RAFT_VOTE_REQUEST &&
+                       peer_trust_may_campaign(transport->context, message));
+}
+
+void transport_note_sender(struct transport *transport, const struct wire_envelope *envelope)
+{
+    struct peer *peer = peers_find(transport->peers, envelope->from);
+
+    if (transport->context->standing == STANDING_FORMING && peer != NULL) {
+        peer->heard_incarnation = envelope->from_incarnation;
+    }
+}

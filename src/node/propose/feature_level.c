@@ -1,0 +1,154 @@
+#include "node/propose/feature_level.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/frame.h"
+#include "node/peer/member_health.h"
+#include "statemachine/feature.h"
+
+enum {
+    RESPONSE_TIMEOUTS = 2
+}; /* election timeouts within which all members respond to a new leader */
+
+/* 0: unknown. */
+static uint32_t reported_level(const struct node_peers *peers, raft_node_id id)
+{
+    const struct peer *peer = peers_find(peers, id);
+
+    return peer != NULL ? peer->feature_level : 0;
+}
+
+/* Returns a member that cannot read `level`, or else an unreachable one with *ret_level 0, or else NULL. */
+static const struct member *find_behind(const struct node_context *context,
+                                        const struct node_peers *peers, uint32_t level,
+                                        uint32_t *ret_level)
+{
+    const struct member *unreachable = NULL;
+
+    for (uint32_t i = 0; i < context->membership.members_count; i++) {
+        const struct member *member = &context->membership.members[i];
+        if (member->id == context->id) {
+            *ret_level = context->options->feature_level_max;
+        } else {
+            *ret_level =
+                member_is_reachable(context, member->id) ? reported_level(peers, member->id) : 0;
+        }
+        if (*ret_level > 0 && *ret_level < level) {
+            return member;
+        }
+        unreachable = *ret_level == 0 ? member : unreachable;
+    }
+    *ret_level = 0;
+    return unreachable;
+}
+
+/* Every client gets the reason, but it is logged only when it changes. */
+static void set_reason(struct node_feature *feature, const struct member *member,
+                       uint32_t member_level, uint32_t level)
+{
+    char reason[sizeof(feature->reason)];
+
+    if (member_level == 0) {
+        (void)snprintf(reason, sizeof(reason),
+                       "member \"%s\" has not confirmed that it supports feature level %u",
+                       member->name, level);
+    } else {
+        (void)snprintf(
+            reason, sizeof(reason),
+            "member \"%s\" is too old to read this: feature level %u is needed, it has %u",
+            member->name, level, member_level);
+    }
+    if (strcmp(reason, feature->reason) != 0) {
+        rk_log(RK_LOG_WARN, "feature", "write_refused", RK_TEXT("reason", reason), RK_END);
+        memcpy(feature->reason, reason, sizeof(reason));
+    }
+}
+
+enum rk_status feature_admit(struct node_feature *feature, const struct node_context *context,
+                             const struct node_peers *peers, struct rk_bytes command,
+                             uint32_t *ret_raise)
+{
+    const uint32_t level = feature_level_of_command(command);
+    uint32_t member_level = 0;
+
+    RK_ASSERT(level > 0); /* this version proposes only commands that it knows */
+    if (level <= sm_feature_level(context->sm)) {
+        return RK_OK;
+    }
+    if (context_is_under_way(context, feature->proposed)) {
+        return RK_NOT_LEADER;
+    }
+    const struct member *behind = find_behind(context, peers, level, &member_level);
+    if (behind == NULL) {
+        *ret_raise = level;
+        return RK_NOT_LEADER;
+    }
+    const uint64_t response_ms =
+        (uint64_t)RESPONSE_TIMEOUTS * context->options->election_timeout_ms;
+    if (member_level == 0 && context->now_ms < context->led_since_ms + response_ms) {
+        return RK_NOT_LEADER;
+    }
+    set_reason(feature, behind, member_level, level);
+    return RK_BEHIND;
+}
+
+void feature_fall_back(const struct node_context *context, const struct node_peers *peers,
+                       struct rk_buf *frame)
+{
+    const struct rk_bytes command = rk_frame_body(rk_buf_bytes(frame));
+    const uint32_t cluster_level = sm_feature_level(context->sm);
+    uint32_t member_level = 0;
+
+    if (cluster_level >= RK_FEATURE_LEVEL_MAX) {
+        return; /* the usual case, which need not look at the command */
+    }
+    const uint32_t level = feature_level_of_command(command);
+    if (level <= cluster_level) {
+        return;
+    }
+    const bool is_readable = context->view.role == RAFT_LEADER
+                                 ? find_behind(context, peers, level, &member_level) == NULL
+                                 : level <= reported_level(peers, context->view.leader);
+    if (!is_readable && feature_command_downgrade(frame->data + (command.data - frame->data),
+                                                  command.size, cluster_level)) {
+        frame->size -= RK_FRAME_CHECK_SIZE;
+        rk_frame_end(frame, 0);
+    }
+}
+
+bool feature_may_forward(struct node_feature *feature, const struct node_context *context,
+                         const struct node_peers *peers, struct rk_bytes command)
+{
+    const uint32_t level = feature_level_of_command(command);
+    const uint32_t leader_level = reported_level(peers, context->view.leader);
+    const struct member *leader = membership_by_id(&context->membership, context->view.leader);
+
+    if (leader == NULL || leader_level == 0 || level <= leader_level) {
+        return true;
+    }
+    set_reason(feature, leader, leader_level, level);
+    return false;
+}
+
+static uint32_t level_of_entry(const struct raft_entry *entry)
+{
+    const struct rk_bytes body = rk_frame_body(entry->frame);
+    struct sm_command raise;
+
+    if (entry->type != RAFT_ENTRY_COMMAND) {
+        return RK_FEATURE_LEVEL_FIRST;
+    }
+    if (body.size > 0 && body.data[0] == SM_COMMAND_FEATURE_LEVEL &&
+        sm_command_decode(body, &raise) == RK_OK) {
+        return raise.feature_level.level;
+    }
+    return feature_level_of_command(body);
+}
+
+uint32_t feature_above(const struct node_context *context, const struct raft_entry *entry)
+{
+    const uint32_t level = level_of_entry(entry);
+
+    return level > context->options->feature_level_max ? level : 0;
+}

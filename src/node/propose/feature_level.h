@@ -1,0 +1,42 @@
+/* feature_level.h -- keeps commands out of the log that a member cannot read (pitfall 141).
+ *
+ * Every message states the highest feature level that its sender can read. The first write that needs
+ * more than the cluster's level makes the leader raise it, provided that all members, including learners,
+ * are reachable and can read the new level. Until then the cluster can be downgraded.
+ *
+ * Only the applied level counts. An entry that raises it can be lost before it commits, but then so is
+ * every later entry that depends on it.
+ *
+ * Thread: the node thread. */
+#ifndef RK_NODE_PROPOSE_FEATURE_LEVEL_H
+#define RK_NODE_PROPOSE_FEATURE_LEVEL_H
+
+#include "node/common/context.h"
+#include "node/peer/peers.h"
+
+struct node_feature {
+    struct raft_entry_id proposed; /* the latest entry that raises the cluster's level */
+    char reason[192];              /* the error text of the latest RK_BEHIND */
+};
+
+/* Decides on the leader whether `command` may be proposed. If the caller should first propose a higher
+ * level, sets *ret_raise to it. Errors: RK_NOT_LEADER (retry: the level is being raised, or a member has
+ * not responded yet), RK_BEHIND (a member cannot read the command). */
+RK_MUST_USE enum rk_status feature_admit(struct node_feature *feature,
+                                         const struct node_context *context,
+                                         const struct node_peers *peers, struct rk_bytes command,
+                                         uint32_t *ret_raise);
+
+/* Changes the command in `frame` to its fallback type, if it has one and cannot be written as it is: on
+ * the leader because the level cannot be raised now, on a follower because the leader is too old. */
+void feature_fall_back(const struct node_context *context, const struct node_peers *peers,
+                       struct rk_buf *frame);
+
+/* Returns false, and sets feature->reason, if the leader is known to be unable to read `command`. */
+bool feature_may_forward(struct node_feature *feature, const struct node_context *context,
+                         const struct node_peers *peers, struct rk_bytes command);
+
+/* The level that the entry needs, if this node cannot read it; otherwise 0. */
+uint32_t feature_above(const struct node_context *context, const struct raft_entry *entry);
+
+#endif

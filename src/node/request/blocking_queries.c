@@ -1,0 +1,224 @@
+#include "node/request/blocking_queries.h"
+
+#include <stddef.h>
+
+#include "api/access.h"
+#include "base/assert.h"
+#include "node/common/completions.h"
+
+enum { TURN_BUDGET = 2048 }; /* queries examined per iteration: about a millisecond */
+
+void blocking_queries_open(struct blocking_queries *queries, const struct node_context *context)
+{
+    *queries = (struct blocking_queries){
+        .context = context,
+        .set = sm_watch_set_new(),
+        .leaderless_since_ms = UINT64_MAX,
+    };
+    deadlines_init(&queries->deadlines);
+    deadlines_init(&queries->authorized);
+}
+
+void blocking_queries_close(struct blocking_queries *queries)
+{
+    RK_ASSERT(queries->deadlines.count == 0 && queries->authorized.count == 0 &&
+              queries->consistent == NULL);
+    deadlines_done(&queries->deadlines);
+    deadlines_done(&queries->authorized);
+    sm_watch_set_free(queries->set);
+}
+
+static struct client_request *request_of_watcher(struct sm_watcher *watcher)
+{
+    return (struct client_request *)(void *)((uint8_t *)watcher -
+                                             offsetof(struct client_request, wait.watcher));
+}
+
+static struct client_request *request_of_deadline(struct deadline *deadline)
+{
+    return (struct client_request *)(void *)((uint8_t *)deadline -
+                                             offsetof(struct client_request, wait.deadline));
+}
+
+/* -- the list of queries that need a leader -- */
+
+static void link_consistent(struct blocking_queries *queries, struct client_request *request)
+{
+    request->wait.previous = NULL;
+    request->wait.next = queries->consistent;
+    if (queries->consistent != NULL) {
+        queries->consistent->wait.previous = request;
+    }
+    queries->consistent = request;
+}
+
+static void unlink_consistent(struct blocking_queries *queries, struct client_request *request)
+{
+    struct client_wait *wait = &request->wait;
+
+    if (wait->previous != NULL) {
+        wait->previous->wait.next = wait->next;
+    } else {
+        RK_ASSERT(queries->consistent == request);
+        queries->consistent = wait->next;
+    }
+    if (wait->next != NULL) {
+        wait->next->wait.previous = wait->previous;
+    }
+}
+
+/* -- adding and completing -- */
+
+static void complete(struct blocking_queries *queries, struct client_request *request,
+                     enum rk_status status)
+{
+    struct client_wait *wait = &request->wait;
+
+    if (wait->watcher.group != NULL) {
+        sm_watch_remove(queries->set, &wait->watcher);
+    }
+    deadlines_cancel(&queries->deadlines, &wait->deadline);
+    deadlines_cancel(&queries->authorized, &wait->judged);
+    if (!wait->is_stale) {
+        unlink_consistent(queries, request);
+    }
+    completions_add(queries->context->completions, request, status);
+}
+
+void blocking_queries_add(struct blocking_queries *queries, struct client_request *request)
+{
+    struct client_wait *wait = &request->wait;
+
+    if (wait->topic.kind == SM_TOPIC_NONE || wait->is_given_up ||
+        !sm_watch_add(queries->set, &wait->topic, wait->after, &wait->watcher)) {
+        completions_add(queries->context->completions, request, RK_OK);
+        return;
+    }
+    deadlines_set(&queries->deadlines, &wait->deadline, wait->until_ms);
+    if (wait->token != NULL) {
+        deadlines_set(&queries->authorized, &wait->judged, wait->token->acl_index);
+    }
+    if (!wait->is_stale) {
+        link_consistent(queries, request);
+    }
+}
+
+/* The query may still be waiting for its read index; blocking_queries_add() then completes it. */
+void blocking_queries_give_up(struct blocking_queries *queries, struct client_request *request)
+{
+    struct client_wait *wait = &request->given_up->wait;
+
+    wait->is_given_up = true;
+    if (wait->deadline.place != 0) {
+        complete(queries, request->given_up, RK_OK);
+    }
+    completions_add(queries->context->completions, request, RK_OK);
+}
+
+void blocking_queries_published(struct blocking_queries *queries, const struct sm_root *root)
+{
+    sm_watch_advance(queries->set, root);
+    queries->acl_rows = root->registry.rows;
+    queries->acl_index = root->acl_index;
+}
+
+/* -- the event loop -- */
+
+static void wake(struct blocking_queries *queries, uint32_t *budget)
+{
+    struct sm_watcher *watcher = sm_watch_next(queries->set, budget);
+
+    while (watcher != NULL) {
+        complete(queries, request_of_watcher(watcher), RK_OK);
+        watcher = sm_watch_next(queries->set, budget);
+    }
+}
+
+static void expire(struct blocking_queries *queries, uint32_t *budget)
+{
+    struct deadline *deadline = deadlines_first(&queries->deadlines);
+
+    while (deadline != NULL && deadline->at_ms <= queries->context->now_ms && *budget > 0) {
+        (*budget)--;
+        complete(queries, request_of_deadline(deadline), RK_OK);
+        deadline = deadlines_first(&queries->deadlines);
+    }
+}
+
+static void reauthorize(struct blocking_queries *queries, struct deadline *check, uint32_t *budget)
+{
+    struct client_request *request =
+        (struct client_request *)(void *)((uint8_t *)check -
+                                          offsetof(struct client_request, wait.judged));
+    const struct acl_rights *before = &request->wait.token->rights;
+    struct acl_rights now;
+
+    *budget -= *budget > before->count ? before->count + 1 : *budget;
+    if (acl_rights_of(queries->acl_rows, before->accessor, false, &now) &&
+        now.version == before->version) {
+        deadlines_cancel(&queries->authorized, check);
+        deadlines_set(&queries->authorized, check, queries->acl_index);
+    } else {
+        complete(queries, request, RK_OK);
+    }
+}
+
+/* After any ACL token or policy has changed, completes the queries whose permissions are affected. */
+static void check_permissions(struct blocking_queries *queries, uint32_t *budget)
+{
+    while (queries->authorized.count > 0 && *budget > 0 &&
+           deadlines_first(&queries->authorized)->at_ms < queries->acl_index) {
+        reauthorize(queries, deadlines_first(&queries->authorized), budget);
+    }
+}
+
+static uint64_t leader_deadline_ms(const struct blocking_queries *queries)
+{
+    return queries->consistent == NULL || queries->leaderless_since_ms == UINT64_MAX
+               ? UINT64_MAX
+               : queries->leaderless_since_ms + context_patience_ms(queries->context);
+}
+
+static void fail_without_leader(struct blocking_queries *queries, uint32_t *budget)
+{
+    const struct node_context *context = queries->context;
+
+    if (context_has_leader(context) || context_is_leader(context)) {
+        queries->leaderless_since_ms = UINT64_MAX;
+    } else if (queries->leaderless_since_ms == UINT64_MAX) {
+        queries->leaderless_since_ms = context->now_ms;
+    }
+    while (context->now_ms >= leader_deadline_ms(queries) && *budget > 0) {
+        (*budget)--;
+        complete(queries, queries->consistent, RK_NO_LEADER);
+    }
+}
+
+bool blocking_queries_turn(struct blocking_queries *queries)
+{
+    uint32_t budget = TURN_BUDGET;
+
+    wake(queries, &budget);
+    check_permissions(queries, &budget);
+    expire(queries, &budget);
+    fail_without_leader(queries, &budget);
+    return budget == 0;
+}
+
+uint64_t blocking_queries_deadline_ms(const struct blocking_queries *queries)
+{
+    const struct deadline *first = deadlines_first(&queries->deadlines);
+
+    return sooner_ms(first == NULL ? UINT64_MAX : first->at_ms, leader_deadline_ms(queries));
+}
+
+void blocking_queries_stop(struct blocking_queries *queries)
+{
+    struct deadline *deadline = deadlines_first(&queries->deadlines);
+
+    while (deadline != NULL) {
+        complete(queries, request_of_deadline(deadline), RK_OK);
+        deadline = deadlines_first(&queries->deadlines);
+    }
+    completions_flush(queries->context->completions);
+}

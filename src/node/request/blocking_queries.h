@@ -1,0 +1,44 @@
+/* blocking_queries.h -- blocking queries: reads that wait until their result changes (contract 1.7). A
+ * waiting query costs only memory on the node thread; its HTTP loop is woken when the response is due.
+ *
+ * A query obtains a read index before it starts to wait, like any other read. Every state that the node
+ * applies afterwards existed between the request and the response, so the query stays linearizable and
+ * survives a change of leader. It fails only if there is no leader for context_patience_ms(), so that a
+ * client that watches a lock learns of the outage.
+ *
+ * Thread: the node thread. */
+#ifndef RK_NODE_REQUEST_BLOCKING_QUERIES_H
+#define RK_NODE_REQUEST_BLOCKING_QUERIES_H
+
+#include "base/deadlines.h"
+#include "node/common/client_request.h"
+#include "node/common/context.h"
+
+struct blocking_queries {
+    const struct node_context *context; /* borrowed */
+    struct sm_watch_set *set;
+    struct deadlines deadlines;  /* all queries, by timeout */
+    struct deadlines authorized; /* those with an ACL token, by the acl_index of their last check */
+    const struct omap_node *acl_rows; /* of the published root, like the next */
+    raft_index acl_index;
+    struct client_request *consistent; /* list of the queries that need a leader */
+    uint64_t leaderless_since_ms;      /* UINT64_MAX: a leader is known */
+};
+
+void blocking_queries_open(struct blocking_queries *queries, const struct node_context *context);
+void blocking_queries_close(struct blocking_queries *queries); /* no query may be waiting */
+
+/* Takes a read for which the state is fresh enough. Completes it at once unless it must wait. */
+void blocking_queries_add(struct blocking_queries *queries, struct client_request *request);
+/* Cancels request->given_up, whose client has disconnected. Both requests complete, in any order. */
+void blocking_queries_give_up(struct blocking_queries *queries, struct client_request *request);
+/* Call this with each root that is published to readers. */
+void blocking_queries_published(struct blocking_queries *queries, const struct sm_root *root);
+
+/* Completes a bounded number of the queries that are due. Returns true if more may be due. */
+RK_MUST_USE bool blocking_queries_turn(struct blocking_queries *queries);
+uint64_t blocking_queries_deadline_ms(const struct blocking_queries *queries);
+/* Completes all queries with the current state. */
+void blocking_queries_stop(struct blocking_queries *queries);
+
+#endif

@@ -1,0 +1,58 @@
+#include "node/request/ttl_updates.h"
+
+#include "node/common/command_frame.h"
+#include "node/common/context.h"
+#include "node/propose/proposals.h"
+#include "statemachine/command/command_guarded.h"
+
+/* Restarts the TTL if the ACL token permits it. Returns true if the update needs a log entry; otherwise
+ * *ret is its result. */
+static bool restart_ttl(struct ttl_updates *updates, const struct rk_buf *frame,
+                        struct sm_result *ret)
+{
+    const struct node_context *context = updates->queue.proposals->context;
+    struct sm_command command;
+
+    command_frame_decode(frame, &command);
+    if (command.type == SM_COMMAND_GUARDED) {
+        if (!sm_admits(context->sm, &command.guarded, ret)) {
+            return false;
+        }
+        const enum rk_status status = sm_command_decode(command.guarded.command, &command);
+        RK_ASSERT(status == RK_OK);
+    }
+    RK_ASSERT(command.type == SM_COMMAND_CHECK_SET);
+    return check_expiry_renew(updates->expiry, &command.check, &ret->reason);
+}
+
+enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame,
+                               struct origin origin)
+{
+    const enum rk_status status = confirmed_writes_add(&updates->queue, frame, origin);
+    struct sm_result unused;
+
+    if (status == RK_OK) { /* so that the TTL does not expire during the round */
+        sm_result_init(&unused);
+        (void)restart_ttl(updates, &updates->queue.last->frame, &unused);
+        sm_result_done(&unused);
+    }
+    return status;
+}
+
+void ttl_updates_turn(struct ttl_updates *updates)
+{
+    for (uint32_t i = 0; i < CONFIRMED_WRITES_TURN_MAX; i++) {
+        const struct queued_write *update = confirmed_writes_next(&updates->queue);
+        struct sm_result result;
+        if (update == NULL) {
+            break;
+        }
+        sm_result_init(&result);
+        if (restart_ttl(updates, &update->frame, &result)) {
+            confirmed_writes_propose(&updates->queue);
+        } else {
+            confirmed_writes_answer(&updates->queue, &result);
+        }
+        sm_result_done(&result);
+    }
+}

@@ -1,0 +1,130 @@
+#include "node/snapshot/compaction.h"
+
+#include "node/common/fatal.h"
+
+enum {
+    LAG_FACTOR = 8, /* in snapshot intervals */
+    /* With a short snapshot interval, eight intervals pass during one transfer. The transfer would
+     * then be abandoned and restarted forever. */
+    LAG_ENTRIES_MIN = 200000,
+
+    /* The pause after a slice, as a multiple of the slice's duration. Without pauses every write
+     * waited for a slice, and throughput fell from 16,000 to 2,000 writes per second. */
+    PAUSE_FACTOR = 2,
+    SLICE_ENTRIES_MIN = 8,
+};
+
+uint64_t compaction_lag_max(const struct node_context *context)
+{
+    const uint64_t max = (uint64_t)LAG_FACTOR * context->options->snapshot_entries +
+                         context->options->trailing_entries;
+
+    return max > LAG_ENTRIES_MIN ? max : LAG_ENTRIES_MIN;
+}
+
+void compaction_open(struct compaction *compaction, const struct log_bounds *bounds)
+{
+    compaction->wanted = bounds->base.index;
+    compaction->slice_entries = COMPACTION_ENTRIES_MAX / 4;
+}
+
+/* -- the new base of the log -- */
+
+/* The core moves view.base towards `wanted`, as far as lagging peers and transfers allow. */
+static void notify_core(struct compaction *compaction)
+{
+    const struct snapshot_env *env = compaction->env;
+    const struct snap_info *newest = snapshot_list_newest(env->list);
+    struct raft_snapshot snapshot;
+
+    RK_ASSERT(newest != NULL);
+    snapshot_list_to_raft(newest, &snapshot);
+    snapshot_notify(env, (struct raft_event){
+                             .type = RAFT_EVENT_COMPACTED,
+                             .compacted = {.snapshot = &snapshot,
+                                           .base_index = compaction->wanted,
+                                           .lag_max = compaction_lag_max(env->context)},
+                         });
+    compaction->notify_ms = env->context->now_ms + COMPACTION_NOTIFY_MS;
+}
+
+void compaction_begin(struct compaction *compaction)
+{
+    const raft_index index = snapshot_list_newest_index(compaction->env->list);
+    const uint64_t trailing = compaction->env->context->options->trailing_entries;
+
+    compaction->wanted = index > trailing ? index - trailing : 0;
+    notify_core(compaction);
+}
+
+/* A transfer that held the log back may have ended. Also, a snapshot from the leader that came too late
+ * to be installed is still this node's newest, and the core may use it once its entries are applied. */
+static bool should_notify(const struct compaction *compaction)
+{
+    const struct node_context *context = compaction->env->context;
+    const raft_index newest = snapshot_list_newest_index(compaction->env->list);
+    const bool is_due =
+        context->view.base.index < compaction->wanted || context->view.snapshot.index < newest;
+
+    return newest > 0 && is_due && context->now_ms >= compaction->notify_ms &&
+           newest <= context->view.last_applied;
+}
+
+/* -- slices -- */
+
+static bool is_slice_wanted(const struct compaction *compaction)
+{
+    const struct snapshot_env *env = compaction->env;
+
+    return !compaction->is_busy && env->log->base.id.index < env->context->view.base.index;
+}
+
+void compaction_turn(struct compaction *compaction)
+{
+    const struct snapshot_env *env = compaction->env;
+
+    if (should_notify(compaction)) {
+        notify_core(compaction);
+    }
+    if (!is_slice_wanted(compaction) || env->context->now_ms < compaction->slice_due_ms) {
+        return;
+    }
+    struct disk_job *job = disk_job_new(DISK_COMPACT);
+    job->last = env->context->view.base.index;
+    job->entries_max = compaction->slice_entries;
+    compaction->is_busy = true;
+    node_log_submit(env->log, job);
+}
+
+/* Entries may be of any size, so the size of a slice adapts to how long the last one took. */
+static uint32_t next_slice(uint32_t entries, uint64_t took_us)
+{
+    if (took_us > COMPACTION_SLICE_US) {
+        return entries > SLICE_ENTRIES_MIN ? entries / 2 : entries;
+    }
+    return entries < COMPACTION_ENTRIES_MAX ? entries * 2 : entries;
+}
+
+void compaction_done(struct compaction *compaction, const struct disk_job *job)
+{
+    const struct snapshot_env *env = compaction->env;
+
+    RK_ASSERT(compaction->is_busy);
+    if (job->status != RK_OK) {
+        node_fatal(env->context, job->status, "storage_failed", job->last);
+    }
+    compaction->is_busy = false;
+    compaction->slice_entries = next_slice(compaction->slice_entries, job->took_us);
+    compaction->slice_due_ms = env->context->now_ms + 1 + PAUSE_FACTOR * job->took_us / 1000;
+    if (job->base.index > env->log->base.id.index) { /* unless a snapshot has replaced the log */
+        env->log->base = (struct log_base){.id = job->base, .chain = job->base_chain};
+    }
+}
+
+uint64_t compaction_deadline_ms(const struct compaction *compaction)
+{
+    const uint64_t slice_ms = is_slice_wanted(compaction) ? compaction->slice_due_ms : UINT64_MAX;
+    const bool is_held_back = compaction->env->context->view.base.index < compaction->wanted;
+
+    return is_held_back ? sooner_ms(slice_ms, compaction->notify_ms) : slice_ms;
+}

@@ -1,0 +1,40 @@
+/* compaction.h -- log compaction: deletes the entries that a snapshot covers. The Raft core decides how
+ * far. The disk thread deletes them in slices, with pauses for writes. Thread: the node thread. */
+#ifndef RK_NODE_SNAPSHOT_COMPACTION_H
+#define RK_NODE_SNAPSHOT_COMPACTION_H
+
+#include "node/common/context.h"
+#include "node/log/disk_job.h"
+#include "node/snapshot/env.h"
+
+enum {
+    COMPACTION_SLICE_US = 1500, /* the target duration of a slice */
+    COMPACTION_ENTRIES_MAX = 1024,
+    COMPACTION_NOTIFY_MS = 1000, /* between two notifications of the core */
+};
+
+struct compaction {
+    const struct snapshot_env *env;
+    raft_index wanted;  /* the log's base, if no peer needs earlier entries */
+    uint64_t notify_ms; /* the earliest time at which the core is notified again */
+    bool is_busy;       /* the disk thread is deleting a slice */
+    uint32_t slice_entries;
+    uint64_t slice_due_ms; /* the earliest time for the next slice */
+};
+
+/* At startup: `bounds` describes the log on disk. */
+void compaction_open(struct compaction *compaction, const struct log_bounds *bounds);
+
+/* Compacts the log up to the snapshot that was just recorded, except for the trailing entries. */
+void compaction_begin(struct compaction *compaction);
+
+/* Takes the result of a DISK_COMPACT. */
+void compaction_done(struct compaction *compaction, const struct disk_job *job);
+
+void compaction_turn(struct compaction *compaction);
+uint64_t compaction_deadline_ms(const struct compaction *compaction);
+
+/* How many entries are kept for a peer that lags or is receiving a snapshot. */
+uint64_t compaction_lag_max(const struct node_context *context);
+
+#endif

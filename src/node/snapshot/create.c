@@ -1,0 +1,87 @@
+#include "node/snapshot/create.h"
+
+#include "base/log.h"
+#include "node/common/fatal.h"
+#include "node/common/identity.h"
+#include "node/peer/replica_check.h"
+#include "statemachine/image/restore.h"
+
+void snapshot_create_request(struct snapshot_create *create)
+{
+    atomic_store(&create->is_requested, true);
+}
+
+static bool is_due(const struct snapshot_create *create)
+{
+    const struct node_context *context = create->env->context;
+    const struct snap_info *newest = snapshot_list_newest(create->env->list);
+    const raft_index newest_index = newest == NULL ? 0 : newest->ref.id.index;
+    const uint64_t newest_size = newest == NULL ? 0 : newest->ref.size;
+
+    if (context->last_applied <= newest_index) {
+        return false;
+    }
+    return atomic_load(&create->is_requested) ||
+           context->last_applied - newest_index >= context->options->snapshot_entries ||
+           (create->applied_bytes >= SNAPSHOT_CREATE_BYTES && create->applied_bytes >= newest_size);
+}
+
+static bool may_start(const struct snapshot_create *create)
+{
+    const struct node_context *context = create->env->context;
+    const struct snapshot_list *list = create->env->list;
+
+    return !create->is_busy && !list->is_recording && !sm_is_restoring(context->sm) &&
+           snapshot_list_has_slot(list, context->last_applied) &&
+           context->standing == STANDING_MEMBER && context->now_ms >= create->retry_ms &&
+           context->last_applied == context->published_index;
+}
+
+void snapshot_create_turn(struct snapshot_create *create)
+{
+    const struct node_context *context = create->env->context;
+    raft_index config_index = 0;
+    const struct membership *membership =
+        identity_applied_configuration(create->env->transport->identity, context, &config_index);
+
+    if (membership == NULL || !is_due(create) || !may_start(create)) {
+        return;
+    }
+    struct snap_job *job = snap_job_new(SNAP_TAKE);
+    job->root = sm_publish_pinned(context->sm);
+    job->info = (struct snap_info){
+        .ref = {.id = {.term = context->applied_term, .index = context->last_applied}},
+        .chain = context->applied_chain,
+        .config_index = config_index,
+        .membership = *membership,
+    };
+    atomic_store(&create->is_requested, false);
+    create->is_busy = true;
+    create->id = job->info.ref.id;
+    create->root_version = job->root.version;
+    create->applied_bytes = 0;
+    snap_submit(create->env->thread, job);
+}
+
+bool snapshot_create_done(struct snapshot_create *create, const struct snap_job *job)
+{
+    struct node_context *context = create->env->context;
+    const raft_index index = job->info.ref.id.index;
+
+    RK_ASSERT(create->is_busy);
+    create->is_busy = false;
+    if (job->status == RK_FULL) {
+        create->retry_ms = context->now_ms + SNAPSHOT_CREATE_RETRY_MS;
+        rk_log(RK_LOG_WARN, "snapshot", "no_room", RK_U64("index", index), RK_END);
+        return false;
+    }
+    if (job->status == RK_DIFFERS) {
+        replica_check_damaged(create->env->transport->check, context, job->offset);
+    }
+    if (job->status != RK_OK) {
+        node_fatal(context, job->status, "snapshot_failed", index);
+    }
+    rk_log(RK_LOG_INFO, "snapshot", "taken", RK_U64("index", index),
+           RK_U64("term", job->info.ref.id.term), RK_U64("bytes", job->info.ref.size), RK_END);
+    return true;
+}

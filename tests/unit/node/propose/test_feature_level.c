@@ -1,0 +1,158 @@
+/* Admission of commands in a cluster of mixed versions (pitfall 141). */
+#include "unit/node/propose/leader_fixture.h"
+
+#include <string.h>
+
+static const struct sm_command needs_level_2 = {.type = SM_COMMAND_FEATURE_LEVEL,
+                                                .feature_level.level = 2};
+
+static void expect_refusal(const char *text)
+{
+    const raft_index before = context->view.last.index;
+
+    ck_assert_int_eq(add_command(&needs_level_2), RK_BEHIND);
+    ck_assert_ptr_nonnull(strstr(proposals->feature.reason, text));
+    ck_assert_uint_eq(context->view.last.index, before);
+}
+
+START_TEST(command_of_the_first_level_does_not_wait_for_any_member)
+{
+    const raft_index before = context->view.last.index;
+
+    ck_assert_int_eq(add_command(&(struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX}), RK_OK);
+    ck_assert_uint_eq(context->view.last.index, before);
+}
+END_TEST
+
+START_TEST(first_command_of_a_higher_level_raises_it_once_and_is_admitted_afterwards)
+{
+    const raft_index before = context->view.last.index;
+
+    acknowledge("n3");
+    for (int i = 0; i < 2; i++) {
+        ck_assert_int_eq(add_command(&needs_level_2), RK_NOT_LEADER);
+        ck_assert_uint_eq(context->view.last.index, before + 1);
+    }
+    commit();
+    ck_assert_uint_eq(sm_feature_level(context->sm), 2);
+    ck_assert_int_eq(add_command(&needs_level_2), RK_OK);
+}
+END_TEST
+
+START_TEST(rejected_raise_is_proposed_again)
+{
+    const raft_index before = context->view.last.index;
+
+    acknowledge("n3");
+    fixture.node->log.is_nearly_full = true;
+    ck_assert_int_eq(add_command(&needs_level_2), RK_NOT_LEADER);
+    ck_assert_uint_eq(context->view.last.index, before);
+    fixture.node->log.is_nearly_full = false;
+    ck_assert_int_eq(add_command(&needs_level_2), RK_NOT_LEADER);
+    ck_assert_uint_eq(context->view.last.index, before + 1);
+}
+END_TEST
+
+/* A learner applies the log too. */
+START_TEST(old_learner_blocks_the_raise_and_is_named)
+{
+    for (uint32_t i = 0; i < context->membership.members_count; i++) {
+        struct member *member = &context->membership.members[i];
+        member->is_learner = member->id == fixture_peer("n3")->id;
+        member->is_voter = !member->is_learner;
+    }
+    acknowledge("n3");
+    fixture_peer("n3")->feature_level = 1;
+    expect_refusal("member \"n3\" is too old to read this: feature level 2 is needed, it has 1");
+}
+END_TEST
+
+START_TEST(limit_of_the_leader_itself_blocks_the_raise)
+{
+    fixture.options.feature_level_max = 1;
+    acknowledge("n3");
+    expect_refusal("\"n1\"");
+}
+END_TEST
+
+START_TEST(new_leader_waits_for_an_unreachable_member_and_then_names_it)
+{
+    advance_ms(context->led_since_ms + 2 * (uint64_t)fixture.options.election_timeout_ms - 1 -
+               context->now_ms);
+    acknowledge("n2");
+    ck_assert_int_eq(add_command(&needs_level_2), RK_NOT_LEADER);
+    advance_ms(1);
+    expect_refusal("member \"n3\" has not confirmed that it supports feature level 2");
+}
+END_TEST
+
+/* Waiting for the unreachable member would be pointless. */
+START_TEST(old_member_is_named_rather_than_an_unreachable_one)
+{
+    acknowledge("n3");
+    fixture_peer("n2")->feature_level = 0;
+    fixture_peer("n3")->feature_level = 1;
+    expect_refusal("\"n3\"");
+}
+END_TEST
+
+static bool may_forward(uint32_t leader_level)
+{
+    struct rk_buf frame = command_frame(&needs_level_2);
+
+    fixture_peer("n2")->feature_level = leader_level;
+    const bool may = feature_may_forward(&proposals->feature, context, proposals->peers,
+                                         rk_frame_body(rk_buf_bytes(&frame)));
+    rk_buf_done(&frame);
+    return may;
+}
+
+START_TEST(command_is_not_forwarded_to_a_leader_that_cannot_read_it)
+{
+    step_down();
+    ck_assert(may_forward(2));
+    ck_assert(may_forward(0)); /* its level is unknown, so the leader decides */
+    ck_assert(!may_forward(1));
+    ck_assert_ptr_nonnull(strstr(proposals->feature.reason, "\"n2\""));
+    context->view.leader = 0;
+    ck_assert(may_forward(1));
+}
+END_TEST
+
+static uint32_t above(enum raft_entry_type type, const struct sm_command *command)
+{
+    struct rk_buf frame = command_frame(command);
+    const uint32_t level =
+        feature_above(context, &(struct raft_entry){.type = type, .frame = rk_buf_bytes(&frame)});
+
+    rk_buf_done(&frame);
+    return level;
+}
+
+/* A raise needs the level that it sets, even if its own encoding is readable. */
+START_TEST(unreadable_entry_reports_the_level_that_it_needs)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 99};
+
+    ck_assert_uint_eq(above(RAFT_ENTRY_COMMAND, &needs_level_2), 0);
+    ck_assert_uint_eq(above(RAFT_ENTRY_COMMAND, &raise), 99);
+    ck_assert_uint_eq(above(RAFT_ENTRY_NOOP, &raise), 0);
+    fixture.options.feature_level_max = 1;
+    ck_assert_uint_eq(above(RAFT_ENTRY_COMMAND, &needs_level_2), 2);
+}
+END_TEST
+
+TEST_SUITE(feature_level)
+{
+    tcase_add_checked_fixture(tcase, leader_open, fixture_close);
+    tcase_add_test(tcase, command_of_the_first_level_does_not_wait_for_any_member);
+    tcase_add_test(tcase,
+                   first_command_of_a_higher_level_raises_it_once_and_is_admitted_afterwards);
+    tcase_add_test(tcase, rejected_raise_is_proposed_again);
+    tcase_add_test(tcase, old_learner_blocks_the_raise_and_is_named);
+    tcase_add_test(tcase, limit_of_the_leader_itself_blocks_the_raise);
+    tcase_add_test(tcase, new_leader_waits_for_an_unreachable_member_and_then_names_it);
+    tcase_add_test(tcase, old_member_is_named_rather_than_an_unreachable_one);
+    tcase_add_test(tcase, command_is_not_forwarded_to_a_leader_that_cannot_read_it);
+    tcase_add_test(tcase, unreadable_entry_reports_the_level_that_it_needs);
+}

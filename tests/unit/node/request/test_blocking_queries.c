@@ -1,0 +1,265 @@
+/* Blocking queries (contract 1.7, pitfalls 132, 137, 138). */
+#include "node/request/blocking_queries.h"
+
+#include "node/common/completions.h"
+#include "support/run.h"
+#include "support/sm_commands.h"
+
+enum { WAITS_MAX = 5000, TIMEOUT_MS = 400, SELF = 1, OTHER = 2 };
+
+static struct options options = {.election_timeout_ms = TIMEOUT_MS};
+static struct node_context context;
+static struct completions completions;
+static struct blocking_queries queries;
+static struct sm *sm;
+static struct client_request requests[WAITS_MAX];
+static uint32_t responses[WAITS_MAX];
+static bool is_more_due;
+
+static void completed(struct client_request *request)
+{
+    responses[request - requests]++;
+}
+
+/* Applies a put and publishes the root. */
+static void put(const char *key, const char *value)
+{
+    const struct sm_command_put command = {.key = bytes_of(key), .value = bytes_of(value)};
+
+    (void)sm_do_put(sm, ++context.last_applied, &command);
+    const struct sm_root root = sm_publish(sm);
+    blocking_queries_published(&queries, &root);
+}
+
+static void turn(void)
+{
+    is_more_due = blocking_queries_turn(&queries);
+    completions_flush(&completions);
+}
+
+static struct client_request read_of(const char *key, uint64_t ms)
+{
+    return (struct client_request){
+        .kind = CLIENT_READ,
+        .completed = completed,
+        .wait = {.topic = {.kind = SM_TOPIC_KEY, .key = bytes_of(key)},
+                 .after = context.last_applied,
+                 .until_ms = context.now_ms + ms},
+    };
+}
+
+static void add(uint32_t i)
+{
+    blocking_queries_add(&queries, &requests[i]);
+    completions_flush(&completions);
+}
+
+/* Waits up to `ms` for a change of `key` after the last entry. */
+static struct client_request *wait_begin(uint32_t i, const char *key, uint64_t ms, bool is_stale)
+{
+    requests[i] = read_of(key, ms);
+    requests[i].wait.is_stale = is_stale;
+    add(i);
+    return &requests[i];
+}
+
+static void setup(void)
+{
+    context = (struct node_context){
+        .options = &options,
+        .completions = &completions,
+        .now_ms = 1000,
+        .id = SELF,
+        .view = {.role = RAFT_FOLLOWER, .leader = OTHER},
+    };
+    memset(responses, 0, sizeof(responses));
+    blocking_queries_open(&queries, &context);
+    sm = sm_new();
+    put("k", "1");
+    turn();
+}
+
+static void teardown(void)
+{
+    blocking_queries_stop(&queries);
+    blocking_queries_close(&queries);
+    sm_free(sm);
+}
+
+START_TEST(change_ends_the_wait_in_the_turn_that_applies_it)
+{
+    const struct client_request *request = wait_begin(0, "k", 1000, false);
+    put("other", "1");
+    turn();
+    ck_assert_uint_eq(responses[0], 0);
+    put("k", "2");
+    turn();
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_int_eq(request->status, RK_OK);
+}
+END_TEST
+
+START_TEST(wait_ends_at_its_time_and_not_before)
+{
+    const struct client_request *request = wait_begin(0, "k", 100, false);
+
+    ck_assert_uint_eq(blocking_queries_deadline_ms(&queries), context.now_ms + 100);
+    context.now_ms += 99;
+    turn();
+    ck_assert_uint_eq(responses[0], 0);
+    context.now_ms += 1;
+    turn();
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_int_eq(request->status, RK_OK);
+    ck_assert_uint_eq(blocking_queries_deadline_ms(&queries), UINT64_MAX);
+}
+END_TEST
+
+START_TEST(read_that_need_not_wait_is_answered_at_once)
+{
+    requests[0] = (struct client_request){.kind = CLIENT_READ, .completed = completed};
+    add(0);
+    ck_assert_uint_eq(responses[0], 1);
+}
+END_TEST
+
+/* Pitfall 132: the change came while the read waited for its read index. */
+START_TEST(change_before_the_wait_begins_ends_it_at_once)
+{
+    requests[0] = read_of("k", 1000);
+    put("k", "2");
+    add(0);
+    ck_assert_uint_eq(responses[0], 1);
+}
+END_TEST
+
+/* An election does not disturb a waiting client. */
+START_TEST(wait_outlives_a_change_of_the_leader)
+{
+    (void)wait_begin(0, "k", 100000, false);
+    context.view.leader = 0;
+    turn();
+    context.view.leader = OTHER;
+    turn();
+    context.now_ms += context_patience_ms(&context);
+    turn();
+    ck_assert_uint_eq(responses[0], 0);
+    put("k", "2");
+    turn();
+    ck_assert_uint_eq(responses[0], 1);
+}
+END_TEST
+
+START_TEST(query_without_a_leader_fails_at_the_request_timeout)
+{
+    const struct client_request *request = wait_begin(0, "k", 100000, false);
+
+    context.view.leader = 0;
+    turn();
+    context.now_ms += context_patience_ms(&context) - 1;
+    turn();
+    ck_assert_uint_eq(responses[0], 0);
+    context.now_ms++;
+    ck_assert_uint_eq(blocking_queries_deadline_ms(&queries), context.now_ms);
+    turn();
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_int_eq(request->status, RK_NO_LEADER);
+}
+END_TEST
+
+START_TEST(stale_wait_needs_no_leader)
+{
+    (void)wait_begin(0, "k", 100000, true);
+    context.view.leader = 0;
+    turn();
+    context.now_ms += context_patience_ms(&context);
+    turn();
+    ck_assert_uint_eq(responses[0], 0);
+}
+END_TEST
+
+/* Both the query and its cancellation must complete. */
+static void give_up(struct client_request *request)
+{
+    requests[1] = (struct client_request){
+        .kind = CLIENT_GIVE_UP, .given_up = request, .completed = completed};
+    blocking_queries_give_up(&queries, &requests[1]);
+    completions_flush(&completions);
+}
+
+START_TEST(cancelled_query_completes)
+{
+    give_up(wait_begin(0, "k", 1000, false));
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_uint_eq(responses[1], 1);
+}
+END_TEST
+
+/* The cancellation overtakes a query that still waits for its read index. */
+START_TEST(query_cancelled_early_never_waits)
+{
+    requests[0] = read_of("k", 1000);
+    give_up(&requests[0]);
+    ck_assert_uint_eq(responses[0], 0);
+    ck_assert_uint_eq(responses[1], 1);
+    add(0);
+    ck_assert_uint_eq(responses[0], 1);
+}
+END_TEST
+
+static uint32_t responses_count(void)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < WAITS_MAX; i++) {
+        count += responses[i];
+    }
+    return count;
+}
+
+/* Pitfall 137: the node thread must keep applying entries while it completes many queries. */
+START_TEST(many_queries_complete_over_several_iterations)
+{
+    uint32_t turns = 0;
+
+    for (uint32_t i = 0; i < WAITS_MAX; i++) {
+        (void)wait_begin(i, "k", 100000, false);
+    }
+    put("k", "2");
+    do {
+        turn();
+        turns++;
+    } while (is_more_due);
+    ck_assert_uint_eq(responses_count(), WAITS_MAX);
+    ck_assert_uint_ge(turns, 3);
+}
+END_TEST
+
+START_TEST(stop_completes_every_query_successfully)
+{
+    const struct client_request *strict = wait_begin(0, "k", 100000, false);
+    const struct client_request *stale = wait_begin(1, "k", 100000, true);
+
+    blocking_queries_stop(&queries);
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_uint_eq(responses[1], 1);
+    ck_assert_int_eq(strict->status, RK_OK);
+    ck_assert_int_eq(stale->status, RK_OK);
+}
+END_TEST
+
+TEST_SUITE(blocking_queries)
+{
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, change_ends_the_wait_in_the_turn_that_applies_it);
+    tcase_add_test(tcase, wait_ends_at_its_time_and_not_before);
+    tcase_add_test(tcase, read_that_need_not_wait_is_answered_at_once);
+    tcase_add_test(tcase, change_before_the_wait_begins_ends_it_at_once);
+    tcase_add_test(tcase, wait_outlives_a_change_of_the_leader);
+    tcase_add_test(tcase, query_without_a_leader_fails_at_the_request_timeout);
+    tcase_add_test(tcase, stale_wait_needs_no_leader);
+    tcase_add_test(tcase, cancelled_query_completes);
+    tcase_add_test(tcase, query_cancelled_early_never_waits);
+    tcase_add_test(tcase, many_queries_complete_over_several_iterations);
+    tcase_add_test(tcase, stop_completes_every_query_successfully);
+}

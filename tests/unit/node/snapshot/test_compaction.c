@@ -1,0 +1,178 @@
+/* Tests of snapshot/compaction.c: how far the log is compacted, and in which slices. */
+#include "node/peer/messages.h"
+#include "unit/node/snapshot/snapshot_support.h"
+
+enum { LAST = 60, TRAILING = 10 };
+
+static void setup(void)
+{
+    open_leader();
+    compaction_open(&snaps->compaction, &(struct log_bounds){.base = {.index = 0}});
+    apply_entries(LAST - 1);
+    fixture.options.trailing_entries = TRAILING;
+}
+
+static void begin(void)
+{
+    write_snapshot();
+    finish_recording();
+    turn();
+}
+
+static void finish_slice(raft_index base, uint64_t took_us)
+{
+    struct disk_job *job = take_disk_job(DISK_COMPACT);
+
+    job->base = (struct raft_entry_id){.term = 1, .index = base};
+    job->base_chain = base + 1;
+    job->took_us = took_us;
+    compaction_done(&snaps->compaction, job);
+    disk_job_free(job);
+}
+
+/* Pitfall 59. */
+START_TEST(log_is_compacted_only_after_the_snapshot_is_recorded)
+{
+    write_snapshot();
+    turn();
+    ck_assert_uint_eq(context->view.base.index, 0);
+    ck_assert_uint_eq(compaction_deadline_ms(&snaps->compaction), UINT64_MAX);
+    finish_recording();
+    ck_assert_uint_eq(snapshot_list_newest(&snaps->list)->ref.digest, FILE_DIGEST);
+    ck_assert_uint_eq(context->view.base.index, LAST - TRAILING);
+    turn();
+    turn(); /* only one slice is submitted at a time */
+    ck_assert_uint_eq(expect_disk_job(DISK_COMPACT)->last, LAST - TRAILING);
+    finish_slice(30, 0);
+    ck_assert_ptr_null(last_disk_job(DISK_COMPACT));
+    ck_assert_uint_eq(fixture.node->log.base.id.index, 30);
+    ck_assert_uint_eq(fixture.node->log.base.chain, 31);
+}
+END_TEST
+
+START_TEST(log_shorter_than_the_trailing_entries_is_kept)
+{
+    fixture.options.trailing_entries = LAST + 1;
+    begin();
+    ck_assert_uint_eq(context->view.base.index, 0);
+    ck_assert_uint_eq(context->view.snapshot.index, LAST);
+}
+END_TEST
+
+START_TEST(pause_is_twice_as_long_as_the_slice)
+{
+    begin();
+    finish_slice(30, 10000);
+    ck_assert_uint_eq(snapshots_deadline_ms(snaps), context->now_ms + 21);
+    advance_clock(20);
+    turn();
+    ck_assert_ptr_null(last_disk_job(DISK_COMPACT));
+    advance_clock(1);
+    turn();
+    ck_assert_ptr_nonnull(last_disk_job(DISK_COMPACT));
+}
+END_TEST
+
+/* Returns the size of the slice that follows `count` slices of that duration. */
+static uint32_t size_after(uint32_t count, uint64_t took_us)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        finish_slice(fixture.node->log.base.id.index + 1, took_us);
+        advance_clock(10);
+        turn();
+    }
+    return expect_disk_job(DISK_COMPACT)->entries_max;
+}
+
+START_TEST(slice_size_adapts_to_the_disk)
+{
+    begin();
+    const uint32_t first = size_after(0, 0);
+    ck_assert_uint_eq(size_after(1, COMPACTION_SLICE_US), 2ULL * first);
+    ck_assert_uint_eq(size_after(1, COMPACTION_SLICE_US + 1), first);
+    ck_assert_uint_eq(size_after(20, 0), COMPACTION_ENTRIES_MAX);
+    ck_assert_uint_gt(size_after(20, COMPACTION_SLICE_US + 1), 0);
+}
+END_TEST
+
+static void acknowledge_from_n3(raft_index match)
+{
+    const struct wire_message acknowledgement = {
+        .message = {.type = RAFT_APPEND_RESPONSE,
+                    .from = fixture_peer("n3")->id,
+                    .to = context->id,
+                    .term = 1,
+                    .append_response = {.accepted = true, .match = match, .sequence = 1}}};
+
+    consensus_receive(&fixture.node->consensus, &acknowledgement, NULL);
+}
+
+START_TEST(compaction_resumes_when_a_lagging_peer_has_caught_up)
+{
+    acknowledge_from_n3(1);
+    begin();
+    ck_assert_uint_eq(context->view.base.index, 1);
+    finish_slice(1, 0);
+    ck_assert_uint_eq(snapshots_deadline_ms(snaps), context->now_ms + COMPACTION_NOTIFY_MS);
+    acknowledge_from_n3(LAST);
+    turn();
+    ck_assert_uint_eq(context->view.base.index, 1);
+    advance_clock(COMPACTION_NOTIFY_MS);
+    turn();
+    ck_assert_uint_eq(expect_disk_job(DISK_COMPACT)->last, LAST - TRAILING);
+}
+END_TEST
+
+/* Such a snapshot was received from a leader, too late to be installed. */
+START_TEST(core_learns_of_a_snapshot_once_its_entries_are_applied)
+{
+    hold_snapshot(LAST + 1);
+    turn();
+    ck_assert_uint_eq(context->view.snapshot.index, 0);
+    apply_entries(1);
+    turn();
+    ck_assert_uint_eq(context->view.snapshot.index, LAST + 1);
+}
+END_TEST
+
+START_TEST(peer_may_lag_by_eight_snapshot_intervals)
+{
+    ck_assert_uint_ge(compaction_lag_max(context), 200000);
+    fixture.options.snapshot_entries = 1000000;
+    ck_assert_uint_eq(compaction_lag_max(context), 8000000 + TRAILING);
+}
+END_TEST
+
+/* A probe can wait behind other appends until the log is compacted past it. There is then nothing to
+ * read for it, not even from the following entry. */
+START_TEST(append_that_precedes_the_compacted_log_is_given_up)
+{
+    struct node_log *log = &fixture.node->log;
+    const struct raft_message probe = {
+        .type = RAFT_APPEND_REQUEST,
+        .to = fixture_peer("n3")->id,
+        .term = 1,
+        .append_request = {.previous = {.term = 1, .index = 3}, .entries_last = 3}};
+
+    log->base.id = (struct raft_entry_id){.term = 1, .index = 5};
+    tail_done(&log->tail);
+    tail_init(&log->tail, log->base.id, 9);
+    fixture_peer("n3")->appends.queue.count = 0;
+    messages_send(&fixture.node->transport, &probe);
+    ck_assert_uint_eq(fixture.jobs_count, 0);
+    ck_assert(appends_give_up(&fixture_peer("n3")->appends));
+}
+END_TEST
+
+TEST_SUITE(compaction)
+{
+    tcase_add_checked_fixture(tcase, setup, fixture_close);
+    tcase_add_test(tcase, log_is_compacted_only_after_the_snapshot_is_recorded);
+    tcase_add_test(tcase, log_shorter_than_the_trailing_entries_is_kept);
+    tcase_add_test(tcase, pause_is_twice_as_long_as_the_slice);
+    tcase_add_test(tcase, slice_size_adapts_to_the_disk);
+    tcase_add_test(tcase, compaction_resumes_when_a_lagging_peer_has_caught_up);
+    tcase_add_test(tcase, core_learns_of_a_snapshot_once_its_entries_are_applied);
+    tcase_add_test(tcase, peer_may_lag_by_eight_snapshot_intervals);
+    tcase_add_test(tcase, append_that_precedes_the_compacted_log_is_given_up);
+}
