@@ -47,9 +47,9 @@ static bool is_service_link(const char *name, const char *value)
  * name, as much of it as there is room for. */
 static const char *unknown_variable(const char *entry, char name[64])
 {
-    static const char *const others[] = {"RAFTKV_CONFIG", "RAFTKV_ADDR",       "RAFTKV_FENCE",
-                                         "RAFTKV_CA",     "RAFTKV_CERT",       "RAFTKV_KEY",
-                                         "RAFTKV_TOKEN",  "RAFTKV_TOKEN_FILE", NULL};
+    static const char *const others[] = {
+        "RAFTKV_CONFIG", "RAFTKV_ADDR",  "RAFTKV_FENCE",      "RAFTKV_CA",    "RAFTKV_CERT",
+        "RAFTKV_KEY",    "RAFTKV_TOKEN", "RAFTKV_TOKEN_FILE", "RAFTKV_INDEX", NULL};
     const size_t prefix_size = strlen("RAFTKV_");
     char known[64];
     uint32_t count = 0;

@@ -172,6 +172,7 @@ static const char *const others[] = {
     "RAFTKV_JOINS_PORT=tcp://10.0.0.1:8500",
     "RAFTKV_ADDR=http://127.0.0.1:8500",
     "RAFTKV_FENCE=3",
+    "RAFTKV_INDEX=3",
     "RAFTKV_VERSION=3",
     "RAFTKV_=",
 };
