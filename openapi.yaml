@@ -1865,7 +1865,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Nothing"
+                $ref: "#/components/schemas/Checks"
         "400":
           $ref: "#/components/responses/BadRead"
         "405":
@@ -4387,7 +4387,7 @@ paths:
             text/plain; charset=utf-8:
               schema:
                 type: string
-              example: the disk loop has not turned for 3000 ms
+              example: the node loop has not turned for 5001 ms
 
   /readyz:
     get:
