@@ -1,11 +1,10 @@
-/* deadlines.h -- who is to be woken when: the sooner first, each cancelled at any time.
+/* deadlines.h -- a priority queue of deadlines, any of which can be cancelled.
  *
- * A heap of pointers, so that setting and cancelling cost O(log n) and the next deadline is exact
- * to the millisecond, however far away it is. Suspended connections never time out by themselves
+ * It is a heap of pointers, so setting and cancelling cost O(log n), and the next deadline is exact to the
+ * millisecond however distant it is. It is needed because suspended connections never time out by themselves
  * (pitfall 138).
  *
- * Thread: the owner's. Memory: a deadline is embedded in what has one.
- */
+ * Thread: the owner's. Memory: the caller embeds each deadline in its own struct. */
 #ifndef RK_BASE_DEADLINES_H
 #define RK_BASE_DEADLINES_H
 
@@ -31,7 +30,7 @@ void deadlines_set(struct deadlines *deadlines, struct deadline *deadline, uint6
 /* Nothing happens if it is not set. */
 void deadlines_cancel(struct deadlines *deadlines, struct deadline *deadline);
 
-/* The soonest, still set; NULL: none. */
+/* Returns the earliest deadline without removing it, or NULL. */
 struct deadline *deadlines_first(const struct deadlines *deadlines);
 
 #endif

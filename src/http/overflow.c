@@ -23,9 +23,9 @@ enum {
 
 struct guest {
     int socket;
-    struct http_overflow_tls *tls; /* owned; NULL: plain, as far as is known */
+    struct http_overflow_tls *tls; /* owned; NULL unless TLS has been detected */
     bool awaits_proxy_header;
-    bool is_answered; /* what comes now is read and forgotten */
+    bool is_answered; /* further input is read and discarded */
     bool is_gone;     /* the peer has closed */
     uint64_t deadline_ms;
 };
@@ -37,7 +37,7 @@ struct http_overflow {
     struct tls_state *tls;
     int epoll;
     uint32_t count;
-    struct guest guests[HTTP_OVERFLOW_SIZE]; /* by their deadlines */
+    struct guest guests[HTTP_OVERFLOW_SIZE]; /* ordered by deadline */
     _Atomic uint64_t refused_count;
 };
 
@@ -80,9 +80,9 @@ void http_overflow_free(struct http_overflow *overflow)
     rk_heap_free(overflow);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* The answer is small and the first on its connection: the socket takes it whole, or the peer is gone. */
+/* The response is small and the first on its connection, so send() takes all of it unless the peer has gone. */
 static void say(struct guest *guest, const struct http_response *response, bool has_body)
 {
     struct rk_buf bytes;
@@ -114,11 +114,11 @@ static void refuse(struct http_overflow *overflow, struct guest *guest)
     http_response_done(&response);
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
 enum question { QUESTION_OPEN, QUESTION_OTHER, QUESTION_HEALTH };
 
-/* What `head`, a text, asks for, as far as it has come. */
+/* Classifies the part of the request that has arrived. `head` is NUL-terminated. */
 static enum question question_of(const char *head, size_t size)
 {
     static const char *const starts[] = {"GET /healthz", "GET /readyz", "HEAD /healthz",
@@ -136,7 +136,7 @@ static enum question question_of(const char *head, size_t size)
     return QUESTION_OTHER;
 }
 
-/* `head` is whole; its first line is taken apart in place. */
+/* `head` is complete. Its request line is modified in place. */
 static void answer_health(struct http_overflow *overflow, struct guest *guest, char *head)
 {
     char *target = strchr(head, ' ') + 1;
@@ -154,7 +154,7 @@ static void answer_health(struct http_overflow *overflow, struct guest *guest, c
     http_response_done(&response);
 }
 
-/* Until its question is whole, what the guest says is only looked at. Whether there may be more to read. */
+/* Input is only peeked at until the response is sent. Returns true if there may be more to read. */
 static bool listen_to(struct http_overflow *overflow, struct guest *guest)
 {
     char head[HEAD_SIZE_MAX + 1];
@@ -181,7 +181,7 @@ static bool listen_to(struct http_overflow *overflow, struct guest *guest)
     return guest->is_answered;
 }
 
-/* ---- who comes and goes ---- */
+/* ---- adding and removing connections ---- */
 
 static void enter(struct http_overflow *overflow, struct guest guest, uint64_t now_ms)
 {
@@ -199,7 +199,7 @@ static void leave(struct http_overflow *overflow, uint32_t at)
 
 void http_overflow_enter(struct http_overflow *overflow, int socket, uint64_t now_ms)
 {
-    /* Told once of what is new: what is only looked at stays readable. */
+    /* Edge-triggered, because data that was only peeked at keeps the socket readable. */
     struct epoll_event event = {.events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data = {.fd = socket}};
     struct guest first = overflow->guests[0];
 
@@ -218,9 +218,9 @@ void http_overflow_enter(struct http_overflow *overflow, int socket, uint64_t no
     enter(overflow, (struct guest){.socket = socket, .awaits_proxy_header = is_proxy}, now_ms);
 }
 
-/* ---- a turn ---- */
+/* ---- the event loop ---- */
 
-/* False: more must come first. A malformed one stays, and is no question for health. */
+/* Returns false if more input is needed. A malformed header is left in place, so the request gets 429. */
 static bool skip_proxy_header(struct guest *guest)
 {
     struct http_proxy_header header;
@@ -231,7 +231,7 @@ static bool skip_proxy_header(struct guest *guest)
     return !guest->awaits_proxy_header;
 }
 
-/* False: more must come first. */
+/* Returns false if more input is needed. */
 static bool tell_tls_from_plain(const struct http_overflow *overflow, struct guest *guest)
 {
     if (guest->tls != NULL || guest->is_answered ||
@@ -245,7 +245,7 @@ static bool tell_tls_from_plain(const struct http_overflow *overflow, struct gue
     return first == TLS_FIRST_RECORD || first == TLS_FIRST_PLAIN;
 }
 
-/* Who was just answered has a whole second more to read that. */
+/* A client that has just been sent its response gets another second to read it. */
 static void attend(struct http_overflow *overflow, uint32_t at, uint64_t now_ms)
 {
     if (!skip_proxy_header(&overflow->guests[at]) ||
@@ -256,7 +256,7 @@ static void attend(struct http_overflow *overflow, uint32_t at, uint64_t now_ms)
     const bool was_answered = guest.is_answered;
 
     for (int i = 0; i < READS_PER_TURN_MAX && listen_to(overflow, &guest); i++) {
-        /* an answered one is read to its end */
+        /* after the response, the input is drained */
     }
     if (guest.is_gone) {
         leave(overflow, at);

@@ -22,18 +22,18 @@ enum { HTTP_OVERFLOW_SIZE = 64 }; /* connections */
 
 struct http_overflow;
 
-/* Makes the answer to a GET or HEAD of `request->target`, /healthz or /readyz, in *response, which is not
- * initialised. */
+/* Builds the response to a GET or HEAD of /healthz or /readyz in *response, which is uninitialized. */
 typedef void (*http_overflow_answer)(void *context, const struct http_request *request,
                                      struct http_response *response);
 
-/* `answer` NULL: all are told that there are too many. A PROXY header from `proxies`, which are copied, is
- * skipped. NULL: no descriptors are left. */
+/* If `answer` is NULL, every request gets 429. A PROXY header from one of `proxies`, which are copied, is
+ * skipped. Returns NULL if no file descriptor is available. */
 struct http_overflow *http_overflow_new(http_overflow_answer answer, void *context,
                                         const struct rk_networks *proxies);
-void http_overflow_free(struct http_overflow *overflow); /* closes all; NULL is allowed */
+void http_overflow_free(
+    struct http_overflow *overflow); /* closes all connections; NULL is allowed */
 
-/* It speaks TLS too, whenever `tls`, which is borrowed, accepts that of clients. */
+/* Also accepts TLS whenever `tls`, which is borrowed, enables it on the client port. */
 void http_overflow_accept_tls(struct http_overflow *overflow, struct tls_state *tls);
 
 /* Takes an accepted socket over. */
@@ -44,7 +44,7 @@ void http_overflow_run(struct http_overflow *overflow, uint64_t now_ms);
 int http_overflow_fd(const struct http_overflow *overflow);
 uint64_t http_overflow_deadline_ms(const struct http_overflow *overflow);
 
-/* Those in it; and, from any thread, how many were ever told that there are too many. */
+/* The connections in the pool, and the total number that got 429. Any thread may read the second. */
 uint32_t http_overflow_count(const struct http_overflow *overflow);
 uint64_t http_overflow_refused_count(const struct http_overflow *overflow);
 

@@ -38,7 +38,7 @@ void http_overflow_tls_free(struct http_overflow_tls *tls)
     }
 }
 
-/* Returns what GnuTLS said last. */
+/* Returns the result of the last GnuTLS call. */
 static ssize_t read_all(struct http_overflow_tls *tls)
 {
     ssize_t result = tls->is_open ? 0 : gnutls_handshake(tls->session.gnutls);

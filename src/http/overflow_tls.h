@@ -10,7 +10,7 @@
 
 #include "tls/state.h"
 
-enum { HTTP_OVERFLOW_HEAD_SIZE_MAX = 4096 }; /* a probe's is some hundred bytes */
+enum { HTTP_OVERFLOW_HEAD_SIZE_MAX = 4096 }; /* a health probe sends a few hundred bytes */
 
 struct http_overflow_tls;
 
@@ -18,12 +18,12 @@ struct http_overflow_tls *http_overflow_tls_new(struct tls_state *state,
                                                 int socket); /* borrows both */
 void http_overflow_tls_free(struct http_overflow_tls *tls);  /* NULL is allowed */
 
-/* Goes on with the handshake, then gives all that has come so far. Returns its size; 0: the connection is
- * over; -1 with EAGAIN: nothing yet. */
+/* Continues the handshake, then copies all data received so far to `ret`. Returns its size, 0 if the
+ * connection has ended, or -1 with EAGAIN if there is no data yet. */
 ssize_t http_overflow_tls_peek(struct http_overflow_tls *tls,
                                char ret[HTTP_OVERFLOW_HEAD_SIZE_MAX]);
 
-/* The last bytes of the connection; dropped if the handshake is not over. */
+/* Sends `data` and ends the TLS session. Does nothing if the handshake is incomplete. */
 void http_overflow_tls_send(struct http_overflow_tls *tls, const void *data, size_t size);
 
 #endif

@@ -1,12 +1,12 @@
-/* lease.h -- the node's lease, where HTTP loops can look at it (dissertation 6.4.1).
+/* lease.h -- the leader's lease, published for the HTTP loops (dissertation 6.4.1).
  *
- * A reader takes a root first and asks lease_holds() after: a yes says that at a moment in between
- * this node was the leader beyond doubt and the root held all that was committed, however long the
- * reader, or the whole machine, stood still on the way (pitfall 107). What anybody was told of as
- * done before is in that root, since the node publishes what is committed before a message says so.
+ * A reader first acquires a root and then calls lease_holds(). If that returns true, there was a moment
+ * between the two calls at which this node was the leader and the root contained every committed entry, even
+ * if the reader or the whole machine paused in between (pitfall 107). The root then contains every
+ * acknowledged write, because the node publishes the commit index before any message reports it.
  *
- * Thread: publishing on the node thread, before what the step put out leaves; asking on any.
- */
+ * Thread: lease_publish() on the node thread, before the messages of the step are sent; lease_holds() on
+ * any. */
 #ifndef RK_NODE_COMMON_LEASE_H
 #define RK_NODE_COMMON_LEASE_H
 
@@ -20,15 +20,15 @@ struct lease {
     _Atomic raft_index commit_index;
 };
 
-/* From now on `end_ms` and `commit_index` are the core's. */
+/* Publishes the Raft core's lease and commit index. */
 void lease_publish(struct lease *lease, uint64_t end_ms, raft_index commit_index);
 
-/* May what was read from a state that has applied `last_applied` be answered as it is? */
+/* Whether a read from the state at `last_applied` is linearizable. */
 bool lease_holds(const struct lease *lease, raft_index last_applied);
 
-/* How long a round keeps other leaders away: the election timeout less the share, in per cent,
- * by which a leader's clock may run slower than a voter's, and less a millisecond, since times are
- * cut to whole ones. More than 0 for a timeout of 20 ms or more and a share of 50 or less. */
+/* How long a heartbeat round prevents the election of another leader: the election timeout, less the
+ * percentage by which the leader's clock may run slower than a voter's, less a millisecond for rounding. The
+ * result is positive for a timeout of at least 20 ms and a drift of at most 50 %. */
 uint32_t lease_length_ms(uint32_t election_timeout_ms, uint32_t drift_percent);
 
 #endif

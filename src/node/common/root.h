@@ -1,13 +1,12 @@
-/* root.h -- the published root: how HTTP loops read the state machine without a lock.
+/* root.h -- lock-free reads of the state machine by the HTTP loops.
  *
- * The node thread publishes an immutable root. A reader announces in a slot of its own how
- * old a root it may be about to use, then takes the current one, and clears the slot when it is
- * done with it. Whatever a newer root replaced may be freed once no slot holds an older one. The announcement and the
- * publication are sequentially consistent: a reader that the freeing side did not see took its
- * root after that look, hence a root that is still current.
+ * The node thread publishes an immutable root. A reader stores in its own slot the oldest version that it
+ * may use, takes the current root, and clears the slot when it has finished. Data that a newer root has
+ * replaced may be freed once no slot holds an older version. The store to the slot and the publication are
+ * sequentially consistent, so a reader that root_oldest() misses takes its root after that call, and gets a
+ * root that was not yet replaced.
  *
- * Thread: publish and oldest on the node thread; a slot belongs to one reader thread.
- */
+ * Thread: root_publish() and root_oldest() on the node thread; each slot belongs to one reader thread. */
 #ifndef RK_NODE_COMMON_ROOT_H
 #define RK_NODE_COMMON_ROOT_H
 
@@ -20,14 +19,14 @@ struct root_board;
 struct root_board *root_board_new(uint32_t slots_count);
 void root_board_free(struct root_board *board); /* NULL is allowed */
 
-/* Makes *root the current one. Versions do not fall (asserted). */
+/* Makes *root the current root. Its version must not be lower than the previous one. */
 void root_publish(struct root_board *board, const struct sm_root *root);
 
-/* The version of the oldest root that a reader may still be using; of the current one when there
- * is none. */
+/* The version of the oldest root that a reader may still be using, or the current version if there is no
+ * reader. */
 uint64_t root_oldest(struct root_board *board);
 
-/* Lends the current root until root_release(); one at a time per slot. */
+/* Returns the current root, which is valid until root_release(). A slot holds one root at a time. */
 const struct sm_root *root_acquire(struct root_board *board, uint32_t slot);
 void root_release(struct root_board *board, uint32_t slot);
 

@@ -69,7 +69,8 @@ static void step_request(struct receiver *receiver, struct http_exchange *exchan
     const struct wire_envelope *envelope = &receiver->decoded->envelope;
     struct raft_message *message = &receiver->decoded->message;
 
-    /* The lease relies on the core's promise to the leader not starting before the message arrived. */
+    /* Refreshed because the lease is safe only if this follower's election timeout starts no earlier than
+     * the arrival of the message. */
     context->now_ms = rk_monotonic_ms();
     message->request = (uint64_t)(uintptr_t)exchange;
     if (message->type == RAFT_HEARTBEAT_REQUEST) {

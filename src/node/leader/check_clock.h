@@ -15,7 +15,7 @@ enum {
     CHECK_CLOCK_TICK_MS =
         100, /* the interval of steps; a longer step counts as two ticks at most */
     CHECK_CLOCK_STALL_MS = 1000, /* after such a step clients have given up, so TTLs are extended */
-    CHECK_CLOCK_MANY = 3, /* this many critical instances or hosts halt removals, if over a third */
+    CHECK_CLOCK_MANY = 3,        /* halts removals if this many, and over a third, are critical */
 };
 
 struct removal_clock {

@@ -1,9 +1,8 @@
-/* block.h -- bytes that several holders on the node thread share: a request body with the frames
- * in it, or one proposal's frame. Entries in the tail, writes at the disk and nothing else hold
- * them; the count is not atomic because only the node thread counts.
+/* block.h -- a reference-counted buffer: the body of an append request, or the frame of one proposal. The
+ * log cache (tail.h) and disk jobs hold references. The count is not atomic, because only the node thread
+ * changes it.
  *
- * Thread: the node thread (the disk thread reads bytes of blocks that a job holds).
- */
+ * Thread: the node thread. The disk thread reads the blocks that a job refers to. */
 #ifndef RK_NODE_LOG_BLOCK_H
 #define RK_NODE_LOG_BLOCK_H
 
@@ -14,11 +13,11 @@
 struct block {
     uint32_t refs;
     size_t size;
-    size_t capacity; /* what `data` takes of memory */
+    size_t capacity; /* the bytes allocated for `data` */
     uint8_t *data;
 };
 
-/* Takes the buffer's memory over; the buffer is empty afterwards. Holds one reference. */
+/* Takes over the buffer's memory and leaves the buffer empty. The new block has one reference. */
 struct block *block_take(struct rk_buf *buf);
 struct block *block_ref(struct block *block); /* returns its argument */
 void block_unref(struct block *block);        /* NULL is allowed */

@@ -1,11 +1,9 @@
-/* disk_work.h -- how jobs for the disk are done: no thread and no queue here.
+/* disk_work.h -- executes disk jobs. The thread and its queues are in disk_thread.h.
  *
- * All writes that wait become one transaction with one fsync (group commit), after which the
- * high-water mark follows. The first storage error ends it: no job after that is done, every one
- * comes back with the error (F2).
+ * Consecutive writes share one transaction and one fsync (group commit), after which the high-water mark is
+ * updated. After the first storage error, every job fails with that error without running (pitfall 48).
  *
- * Thread: that of the caller, one at a time: the disk thread.
- */
+ * Thread: one at a time, normally the disk thread. */
 #ifndef RK_NODE_LOG_DISK_WORK_H
 #define RK_NODE_LOG_DISK_WORK_H
 
@@ -18,26 +16,26 @@
 
 enum { DISK_WORK_MAX = 256 }; /* writes in one transaction */
 
-/* What the jobs are done on; owned by whoever runs them. */
+/* The storage on which the jobs run. The caller owns it. */
 struct disk_work {
     struct log_store *store;
     struct high_water *water; /* NULL with a memory store; so is dir */
     struct data_dir *dir;
     enum rk_status failed;  /* the first storage error; sticky */
-    struct rk_meter *meter; /* NULL: nobody measures */
+    struct rk_meter *meter; /* NULL: no metrics are recorded */
 };
 
-/* Does the first of `jobs` and, when it is a write, the writes right behind it with it; returns how
- * many have their status now. A write is RK_OK when it is durable, its term and vote in the
- * high-water mark too. */
+/* Runs the first of `jobs` and, if it is a write, the writes that directly follow it. Returns the number of
+ * jobs that have finished. A write gets RK_OK when it is durable and its term and vote are in the high-water
+ * mark. */
 uint32_t disk_work_run(struct disk_work *work, struct disk_job *const *jobs, uint32_t count);
 
-/* Between batches: the store's own upkeep. */
+/* Runs the store's maintenance. Call it between batches. */
 void disk_work_maintain(struct disk_work *work);
 
-/* When the high-water mark wants to be flushed; UINT64_MAX: not at all. */
+/* When the high-water mark must be flushed; UINT64_MAX: never. */
 uint64_t disk_work_deadline_ms(const struct disk_work *work);
-/* Flushes it when that is due, or, `is_last`, when anything waits. */
+/* Flushes the high-water mark if that is due or, with `is_last`, if it has any unflushed change. */
 void disk_work_flush(struct disk_work *work, bool is_last);
 
 #endif

@@ -1,9 +1,10 @@
-/* outbox.h -- messages that promise something, held until it is on the disk (dissertation 3.8).
+/* outbox.h -- holds Raft messages, such as votes and acknowledgments, until the write that they depend on is
+ * durable (dissertation 3.8).
  *
- * A FIFO: the core's after_write never falls, so the first one held is the first one free.
+ * It is a FIFO queue: after_write never decreases, so messages are released in the order in which they were
+ * added.
  *
- * Thread: the node thread.
- */
+ * Thread: the node thread. */
 #ifndef RK_NODE_LOG_OUTBOX_H
 #define RK_NODE_LOG_OUTBOX_H
 
@@ -21,10 +22,10 @@ struct outbox {
 void outbox_init(struct outbox *outbox);
 void outbox_done(struct outbox *outbox);
 
-/* message->after_write is not below that of the last one held (asserted). */
+/* message->after_write must not be lower than that of the previous message. */
 void outbox_hold(struct outbox *outbox, const struct raft_message *message);
 
-/* The next message whose write is durable, or NULL. Lent until the next call. */
+/* Removes the next message whose write is durable, or returns NULL. It is valid until the next call. */
 const struct raft_message *outbox_take(struct outbox *outbox, uint64_t durable_write);
 
 #endif

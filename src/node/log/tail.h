@@ -1,12 +1,13 @@
-/* tail.h -- the newest part of the log in memory: what the disk is writing, what waits to be
- * applied, and a bounded rest for peers that are a little behind: a small one that all of them have,
- * a larger one that one of them lacks. Older entries are read back by the disk thread.
+/* tail.h -- the log cache: the newest entries of the log, in memory.
  *
- * Entries are contiguous, first .. last; empty when last == first - 1. The chain and term of the
- * entry before the first one are kept, so that what follows can always be sealed and checked.
+ * It holds the entries that are not yet durable or applied, and a bounded number of older ones for lagging
+ * peers. The bound is lower for entries that all peers have. The disk thread reads the entries that have
+ * been evicted.
  *
- * Thread: the node thread.
- */
+ * The entries first .. last are contiguous; the cache is empty when last == first - 1. The chain hash and
+ * term of the entry before `first` are kept, so that the next entry can always be sealed or verified.
+ *
+ * Thread: the node thread. */
 #ifndef RK_NODE_LOG_TAIL_H
 #define RK_NODE_LOG_TAIL_H
 
@@ -17,10 +18,9 @@
 #include "raft/types.h"
 
 enum {
-    TAIL_BYTES_KEPT =
-        24 << 20, /* of memory, behind the applied and durable index: for slow peers */
-    TAIL_BYTES_SETTLED = 1 << 20, /* the same, once every peer has what goes */
-    TAIL_BLOCK_COST = 64,         /* of a block beside its bytes */
+    TAIL_BYTES_KEPT = 24 << 20,   /* applied, durable entries are evicted above this size */
+    TAIL_BYTES_SETTLED = 1 << 20, /* the limit for entries that every peer has */
+    TAIL_BLOCK_COST = 64,         /* the memory overhead of a block */
 };
 
 struct tail_entry {
@@ -29,7 +29,7 @@ struct tail_entry {
     enum raft_entry_type type;
     struct rk_bytes frame; /* sealed; inside block */
     struct block *block;
-    uint64_t end; /* bytes of frames that were appended, up to this one */
+    uint64_t end; /* the total size of all frames appended, including this one */
 };
 
 struct tail {
@@ -39,33 +39,33 @@ struct tail {
     raft_term term_before; /* term at first - 1; 0 when first is 1 */
     struct tail_entry *slots;
     uint64_t slots_count; /* a power of two; entry i is slots[i & (slots_count - 1)] */
-    uint64_t bytes;       /* of memory that is held: entries and their blocks */
+    uint64_t bytes;       /* the memory used by the entries and their blocks */
     uint64_t end;         /* of the last entry */
 };
 
-/* Empty, going on after entry `last` with that chain. */
+/* Creates an empty cache that continues after the entry `last`, whose chain hash is `chain`. */
 void tail_init(struct tail *tail, struct raft_entry_id last, uint64_t chain);
 void tail_done(struct tail *tail);
 
-/* NULL: not held (older than first, or past last). Lent until the next call on `tail`. */
+/* Returns NULL if the entry is not cached. The result is valid until the next call on `tail`. */
 const struct tail_entry *tail_get(const struct tail *tail, raft_index index);
 
-/* The chain at `index`. False: not known here (older than first - 1, or past last). */
+/* Stores the chain hash at `index` in *ret. Returns false unless `index` is in first - 1 .. last. */
 bool tail_chain(const struct tail *tail, raft_index index, uint64_t *ret);
 
-/* Of the frames behind `index`, as far as they are held. */
+/* The total size of the cached frames after `index`. */
 uint64_t tail_bytes_after(const struct tail *tail, raft_index index);
 
-/* Appends the entry last + 1 (`end` is set here); refers to its block once more. */
+/* Appends the entry last + 1, sets its `end`, and takes a reference to its block. */
 void tail_append(struct tail *tail, const struct tail_entry *entry);
 
-/* Drops entries >= index. index >= first (asserted): what was held and is not any more is applied,
- * and what is applied is never truncated. What was never held, being older than this start, may be
- * truncated: the caller then begins anew with tail_init(). */
+/* Removes the entries from `index` on, which must be at least `first`. Evicted entries are applied, and so
+ * are never truncated. Entries from before a restart were never cached and may be truncated; the caller then
+ * starts over with tail_init(). */
 void tail_truncate(struct tail *tail, raft_index index);
 
-/* Drops entries up to `index` from the front while more than TAIL_BYTES_KEPT is held, or, of those up
- * to `settled`, which no peer lacks, more than TAIL_BYTES_SETTLED. */
+/* Evicts the oldest entries, up to `index`, while the cache is larger than TAIL_BYTES_KEPT. For the entries
+ * up to `settled`, which every peer has, the limit is TAIL_BYTES_SETTLED. */
 void tail_trim(struct tail *tail, raft_index index, raft_index settled);
 
 #endif

@@ -1,4 +1,3 @@
-/* admin_forward.c -- see admin_forward.h. */
 #include "node/membership/admin_forward.h"
 
 #include <string.h>

@@ -1,4 +1,3 @@
-/* admin_job.c -- see admin_job.h. */
 #include "node/membership/admin_job.h"
 
 #include <string.h>

@@ -1,4 +1,3 @@
-/* admin_serve.c -- see admin_serve.h. */
 #include "node/membership/admin_serve.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
-/* pending.h -- proposals on their way: who waits for which entry.
+/* pending.h -- the queue of proposed entries that are not applied yet, each with the request that waits for
+ * it.
  *
- * A waiter is matched by index and term (pitfall 114): another leader's entry at the same index is
- * not its own. Every waiter ends exactly once: applied, or unknown when leadership is lost.
+ * A request is matched by index and term, because another leader's entry can have the same index (pitfall
+ * 114). outcomes.h completes each request exactly once.
  *
- * Thread: the node thread.
- */
+ * Thread: the node thread. */
 #ifndef RK_NODE_PROPOSE_PENDING_H
 #define RK_NODE_PROPOSE_PENDING_H
 
@@ -18,7 +18,7 @@ struct forward_in;
 
 enum origin_type { ORIGIN_NOBODY, ORIGIN_CLIENT, ORIGIN_FORWARD };
 
-/* Who asked for a proposal. */
+/* The source of a proposal, which receives its outcome. */
 struct origin {
     enum origin_type type;
     struct client_request *client; /* ORIGIN_CLIENT */
@@ -45,10 +45,10 @@ void pending_init(struct pending *pending);
 void pending_done(struct pending *pending);
 uint32_t pending_count(const struct pending *pending);
 
-/* Indexes rise (asserted). */
+/* id.index must be higher than that of the previous item. */
 void pending_add(struct pending *pending, struct raft_entry_id id, struct origin origin);
 
-/* The oldest and the newest waiter, or NULL. Lent until the next call. */
+/* Return the oldest and the newest item, or NULL. The result is valid until the next call. */
 const struct pending_item *pending_first(const struct pending *pending);
 const struct pending_item *pending_last(const struct pending *pending);
 void pending_drop_first(struct pending *pending);

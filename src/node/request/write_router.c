@@ -18,7 +18,7 @@ void write_router_open(struct write_router *router, struct proposals *proposals,
     };
 }
 
-/* Proposes a member's check results without those that the leader knows to be wrong. */
+/* Proposes a member's check results, except those that a recent TTL update contradicts (host_liveness.h). */
 static enum rk_status submit_report(struct write_router *router, struct rk_buf *frame,
                                     struct origin origin)
 {

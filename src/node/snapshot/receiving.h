@@ -57,7 +57,7 @@ void receiving_deliver(struct node_receiving *receiving);
 void receiving_written(struct node_receiving *receiving, const struct snap_job *job);
 void receiving_built(struct node_receiving *receiving, struct snap_job *job);
 
-/* Has a snapshot whose state is built recorded, as soon as that is possible. */
+/* Once the state of a received snapshot is built, records the snapshot in the log store as soon as possible. */
 void receiving_turn(struct node_receiving *receiving);
 
 /* The snapshot has been recorded: replaces the log with it. Returns its state, which the caller takes over, or

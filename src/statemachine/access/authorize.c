@@ -42,7 +42,7 @@ static bool may_write_all(const struct sm_authorizer *auth, enum acl_resource re
            acl_refuse(auth->rights, resource, prefix, ACL_WRITE, auth->why);
 }
 
-/* What a tree yields is authorized key by key: sm_authorize_result(). */
+/* The keys that a get-tree returns are authorized one by one, in sm_authorize_result(). */
 static bool authorize_op(const struct sm_authorizer *auth, const struct sm_kv_op *op)
 {
     if (op->verb >= SM_REGISTRY_GET) {
@@ -90,8 +90,9 @@ static bool authorize_event(const struct sm_authorizer *auth, struct rk_bytes re
            may_write(auth, ACL_EVENT, registry_text(&event, REGISTRY_EVENT_NAME));
 }
 
-/* A template answers for all names that begin with its own. `id`: a stored query was found by it, and a refusal
- * must not reveal its name; NULL: the definition is the caller's. */
+/* A query template matches every name that starts with its own name. `id` is NULL for a definition from the
+ * caller. Otherwise it is the ID by which a stored query was found, and a denial must not reveal that
+ * query's name. */
 static bool authorize_definition(const struct sm_authorizer *auth,
                                  const struct registry_record *query, const struct rk_bytes *id)
 {
@@ -121,7 +122,7 @@ static bool authorize_query(const struct sm_authorizer *auth, const struct sm_co
                : sm_authorize_unknown(auth, ACL_QUERY, command->extra.name);
 }
 
-/* No default: a new command does not build until it is said here who may send it. */
+/* There is no default, so that a new command does not compile until it has an ACL rule here. */
 bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_command *command)
 {
     switch (command->type) {
@@ -190,7 +191,7 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     return false;
 }
 
-/* A row of the registry comes of one operation, which was authorized by it. */
+/* Registry rows are not filtered: each is the result of one operation, which was authorized for that row. */
 void sm_authorize_result(const struct acl_rights *rights, struct sm_result *result)
 {
     struct rk_bytes rest = rk_buf_bytes(&result->body);

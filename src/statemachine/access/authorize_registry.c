@@ -15,8 +15,8 @@ static bool authorize_service(const struct sm_authorizer *auth, struct rk_bytes 
                               asked, level);
 }
 
-/* An instance that a check names and that is not there comes with the same command and is authorized by itself, or
- * the command fails. */
+/* If a check names an instance that does not exist, either the same command registers that instance, which
+ * is authorized separately, or the command fails. */
 static bool authorize_record(const struct sm_authorizer *auth, struct rk_bytes node,
                              struct rk_bytes asked, const struct registry_record *record,
                              enum acl_level level)
@@ -36,7 +36,7 @@ static bool authorize_record(const struct sm_authorizer *auth, struct rk_bytes n
     return level == ACL_READ || sm_authorize_unknown(auth, ACL_SERVICE, asked);
 }
 
-/* True also where there is none. */
+/* Also returns true if no such item is stored. */
 static bool authorize_stored(const struct sm_authorizer *auth, enum registry_kind kind,
                              struct rk_bytes node, struct rk_bytes id, enum acl_level level)
 {
@@ -55,7 +55,7 @@ bool sm_authorize_registered(const struct sm_authorizer *auth, enum registry_kin
         return sm_authorize_name(auth, ACL_NODE, node, ACL_WRITE);
     }
     if (registry_get(&auth->root->registry, kind, node, id, &item)) {
-        /* A hidden node's own check is first refused as a missing one would be. */
+        /* A check of a node that the token may not read is denied in the same way as a missing check. */
         const bool is_hidden = kind == REGISTRY_CHECK &&
                                registry_text(&item.record, REGISTRY_CHECK_SERVICE_ID).size == 0 &&
                                !acl_allows(auth->rights, ACL_NODE, node, ACL_READ);
@@ -66,7 +66,8 @@ bool sm_authorize_registered(const struct sm_authorizer *auth, enum registry_kin
            sm_authorize_unknown(auth, ACL_SERVICE, id);
 }
 
-/* Who took such an ID first would keep its owner from maintenance, or from being seen to fail. */
+/* A caller that took a reserved check ID could keep its owner from entering maintenance or from being
+ * reported as failed. */
 static bool authorize_reserved_id(const struct sm_authorizer *auth, struct rk_bytes node,
                                   struct rk_bytes id)
 {
@@ -89,7 +90,8 @@ static bool authorize_all_services(const struct sm_authorizer *auth, struct rk_b
            acl_refuse(auth->rights, ACL_SERVICE, asked, level, auth->why);
 }
 
-/* On anything but the instance that it names, such a check would be in the way of whoever gets that ID later. */
+/* A maintenance check attached to anything but the instance in its ID would obstruct a later instance with
+ * that ID. */
 static bool authorize_maintenance(const struct sm_authorizer *auth, struct rk_bytes id,
                                   const struct registry_record *check)
 {
@@ -111,7 +113,7 @@ static bool comes_along(const struct registry_registration *it, struct rk_bytes 
             omap_bytes_compare(it->sidecar.id, id) == 0);
 }
 
-/* An ID that is free may become any service's. */
+/* Any service may later take an unused ID, so an alias to one requires read access to all services. */
 static bool authorize_target(const struct sm_authorizer *auth, struct rk_bytes node,
                              struct rk_bytes id)
 {
@@ -125,7 +127,7 @@ static bool authorize_target(const struct sm_authorizer *auth, struct rk_bytes n
                : authorize_all_services(auth, id, ACL_READ);
 }
 
-/* An alias shows how something else is. */
+/* An alias check reveals the health of its target, so it requires read access to the target. */
 static bool authorize_alias(const struct sm_authorizer *auth, struct rk_bytes node,
                             const struct registry_record *check)
 {
@@ -166,7 +168,7 @@ static bool authorize_parts(const struct sm_authorizer *auth, struct registry_re
     return may;
 }
 
-/* A host comes into being with its first service and needs no rule for that, but a deny counts. */
+/* A host is created with its first service and needs no node rule for that, but an explicit deny applies. */
 static bool makes_denied_node(const struct sm_authorizer *auth, struct rk_bytes node)
 {
     struct acl_rights unless_denied = *auth->rights;
@@ -177,7 +179,8 @@ static bool makes_denied_node(const struct sm_authorizer *auth, struct rk_bytes 
            !registry_get(&auth->root->registry, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item);
 }
 
-/* Who moves a node moves every service on it that has no address of its own. */
+/* Changing a node requires write access to it, because its address is also that of every service on it that
+ * has none of its own. */
 bool sm_authorize_registration(const struct sm_authorizer *auth,
                                const struct registry_registration *it)
 {
@@ -209,7 +212,8 @@ bool sm_authorize_deregistration(const struct sm_authorizer *auth,
             authorize_record(auth, it->node, it->id, &sidecar.record, ACL_WRITE));
 }
 
-/* A get fails for a missing ID anyway. It fails as for a hidden one, unless nothing can be hidden. */
+/* A get of a missing ID fails anyway. It is denied like a get of an unreadable item, unless the token may
+ * read every service. */
 static bool authorize_get(const struct sm_authorizer *auth, enum registry_kind kind,
                           struct rk_bytes node, struct rk_bytes id)
 {
