@@ -2,7 +2,7 @@
  *
  * This is the only module that touches the library's buffers, and it does so only for releases that
  * are known to need it. All releases share one soname, so the version is checked at run time.
- * ARCHITECTURE.md lists the workarounds. Thread: any.
+ * docs/internals/libraries.md lists the workarounds. Thread: any.
  */
 #ifndef RK_HTTP_COMPAT_H
 #define RK_HTTP_COMPAT_H
