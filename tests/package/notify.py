@@ -125,7 +125,7 @@ class Notifications(unittest.TestCase):
         one, other = Node(self).start(), Node(self).start()
         with one.frozen("rk-node"), other.frozen("rk-http"):
             self.assertNotIn("WATCHDOG", one.wait_for("STATUS", "stuck: the node loop"))
-            self.assertNotIn("WATCHDOG", other.wait_for("STATUS", "stuck: an HTTP loop"))
+            self.assertNotIn("WATCHDOG", other.wait_for("STATUS", "stuck: an HTTP event loop"))
         one.wait_for("WATCHDOG")
         other.wait_for("WATCHDOG")
 
