@@ -87,7 +87,7 @@ int main(int argc, char **argv)
     if (options.want_check) {
         options_log_variables();
         rk_log_finish();
-        (void)puts("raftkvd: the configuration is valid");
+        (void)puts("raftkvd: the configuration is right");
         return EXIT_SUCCESS;
     }
     const bool is_good = has_threads(&options, has_log, message, sizeof(message)) &&

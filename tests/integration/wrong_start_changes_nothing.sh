@@ -78,7 +78,7 @@ refuses 'heartbeat-interval' --check-config --heartbeat-interval 300ms
 RAFTKV_PORT=tcp://10.0.0.1:8500 "$RAFTKVD" --check-config --node-id x --data-dir "$WORK/none/deep" \
     --client-listen "${CLIENT[1]}" --peer-listen "${PEER[1]}" --config <(echo 'log-level = info') \
     >"$WORK/out" 2>"$WORK/err" || fail "a right configuration: $(cat "$WORK/err")"
-[ "$(cat "$WORK/out")" = "raftkvd: the configuration is valid" ] || fail "it says: $(cat "$WORK/out")"
+[ "$(cat "$WORK/out")" = "raftkvd: the configuration is right" ] || fail "it says: $(cat "$WORK/out")"
 [ ! -s "$WORK/err" ] || fail "a right configuration: $(cat "$WORK/err")"
 [ ! -e "$WORK/none" ] || fail "--check-config made the data directory"
 

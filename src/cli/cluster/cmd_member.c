@@ -198,8 +198,7 @@ static enum standing learner_note(struct watch *watch, const json_t *member)
     if (!json_is_true(json_object_get(member, "seen"))) {
         snprintf(progress, sizeof(progress), "waiting for %s to come up", watch->name);
     } else if (progress[0] == '\0') {
-        snprintf(progress, sizeof(progress), "waiting for %s to respond to the leader",
-                 watch->name);
+        snprintf(progress, sizeof(progress), "waiting for the leader to hear from %s", watch->name);
     } else if (strstr(progress, "too slow") == NULL && learner_show(watch, member)) {
         memcpy(watch->note, progress, sizeof(watch->note)); /* so it gets no line of its own */
     }
