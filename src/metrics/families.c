@@ -61,8 +61,9 @@ static void walk_answers(struct walk *walk)
 {
     char code[12];
 
-    begin(walk, (struct metrics_family){"raftkv_http_requests_total", METRICS_COUNTER,
-                                        METRICS_WHOLE, "Requests of clients that were answered."});
+    begin(walk,
+          (struct metrics_family){"raftkv_http_requests_total", METRICS_COUNTER, METRICS_WHOLE,
+                                  "Client requests that received a response."});
     for (uint32_t i = 0; i < walk->reading->answers_count; i++) {
         const struct metrics_answers *one = &walk->reading->answers[i];
         (void)snprintf(code, sizeof(code), "%u", one->status);
@@ -82,9 +83,8 @@ static void walk_threads(struct walk *walk)
 {
     char name[16];
 
-    begin(walk,
-          (struct metrics_family){"raftkv_thread_busy_seconds_total", METRICS_COUNTER,
-                                  METRICS_MICRO, "Time in which a thread did not wait for work."});
+    begin(walk, (struct metrics_family){"raftkv_thread_busy_seconds_total", METRICS_COUNTER,
+                                        METRICS_MICRO, "Time that each thread spent working."});
     add_thread(walk, "node", RK_METER_NODE);
     add_thread(walk, "disk", RK_METER_DISK);
     for (uint32_t i = 0; i < walk->reading->http_loops_count; i++) {
@@ -95,8 +95,9 @@ static void walk_threads(struct walk *walk)
 
 static void walk_stages(struct walk *walk)
 {
-    begin(walk, (struct metrics_family){"raftkv_stage_duration_seconds", METRICS_HISTOGRAM,
-                                        METRICS_MICRO, "How long a stage of a request took."});
+    begin(walk,
+          (struct metrics_family){"raftkv_stage_duration_seconds", METRICS_HISTOGRAM, METRICS_MICRO,
+                                  "Duration of each stage of request processing."});
     for (uint32_t i = 0; i < RK_MEASURES; i++) {
         if (rk_measures[i].is_time) {
             add(walk, (struct metrics_series){.labels = {{"stage", rk_measures[i].name}},
@@ -115,7 +116,8 @@ static void walk_sizes(struct walk *walk)
         const struct rk_measure *measure = &rk_measures[i];
         if (!measure->is_time) {
             (void)snprintf(name, sizeof(name), "raftkv_%s", measure->name);
-            (void)snprintf(help, sizeof(help), "For each %s: %s.", measure->per, measure->text);
+            (void)snprintf(help, sizeof(help), "For each %s, the number of %s.", measure->per,
+                           measure->text);
             begin(walk, (struct metrics_family){name, METRICS_HISTOGRAM, METRICS_WHOLE, help});
             add(walk, (struct metrics_series){.histogram = &walk->reading->meters.measures[i]});
         }
