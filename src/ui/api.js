@@ -50,7 +50,7 @@ export async function request(path, options = {}) {
   headers.set('X-Raftkv-Page', '1');
   const signal = options.signal || deadline(TIMEOUT_MS).signal;
   const response = await fetch(`../v1/${path}`, { ...options, headers, signal, cache: 'no-store' }).catch(() => {
-    throw new ApiError(0, 'The node does not answer.', isWrite);
+    throw new ApiError(0, 'The node is not responding.', isWrite);
   });
   link.deniesByDefault = response.headers.get('X-Consul-Default-ACL-Policy') === 'deny';
   if (response.ok || (response.status === 404 && !isWrite)) {

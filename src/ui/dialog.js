@@ -37,9 +37,9 @@ export function ask(title, text, verb, field) {
 export async function askToken(reason = '') {
   const field = h('input', { type: 'password', 'aria-label': 'Secret ID', placeholder: 'Secret ID',
     autocomplete: 'off', pattern: '[ -~]*' });
-  const text = `${reason} It is kept for this tab only. Leave the field empty to use none.`;
+  const text = `${reason} The token is stored for this tab only. Leave the field empty to send no token.`;
   wasTokenAsked = true;
-  if (await ask('Access token', text, 'Use token', field)) {
+  if (await ask('ACL token', text, 'Use token', field)) {
     token.set(field.value.trim());
     wasTokenAsked = !token.get();
     dispatchEvent(new Event('tokenchange'));
@@ -62,7 +62,7 @@ export function askTokenOnce(reason) {
  */
 export function explain(error) {
   if (isDenied(error) && !token.get()) {
-    askTokenOnce('This needs a token.');
+    askTokenOnce('This action needs a token.');
   } else if (isDenied(error) && messageOf(error).includes('ACL not found')) {
     askTokenOnce('The cluster does not know this token: enter another.');
   }

@@ -10,7 +10,7 @@ import { ValueField } from './value.js';
 /** @param {Entry | null} entry */
 function factsOf(entry) {
   if (!entry) {
-    return [span('tag', 'not in the store')];
+    return [span('tag', 'does not exist')];
   }
   return [span('tag', `index ${number(entry.ModifyIndex)}`), entry.Flags !== '0' && span('tag', `flags ${entry.Flags}`),
     entry.TTL && span('tag', `TTL ${entry.TTL}`),
@@ -103,7 +103,7 @@ export class Editor {
   /** @param {Entry | null} theirs */
   showConflict(theirs) {
     fill(this.conflict, notice('warn', h('strong', {}, 'Another client changed this key.'), ...theirChange(theirs),
-      div('buttons', button('Take theirs', () => this.adopt(theirs)),
+      div('buttons', button('Discard my changes', () => this.adopt(theirs)),
         button('Overwrite with mine', () => this.save(theirs)))));
   }
 

@@ -17,10 +17,10 @@ function followerHealth(member) {
   const age = member.contact_age_ms;
   const lag = lagOf(member) || 0;
   if (typeof age !== 'number') {
-    return { tone: 'bad', word: 'Unreachable', text: member.seen ? 'does not answer the leader.' : 'has never come up.' };
+    return { tone: 'bad', word: 'Unreachable', text: member.seen ? 'is not responding to the leader.' : 'has never started.' };
   }
   if (age > SILENT_MS) {
-    return { tone: 'bad', word: 'Unreachable', text: `has not answered the leader for ${duration(age)}.` };
+    return { tone: 'bad', word: 'Unreachable', text: `has not responded to the leader for ${duration(age)}.` };
   }
   if (member.snapshot_size || lag > LAG_ENTRIES) {
     return { tone: 'warn', word: 'Catching up', text: `is catching up: ${member.progress}.` };
@@ -34,7 +34,7 @@ function followerHealth(member) {
  */
 export function healthOf(member, leader) {
   if (member.differs_at) {
-    return { tone: 'bad', word: 'Differs', text: `has diverged from the other members at entry ${number(member.differs_at)}.` };
+    return { tone: 'bad', word: 'Diverged', text: `has diverged from the other members at entry ${number(member.differs_at)}.` };
   }
   if (!leader) {
     return { tone: 'plain', word: 'Unknown' };

@@ -32,7 +32,7 @@ export class Keys {
     /** @type {Editor | null} */
     this.editor = null;
     this.crumbs = h('nav', { class: 'muted', 'aria-label': 'Folder' });
-    this.search = searchBox('Search below this folder', () => this.turn(['']));
+    this.search = searchBox('Search in this folder', () => this.turn(['']));
     this.table = new Table('keys', ['Name'], ({ name }) => name, cellsOf);
     this.note = span('muted');
     this.previous = button('Previous', () => this.turn(this.starts.slice(0, -1)));
@@ -89,7 +89,7 @@ export class Keys {
     const page = await listFolder(this.folder, after);
     if (load === this.load) {
       fill(this.note, after || page.next ? `Page ${this.starts.length}` : count(page.names.length, 'item'));
-      this.show(page, 'There is no key here.');
+      this.show(page, 'This folder is empty.');
     }
   }
 

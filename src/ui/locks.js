@@ -18,7 +18,7 @@ const idOf = (lock) => `${lock.AcquireIndex} ${lock.Key}`;
 async function end(session) {
   const fate = session.Behavior === 'delete' ? 'Its locked keys are deleted' : 'Its locks are released';
   const text = `${visible(session.Name || session.ID)} holds ${count(session.held, 'lock')}. ` +
-    `${fate}, even if its program still runs.`;
+    `${fate}, even if its client is still running.`;
   if (await ask('End this session?', text, 'End session')) {
     report(write('PUT', `session/destroy/${session.ID}`), 'Session ended');
   }
@@ -96,6 +96,6 @@ export class Locks {
     const sessions = this.sessions.filter(({ ID, Name, Node }) => holders.has(ID) || matches(query, [ID, Name, Node]));
     fill(this.summary, `${count(locks.length, 'lock')}, ${count(sessions.length, 'session')}`);
     this.lockTable.show(locks, query ? 'No lock matches.' : 'No key is locked.');
-    this.sessionTable.show(sessions, query ? 'No session matches.' : 'There is no session.');
+    this.sessionTable.show(sessions, query ? 'No session matches.' : 'There are no sessions.');
   }
 }

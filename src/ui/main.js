@@ -54,7 +54,7 @@ function showNode(node) {
     showStanding('good', 'Live');
   } else {
     showStanding('bad', 'No leader', 'The cluster has no leader.', 'Nothing can be changed here until ' +
-      `${node.node} reaches a majority of the voters. You see its own copy, which may be out of date.`);
+      `${node.node} reaches a majority of the voters. This page shows its local data, which may be out of date.`);
   }
 }
 
@@ -95,7 +95,7 @@ async function pulse() {
   try {
     onStatus(await (await request('status/node', { signal: deadline(STATUS_TIMEOUT_MS).signal })).json());
   } catch (error) {
-    showStanding('bad', 'Offline', explain(error), 'The page keeps trying. Every other member serves it too.');
+    showStanding('bad', 'Offline', explain(error), 'Retrying. You can also open this page on any other member.');
   }
   clearTimeout(pulseTimer);
   pulseTimer = setTimeout(pulse, PULSE_MS);

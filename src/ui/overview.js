@@ -19,7 +19,7 @@ async function readMembers(node) {
     return { members: await members, leader: node.leader };
   } catch (error) {
     return isDenied(error) ? { members: [], leader: '', fault: `The members are not shown. ${messageOf(error)}` }
-      : { members: await own(), leader: '', fault: `The leader ${node.leader} does not answer.` };
+      : { members: await own(), leader: '', fault: `The leader ${node.leader} is not responding.` };
   }
 }
 
@@ -66,7 +66,7 @@ export class Overview {
     fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault),
       !problems.length && !fault && notice('good', 'All members are healthy, and no check is failing.'));
     fill(this.figures, figure('Leader', node.leader || 'None'),
-      figure('Voters that may fail', leader ? number(spareVoters(members, leader)) : '–'),
+      figure('Failure tolerance', leader ? number(spareVoters(members, leader)) : '–'),
       figure('Term', number(node.term)), figure('Commit index', number(node.commit_index)));
     const rows = members.map((member) => rowOf(member, leader, node));
     this.table.show(rows.sort((a, b) => worstFirst(a, b) || (a.name < b.name ? -1 : 1)), 'No members to show.');

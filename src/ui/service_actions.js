@@ -31,14 +31,14 @@ export async function endMaintenance(instance, check) {
     ['_node_maintenance', { scope: `on ${node}`, path: `agent/maintenance?node=${encodeURIComponent(node)}&` }],
     ['_service_maintenance', { scope: `of ${service}`, path: `catalog/maintenance/${encodeURIComponent(service)}?` }],
   ]).get(check.CheckID);
-  if (!wider || await ask('End maintenance?', `It ends for all instances ${visible(wider.scope)}.`, 'End')) {
+  if (!wider || await ask('End maintenance?', `Maintenance ends for all instances ${visible(wider.scope)}.`, 'End')) {
     report(write('PUT', `${wider ? wider.path : `${pathOf(instance)}&`}enable=false`), 'Maintenance ended');
   }
 }
 
 /** @param {Instance} instance */
 export async function remove(instance) {
-  const text = `${nameOf(instance)} is deregistered with its checks. If it still runs, it may register again.`;
+  const text = `${nameOf(instance)} is deregistered with its checks. If it is still running, it may register again.`;
   if (await ask('Remove this instance?', text, 'Remove')) {
     const body = JSON.stringify({ Node: instance.Node.Node, ServiceID: instance.Service.ID });
     report(write('PUT', 'catalog/deregister', body), 'Instance removed');

@@ -30,7 +30,7 @@ export class ValueField {
     this.loaded = this.area.value;
     this.area.readOnly = this.text() !== text;
     if (this.area.readOnly) {
-      const kind = text === null ? 'Binary' : 'Text with mixed line ends';
+      const kind = text === null ? 'Binary' : 'Text with mixed line endings';
       fill(this.colours, this.loaded, '\n');
       fill(this.verdict, state('plain', `${kind}, ${count(bytes.length, 'byte')}, read-only`));
     } else {

@@ -22,7 +22,7 @@ exports['the death of the leader, of the majority and of the node are said'] = a
   await page.sees('.code', 'still readable');
 
   await here.kill();
-  await page.sees('#banner', 'The node does not answer');
+  await page.sees('#banner', 'The node is not responding');
   members.forEach((member) => member.start());
   await page.sees('#standing', 'Live');
   await page.misses('#banner .notice');
