@@ -383,7 +383,7 @@ paths:
         | `delete-prefix` | `Prefix`, `Index`, `Cause` | A recursive delete removed more than 512 keys. `Prefix` can be longer or shorter than the watched prefix. |
         | `reset` | `Index` | The client must discard its copy of the keys. All current keys follow as `put` events with the cause `listing`. |
         | `listed` | `Index` | The listing that follows a `reset` event is complete. |
-        | `ahead` | `Index` | The requested position is beyond this node's index, and no changes are sent until the node passes that position. The wait is short if the node is only lagging, but not if the position came from another cluster. |
+        | `ahead` | `Index` | The requested position is beyond this node's index, and no changes are sent until the node passes that position. A lagging node soon reaches the position, but a position from another cluster can delay the stream indefinitely. |
         | `end` | `Reason` | The node is closing the stream, and the client should resume it on another node. |
 
         If `Key` or `Prefix` cannot represent the exact bytes, the event also has `KeyBytes` or `PrefixBytes` in
@@ -987,9 +987,9 @@ paths:
       operationId: snapshotRestore
       summary: Restore a backup with options
       description: |
-        RaftKV extension. This operation is the same as `PUT /v1/snapshot`, but is the safe path for requests that
-        use `keep-tokens`. An older RaftKV version that does not support `keep-tokens` would ignore the parameter on
-        `/v1/snapshot`, whereas it rejects this path and restores nothing.
+        RaftKV extension. This operation is the same as `PUT /v1/snapshot`. Use this path when you pass
+        `keep-tokens`. An older RaftKV version rejects this path and restores nothing, whereas on `/v1/snapshot` it
+        would ignore `keep-tokens` and replace the cluster's ACL tokens.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -1455,7 +1455,7 @@ paths:
         Returns the instances sorted by catalog node and then by instance ID, or an empty array if the service does
         not exist. If `tag` is repeated, an instance must have all of the given tags. `X-Consul-Index` changes when
         the service's instances, their checks or their catalog nodes change. Changes to other services do not affect
-        it.
+        the index.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -4497,7 +4497,8 @@ components:
       name: node
       in: query
       description: |
-        Names the calling host or, when a user event is fired, selects the receiving hosts by regular expression.
+        The name of the calling host. For `PUT /v1/event/fire/{event}`, the value is instead a regular expression
+        that selects the hosts that receive the event.
 
         The calling host is the catalog node that the request applies to, and its name has 1 to 255 bytes. By
         default, the host is identified by the client's IP address, which is taken from `X-Forwarded-For` if the
@@ -4702,8 +4703,9 @@ components:
       name: tag
       in: query
       description: |
-        Selects the instances that have this tag or, when a user event is fired, a tag that matches this regular
-        expression. Lookups by tag ignore case. The built-in `consul` service has no tags.
+        Selects the instances that have this tag, ignoring case. The built-in `consul` service has no tags. For
+        `PUT /v1/event/fire/{event}`, the value is instead a regular expression that one of the service's tags must
+        match.
       schema:
         type: string
     passing:
@@ -4719,7 +4721,7 @@ components:
       name: service
       in: path
       required: true
-      description: The service name or, where the operation says so, the ID of a service instance.
+      description: The service name. Some operations take the ID of a service instance instead, as their descriptions state.
       schema:
         type: string
     state:
@@ -5615,7 +5617,7 @@ components:
         type: object
         required: [Node, Service, Checks]
     Nothing:
-      description: An array whose items this document does not specify.
+      description: An array of items of any type.
       type: array
       items: {}
       example: []

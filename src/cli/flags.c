@@ -130,9 +130,9 @@ static const struct args_flag_row flags[] = {
      "`snapshot restore`. `env` and `kv watch` retry a failed first read for this long (default: "
      "no retry)."},
     {"ttl", "TIME", ARGS_TTL, FIELD(a_time, ttl_ms),
-     "Time to live of the key (`kv put`), of the lock's session (`lock`, default: 15s) or of the "
-     "TTL check (`service run`, default: 15s). If a lock holder dies, its lock stays held for up "
-     "to twice the TTL."},
+     "Time to live. `kv put` applies it to the key, `lock` to the lock's session, and "
+     "`service run` to the instance's TTL check. The default for `lock` and `service run` is 15s. "
+     "If a lock holder dies, its lock stays held for up to twice the TTL."},
     {"fence-env", "VARIABLE", ARGS_FENCE_ENV, FIELD(a_variable, fence_env),
      "Environment variable that passes the fencing token to the command (default: "
      "`RAFTKV_FENCE`)."},

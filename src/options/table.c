@@ -168,8 +168,8 @@ static const struct options_row rows[] = {
      AT(feature_level_max),
      .help = "Highest feature level that this node reports as supported. The cluster rejects "
              "writes that need a higher level until every member supports that level. To keep a "
-             "downgrade possible, set this on one member before an upgrade and remove it "
-             "afterwards."},
+             "downgrade possible, set this to the current level on one member before an "
+             "upgrade. Remove the setting once you no longer need to downgrade."},
     {.section = "Service discovery settings",
      .key = "dns-listen",
      .kind = OPTIONS_ADDRESS,
