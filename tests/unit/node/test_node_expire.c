@@ -242,6 +242,7 @@ START_TEST(report_against_a_host_with_a_running_ttl_is_not_proposed)
         ck_assert_uint_eq(command.reports.size, items.size - host_item_size);
         ck_assert_mem_eq(command.reports.data, items.data + host_item_size, command.reports.size);
     }
+    rk_buf_done(&request.frame);
     rk_buf_done(&items);
 }
 END_TEST

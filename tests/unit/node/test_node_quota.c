@@ -149,6 +149,7 @@ static void heartbeat_with_limit(struct wire_quota quota)
     fixture_persist();
     ck_assert_uint_eq(exchange.status, 200);
     fixture_exchange_done(&exchange);
+    rk_buf_done(&body);
 }
 
 START_TEST(heartbeat_replaces_an_outdated_limit)
