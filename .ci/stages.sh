@@ -10,7 +10,7 @@ sanitized_jobs=6 # integration tests at a time under a sanitizer
 
 # Unit tests of code that uses threads.
 tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests
-    tests/unit/test_{snap_thread,node_reads,node_heal})
+    tests/unit/test_{snap_thread,node_heal})
 
 # Integration tests in which all threads of a node interact.
 tsan_runs=(

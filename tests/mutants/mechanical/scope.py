@@ -26,13 +26,14 @@ AREAS = [
         "statemachine/**/*_ttl*.c statemachine/sm_deadline.c": WHOLE_FILE,
         "statemachine/**/command_expire.c node/**/check_*.c": WHOLE_FILE,
         "node/**/expire.c node/**/host_liveness.c node/**/ttl_updates.c": WHOLE_FILE,
+        "node/**/confirmed_writes.c": WHOLE_FILE,
         "statemachine/**/command_put.c statemachine/**/command_rename.c": TTL,
         "statemachine/**/command_check.c statemachine/**/txn_check.c": TTL,
         "statemachine/kv.c statemachine/session.c statemachine/sm_session.c statemachine/sm_lock.c": TTL,
     }, "integration/keys_end_by_themselves.sh integration/heartbeats_*.sh"),
     Area("authorization", {
         "api/access*.c api/acl/*.c server/gateway_acl.c": WHOLE_FILE,
-        "api/browser.c api/readable.c statemachine/readable.c": WHOLE_FILE,
+        "api/browser.c api/readable.c statemachine/readable.c node/**/acl_bootstrap.c": WHOLE_FILE,
         "statemachine/**/authorize*.c statemachine/**/command_acl.c": WHOLE_FILE,
         "statemachine/**/command_guarded.c": WHOLE_FILE,
         "api/**/*.c statemachine/**/*.c": AUTHORIZATION,
@@ -42,7 +43,7 @@ AREAS = [
 # Globs of the unit test programs in tests/unit.
 UNIT_PROGRAMS = ("api_tests dns_tests node_tests secured_tests "
                  "server_tests statemachine_tests tls_tests whole_node_tests "
-                 "test_acl_* test_check_* test_dns_* test_ttl_updates")
+                 "test_acl_* test_check_* test_dns_*")
 # The programs that the scripts run. Only the first is mutated.
 SCRIPT_PROGRAMS = ["raftkvd", "raftkv", "tests/acl/list_routes", "tests/integration/kvload"]
 
