@@ -15,8 +15,8 @@ info:
 
     In this reference, a *node* is a `raftkvd` process, and a *member* is a node that belongs to the cluster. A
     *catalog node* is a machine that is listed in the service catalog. The *calling host* is the catalog node that a
-    request under `/v1/agent` applies to; the `node` parameter describes how it is chosen. Names such as
-    `max-value-size` are [configuration settings](docs/reference/configuration.md).
+    request under `/v1/agent` applies to. By default it is the client's machine; the `node` parameter selects another
+    host. Names such as `max-value-size` are [configuration settings](docs/reference/configuration.md).
 
     ## Authentication
 
@@ -24,49 +24,50 @@ info:
     `Permission denied: ...`. The [ACL reference](docs/reference/acl.md) lists the permission that each operation
     requires.
 
-    List responses omit the items that the ACL token may not read. The response has the header
-    `X-Consul-Results-Filtered-By-Acls: true` if the token's rules could hide a requested item. The header
-    `X-Raftkv-Readable` reports whether the rules cover `all`, `some` or `none` of the list.
+    List responses omit the items that the ACL token may not read. If the token's rules could hide part of a list,
+    the response has the header `X-Consul-Results-Filtered-By-Acls: true`. The header `X-Raftkv-Readable` reports
+    whether the token may read `all`, `some` or `none` of the list.
 
     Every response has the headers `X-Consul-Default-Acl-Policy` (`allow` or `deny`) and `Vary: Accept-Encoding`.
 
     ## Consistency and failed writes
 
     Reads are linearizable on every node unless the request has the `stale` parameter.
-    [Consistency](docs/reference/consistency.md) describes the guarantees in full.
+    The [consistency reference](docs/reference/consistency.md) describes the guarantees in full.
 
     The response to a failed write has the header `X-Raftkv-Outcome`. The value `not-done` means that the write
     never entered the Raft log and is safe to retry. The value `unknown` means that the write may still be
     committed, so read the data before you retry.
 
-    A node that has no leader responds with status 500 and the text `No cluster leader`. It does not use status 503,
-    because Consul clients retry only after status 500.
+    A node that has no leader responds with status 500 and the text `No cluster leader`. RaftKV uses status 500
+    instead of 503 because Consul clients retry only after status 500.
 
     ## Idempotency keys
 
     Writes to keys, sessions, the catalog, user events, coordinates and prepared queries accept an `Idempotency-Key`
-    header. The cluster applies a write that has this header only once. A retry with the same idempotency key, sent
-    to any node, receives the original response. The parameters of each operation show whether it accepts the
-    header; other writes reject it with status 400.
+    header. If a write has this header, the cluster applies the write only once. A retry with the same idempotency
+    key, sent to any node, receives the original response. Each operation that accepts `Idempotency-Key` lists the
+    header among its parameters. All other writes reject the header with status 400.
 
-    The cluster remembers an idempotency key for the duration of `idempotency-window` (10 minutes by default). It
-    remembers at most 65,536 idempotency keys and rejects additional ones with status 429. Reusing an idempotency
-    key for a different request fails with status 422.
+    The cluster remembers an idempotency key for the duration of `idempotency-window` (10 minutes by default). The
+    cluster stores at most 65,536 idempotency keys. At that limit, it rejects writes that have a new idempotency key
+    with status 429. Reusing an idempotency key for a different request fails with status 422.
 
     ## Query parameters
 
     A Boolean query parameter is a flag: its presence enables the option, even if its value is `false`. The
-    exceptions are `passing`, `connect`, `replace-existing-checks`, `insecure-peers` and `keep-tokens`, which the
-    values `false` and `0` disable. If a parameter is repeated, the first value is used, unless the parameter's
-    description says otherwise. Unknown parameters are ignored, and `+` is decoded as a space.
+    exceptions are `passing`, `connect`, `replace-existing-checks`, `insecure-peers` and `keep-tokens`. For these
+    five parameters, the value `false` or `0` disables the option. If a parameter is repeated, the first value is
+    used, unless the parameter's description says otherwise. Unknown parameters are ignored, and `+` is decoded as a
+    space.
 
     A query string with an invalid `%` escape or a `;` is rejected with `400 Bad Request`. A request target that is
-    neither a path nor an absolute HTTP URL is rejected in the same way.
+    neither a path nor an absolute HTTP URL is also rejected with `400 Bad Request`.
 
     ## JSON request bodies
 
-    A JSON body must be a single value in UTF-8. A leading byte-order mark is ignored. Anything other than
-    whitespace after the value is rejected with status 400, and so is an unpaired surrogate.
+    A JSON body must be a single value in UTF-8. A leading byte-order mark is ignored. Only whitespace may follow the
+    JSON value. A body with other trailing data or with an unpaired Unicode surrogate is rejected with status 400.
 
     Field names are case-insensitive and are compared after escape sequences have been decoded. If a field is
     repeated, the last value is used. A field whose value is `null` is treated as absent.
@@ -80,31 +81,35 @@ info:
     path does not contain `/v1/`, the text is
     `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`.
 
-    For compatibility with old Consul clients, the following operations under `/v1/agent` also accept `GET`, unless
-    `get-writes` is set to `refuse`: `check/pass`, `check/warn`, `check/fail`, `check/deregister`,
-    `service/deregister`, `join` and `force-leave`. Such a `GET` request is rejected with status 403 if it has an
-    `Origin` header, a `Referer` header, or a `Sec-Fetch-Site` header other than `none`.
+    For compatibility with old Consul clients, the following operations under `/v1/agent` also accept `GET`:
+    `check/pass`, `check/warn`, `check/fail`, `check/deregister`, `service/deregister`, `join` and `force-leave`. To
+    disable these `GET` requests, set `get-writes` to `refuse`. A `GET` request for one of these operations is
+    rejected with status 403 if it has an `Origin` header, a `Referer` header, or a `Sec-Fetch-Site` header other
+    than `none`.
 
     ## Requests from browsers
 
-    A `PUT`, `POST` or `DELETE` request is rejected with status 403 if its `Sec-Fetch-Site` or `Origin` header marks
-    it as cross-origin and the origin is not listed in `allowed-origins`.
+    A cross-origin `PUT`, `POST` or `DELETE` request is rejected with status 403 unless its origin is listed in
+    `allowed-origins`. The node recognizes cross-origin requests by their `Sec-Fetch-Site` or `Origin` header.
 
-    A node that listens on a loopback address also protects against DNS rebinding. It rejects a browser's write with
-    status 403 if the request has no ACL token, does not come through a proxy, and has a `Host` header with a name
-    that is neither the node's own nor listed in `allowed-hosts`.
+    A node that listens on a loopback address also protects against DNS rebinding. When a browser sends a write to
+    such a node, the `Host` header must contain the node's own name or a name listed in `allowed-hosts`. The node
+    rejects other host names with status 403. Requests that have an ACL token or come through a proxy are exempt from
+    the `Host` check.
 
     ## Timeouts and connections
 
-    The request headers must arrive within 5 seconds. The body must arrive within 30 seconds, and after the first 5
-    seconds at a rate of at least 1 KiB/s. For a backup upload, the 30-second limit applies to each MiB. If a
-    request is too slow, the node responds with status 408 and closes the connection without executing the request.
+    The request headers must arrive within 5 seconds. The body must arrive within 30 seconds. After the first 5
+    seconds, the client must send the body at a rate of at least 1 KiB/s. When a client uploads a backup, each MiB
+    must arrive within 30 seconds. If a request is too slow, the node responds with status 408 and closes the
+    connection without executing the request.
 
     The node responds with status 431 and closes the connection if a request has more than 64 header fields or more
-    than about 18 KiB of headers. With libmicrohttpd 1.0, the size limit is about 46 KiB, and cookies count twice.
+    than about 18 KiB of headers. With libmicrohttpd 1.0, the header size limit is about 46 KiB, and cookies count
+    twice toward that limit.
 
     A client that half-closes the connection after sending a request, as `nc -N` does, still receives the response.
-    In that case a blocking query returns the current data immediately, and an event stream ends.
+    After a half-close, a blocking query returns the current data immediately, and an event stream ends.
 
 servers:
   - url: http://127.0.0.1:8500
@@ -150,16 +155,17 @@ paths:
       description: |
         By default, the response is an array that contains the entry for `key`. With `raw`, the response is the
         value alone. With `recurse`, the response contains every entry whose key starts with `key`, in byte order.
-        With `keys`, it contains only the names of those keys. The `keys` parameter takes precedence over `recurse`
-        and `raw`.
+        With `keys`, the response contains only the names of the keys that start with `key`. The `keys` parameter
+        takes precedence over `recurse` and `raw`.
 
         To paginate a listing, set `limit`. Every page except the last has an `X-Raftkv-Continue-After` header; pass
-        its value as `start-after` to request the next page. Each page is a separate read, so a write made between
-        two requests is visible only if its key belongs to a later page. On every page, `X-Consul-Index` is the
-        index of the whole listing. A paginated request can fail with status 400 if the keys at the page boundaries
-        are several kilobytes long after URL escaping.
+        its value as `start-after` to request the next page. Each page is a separate read. If a key is written during
+        pagination, you see the change only if you have yet to request that key's page. On every page,
+        `X-Consul-Index` is the index of the whole listing. A paginated request can fail with status 400 if the keys
+        at the page boundaries are several kilobytes long after URL escaping.
 
-        A listing larger than 64 KiB is sent with chunked encoding and still reflects a single state of the store.
+        A listing larger than 64 KiB is sent with chunked encoding. All chunks reflect the store at the same point in
+        time.
       parameters:
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/raw"
@@ -187,7 +193,7 @@ paths:
         "200":
           description: |
             The entry, the raw value or the listing. For a single key, `X-Consul-Index` is the key's `ModifyIndex`.
-            For a listing, it is the index of the latest write or deletion under the prefix.
+            For a listing, `X-Consul-Index` is the index of the latest write or deletion under the prefix.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -256,24 +262,24 @@ paths:
         `false` if the `cas` condition failed. A write without `flags` resets the key's flags to 0. A write that
         changes nothing leaves `ModifyIndex` unchanged.
 
-        **Locks.** With `acquire`, the request writes the value and locks the key. The session must exist, no other
-        session may hold the lock, and no lock delay may be in effect; otherwise the response is `false`. A
-        successful response has a fencing token in `X-Raftkv-Fence`. `LockIndex` increases each time the lock gets a
-        new holder. With `release`, the request writes the value and unlocks the key, or returns `false` if the
-        session does not hold the lock. Locks are advisory: they do not prevent ordinary writes or deletions.
+        **Locks.** With `acquire`, the request writes the value and locks the key. The response is `false` if the
+        session does not exist, another session holds the lock, or a lock delay is in effect. A successful response
+        has a fencing token in `X-Raftkv-Fence`. `LockIndex` increases each time the lock gets a new holder. With
+        `release`, the request writes the value and unlocks the key. A release returns `false` if the session does
+        not hold the lock. Locks are advisory: they do not prevent ordinary writes or deletions.
 
-        **Expiry.** With `ttl`, the key expires when that much cluster time has passed since the leader accepted the
-        write. The key never expires early, and is deleted within a fraction of a second of its deadline. Expiry has
-        the same effect as a deletion: the lock on the key is removed, blocking queries return, and event streams
-        report a `delete` event with the cause `expire`. Repeating the same write restarts the TTL without changing
-        any index. Any write without `ttl` makes the key permanent, including a lock operation or a write in a
-        transaction.
+        **Expiry.** With `ttl`, the key expires after the given duration. The duration is measured in cluster time
+        and starts when the leader accepts the write. The key never expires early, and is deleted within a fraction
+        of a second of its deadline. Expiry has the same effect as a deletion: the lock on the key is removed,
+        blocking queries return, and event streams report a `delete` event with the cause `expire`. Repeating the
+        same write restarts the TTL without changing any index. Any write without `ttl` removes the key's TTL. Lock
+        operations and writes in a transaction also remove the TTL.
 
         **Renaming.** With `rename`, the request atomically moves the value, the flags and the remaining TTL to a
         new key. The request fails with status 409 if the old key does not exist, the old key is locked, or the new
         key already exists. The response is `false` if the `cas` condition failed. The `CreateIndex` and
-        `ModifyIndex` of the new key are the index of the rename. Blocking queries on both keys return, and event
-        streams report a `put` and a `delete` event with that index and the cause `rename`.
+        `ModifyIndex` of the new key are the index of the rename. A rename wakes the blocking queries on both keys.
+        Event streams report a `put` and a `delete` event, each with the index of the rename and the cause `rename`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"
@@ -299,7 +305,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
         description: |
-          The value to store. It may be empty, and its size is limited by `max-value-size` (524,288 bytes by
+          The value to store. The value may be empty, and its size is limited by `max-value-size` (524,288 bytes by
           default).
         required: false
         content:
@@ -330,9 +336,9 @@ paths:
       operationId: kvDelete
       summary: Delete a key or a prefix
       description: |
-        The response is `true` even if there was nothing to delete. It is `false` if the key exists and the `cas`
-        condition failed. With `recurse`, the request deletes every key that starts with `key`, so an empty `key`
-        deletes all keys in the store.
+        The response is `true` even if there was nothing to delete. The response is `false` if the key exists and the
+        `cas` condition failed. With `recurse`, the request deletes every key that starts with `key`, so an empty
+        `key` deletes all keys in the store.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"
@@ -380,26 +386,27 @@ paths:
         | `start` | `Index` | The stream starts at this index. This event is sent when the client is not resuming a stream. |
         | `put` | `Key`, `Value` (base64, or `null` if empty), `Flags`, `CreateIndex`, `ModifyIndex`, `LockIndex`, `Cause` | A key was written, locked or unlocked. |
         | `delete` | `Key`, `Index`, `Cause` | A key was deleted. |
-        | `delete-prefix` | `Prefix`, `Index`, `Cause` | A recursive delete removed more than 512 keys. `Prefix` can be longer or shorter than the watched prefix. |
+        | `delete-prefix` | `Prefix`, `Index`, `Cause` | A recursive delete removed more than 512 keys. `Prefix` is the deleted prefix, which can be longer or shorter than the watched prefix. |
         | `reset` | `Index` | The client must discard its copy of the keys. All current keys follow as `put` events with the cause `listing`. |
         | `listed` | `Index` | The listing that follows a `reset` event is complete. |
-        | `ahead` | `Index` | The requested position is beyond this node's index, and no changes are sent until the node passes that position. A lagging node soon reaches the position, but a position from another cluster can delay the stream indefinitely. |
+        | `ahead` | `Index` | The client asked to resume at a log index that this node has not reached. The node sends no changes until it has passed that index. A lagging node soon catches up. If the index came from another cluster, the stream can wait indefinitely. |
         | `end` | `Reason` | The node is closing the stream, and the client should resume it on another node. |
 
-        If `Key` or `Prefix` cannot represent the exact bytes, the event also has `KeyBytes` or `PrefixBytes` in
-        base64. `Cause` names the operation behind the change: `put`, `delete`, `delete-prefix`, `acquire`,
-        `release`, `session-destroy`, `expire`, `txn`, `check`, `rename` or `listing`.
+        If the `Key` or `Prefix` string cannot represent a name exactly, the event also has the name in base64, in
+        `KeyBytes` or `PrefixBytes`. `Cause` names the operation behind the change: `put`, `delete`, `delete-prefix`,
+        `acquire`, `release`, `session-destroy`, `expire`, `txn`, `check`, `rename` or `listing`.
 
         **Resuming a stream.** Reconnect to any node and pass the last event ID in `since` or in the `Last-Event-ID`
         header, which `EventSource` sets automatically. The node sends the subsequent events without gaps or
-        duplicates. An event ID is a log index, followed by a dot and a number if the log entry produced several
-        events. Each node retains about 4 MiB of recent changes. If the event ID is 0 or is older than the retained
-        changes, the stream starts with a `reset` event.
+        duplicates. An event ID is a log index. If one log entry produced several events, their IDs have the form
+        `INDEX.NUMBER`. Each node retains about 4 MiB of recent changes. If the event ID is 0 or is older than the
+        retained changes, the stream starts with a `reset` event.
 
-        **End of a stream.** The node sends an `end` event when the client falls behind the retained changes or the
-        permissions of the ACL token change. It also sends `end` when it installs a snapshot, is removed from the
-        cluster, or shuts down. Unless the request has `stale`, the stream also ends after the node has had no
-        leader for six election timeouts. A client that reads nothing for 45 seconds is disconnected.
+        **End of a stream.** The node sends an `end` event when the client is so far behind that the node has
+        discarded the next change to send. A change to the ACL token's permissions also ends the stream. The node
+        also sends `end` when it installs a snapshot, is removed from the cluster, or shuts down. The stream also
+        ends when the node has been without a leader for six election timeouts. A stream opened with `stale`
+        continues without a leader. A client that reads nothing for 45 seconds is disconnected.
 
         On an idle stream, the node sends a comment with the current event ID every 15 seconds. Each open stream
         counts toward `max-connections`.
@@ -452,26 +459,26 @@ paths:
       operationId: txn
       summary: Run a transaction
       description: |
-        Applies a list of operations on keys, catalog nodes, service instances and checks atomically. Each operation
+        Atomically applies a list of operations to keys, catalog nodes, service instances and checks. Each operation
         sees the effects of the operations before it. If all operations succeed, they are committed at a single
-        index. Otherwise nothing changes, and the response lists every operation that failed. A transaction that
-        contains only read operations is served as a read: it is linearizable by default and honors `stale` and
-        `consistent`.
+        index. If any operation fails, nothing changes, and the response lists every operation that failed. A
+        transaction that contains only read operations is served as a read: it is linearizable by default and honors
+        `stale` and `consistent`.
 
-        **Key operations** have the form `{"KV": {...}}`. The inner object has `Verb` and `Key` and, depending on
-        the verb, `Value` (base64), `Flags`, `Index` or `Session`. Leading slashes in `Key` are removed, as they are
-        in URLs. To name a key by its exact bytes, send `KeyBytes` (base64) instead of `Key`.
+        **Key operations** have the form `{"KV": {...}}`. The `KV` object has the fields `Verb` and `Key`. Depending
+        on the verb, it also has `Value` (base64), `Flags`, `Index` or `Session`. Leading slashes in `Key` are
+        removed, as they are in URLs. To name a key by its exact bytes, send `KeyBytes` (base64) instead of `Key`.
 
         | Verb | Effect | Result |
         |---|---|---|
         | `set` | Writes the key. | Entry without its value |
-        | `cas` | Writes the key if its `ModifyIndex` equals `Index`. An `Index` of 0 requires that the key does not exist. | Entry without its value |
+        | `cas` | Writes the key if its `ModifyIndex` equals `Index`. If `Index` is 0, the write succeeds only if the key does not exist. | Entry without its value |
         | `lock`, `unlock` | Writes the key and acquires or releases its lock for `Session`. | Entry without its value |
         | `get` | Reads the key, and fails if the key does not exist. | Entry |
         | `get-or-empty` | Reads the key, and returns an empty entry if the key does not exist. | Entry |
         | `get-tree` | Reads all keys that start with `Key`. | Entries |
         | `check-index` | Fails unless the key's `ModifyIndex` equals `Index`. | Entry without its value |
-        | `check-session` | Fails unless `Session` holds the lock. Without `Session`, it fails if the key is locked. | Entry without its value |
+        | `check-session` | Fails unless `Session` holds the lock. Without `Session`, the operation requires an unlocked key. | Entry without its value |
         | `check-not-exists` | Fails if the key exists. | None |
         | `delete` | Deletes the key. | None |
         | `delete-tree` | Deletes all keys that start with `Key`. | None |
@@ -484,8 +491,9 @@ paths:
         `ModifyIndex` field.
 
         **Limits.** A transaction can have at most `max-txn-ops` operations (1,024 by default), of which at most 256
-        can be `get-tree` or `delete-tree`. Its keys and values, plus 20 to 44 bytes of overhead per operation, must
-        not exceed 1,048,320 bytes. The returned entries must not exceed 4 MiB of JSON.
+        can be `get-tree` or `delete-tree`. The total size of a transaction is limited to 1,048,320 bytes. The total
+        includes the keys, the values, and 20 to 44 bytes of overhead per operation. The entries that a transaction
+        returns are limited to 4 MiB of JSON.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/stale"
@@ -581,8 +589,8 @@ paths:
         | `Node` | The catalog node that the session belongs to. The default is the member that receives the request. |
         | `TTL` | The session's time to live, from `session-ttl-min` to 24 hours. By default, a session has no TTL. |
         | `Exact` | If `true`, the session expires after one TTL instead of two. The `exact` parameter has the same effect. |
-        | `Behavior` | Whether the locked keys are unlocked (`release`) or deleted (`delete`) when the session is invalidated. |
-        | `LockDelay` | How long the session's keys cannot be locked after the session is invalidated. The default is 15 seconds and the maximum is 60. The value is a duration string or a number of nanoseconds; a number below 1000 is read as seconds. |
+        | `Behavior` | Determines what happens to the locked keys when the session is invalidated: `release` unlocks them, and `delete` deletes them. |
+        | `LockDelay` | After the session is invalidated, other sessions must wait this long before they can lock its keys. The default is 15 seconds, and the maximum is 60 seconds. The value is a duration string or a number. A number below 1000 means seconds, and any other number means nanoseconds. |
         | `Checks`, `NodeChecks` | The IDs of the health checks that the session depends on. The default is `["serfHealth"]`; use `[]` for no checks. |
         | `ServiceChecks` | The service checks that the session depends on, such as `[{"ID": "service:web"}]`. |
 
@@ -590,10 +598,10 @@ paths:
         so a leader change neither shortens nor extends it. A session is also invalidated when it is destroyed, or
         when one of its checks becomes critical or is deregistered.
 
-        Check IDs are looked up first on the session's catalog node and then on the calling host. The order is
-        reversed if the request comes from another machine and omits `Node`. If such a request also specifies a TTL
-        or a check other than `serfHealth`, then `serfHealth` is removed from the session's checks. The session
-        therefore survives a failure of the member that created it, although `Node` still names that member.
+        RaftKV looks for each check ID first on the session's catalog node and then on the calling host. If a client
+        on another machine omits `Node`, RaftKV searches the calling host first. RaftKV also drops `serfHealth` from
+        such a client's session if the session has a TTL or another check. Without `serfHealth`, the session survives
+        a failure of the member that created it. The session's `Node` field still names that member.
 
         A session can depend on at most 16 checks, and at most 256 sessions can depend on one registered check.
       parameters:
@@ -904,9 +912,9 @@ paths:
         while it is sent. Use `raftkv snapshot verify` to check a downloaded backup. RaftKV detects and rejects a
         truncated backup.
 
-        The node disconnects a client that reads less than 1 MiB in each of two consecutive 15-second periods, and
-        aborts any download after one hour. Each HTTP thread sends at most 31 large responses at a time and rejects
-        further requests with status 429.
+        The client must read at least 1 MiB every 15 seconds. The node disconnects a client that misses this minimum
+        twice in a row. The node aborts any download after one hour. Each HTTP thread sends at most 31 large
+        responses at a time and rejects further requests with status 429.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -945,12 +953,13 @@ paths:
         Replaces the entire replicated state on all members with the contents of a backup. The cluster membership
         does not change. The backup can come from this cluster or from another one.
 
-        The whole backup is verified first and then replicated through the Raft log. The restore is atomic. While it
-        is in progress, other writes are rejected with status 429.
+        The whole backup is verified first and then replicated through the Raft log. The restore is atomic. While the
+        restore is in progress, other writes are rejected with status 429.
 
-        All restored data gets the log index of the restore. Every blocking query returns, and every `/v1/watch`
-        stream receives a `reset` event. The TTL of each restored session restarts. Lock holders keep their locks,
-        with a fencing token higher than any that this cluster has issued before.
+        The indexes of all restored items are set to the log index of the restore. Every blocking query returns, and
+        every `/v1/watch` stream receives a `reset` event. The TTL of each restored session restarts. Restored
+        sessions keep their locks. Each lock gets a new fencing token that is higher than all earlier fencing tokens
+        of this cluster.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -988,8 +997,8 @@ paths:
       summary: Restore a backup with options
       description: |
         RaftKV extension. This operation is the same as `PUT /v1/snapshot`. Use this path when you pass
-        `keep-tokens`. An older RaftKV version rejects this path and restores nothing, whereas on `/v1/snapshot` it
-        would ignore `keep-tokens` and replace the cluster's ACL tokens.
+        `keep-tokens`. On `/v1/snapshot`, an older RaftKV version would ignore `keep-tokens` and replace the
+        cluster's ACL tokens. On this path, an older version safely rejects the request.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -1301,16 +1310,16 @@ paths:
           `CheckID` (by default the name), `Status` (by default `critical`), `Notes`, `Output`, `ServiceID` and
           `Definition`. A check without `ServiceID` applies to the catalog node.
 
-        Unlike Consul, RaftKV runs a check that is registered here if the check has a `Definition`; see
+        If a check has a `Definition`, RaftKV runs the check, whereas Consul only stores it; see
         [Health checks](docs/guides/health-checks.md). A check without a `Definition` keeps the status that it was
         registered with.
 
-        Registering a new instance deregisters any failed instances that have the same address and port, if the
-        caller has permission to deregister them.
+        When a new instance is registered, RaftKV deregisters any failed instances with the same address and port.
+        RaftKV removes only the instances that the caller has permission to deregister.
 
-        Names and IDs are limited to 255 bytes, except for check IDs, which are limited to 512 bytes. `Meta` can
-        have 64 pairs, with keys of up to 128 bytes and values of up to 512 bytes. A service instance can have 64
-        checks, and a catalog node can have 2,048 instances.
+        Check IDs are limited to 512 bytes. Names and all other IDs are limited to 255 bytes. `Meta` can have 64
+        pairs, with keys of up to 128 bytes and values of up to 512 bytes. A service instance can have up to 64
+        checks, and a catalog node can have up to 2,048 instances.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -1359,8 +1368,8 @@ paths:
       summary: Deregister a catalog node, service instance or check
       description: |
         With `Node` and `ServiceID`, the request removes a service instance and its checks. With `Node` and
-        `CheckID`, it removes one check. With `Node` alone, it removes the catalog node and everything that is
-        registered on it. The response is `true` even if there was nothing to remove.
+        `CheckID`, the request removes one check. With `Node` alone, the request removes the catalog node and
+        everything that is registered on it. The response is `true` even if there was nothing to remove.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -1452,7 +1461,7 @@ paths:
       operationId: catalogService
       summary: List the instances of a service
       description: |
-        Returns the instances sorted by catalog node and then by instance ID, or an empty array if the service does
+        Returns the instances, sorted by catalog node and then by instance ID. The array is empty if the service does
         not exist. If `tag` is repeated, an instance must have all of the given tags. `X-Consul-Index` changes when
         the service's instances, their checks or their catalog nodes change. Changes to other services do not affect
         the index.
@@ -1587,8 +1596,8 @@ paths:
       operationId: healthNode
       summary: List the checks of a catalog node
       description: |
-        For a cluster member, the list includes the check `serfHealth`. That check becomes critical when the leader
-        has had no contact with the member for the duration of `health-timeout`.
+        For a cluster member, the list includes the check `serfHealth`. The `serfHealth` check becomes critical when
+        the leader has had no contact with the member for the duration of `health-timeout`.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -1631,8 +1640,8 @@ paths:
       operationId: healthState
       summary: List checks by status
       description: |
-        Returns the checks that have the given status, or all checks if `state` is `any`. An unknown status returns
-        an empty array.
+        Returns the checks that have the given status, or all checks if `state` is `any`. If `state` is not a known
+        status, the response is an empty array.
       parameters:
         - $ref: "#/components/parameters/state"
         - $ref: "#/components/parameters/near"
@@ -1684,22 +1693,22 @@ paths:
         | Event | Data | Meaning |
         |---|---|---|
         | `reset` | `Index` | The client must discard its list of instances. All current instances follow as `put` events. |
-        | `put` | An entry in the format of `GET /v1/health/service/{service}` | The instance is part of the listing or is new, or the instance, its catalog node or one of its checks has changed. |
+        | `put` | An entry in the format of `GET /v1/health/service/{service}` | Reports a listed, new or changed instance. A change to the instance's catalog node or checks also produces this event. |
         | `listed` | `Index` | The listing that follows a `reset` event is complete. |
         | `delete` | `Node.Node`, `Service.ID` | The instance was deregistered, or no longer matches `passing`, `tag`, `node-meta` or `filter`. |
 
         The `ahead` and `end` events have the same meaning as in `GET /v1/watch/{key}`.
 
         **Resuming a stream.** Reconnect to any node and pass the last event ID in `since` or in the `Last-Event-ID`
-        header. The node sends the instances that were registered or changed in the meantime, and may repeat a `put`
-        event. The stream starts with `reset` instead if an instance or check was removed in the meantime, or if the
-        parameters now select different instances. You can also use the `X-Consul-Index` from
-        `GET /v1/health/service/{service}` as an event ID, provided that the service has not changed since that
-        read.
+        header. The node sends the instances that were registered or changed after that event. The client may receive
+        a `put` event twice. A resumed stream starts with a `reset` event if an instance or check was removed after
+        the client's last event. It also starts with `reset` if the query parameters now select different instances.
+        You can also use the `X-Consul-Index` from `GET /v1/health/service/{service}` as an event ID, provided that
+        the service has not changed since that read.
 
         **Memory limit.** For each instance, a stream stores the catalog node name, the instance ID and 20
-        additional bytes. The node sends an `end` event if this data exceeds 32 MiB for one stream or 256 MiB for
-        all of its streams.
+        additional bytes. The node sends an `end` event if one stream stores more than 32 MiB, or if all streams on
+        the node together store more than 256 MiB.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1753,9 +1762,10 @@ paths:
       operationId: healthService
       summary: List the instances of a service with their health
       description: |
-        Returns each instance together with its own checks and the checks of its catalog node, sorted by catalog
-        node and then by instance ID. If an instance is registered on a cluster member and has a check of its own,
-        the member's `serfHealth` check is always shown as passing for that instance.
+        Returns each instance together with its own checks and the checks of its catalog node. The instances are
+        sorted by catalog node and then by instance ID. A special rule applies to an instance that is registered on a
+        cluster member and has its own check. In that instance's entry, the member's `serfHealth` check always
+        appears as passing.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -2113,11 +2123,11 @@ paths:
       summary: List user events
       description: |
         Returns the user events whose filters match the calling host and its currently registered services, oldest
-        first. The work spent on matching is limited: after several thousand comparisons with the host's services
-        and tags, older events that have filters are omitted.
+        first. The node compares the event filters with the host's services and tags. After several thousand
+        comparisons in one request, the node omits the remaining older events that have filters.
 
-        `X-Consul-Index` is derived from the ID of the newest event, regardless of `filter`, and is 1 if there are
-        no events. A blocking query waits for as long as `index` equals that value.
+        `X-Consul-Index` is derived from the ID of the newest event, regardless of `filter`. The index is 1 if there
+        are no events. A blocking query waits until `X-Consul-Index` differs from the `index` parameter.
       parameters:
         - $ref: "#/components/parameters/name"
         - $ref: "#/components/parameters/node"
@@ -2164,8 +2174,8 @@ paths:
       operationId: coordinateDatacenters
       summary: List the network coordinates of members
       description: |
-        Returns the cluster's datacenter with every member placed at the origin. RaftKV does not measure network
-        distances.
+        Returns the cluster's datacenter and a coordinate for each member. All coordinates are at the origin (zero).
+        RaftKV does not measure network distances.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/token"
@@ -2358,14 +2368,14 @@ paths:
       operationId: queryCreate
       summary: Create a prepared query
       description: |
-        A prepared query selects the instances of the service `Service.Service` that are not critical. The fields
-        `OnlyPassing`, `IgnoreCheckIDs`, `Tags`, `NodeMeta` and `ServiceMeta` adjust the selection. A tag written as
-        `!tag` excludes the instances that have that tag.
+        A prepared query selects instances of the service named in the `Service.Service` field. Critical instances
+        are excluded. The fields `OnlyPassing`, `IgnoreCheckIDs`, `Tags`, `NodeMeta` and `ServiceMeta` adjust the
+        selection. A tag written as `!tag` excludes the instances that have that tag.
 
         A prepared query needs a unique `Name` or a `Session`. A query that has a session is deleted when the
         session is invalidated. If `Template.Type` is `name_prefix_match`, the query matches every name that starts
         with its `Name`. `Service.Near` and `DNS.TTL` are stored but have no effect, and prepared queries cannot be
-        executed through DNS. A cluster can store 1,024 prepared queries.
+        executed through DNS. A cluster can store up to 1,024 prepared queries.
 
         The unsupported features `Template.Regexp`, `${...}` interpolation, `Failover`, `Connect`, `Peer` and
         `SamenessGroup` are rejected with status 400. Any other invalid definition is rejected with status 500 and
@@ -2414,7 +2424,7 @@ paths:
         - `/v1/query/ID_OR_NAME/explain` returns the definition in the field `Query`.
         - `/v1/query/ID_OR_NAME/execute` returns the selected instances in the field `Nodes`, in random order and in
           the format of `GET /v1/health/service/{service}`. The `limit` parameter caps the number of instances, and
-          0 means no limit. This form does not support blocking queries.
+          0 means no limit. The `/execute` path does not support blocking queries.
       parameters:
         - $ref: "#/components/parameters/query"
         - $ref: "#/components/parameters/limit"
@@ -2529,21 +2539,23 @@ paths:
         name without a port.
 
         **Health checks.** The `Check` object or the `Checks` array defines the instance's
-        [health checks](docs/guides/health-checks.md). Each check has a `TTL`, or an `Interval` with an `HTTP`,
-        `TCP` or `GRPC` target, or an alias target in `AliasNode` or `AliasService`. The cluster members run the
-        HTTP, TCP and gRPC checks. A check keeps its initial `Status`, by default `critical`, until its first run or
-        TTL update. Checks without a `CheckID` are named `service:ID`, or `service:ID:1`, `service:ID:2` and so on.
-        Checks that would execute a program are never run, and are rejected unless `script-checks` is set to `keep`.
+        [health checks](docs/guides/health-checks.md). A TTL check has the field `TTL`. A network check has an
+        `Interval` and an `HTTP`, `TCP` or `GRPC` target. An alias check has `AliasNode` or `AliasService`. The
+        cluster members run the HTTP, TCP and gRPC checks. A check keeps its initial `Status`, by default `critical`,
+        until its first run or TTL update. Checks without a `CheckID` are named `service:ID`, or `service:ID:1`,
+        `service:ID:2` and so on. RaftKV never runs script checks, which execute a program. It accepts their
+        registration only if `script-checks` is set to `keep`.
 
-        **Existing instances.** The registration replaces the host's instance with the same ID. Unless the request
-        has `replace-existing-checks`, the instance keeps its existing checks, and checks that are registered again
-        keep their status and output. Registering a new instance deregisters any failed instances that have the same
-        address and port, if the caller has permission to deregister them.
+        **Existing instances.** If the host already has an instance with the same ID, the registration replaces that
+        instance. The instance keeps its existing checks unless the request has `replace-existing-checks`. A check
+        that is registered again keeps its status and output. When a new instance is registered, RaftKV deregisters
+        any failed instances with the same address and port. RaftKV removes only the instances that the caller has
+        permission to deregister.
 
         **Sidecars.** `Connect.SidecarService` registers a second instance, `ID-sidecar-proxy`, with the kind
         `connect-proxy` and an alias check. The sidecar can have its own `Address`, `Port`, `Tags`, `Meta` and
-        checks, and is deregistered together with the main instance. Because RaftKV has no service mesh, it only
-        lists the sidecar: it does not assign a port or store the `Proxy` field.
+        checks, and is deregistered together with the main instance. RaftKV has no service mesh, so the sidecar is
+        only a catalog entry. RaftKV does not assign it a port or store its `Proxy` field.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/replace-existing-checks"
@@ -2720,9 +2732,9 @@ paths:
       operationId: catalogMaintenance
       summary: Set maintenance mode for an entire service
       description: |
-        RaftKV extension. While maintenance mode is enabled, every instance of the service is shown with a critical
-        check `_service_maintenance`, including instances that are registered later. Maintenance mode can be enabled
-        only for a service that has at least one instance.
+        RaftKV extension. While maintenance mode is enabled, every instance of the service has a critical check named
+        `_service_maintenance`. Instances that are registered during the maintenance also get this check. Maintenance
+        mode can be enabled only for a service that has at least one instance.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/service"
@@ -2846,8 +2858,8 @@ paths:
       summary: Mark a TTL check as passing
       description: |
         Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
-        TTL. The `note` parameter becomes the check's output. While the status stays the same, the first change to
-        the output is stored immediately, and later changes are stored at most once every five minutes.
+        TTL. The `note` parameter becomes the check's output. RaftKV limits how often it stores updates that change
+        only the output. It stores the first such update immediately, and then at most one every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2888,8 +2900,8 @@ paths:
       summary: Mark a TTL check as warning
       description: |
         Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
-        TTL. The `note` parameter becomes the check's output. While the status stays the same, the first change to
-        the output is stored immediately, and later changes are stored at most once every five minutes.
+        TTL. The `note` parameter becomes the check's output. RaftKV limits how often it stores updates that change
+        only the output. It stores the first such update immediately, and then at most one every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -2930,8 +2942,8 @@ paths:
       summary: Mark a TTL check as critical
       description: |
         Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
-        TTL. The `note` parameter becomes the check's output. While the status stays the same, the first change to
-        the output is stored immediately, and later changes are stored at most once every five minutes.
+        TTL. The `note` parameter becomes the check's output. RaftKV limits how often it stores updates that change
+        only the output. It stores the first such update immediately, and then at most one every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -3226,8 +3238,8 @@ paths:
       operationId: statusLeader
       summary: Read the leader's peer address
       description: |
-        Returns the peer address of the leader that this node knows. If the node has no leader, the response is an
-        empty string, not an error.
+        Returns the leader's peer address, as known to this node. If the node has no leader, the response is an empty
+        string, not an error.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -3387,8 +3399,8 @@ paths:
       summary: List members
       description: |
         RaftKV extension. Returns the cluster configuration that is stored on this node. The leader also reports the
-        replication progress of every member that has responded to it. With `consistent`, any node returns the
-        leader's response.
+        replication progress of every member that has responded to it. With `consistent`, the response comes from the
+        leader, regardless of which node receives the request.
       parameters:
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/pretty"
@@ -3414,8 +3426,9 @@ paths:
       summary: Add a member
       description: |
         RaftKV extension. The new member joins as a learner, which receives the Raft log but does not vote. A
-        learner has caught up when a round of replication takes less than one election timeout. The leader then
-        promotes it to a voter through joint consensus, unless the request set `learner` to `true`.
+        learner has caught up when a round of replication takes less than one election timeout. When the learner has
+        caught up, the leader promotes it to a voter through joint consensus. To keep the new member as a learner,
+        set `learner` to `true`.
 
         The response is sent as soon as the configuration with the new learner is committed. Use
         `GET /v1/cluster/members` to follow the promotion. You can send the request to any node. Only one membership
@@ -3453,11 +3466,11 @@ paths:
       summary: Replace members
       description: |
         RaftKV extension. The request body is one replacement or an array of up to 9 replacements. Each new member
-        joins as a learner. When all new members have caught up, a single joint consensus change promotes them and
-        removes the old members, so the number of voters never drops.
+        joins as a learner. When all new members have caught up, the leader promotes them and removes the old members
+        in one joint consensus change. The number of voters therefore never drops.
 
-        A new member can reuse the name and peer address of the member that it replaces. Use this to bring back a
-        node that has lost its disk.
+        A new member can reuse the name and peer address of the member that it replaces. To bring back a node that
+        has lost its disk, replace the member with a new one that has the same name and address.
       parameters:
         - $ref: "#/components/parameters/cas"
         - $ref: "#/components/parameters/pretty"
@@ -3490,9 +3503,10 @@ paths:
       operationId: clusterMembersRepair
       summary: Repair a diverged member
       description: |
-        RaftKV extension. Repairs a member whose state has diverged from the other replicas, which
-        `GET /v1/cluster/members` reports in the field `differs_at`. The member discards its log and state and
-        receives a new copy from the leader. It continues to reject requests until the repair is complete.
+        RaftKV extension. Repairs a member whose state has diverged from the other replicas. In the response to
+        `GET /v1/cluster/members`, a diverged member has the field `differs_at`. The member discards its log and
+        state and receives a new copy from the leader. The member continues to reject requests until the repair is
+        complete.
 
         The response is sent when the leader has started the repair. Use `GET /v1/cluster/members` to see when the
         repair has finished.
@@ -3530,9 +3544,9 @@ paths:
         RaftKV extension. With `role`, the request promotes a learner to a voter. The promotion is rejected if the
         learner has not caught up. The response is sent when the joint consensus change is complete.
 
-        With `peer_address`, the request records a member's new address. Start the member at the new address with
-        its existing data directory first. The change is rejected while the member still responds at its old
-        address.
+        With `peer_address`, the request records a member's new address. Before you send the request, start the
+        member at the new address with its existing data directory. The change is rejected while the member still
+        responds at its old address.
       parameters:
         - $ref: "#/components/parameters/member"
         - $ref: "#/components/parameters/cas"
@@ -3565,8 +3579,8 @@ paths:
       summary: Remove a member
       description: |
         RaftKV extension. A voter, including the leader, is removed through joint consensus. The removal is rejected
-        unless a majority of the remaining voters is reachable. A learner is removed immediately, which also cancels
-        any membership change that is waiting for that learner.
+        unless a majority of the remaining voters is reachable. A learner is removed immediately. Removing a learner
+        also cancels any membership change that is waiting for that learner.
       parameters:
         - $ref: "#/components/parameters/member"
         - $ref: "#/components/parameters/cas"
@@ -3593,8 +3607,8 @@ paths:
       operationId: operatorRaftConfiguration
       summary: Read the Raft configuration
       description: |
-        Returns the leader's Raft configuration or, with `stale`, the configuration of the node that receives the
-        request. `Index` is the log index of the configuration.
+        Returns the leader's Raft configuration. With `stale`, the node that receives the request returns its own
+        configuration. `Index` is the log index of the configuration.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/pretty"
@@ -3619,8 +3633,8 @@ paths:
       operationId: operatorTransferLeader
       summary: Transfer leadership
       description: |
-        Transfers leadership to the voter that `id` names. Without `id`, the leader chooses the voter with the most
-        up-to-date log. The response is sent when the new leader is known.
+        Transfers leadership to the voter given in the `id` parameter. Without `id`, the leader chooses the voter
+        with the most up-to-date log. The response is sent when the new leader is known.
       parameters:
         - $ref: "#/components/parameters/id"
         - $ref: "#/components/parameters/pretty"
@@ -3645,7 +3659,7 @@ paths:
       operationId: operatorRemovePeer
       summary: Remove a member through Consul's API
       description: |
-        Removes the member that `id` or `address` identifies, in the same way as
+        Removes the member given in the `id` or `address` parameter. The effect is the same as that of
         `DELETE /v1/cluster/members/{member}`.
       parameters:
         - $ref: "#/components/parameters/id"
@@ -3668,8 +3682,8 @@ paths:
       operationId: operatorAutopilotConfiguration
       summary: Read the autopilot configuration
       description: |
-        RaftKV has no configurable autopilot, so the response describes its fixed behavior. Failed members stay in
-        the cluster until an operator removes them, and a new member is promoted as soon as it has caught up.
+        RaftKV has no configurable autopilot, so the response describes RaftKV's fixed behavior. Failed members stay
+        in the cluster until an operator removes them, and a new member is promoted as soon as it has caught up.
         `LastContactThreshold` is the value of `election-timeout`.
       parameters:
         - $ref: "#/components/parameters/stale"
@@ -3693,9 +3707,9 @@ paths:
       operationId: operatorAutopilotConfigure
       summary: Confirm the autopilot configuration
       description: |
-        The autopilot configuration cannot be changed. The response is `true` if every autopilot field in the
-        request body already has the requested value; omitted and unknown fields are ignored. A request for a
-        different value is rejected with an error that names the field.
+        The autopilot configuration cannot be changed. The response is `true` if the values in the request body match
+        the current configuration. Omitted and unknown fields are ignored. A request that would change a field is
+        rejected with an error that names the field.
       parameters:
         - $ref: "#/components/parameters/cas"
         - $ref: "#/components/parameters/pretty"
@@ -3847,8 +3861,8 @@ paths:
       summary: Bootstrap the ACL system
       description: |
         Creates the first management token, which has all permissions. A second bootstrap request is rejected with
-        an error that contains a reset index. To bootstrap again, write that index to the file `acl-bootstrap-reset`
-        in the leader's data directory.
+        an error that contains a reset index. To bootstrap again, write the reset index to the file
+        `acl-bootstrap-reset` in the leader's data directory.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -4382,7 +4396,7 @@ paths:
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "503":
-          description: An event loop has stalled. The response body names the loop.
+          description: An event loop has stalled. The response body names the stalled event loop.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -4395,8 +4409,8 @@ paths:
       operationId: readyz
       summary: Check readiness
       description: |
-        RaftKV extension. Reports whether the node can serve a linearizable read now. A load balancer should send
-        clients to another node while the status is 503.
+        RaftKV extension. Reports whether the node can serve a linearizable read now. While this operation returns
+        status 503, a load balancer should send clients to another node.
       responses:
         "200":
           description: The node is ready.
@@ -4481,8 +4495,8 @@ components:
         Leading slashes are removed, even if they are escaped. The rest of the path is not normalized: `//`, `..`
         and a trailing slash are part of the key.
 
-        Under `/v1/kv`, an empty key is allowed only with `recurse` or `keys`, and selects all keys. To delete all
-        keys, the key must be completely empty; a key that consists only of slashes is rejected with status 400.
+        Under `/v1/kv`, an empty key selects all keys and requires `recurse` or `keys`. To delete all keys, leave the
+        key completely empty. A recursive `DELETE` whose key consists only of slashes is rejected with status 400.
       schema:
         type: string
       example: feature/x
@@ -4497,13 +4511,13 @@ components:
       name: node
       in: query
       description: |
-        The name of the calling host. For `PUT /v1/event/fire/{event}`, the value is instead a regular expression
-        that selects the hosts that receive the event.
+        The name of the calling host. For `PUT /v1/event/fire/{event}`, this parameter is instead a regular
+        expression, and only hosts with a matching name receive the event.
 
-        The calling host is the catalog node that the request applies to, and its name has 1 to 255 bytes. By
-        default, the host is identified by the client's IP address, which is taken from `X-Forwarded-For` if the
-        request comes through one of the `trusted-proxies`. A client on the same machine as a member uses that
-        member's catalog node by default.
+        The calling host is the catalog node that the request applies to. The name must be 1 to 255 bytes long. By
+        default, the host is identified by the client's IP address. If the request comes through a proxy listed in
+        `trusted-proxies`, the node takes that address from `X-Forwarded-For`. If the client runs on the same machine
+        as a member, the default host is that member's catalog node.
       schema:
         type: string
     event:
@@ -4546,7 +4560,7 @@ components:
       in: query
       description: |
         RaftKV extension. Keeps the cluster's current ACL tokens and policies, and ignores those in the backup.
-        Every member must support feature level 5.
+        This parameter requires that every member supports feature level 5.
       schema:
         type: boolean
     insecure-peers:
@@ -4609,8 +4623,8 @@ components:
       in: query
       description: |
         RaftKV extension. Deregisters the instance only if the `Notes` field of one of its checks equals this value
-        (1 to 4,096 bytes). A client that registers with unique notes can use this parameter to avoid deregistering
-        an instance that has replaced its own.
+        (1 to 4,096 bytes). If each client registers with a unique `Notes` value, this parameter prevents one client
+        from deregistering another client's instance that has the same ID.
 
         This parameter requires feature level 5. During an upgrade, a member that still runs an older version
         ignores the parameter and deregisters the instance unconditionally.
@@ -4646,7 +4660,7 @@ components:
       name: hash
       in: query
       description: |
-        Blocks the request while the instance's `ContentHash` equals this value, for at most the duration of `wait`.
+        Blocks the request until the instance's `ContentHash` differs from this value or `wait` elapses.
       schema:
         type: string
     connect:
@@ -4659,8 +4673,8 @@ components:
       name: near
       in: query
       description: |
-        The name of a catalog node to sort by distance from. RaftKV accepts this parameter for compatibility, but
-        does not change the order of the results.
+        RaftKV accepts this parameter for compatibility, but ignores it. In Consul, it sorts the results by their
+        distance from the named catalog node.
       schema:
         type: string
     node-meta:
@@ -4682,7 +4696,7 @@ components:
         The conditions are `SELECTOR == VALUE`, `SELECTOR != VALUE`, `VALUE [not] in SELECTOR`,
         `SELECTOR [not] contains VALUE`, `SELECTOR [not] matches REGEXP` and `SELECTOR is [not] empty`. Combine
         conditions with `and`, `or`, `not` and parentheses. A selector names a field of the item. If a selector
-        passes through an array, the condition is true when any element satisfies it.
+        refers to a field inside an array, the condition is true when at least one array element matches.
 
         Regular expressions support the following subset of RE2 syntax:
 
@@ -4695,8 +4709,8 @@ components:
         - The flags `(?i)` and `(?s)`. Case-insensitive matching applies only to ASCII letters.
 
         Named groups, Unicode classes (`\p`), the flags `m` and `U`, negated flags such as `(?-i)`, octal escapes,
-        `\C` and `\Q...\E` are rejected. A regular expression is limited to 1,024 bytes, and to 4,096 instructions
-        after its repetitions have been expanded.
+        `\C` and `\Q...\E` are rejected. A regular expression can be at most 1,024 bytes long. Its compiled form, in
+        which repetitions are expanded, is limited to 4,096 instructions.
       schema:
         type: string
     tag:
@@ -4721,7 +4735,9 @@ components:
       name: service
       in: path
       required: true
-      description: The service name. Some operations take the ID of a service instance instead, as their descriptions state.
+      description: |
+        The service name. Some operations expect an instance ID instead of a service name; see the description of
+        each operation.
       schema:
         type: string
     state:
@@ -4831,7 +4847,8 @@ components:
       name: seperator
       in: query
       deprecated: true
-      description: A misspelling of `separator` that old clients send. If both are present, `separator` is used.
+      description: |
+        A misspelling of `separator` that old clients send. If a request has both spellings, `separator` is used.
       schema:
         type: string
     limit:
@@ -4846,8 +4863,8 @@ components:
       name: start-after
       in: query
       description: |
-        RaftKV extension. Returns only the keys that sort after this key in byte order. With `separator`, the
-        listing also skips the rest of the group that contains this key.
+        RaftKV extension. Returns only the keys that sort after this key in byte order. If `separator` groups the
+        keys into directories, the listing also skips the rest of this key's directory.
       schema:
         type: string
       example: foo/b
@@ -4866,8 +4883,8 @@ components:
         this value; otherwise the response is `false`. With `cas=0`, a `PUT` succeeds only if the key does not
         exist, and a `DELETE` never deletes the key.
 
-        For a membership change, `cas` is the expected index of the cluster configuration, and a mismatch returns
-        status 409.
+        For a membership change, `cas` is the expected index of the cluster configuration. If the actual index
+        differs, the request fails with status 409.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 9
@@ -4883,16 +4900,16 @@ components:
       name: release
       in: query
       description: |
-        Releases the key's lock, which the session with this ID must hold. This parameter cannot be combined with
-        `cas` or `acquire`.
+        Releases the key's lock. The value is the ID of the session that holds the lock. This parameter cannot be
+        combined with `cas` or `acquire`.
       schema:
         type: string
     ttl:
       name: ttl
       in: query
       description: |
-        RaftKV extension. Makes the key expire after this duration, which can range from `1ms` to `87600h` and is
-        rounded up to whole milliseconds. This parameter cannot be combined with `acquire` or `release`, because a
+        RaftKV extension. Makes the key expire after this duration. The duration can range from `1ms` to `87600h` and
+        is rounded up to whole milliseconds. This parameter cannot be combined with `acquire` or `release`, because a
         lock lasts as long as its session.
       schema:
         $ref: "#/components/schemas/Duration"
@@ -4945,8 +4962,8 @@ components:
       name: max_stale
       in: query
       description: |
-        Serves a stale read if the node has had contact with the leader within this duration, and a linearizable
-        read otherwise. The value 0 allows a stale read of any age.
+        Allows a stale read if the node has had contact with the leader within this duration. If the last contact is
+        older, the read is linearizable. The value 0 allows a stale read of any age.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 2s
@@ -4962,8 +4979,8 @@ components:
         returns when any key under the prefix is created, changed or deleted. A write that changes nothing does not
         end the wait. If `index` is ahead of the node's state, the query waits until the node has passed that index.
 
-        Unless the request has `stale`, the query fails with status 500 and the text `No cluster leader` after the
-        node has had no leader for six election timeouts.
+        If the node has been without a leader for six election timeouts, the query fails with status 500 and the text
+        `No cluster leader`. A query with `stale` continues to wait without a leader.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 42
@@ -4971,10 +4988,10 @@ components:
       name: wait
       in: query
       description: |
-        The maximum duration of a blocking query, with millisecond precision. The default of 5 minutes also applies
-        if the value is empty, 0 or negative, and the upper limit is 10 minutes. A wait longer than one second is
-        extended by a random amount of up to one sixteenth, so that clients that started together do not all return
-        together. Without `index` or `hash`, this parameter has no effect.
+        The maximum duration of a blocking query, with millisecond precision. The default is 5 minutes, and the
+        maximum is 10 minutes. An empty, zero or negative value selects the default. If the wait is longer than one
+        second, the node adds a random delay of up to one sixteenth of the wait. The delay spreads out the responses
+        to queries that started at the same time. Without `index` or `hash`, this parameter has no effect.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 60000ms
@@ -4998,8 +5015,9 @@ components:
       name: token
       in: query
       description: |
-        The secret of an ACL token. If this parameter is absent, the node uses the `X-Consul-Token` header, and then
-        the `Authorization: Bearer` header. The token is ignored when `acl` is set to `off`.
+        The secret of an ACL token. If this parameter is absent, the node reads the token from the `X-Consul-Token`
+        header. If that header is also absent, the node uses the `Authorization: Bearer` header. The token is ignored
+        when `acl` is set to `off`.
       schema:
         type: string
     ns:
@@ -5019,8 +5037,8 @@ components:
       in: query
       description: |
         The name of a peered cluster. RaftKV does not support cluster peering, so the value must be empty or
-        `default`. The list operations under `/v1/catalog` and `/v1/health` also accept other values and return an
-        empty list for them.
+        `default`. The list operations under `/v1/catalog` and `/v1/health` are an exception: they return an empty
+        list for any other peer name.
       schema:
         type: string
     sameness-group:
@@ -5041,28 +5059,28 @@ components:
     X-Raftkv-Source:
       description: |
         The client's IP address, as seen by the node or reported by a trusted proxy. This header is sent only if the
-        request has the `node` parameter. A client that sees its address change should register again to update the
-        address of its catalog node.
+        request has the `node` parameter. If the address in this header changes, the client should register again to
+        update the address of its catalog node.
       schema:
         type: string
       example: 10.0.0.7
     X-Raftkv-Fence:
       description: |
-        RaftKV extension. The fencing token of a successful `acquire` request, which is the log index at which the
-        session acquired the lock. Each new lock holder gets a higher fencing token, even if the key was deleted in
-        between.
+        RaftKV extension. The fencing token of a successful `acquire` request. The token is the log index at which
+        the session acquired the lock. Each new lock holder gets a higher fencing token, even if the key was deleted
+        in between.
       schema:
         $ref: "#/components/schemas/Unsigned"
     X-Consul-Index:
       description: |
         For a read, this header contains the index to pass as `index` in the next blocking query. For a write to a
-        key, it contains the key's resulting `ModifyIndex`, which you can pass as `cas` in the next write. The value
-        is at least 1.
+        key, the header contains the key's resulting `ModifyIndex`, which you can pass as `cas` in the next write.
+        The value is at least 1.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 9
     X-Consul-Knownleader:
-      description: Whether this node currently knows a leader.
+      description: Indicates whether this node currently knows which member is the leader.
       schema:
         type: string
         enum: ["true", "false"]
@@ -5181,8 +5199,8 @@ components:
               value: 'the configuration has another index: 7'
     Written:
       description: |
-        The response is `true` if the write was applied. It is `false` if a `cas` condition or lock operation
-        failed, in which case nothing was changed.
+        The response is `true` if the write was applied. If a `cas` condition or lock operation failed, the response
+        is `false` and nothing was changed.
       headers:
         X-Raftkv-Fence:
           $ref: "#/components/headers/X-Raftkv-Fence"
@@ -5250,7 +5268,9 @@ components:
             type: string
           example: "Unknown service ID \"x\". Ensure that the service ID is passed, not the service name."
     RegistrationRefused:
-      description: The registration is incomplete or refers to something that does not exist, or the write failed.
+      description: |
+        The registration is incomplete or refers to something that does not exist. A failed write also returns this
+        status.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5265,8 +5285,8 @@ components:
               value: "Unknown service ID 'x' for check ID 'c'"
     SessionRefused:
       description: |
-        The session's settings are invalid or refer to a catalog node or check that does not exist, or the write
-        failed.
+        The session's settings are invalid or refer to a catalog node or check that does not exist. A failed write
+        also returns this status.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5288,8 +5308,9 @@ components:
     NoKey:
       description: |
         The key does not exist, or no key has the given prefix. As an exception, a `keys` listing with an empty
-        prefix returns status 200 and `[]`. The response has an empty body and the usual read headers. Its
-        `X-Consul-Index` is the index of the whole store or of the prefix, and must not be used as a `cas` value.
+        prefix returns status 200 and `[]`. The response has an empty body and the usual read headers. The
+        `X-Consul-Index` header contains the index of the whole store or of the prefix. Do not use this index as a
+        `cas` value.
       headers:
         X-Consul-Index:
           $ref: "#/components/headers/X-Consul-Index"
@@ -5348,7 +5369,7 @@ components:
               value: Invalid ttl "1d", must be between [1ms=87600h0m0s]
     TooLarge:
       description: |
-        The request body is too large, for example a value larger than `max-value-size`. If the body also exceeds
+        The request body is too large. For example, a value exceeds `max-value-size`. If the body also exceeds
         `max-request-size`, the node discards further input for up to 30 seconds and closes the connection.
       headers:
         X-Raftkv-Outcome:
@@ -5371,7 +5392,8 @@ components:
             type: string
           example: method POST not allowed
     NotRenamed:
-      description: The key was not renamed, because it does not exist, it is locked, or the new key already exists.
+      description: |
+        The rename failed because the old key does not exist, the old key is locked, or the new key already exists.
       headers:
         X-Raftkv-Outcome:
           $ref: "#/components/headers/X-Raftkv-Outcome"
@@ -5482,8 +5504,8 @@ components:
           example: "Requested token does not exist: ACL not found"
     AclInvalid:
       description: |
-        The request has invalid rules, refers to an unknown policy or uses a name that is already taken, or the
-        write failed.
+        The request has invalid rules, refers to an unknown policy or uses a name that is already taken. A failed
+        write also returns this status.
       content:
         text/plain; charset=utf-8:
           schema:
@@ -5527,8 +5549,8 @@ components:
         SecretID:
           type: string
           description: |
-            The secret of the token, which is a UUID. It is returned only when the token is created; later responses
-            contain `<hidden>`.
+            The secret of the token, which is a UUID. The secret is returned only when the token is created; later
+            responses contain `<hidden>`.
         Description:
           type: string
         Policies:
@@ -5601,8 +5623,8 @@ components:
     CatalogInstances:
       type: array
       description: |
-        Each item combines the fields of a service instance and its catalog node. The names of the instance's fields
-        have the prefix `Service`.
+        Each item combines the fields of a service instance and its catalog node. The fields that describe the
+        instance have names that start with `Service`.
       items:
         type: object
     Checks:
@@ -5624,8 +5646,8 @@ components:
     Entry:
       description: |
         A key and its value. `CreateIndex` and `ModifyIndex` are the log indexes at which the key was created and
-        last changed. `LockIndex` counts the holders that the key's lock has had. `Flags` is the number that the
-        client stored with the value.
+        last changed. `LockIndex` is the number of times that a new holder has acquired the key's lock. `Flags` is
+        the number that the client stored with the value.
       type: object
       required: [LockIndex, Key, Flags, Value, CreateIndex, ModifyIndex]
       properties:
@@ -5655,7 +5677,7 @@ components:
           type: string
           description: |
             RaftKV extension. The key's time to live, counted from its last write, as a Go duration. This field is
-            absent for keys that do not expire and in transaction results.
+            present only for keys that expire. Transaction results always omit it.
           example: 1m30s
         CreateIndex:
           $ref: "#/components/schemas/Unsigned"
@@ -5711,8 +5733,8 @@ components:
         $ref: "#/components/schemas/Session"
     TxnAnswer:
       description: |
-        The result of a transaction. `Errors` has an item for each failed operation, in which `OpIndex` is the
-        operation's position, starting at 0, and `What` is the error message.
+        The result of a transaction. `Errors` has an item for each failed operation. In each item, `OpIndex` is the
+        zero-based position of the operation, and `What` is the error message.
       type: object
       required: [Results, Errors]
       properties:
@@ -5757,7 +5779,8 @@ components:
           $ref: "#/components/schemas/Unsigned"
         cluster_id:
           type: string
-          description: The cluster ID as 32 hexadecimal digits. It is empty until the cluster has been bootstrapped.
+          description: |
+            The cluster ID as 32 hexadecimal digits. The ID is empty until the cluster has been bootstrapped.
         datacenter:
           type: string
         version:
@@ -5765,9 +5788,9 @@ components:
         role:
           type: string
           description: |
-            The Raft role of a member: `follower`, `pre_candidate`, `candidate` or `leader`, or `recovering` if its
-            log was truncated or corrupted. A node that is not a member reports `forming` (bootstrapping a cluster),
-            `waiting` (waiting to join) or `removed`.
+            The Raft role of a member: `follower`, `pre_candidate`, `candidate` or `leader`. A member whose log was
+            truncated or corrupted reports `recovering`. A node that is not a member reports `forming` (bootstrapping
+            a cluster), `waiting` (waiting to join) or `removed`.
         term:
           $ref: "#/components/schemas/Unsigned"
         leader:
@@ -5818,7 +5841,8 @@ components:
         max_state_size_member:
           type: string
           description: |
-            The name of the voter with the smallest `max-state-size`. It is empty while this node is not a member.
+            The name of the voter with the smallest `max-state-size`. This field is empty while this node is not a
+            member.
         tls:
           type: object
           description: The TLS settings that are currently in effect.
@@ -5836,8 +5860,8 @@ components:
             expires:
               type: string
               description: |
-                The earliest expiry time in the node's certificate chains, including the CA, in RFC 3339 format. It
-                is empty if TLS is not configured.
+                The earliest expiry time in the node's certificate chains, including the CA, in RFC 3339 format. This
+                field is empty if TLS is not configured.
         acl:
           type: object
           required: [enabled, default_policy]
@@ -5848,7 +5872,8 @@ components:
             default_policy:
               type: string
               enum: [allow, deny]
-              description: The policy that applies when no ACL rule matches. It is `allow` if ACLs are not enforced.
+              description: |
+                The policy that applies when no ACL rule matches. The value is `allow` if ACLs are not enforced.
     Stages:
       type: object
       required: [node, role, since_start, recent]
@@ -5882,7 +5907,7 @@ components:
             $ref: "#/components/schemas/Measure"
         sizes:
           type: object
-          description: The batch sizes. The `what` field of each measurement gives its unit.
+          description: The batch sizes. In each measurement, the `what` field names the unit.
           additionalProperties:
             $ref: "#/components/schemas/Measure"
     Measure:
@@ -5890,7 +5915,8 @@ components:
       required: [per, what, count, sum, mean, p50, p90, p99, p999, max]
       description: |
         The distribution of one measurement. Percentiles are accurate to within one sixteenth of their value, and
-        `sum` and `mean` are exact. `max` is exact in `since_start` but can be approximate in `recent`.
+        `sum` and `mean` are exact. The `max` field is exact for the `since_start` period but can be approximate for
+        the `recent` period.
       properties:
         per:
           type: string
@@ -5958,7 +5984,7 @@ components:
     Member:
       description: |
         A member of the cluster. The `role` of a member that is being removed is `leaving`. `match_index` is the
-        last log entry that the leader knows the member to have.
+        index of the last log entry that the member has acknowledged to the leader.
       type: object
       required: [id, name, peer_address, client_address, role, seen]
       properties:
@@ -5980,8 +6006,8 @@ components:
         changing:
           type: boolean
           description: |
-            The leader sets this field while a membership change is in progress, during which it rejects other
-            changes.
+            The leader sets this field while a membership change is in progress. The leader rejects other membership
+            changes during that time.
         wants_vote:
           type: boolean
           description: This field is present only for a learner that will be promoted automatically.
@@ -6016,9 +6042,10 @@ components:
         catch_up_rounds:
           type: integer
           description: |
-            The number of consecutive replication rounds for this learner that took longer than an election timeout.
-            Each round sends the log as it was at the start of the round. A value of 10 or more means that the
-            learner will not catch up at the current write rate. This field is absent when the value is 0.
+            The number of consecutive slow replication rounds for this learner. A round is slow if it takes longer
+            than an election timeout. In each round, the leader sends the log entries that existed when the round
+            started. A value of 10 or more means that the learner will not catch up at the current write rate. This
+            field is absent when the value is 0.
         progress:
           type: string
           description: |
