@@ -23,7 +23,7 @@
       "NAME {FILE | -} [--description TEXT]",                                                      \
       "Create an ACL policy from a file of HCL or JSON rules.")                                    \
     X("acl", WORDS("policy", "delete"), 1, 1, 0, cmd_acl_policy_delete, "NAME",                    \
-      "Delete an ACL policy. Tokens lose the permissions that it granted.")                        \
+      "Delete an ACL policy. Tokens lose the permissions that the policy granted.")                \
     X("acl", WORDS("policy", "list"), 0, 0, 0, cmd_acl_policy_list, "", "List all ACL policies.")  \
     X("acl", WORDS("policy", "read"), 1, 1, 0, cmd_acl_policy_read, "NAME",                        \
       "Print the rules of an ACL policy.")                                                         \
@@ -38,7 +38,7 @@
     X("acl", WORDS("token", "list"), 0, 0, 0, cmd_acl_token_list, "",                              \
       "List all ACL tokens, without their secrets.")                                               \
     X("acl", WORDS("token", "read"), 0, 1, 0, cmd_acl_token_read, "[ACCESSOR | anonymous]",        \
-      "Show an ACL token. The default is the token that this command uses.")                       \
+      "Show an ACL token. Without an argument, show your own token.")                              \
     X("acl", WORDS("token", "update"), 1, 1, ARGS_POLICY | ARGS_NO_POLICIES | ARGS_DESCRIPTION,    \
       cmd_acl_token_update,                                                                        \
       "{ACCESSOR | anonymous} [--policy NAME]... [--no-policies] [--description TEXT]",            \
@@ -49,15 +49,16 @@
       ARGS_OF_KEY_WATCH | ARGS_ONCE | ARGS_SIGNAL | ARGS_UPCASE | ARGS_SANITIZE | ARGS_PRISTINE,   \
       cmd_env,                                                                                     \
       "PREFIX [--once | --signal SIGNAL] [--upcase] [--sanitize] -- COMMAND [ARGUMENT]...",        \
-      "Run a command with the keys under PREFIX as environment variables, and restart it when "    \
-      "they change.")                                                                              \
+      "Run a command with the keys under PREFIX as environment variables, and restart the "        \
+      "command when the keys change.")                                                             \
     X("help", NULL, 0, 3, ARGS_OFFLINE, cmd_help, "[COMMAND]",                                     \
       "Show the usage and flags of a command.")                                                    \
     X("kv", "get", 1, 1, ARGS_RECURSE | ARGS_STALE | ARGS_CONSISTENT, cmd_kv_get,                  \
       "KEY [--recurse] [--stale | --consistent]", "Print the value of a key.")                     \
     X("kv", "put", 1, 2, ARGS_CAS | ARGS_FLAGS | ARGS_TTL, cmd_kv_put,                             \
       "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME]",                                \
-      "Set the value of a key. The value `-` reads standard input, and `@FILE` reads a file.")     \
+      "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
+      "it from a file.")                                                                           \
     X("kv", "delete", 1, 1, ARGS_CAS | ARGS_RECURSE, cmd_kv_delete, "KEY [--cas N | --recurse]",   \
       "Delete a key, or all keys with a given prefix.")                                            \
     X("kv", "rename", 2, 2, ARGS_CAS, cmd_kv_rename, "KEY NEW_KEY [--cas N]",                      \
@@ -67,10 +68,10 @@
       "List the keys that start with PREFIX, one per line.")                                       \
     X("kv", "export", 0, 1, ARGS_STALE | ARGS_CONSISTENT, cmd_kv_export,                           \
       "[PREFIX] [--stale | --consistent]",                                                         \
-      "Print the keys that start with PREFIX and their values as JSON, for `raftkv kv "            \
-      "import`.")                                                                                  \
+      "Print the keys that start with PREFIX, with their values, as JSON that `raftkv kv import` " \
+      "can read.")                                                                                 \
     X("kv", "import", 0, 1, 0, cmd_kv_import, "[FILE | -]",                                        \
-      "Write the keys from a file created by `raftkv kv export`.")                                 \
+      "Import keys from a file created by `raftkv kv export`.")                                    \
     X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_OF_KEY_WATCH, cmd_kv_watch,                           \
       "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                                     \
       "Print each change to the keys that start with PREFIX, or run a command when they "          \
@@ -78,7 +79,7 @@
     X("inspect", NULL, 0, 0, ARGS_DATA_DIR | ARGS_OFFLINE, cmd_inspect, "--data-dir DIR",          \
       "Print the Raft log, term, vote and snapshots of a stopped node as JSON.")                   \
     X("leader", "transfer", 0, 1, 0, cmd_leader_transfer, "[NODE_ID]",                             \
-      "Transfer leadership to the given voter, or by default to the most up-to-date voter.")       \
+      "Transfer leadership to the given voter (default: the most up-to-date voter).")              \
     X("lock", NULL, 1, ARGS_WORDS_MAX, ARGS_TTL | ARGS_FENCE_ENV | ARGS_TRY | ARGS_WAIT, cmd_lock, \
       "NAME [--try | --wait TIME] [--ttl TIME] [--fence-env VARIABLE] -- COMMAND [ARGUMENT]...",   \
       "Run a command while holding a distributed lock, and stop the command if the lock is "       \
@@ -91,9 +92,9 @@
     X("member", "promote", 1, 1, 0, cmd_member_promote, "NODE_ID",                                 \
       "Promote a learner (a non-voting member) to a voter.")                                       \
     X("member", "repair", 1, 1, 0, cmd_member_repair, "NODE_ID",                                   \
-      "Rebuild a member whose state has diverged, using the leader's data.")                       \
+      "Rebuild a diverged member's state from the leader's data.")                                 \
     X("member", "remove", 1, 1, 0, cmd_member_remove, "NODE_ID",                                   \
-      "Remove a member from the cluster. The member may be the leader.")                           \
+      "Remove a member from the cluster. You can also remove the leader.")                         \
     X("member", "replace", 3, 3, ARGS_TIMEOUT, cmd_member_replace,                                 \
       "OLD NEW PEER_ADDR [--timeout TIME]",                                                        \
       "Replace member OLD with node NEW, and wait until NEW is a voter and OLD is removed.")       \

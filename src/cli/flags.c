@@ -118,21 +118,21 @@ static const struct args_flag_row flags[] = {
     {"recurse", NULL, ARGS_RECURSE, BIT_ONLY,
      "Treat KEY as a prefix and include every key that starts with it."},
     {"stale", NULL, ARGS_STALE, BIT_ONLY,
-     "Read the contacted node's local state, which may be out of date. This works without a "
-     "leader."},
+     "Read the contacted node's local state, which may be out of date. Stale reads work even when "
+     "the cluster has no leader."},
     {"consistent", NULL, ARGS_CONSISTENT, BIT_ONLY,
-     "Confirm leadership with a quorum, even if the node is configured for lease reads. Reads "
-     "without this flag are also linearizable."},
+     "Make the leader confirm its leadership with a quorum before the read, even if lease reads "
+     "are enabled. Default reads are also linearizable."},
     {"learner", NULL, ARGS_LEARNER, BIT_ONLY,
      "Add the node as a non-voting member and return immediately."},
     {"timeout", "TIME", ARGS_TIMEOUT, FIELD(a_time, timeout_ms),
      "Maximum time to wait. The default is 5m for `member add` and `member replace`, and 1h for "
-     "`snapshot restore`. `env` and `kv watch` retry a failed first read for this long (default: "
-     "no retry)."},
+     "`snapshot restore`. For `env` and `kv watch`, TIME is how long to retry if the first read of "
+     "the keys fails (default: no retry)."},
     {"ttl", "TIME", ARGS_TTL, FIELD(a_time, ttl_ms),
-     "Time to live. `kv put` applies it to the key, `lock` to the lock's session, and "
-     "`service run` to the instance's TTL check. The default for `lock` and `service run` is 15s. "
-     "If a lock holder dies, its lock stays held for up to twice the TTL."},
+     "Time to live of the key (`kv put`), the session (`lock`) or the TTL check (`service run`). "
+     "The default for `lock` and `service run` is 15s. If a lock holder dies, its lock stays held "
+     "for up to twice the TTL."},
     {"fence-env", "VARIABLE", ARGS_FENCE_ENV, FIELD(a_variable, fence_env),
      "Environment variable that passes the fencing token to the command (default: "
      "`RAFTKV_FENCE`)."},
@@ -142,7 +142,7 @@ static const struct args_flag_row flags[] = {
     {"try", NULL, ARGS_TRY, BIT_ONLY,
      "Exit with status 75 instead of waiting if another client holds the lock."},
     {"wait", "TIME", ARGS_WAIT, FIELD(a_time, wait_ms),
-     "Wait at most TIME for the lock, then exit with status 75 (default: no limit)."},
+     "Exit with status 75 if the lock is not acquired within TIME (default: no limit)."},
     {"check", NULL, ARGS_CHECK, BIT_ONLY,
      "Only test whether the contacted node is ready to serve requests."},
     {"port", "N", ARGS_PORT, FIELD(a_port, port), "Port on which the service instance listens."},
@@ -150,7 +150,8 @@ static const struct args_flag_row flags[] = {
      "Address at which clients reach the service instance (default: the address of its catalog "
      "node)."},
     {"tag", "TAG", ARGS_TAG, FIELD(a_list, tag),
-     "Tag to set on the instance or, when listing or watching, to filter by. May be repeated."},
+     "Tag of the instance. Commands that list or watch instances use the tag as a filter. May be "
+     "repeated."},
     {"tags", "TAG,...", ARGS_TAGS, FIELD(a_text, tags),
      "Comma-separated list of tags, as an alternative to repeating `--tag`."},
     {"check", "CHECK", ARGS_HEALTH_CHECK, FIELD(a_list, checks),
@@ -166,8 +167,10 @@ static const struct args_flag_row flags[] = {
     {"passing", NULL, ARGS_PASSING, BIT_ONLY,
      "Include only instances whose health checks are all passing."},
     {"host", NULL, ARGS_HOST, BIT_ONLY,
-     "Apply to all instances on the local host, or on the catalog node given by `--node`."},
-    {"all", NULL, ARGS_ALL, BIT_ONLY, "Apply to all instances of the service NAME, on every host."},
+     "Change maintenance mode for all instances on the local host, or on the catalog node given by "
+     "`--node`."},
+    {"all", NULL, ARGS_ALL, BIT_ONLY,
+     "Change maintenance mode for all instances of the service NAME, on every host."},
     {"for", "TIME", ARGS_FOR, FIELD(a_time, for_ms),
      "End maintenance mode automatically after TIME."},
     {"once", NULL, ARGS_ONCE, BIT_ONLY, "Read the keys once instead of watching them for changes."},
@@ -180,8 +183,8 @@ static const struct args_flag_row flags[] = {
      "When the keys change, send SIGNAL to the command instead of restarting it. SIGNAL is one "
      "of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH."},
     {"debounce", "TIME", ARGS_DEBOUNCE, FIELD(a_time, debounce_ms),
-     "After a change, wait until the keys have been stable for TIME, but at most ten times that "
-     "long (default: 500ms)."},
+     "After a change, wait until the keys have stayed unchanged for TIME (default: 500ms). The "
+     "total wait is limited to ten times TIME."},
     {"kill-timeout", "TIME", ARGS_KILL_TIMEOUT, FIELD(a_time, kill_timeout_ms),
      "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s)."},
     {"data-dir", "DIR", ARGS_DATA_DIR, FIELD(a_directory, data_dir),
@@ -195,7 +198,7 @@ static const struct args_flag_row flags[] = {
      "Validity period in days, from 1 to 36500 (default: 3650 for a CA, 730 for other "
      "certificates)."},
     {"client", NULL, ARGS_CLIENT, BIT_ONLY,
-     "Create a client certificate, which cannot be used to act as a cluster member."},
+     "Create a client certificate. Its holder cannot act as a cluster member."},
     {"watch", NULL, ARGS_WATCH, BIT_ONLY,
      "Refresh the output every second until you press q or Ctrl-C."},
     {"policy", "NAME", ARGS_POLICY, FIELD(a_policy, policies),

@@ -43,16 +43,15 @@ static const struct options_row rows[] = {
      .kind = OPTIONS_ADDRESS,
      .value = "127.0.0.1:8500",
      AT(client_listen),
-     .help = "Address on which the node serves the HTTP API. The node logs a warning at startup "
-             "if this is not a loopback address and neither ACLs nor client certificates "
-             "restrict access."},
+     .help = "Address on which the node serves the HTTP API. Protect a non-loopback address with "
+             "ACLs or client certificates. Otherwise, the node logs a warning at startup."},
     {.key = "peer-listen",
      .kind = OPTIONS_ADDRESS,
      .value = "127.0.0.1:8300",
      AT(peer_listen),
      .help = "Address on which the node accepts Raft traffic from other nodes. Unless `peer-tls` "
-             "is `require`, anyone who can connect to this address can act as a cluster member, "
-             "so keep it on a trusted network."},
+             "is `require`, anyone who can connect to this address can act as a cluster member. "
+             "Keep the address on a trusted network."},
     {.key = "peer-advertise",
      .kind = OPTIONS_ADDRESS,
      .value = "",
@@ -75,27 +74,29 @@ static const struct options_row rows[] = {
      .example = "10.0.0.1,10.1.0.0/16",
      AT(trusted_proxies),
      .help = "Up to 32 IP addresses or networks of reverse proxies in front of this node. When a "
-             "service is registered through such a proxy, the node takes the client's address "
-             "from `X-Forwarded-For`, using the last entry that is not a trusted proxy."},
+             "service is registered through such a proxy, the node takes the client's address from "
+             "`X-Forwarded-For`. The node uses the last address in that header that is not a "
+             "trusted proxy."},
     {.key = "allowed-origins",
      .kind = OPTIONS_ORIGINS,
      .value = "",
      .derived = "not set",
      .example = "https://admin.example.net",
      AT(allowed_origins),
-     .help = "Origins whose web pages may send write requests to this node. The node rejects all "
-             "other writes that a browser marks as cross-origin. The node never sends CORS "
-             "headers."},
+     .help =
+         "Origins whose web pages may send write requests to this node. The node rejects "
+         "cross-origin browser writes from all other origins. The node never sends CORS headers."},
     {.key = "allowed-hosts",
      .kind = OPTIONS_HOSTS,
      .value = "",
      .derived = "not set",
      .example = "kv.example.net",
      AT(allowed_hosts),
-     .help = "Additional host names that pass the DNS rebinding check. The check applies when "
-             "`client-listen` is a loopback address and a browser sends a write without an ACL "
-             "token or a proxy. The request's host must then be an IP address, `localhost`, the "
-             "host of `client-advertise` or a name in this list."},
+     .help =
+         "Additional host names that the node's DNS rebinding protection accepts. This protection "
+         "is active when `client-listen` is a loopback address. It covers writes that come "
+         "directly from a browser and carry no ACL token. The host name in such a request must be "
+         "an IP address, `localhost`, the host of `client-advertise` or a name in this list."},
     {.section = "Cluster settings",
      .key = "initial-cluster",
      .kind = OPTIONS_CLUSTER,
@@ -104,8 +105,8 @@ static const struct options_row rows[] = {
      .example = "n1=n1.example.net:8300,n2=n2.example.net:8300,n3=n3.example.net:8300",
      AT(initial_cluster),
      .help = "Names and peer addresses of the 1 to 9 members that bootstrap a new cluster. The "
-             "list must include this node and be the same on all of these members. Once the data "
-             "directory is initialized, the membership comes from the Raft log instead."},
+             "list must include this node, and every initial member must use the same list. Once "
+             "the data directory is initialized, the membership comes from the Raft log instead."},
     {.key = "join",
      .kind = OPTIONS_ADDRESS,
      .value = "",
@@ -128,11 +129,11 @@ static const struct options_row rows[] = {
      .value = "400ms",
      RANGE(20, 10 * MINUTE_MS),
      AT(election_timeout_ms),
-     .help = "Minimum time that a follower waits without hearing from the leader before it "
-             "starts an election. The actual wait is random, between one and two times this "
-             "value. Choose at least ten times the round-trip time between nodes, and more than "
-             "the longest expected disk or host stall. Nodes with different values reject each "
-             "other."},
+     .help = "Minimum time without a message from the leader before a follower starts an election. "
+             "The actual wait is random, between one and two times this value. Choose at least ten "
+             "times the round-trip time between nodes, and more than the longest expected disk or "
+             "host stall. Use the same value on all nodes, because nodes with different values "
+             "reject each other."},
     {.key = "max-inflight",
      .kind = OPTIONS_COUNT,
      .value = "64",
@@ -145,12 +146,13 @@ static const struct options_row rows[] = {
      .value = "readindex",
      .words = "readindex|lease",
      AT(lease_reads),
-     .help = "Method that makes a read linearizable when the request specifies no consistency "
-             "mode. With `readindex`, the leader confirms its leadership with a round of Raft "
-             "heartbeats. With `lease`, the leader skips that round, which is faster but can "
-             "return stale data if clocks drift by more than `lease-drift`. Never use `lease` in "
-             "a virtual machine that may be paused, snapshotted or migrated, because the leader "
-             "cannot detect that its clock stopped. Nodes may use different values."},
+     .help =
+         "How the leader serves a linearizable read when the request specifies no consistency "
+         "mode. With `readindex`, the leader confirms its leadership with a round of Raft "
+         "heartbeats. With `lease`, the leader skips the heartbeat round. Lease reads are faster "
+         "but can return stale data if clocks drift by more than `lease-drift`. Never use `lease` "
+         "in a virtual machine that may be paused, snapshotted or migrated, because the leader "
+         "cannot detect that its clock stopped. Nodes may use different values."},
     {.key = "lease-drift",
      .kind = OPTIONS_PERCENT,
      .value = "1%",
@@ -166,10 +168,10 @@ static const struct options_row rows[] = {
      .example = "1",
      RANGE(RK_FEATURE_LEVEL_FIRST, RK_FEATURE_LEVEL_MAX),
      AT(feature_level_max),
-     .help = "Highest feature level that this node reports as supported. The cluster rejects "
-             "writes that need a higher level until every member supports that level. To keep a "
-             "downgrade possible, set this to the current level on one member before an "
-             "upgrade. Remove the setting once you no longer need to downgrade."},
+     .help = "Highest feature level that this node reports as supported. The cluster accepts a "
+             "write only if every member supports the feature level that the write needs. To keep "
+             "a downgrade possible, set this to the cluster's current level on one member before "
+             "you upgrade. Remove the setting once you no longer need to downgrade."},
     {.section = "Service discovery settings",
      .key = "dns-listen",
      .kind = OPTIONS_ADDRESS,
@@ -190,59 +192,60 @@ static const struct options_row rows[] = {
      .value = "no",
      .words = "no|yes",
      AT(dns_only_passing),
-     .help = "If `yes`, DNS answers omit service instances whose health is warning. Instances "
-             "whose health is critical are always omitted."},
+     .help = "If `yes`, DNS answers omit service instances in the `warning` state. Instances in "
+             "the `critical` state are always omitted."},
     {.key = "check-targets",
      .kind = OPTIONS_NETWORKS,
      .value = "",
      .derived = "not set",
      .example = "10.1.0.0/16",
      AT(check_targets),
-     .help = "Up to 32 IP addresses or networks that health checks may connect to, in addition "
-             "to the address from which the check was registered. Link-local and cloud metadata "
-             "addresses are blocked even if they are listed. Use the same value on all nodes."},
+     .help = "Up to 32 additional IP addresses or networks that health checks may connect to. By "
+             "default, a check may connect only to the address from which it was registered. "
+             "Link-local and cloud metadata addresses are blocked even if they are listed. Use the "
+             "same value on all nodes."},
     {.key = "check-by-default",
      .kind = OPTIONS_SWITCH,
      .value = "none",
      .words = "none|tcp",
      AT(check_by_default),
-     .help = "Health check to add when a service instance is registered through this node "
-             "without one. With `none`, the instance always counts as passing. With `tcp`, the "
-             "cluster tests a TCP connection to the instance's address and port every 10 "
-             "seconds."},
+     .help = "Default health check for service instances that are registered through this node "
+             "without a check. With `none`, the instance always counts as passing. With `tcp`, the "
+             "cluster tests a TCP connection to the instance's address and port every 10 seconds."},
     {.key = "script-checks",
      .kind = OPTIONS_SWITCH,
      .value = "refuse",
      .words = "refuse|keep",
      AT(keeps_script_checks),
-     .help = "Whether to accept registrations that contain script or Docker checks. RaftKV never "
-             "runs these checks, because any client could then run programs on the node. With "
-             "`keep`, the checks are registered and stay critical."},
+     .help =
+         "Whether to accept registrations that contain script or Docker checks. RaftKV never runs "
+         "these checks, because running them would let any client execute programs on the node. "
+         "With `keep`, the node accepts the checks, but they stay in the `critical` state."},
     {.key = "get-writes",
      .kind = OPTIONS_SWITCH,
      .value = "allow",
      .words = "allow|refuse",
      AT(refuses_get_writes),
-     .help = "Whether to accept TTL updates and deregistrations sent with the GET method. "
-             "Clients written for Consul before 1.0, such as Debian's python3-consul, send them "
-             "that way. The node always rejects such a request if its headers show that it comes "
-             "from a web page."},
+     .help = "Whether to accept TTL updates and deregistrations sent with the GET method. Clients "
+             "written for Consul versions before 1.0, such as Debian's python3-consul, use GET for "
+             "these requests. The node always rejects such a request if its headers show that it "
+             "comes from a web page."},
     {.key = "reap-critical-after",
      .kind = OPTIONS_TIME,
      .value = "72h",
      RANGE(0, UINT64_C(30) * DAY_MS),
      AT(reap_critical_after_ms),
-     .help = "Time after which a service instance that stays critical is deregistered, unless "
-             "its check sets `DeregisterCriticalServiceAfter`. A value of `0s` disables this "
-             "cleanup. The cluster uses the leader's value."},
+     .help = "Time that a service instance may stay critical before the cluster deregisters it. A "
+             "check can override this time with `DeregisterCriticalServiceAfter`. A value of `0s` "
+             "disables this cleanup. The cluster uses the leader's value."},
     {.key = "health-timeout",
      .kind = OPTIONS_TIME,
      .value = "15s",
      RANGE(SECOND_MS, DAY_MS),
      AT(health_timeout_ms),
      .help = "Time for which a member may be unreachable before the leader marks that member's "
-             "`serfHealth` check as critical. Sessions tied to that check are then invalidated "
-             "and lose their locks, so choose a value longer than a node restart takes. The "
+             "`serfHealth` check as critical. Sessions tied to that check are then invalidated and "
+             "lose their locks. Choose a value longer than the time needed to restart a node. The "
              "cluster uses the leader's value."},
     {.section = "Limit settings",
      .key = "max-key-size",
@@ -262,9 +265,10 @@ static const struct options_row rows[] = {
      .value = "8MiB",
      RANGE(1024, RK_REQUEST_SIZE_MAX),
      AT(max_request_size),
-     .help = "Maximum size of a request body, which must be at least `max-value-size`. Larger "
-             "bodies fail with HTTP 413. A body that arrives too slowly fails with HTTP 408: "
-             "after 5 seconds if the rate is below 1 KiB/s, and after 30 seconds at any rate."},
+     .help = "Maximum size of a request body. Requests with a larger body fail with HTTP 413. This "
+             "limit must be at least `max-value-size`. A request fails with HTTP 408 if its body "
+             "takes more than 30 seconds to arrive. If the body arrives at less than 1 KiB/s, the "
+             "request fails after 5 seconds."},
     {.key = "max-state-size",
      .kind = OPTIONS_SIZE,
      .value = "",
@@ -272,19 +276,20 @@ static const struct options_row rows[] = {
      .example = "1GiB",
      RANGE(1 << 16, UINT64_C(1) << 50),
      AT(max_state_size),
-     .help = "Size of the replicated state above which the cluster rejects writes that add data. "
-             "Reads, deletes, renewals, backups and membership changes keep working. The cluster "
-             "uses the smallest value among its voters. The default is computed from the "
-             "available memory, which is the smallest of the RAM size, the cgroup limit and the "
-             "process's resource limits."},
+     .help = "Size limit for the replicated state. Above this limit, the cluster rejects writes "
+             "that add data. Reads, deletes, renewals, backups and membership changes keep "
+             "working. The cluster uses the smallest value among its voters. The default is "
+             "computed from the available memory, which is the smallest of the RAM size, the "
+             "cgroup limit and the process's resource limits."},
     {.key = "max-restore-size",
      .kind = OPTIONS_SIZE,
      .value = "1GiB",
      RANGE(1 << 20, UINT32_MAX),
      AT(max_restore_size),
-     .help = "Maximum size of a backup to restore, both compressed and uncompressed. Larger "
-             "backups fail with HTTP 413. A restore needs disk space for the backup in "
-             "`data-dir`, and memory for both the current and the restored state."},
+     .help = "Maximum size of a backup that can be restored. The limit applies to both the "
+             "compressed and the uncompressed size. Restoring a larger backup fails with HTTP 413. "
+             "A restore needs disk space for the backup in `data-dir`, and memory for both the "
+             "current and the restored state."},
     {.key = "max-connections",
      .kind = OPTIONS_COUNT,
      .value = "16384",
@@ -314,8 +319,8 @@ static const struct options_row rows[] = {
      RANGE(1, 1 << 16),
      AT(max_pending_writes),
      .help = "Maximum number of writes that may be waiting to commit. Further writes fail with "
-             "HTTP 429 and a `Retry-After` header. Under overload, a lower value rejects more "
-             "writes but keeps latency lower."},
+             "HTTP 429 and a `Retry-After` header. With a lower limit, an overloaded node rejects "
+             "more writes but responds faster."},
     {.key = "max-txn-ops",
      .kind = OPTIONS_COUNT,
      .value = "1024",
@@ -343,9 +348,8 @@ static const struct options_row rows[] = {
      .derived = "not set",
      .example = "/etc/raftkv/node.pem",
      AT(tls_cert),
-     .help = "PEM file with this node's certificate, followed by any intermediate CA "
-             "certificates. For `peer-tls`, the certificate must include the name "
-             "`server.raftkv`."},
+     .help = "PEM file with this node's certificate, followed by any intermediate CA certificates. "
+             "To be used for `peer-tls`, the certificate must include the name `server.raftkv`."},
     {.key = "tls-key",
      .kind = OPTIONS_PATH,
      .value = "",
@@ -383,10 +387,10 @@ static const struct options_row rows[] = {
      .words = "off|accept|send|require",
      AT(peer_tls),
      .help = "Whether nodes use mutual TLS with each other. With `accept`, the node accepts both "
-             "TLS and plaintext connections but connects in plaintext. With `send`, it accepts "
-             "both and connects with TLS. With `require`, it uses only TLS. In a running "
-             "cluster, apply each of these three values to all nodes before moving on to the "
-             "next."},
+             "TLS and plaintext connections but uses plaintext for outgoing connections. With "
+             "`send`, the node accepts both kinds and uses TLS for outgoing connections. With "
+             "`require`, the node uses only TLS. To enable TLS in a running cluster, set all nodes "
+             "to `accept`, then all to `send`, and then all to `require`."},
     {.key = "client-tls-cert",
      .kind = OPTIONS_PATH,
      .value = "",
@@ -433,9 +437,9 @@ static const struct options_row rows[] = {
      .value = "auto",
      .words = "off|on|auto",
      AT(acl),
-     .help = "Whether this node enforces ACLs. With `auto`, the node enforces them once the "
-             "cluster has ACL tokens. `raftkv acl bootstrap`, which creates the first token, "
-             "works only on a node where this setting is `on`."},
+     .help = "Whether this node enforces ACLs. With `auto`, the node enforces ACLs once the "
+             "cluster has ACL tokens. `raftkv acl bootstrap`, which creates the first token, works "
+             "only on a node where this setting is `on`."},
     {.key = "acl-default-policy",
      .kind = OPTIONS_SWITCH,
      .value = "deny",
@@ -490,10 +494,10 @@ static const struct options_row rows[] = {
      .value = "10000",
      RANGE(0, 1U << 31),
      AT(trailing_entries),
-     .help = "Number of Raft log entries to keep when the log is compacted after a snapshot. "
-             "These entries let a slow follower catch up without a snapshot transfer. If they "
-             "reach back to the previous snapshot, they also let the node start when its newest "
-             "snapshot is corrupt."},
+     .help = "Number of Raft log entries to keep when the log is compacted after a snapshot. These "
+             "entries let a slow follower catch up without a snapshot transfer. If the newest "
+             "snapshot is corrupt, the node can start from the previous snapshot, provided that "
+             "the log still holds all later entries."},
     {.key = "snapshot-rate",
      .kind = OPTIONS_SIZE,
      .value = "64MiB",
@@ -510,16 +514,16 @@ static const struct options_row rows[] = {
      RANGE(1, 64),
      AT(http_threads),
      .help = "Number of threads that serve client requests. Raft, disk writes and snapshots have "
-             "their own threads. The default takes CPU affinity and the cgroup CPU quota, "
-             "rounded up, into account."},
+             "their own threads. The default depends on the number of usable cores, which is "
+             "limited by CPU affinity and by the cgroup CPU quota (rounded up)."},
     {.key = "busy-poll",
      .kind = OPTIONS_SWITCH,
      .value = "auto",
      .words = "off|auto",
      AT(busy_poll),
      .help = "Whether idle threads poll for work for up to 1 ms before they sleep. With `auto`, "
-             "threads poll only while the node measures a throughput gain of at least 10%, and "
-             "never on a single core or under a CPU quota."},
+             "threads poll only while the node measures a throughput gain of at least 10%. Threads "
+             "never poll on a single core or under a CPU quota."},
     {.key = "log-level",
      .kind = OPTIONS_CHOICE,
      .value = "info",
