@@ -156,7 +156,7 @@ class Shell:
                 shown = "\n".join(example.output or [])
                 raise PageError(example.line, f"{example.command}\n--- exit status {self.status}, output:\n"
                                               f"{output.read_text()}\n--- the page shows:\n{shown}")
-            time.sleep(0.1)
+            select.select([], [], [], 0.1)  # the polling interval
             if not example.is_stream():
                 output = self.start(example)
 
