@@ -15,8 +15,10 @@ info:
 
     In this reference, a *node* is a `raftkvd` process, and a *member* is a node that belongs to the cluster. A
     *catalog node* is a machine that is listed in the service catalog. The *calling host* is the catalog node that a
-    request under `/v1/agent` applies to. By default it is the client's machine; the `node` parameter selects another
-    host. Names such as `max-value-size` are [configuration settings](docs/reference/configuration.md).
+    request under `/v1/agent` applies to. The calling host is the client's machine, unless the `node` parameter
+    names another catalog node.
+
+    Names such as `max-value-size` are [configuration settings](docs/reference/configuration.md).
 
     ## Authentication
 
