@@ -9,6 +9,7 @@
 #include "api/read_options.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "api/warning.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "statemachine/command.h"
@@ -33,11 +34,21 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->token = NULL;
     call->events = NULL;
     call->is_backup = false;
+    call->body_usage = NULL;
+    rk_buf_init(&call->warnings, WARNINGS_SIZE_MAX);
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
     rk_buf_init(&call->key, RK_TARGET_SIZE_MAX);
     rk_buf_init(&call->query, RK_TARGET_SIZE_MAX + 1);
     rk_buf_lend(&call->key, call->key_room, sizeof(call->key_room));
     rk_buf_lend(&call->query, call->query_room, sizeof(call->query_room));
+}
+
+static void seal(const struct api_call *call, struct http_response *response)
+{
+    answer_seal(call->request->method, response);
+    if (call->warnings.size > 0) {
+        http_response_header(response, "X-Raftkv-Warning", (const char *)call->warnings.data);
+    }
 }
 
 static bool has_v1(struct rk_bytes path)
@@ -187,6 +198,27 @@ static bool browser_check(const struct api_call *call, struct http_response *res
     return refusal == NULL;
 }
 
+static enum api_action handler_begin(struct api_call *call, const struct node_view *node,
+                                     struct http_response *response)
+{
+    struct rk_json_usage usage;
+
+    usage.marks = NULL;
+    call->body_usage = &usage;
+    const enum api_action action = call->route->begin(call, node, response);
+    call->body_usage = NULL;
+    if (usage.marks == NULL) {
+        return action;
+    }
+    /* A handler that rejects a request stops parsing, so valid fields would look unused. */
+    const bool is_denied = call->access != NULL && call->access->why.size > 0;
+    if (!is_denied && (action != API_RESPOND || response->status == 200)) {
+        warning_check_body(call, &usage);
+    }
+    rk_json_usage_done(&usage);
+    return action;
+}
+
 static enum api_action route_begin(struct api_call *call, const struct node_view *node,
                                    struct http_response *response)
 {
@@ -198,13 +230,14 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
         !filter_check(call, response)) {
         return API_RESPOND;
     }
+    warning_check_parameters(call);
     if (route->finish_read != NULL) {
         read_options_take(call, node);
         const struct rk_bytes nothing = {.data = NULL, .size = 0};
         read_options_watch(call, route->topic,
                            route->topic == SM_TOPIC_SERVICE ? request_key(call) : nothing);
     }
-    return route->begin == NULL ? API_READ : route->begin(call, node, response);
+    return route->begin == NULL ? API_READ : handler_begin(call, node, response);
 }
 
 /* Any page can make a browser send a GET; the old clients that write so send none of these fields. */
@@ -271,7 +304,7 @@ enum api_action api_begin(struct api_call *call, const struct api_options *optio
     http_response_init(response, ANSWER_BODY_SIZE_MAX);
     call->action = begin(call, node, response);
     if (call->action == API_RESPOND) {
-        answer_seal(call->request->method, response);
+        seal(call, response);
     }
     return call->action;
 }
@@ -331,7 +364,7 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
             access_note_route(call);
         }
         access_conclude(call->access, response);
-        answer_seal(call->request->method, response);
+        seal(call, response);
         return API_RESPOND;
     }
     return action;
@@ -356,7 +389,7 @@ static void fail(const struct api_call *call, enum rk_status status, const char 
     if (status == RK_BUSY || status == RK_RESTORING) {
         http_response_header_static(response, "Retry-After", "1");
     }
-    answer_seal(call->request->method, response);
+    seal(call, response);
 }
 
 /* True: it is answered. */
@@ -408,7 +441,7 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
     if (!token_fault(result, response)) {
         call->route->finish_write(call, result, response);
     }
-    answer_seal(call->request->method, response);
+    seal(call, response);
 }
 
 bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
@@ -435,7 +468,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
         access_conclude(call->access, response);
     }
     RK_ASSERT(*ret_streams == (response->stream != NULL));
-    answer_seal(call->request->method, response);
+    seal(call, response);
 }
 
 bool api_waits_by_content(const struct api_call *call)
@@ -479,7 +512,7 @@ void api_finish_admin(struct api_call *call, const struct admin_outcome *outcome
         return;
     }
     call->route->finish_admin(call, outcome, node, response);
-    answer_seal(call->request->method, response);
+    seal(call, response);
 }
 
 void api_finish_restore(struct api_call *call, enum rk_status status, const char *why,
@@ -487,7 +520,7 @@ void api_finish_restore(struct api_call *call, enum rk_status status, const char
 {
     RK_ASSERT(call->action == API_RESTORE);
     call->route->finish_restore(status, why, index, response);
-    answer_seal(call->request->method, response);
+    seal(call, response);
 }
 
 void api_finish_relayed(struct api_call *call, const struct api_relayed *relayed,
@@ -503,7 +536,7 @@ void api_finish_relayed(struct api_call *call, const struct api_relayed *relayed
         http_response_header_static(response, "X-Raftkv-Outcome", "unknown");
     }
     rk_buf_append(&response->body, relayed->body.data, relayed->body.size);
-    answer_seal(call->request->method, response);
+    seal(call, response);
 }
 
 /* The NULs keep what is beside each other apart: names, values and keys have none. */
@@ -515,6 +548,7 @@ void api_append_identity(const struct api_call *call, struct rk_buf *buf)
     if (call->access != NULL) {
         access_append_identity(call->access, buf);
     }
+    rk_buf_append(buf, call->warnings.data, call->warnings.size);
     rk_buf_append_text(buf, call->route->path);
     rk_buf_append_byte(buf, '\0');
     rk_buf_append(buf, call->key.data, call->key.size);
@@ -540,6 +574,7 @@ void api_end(struct api_call *call)
     if (call->events != NULL) {
         call->events_free(call->events);
     }
+    rk_buf_done(&call->warnings);
     rk_buf_done(&call->frame);
     rk_buf_done(&call->key);
     rk_buf_done(&call->query);

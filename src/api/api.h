@@ -59,6 +59,7 @@ struct api_options { /* limits and settings that answers depend on; see etc/raft
 struct api_access; /* api/access.h */
 struct api_route;  /* api/router.h */
 struct api_events; /* api/kv/api_watch.h */
+struct rk_json_usage;
 
 enum { API_KEY_ROOM_SIZE = 128, API_QUERY_ROOM_SIZE = 64 };
 
@@ -92,6 +93,8 @@ struct api_call {
         fields[RK_QUERY_PARAMETERS_MAX]; /* as the query has them; "" for a bare name */
     uint32_t fields_count;
     struct api_parameters parameters; /* what they say */
+    struct rk_json_usage *body_usage; /* NULL except while the route's `begin` function runs */
+    struct rk_buf warnings;           /* empty, or the NUL-terminated X-Raftkv-Warning value */
 };
 
 /* Fills *call and returns call->action. With API_RESPOND *response is complete; else it is

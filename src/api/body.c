@@ -1,6 +1,7 @@
 #include "api/body.h"
 
 #include "api/answer.h"
+#include "base/text/json_usage.h"
 
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text)
 {
@@ -16,6 +17,9 @@ bool body_read(const struct api_call *call, struct http_response *response,
     struct rk_json_fault fault;
 
     if (rk_json_read(call->request->body, ret, &fault) == RK_OK) {
+        if (call->body_usage != NULL) {
+            rk_json_usage_begin(call->body_usage, ret);
+        }
         return true;
     }
     answer_text_begin(response, 400);

@@ -10,7 +10,8 @@
 #include "api/api.h"
 #include "base/text/json_read.h"
 
-/* Gives what the body says. False: it is no JSON, and the response is a 400 that says why. */
+/* Gives what the body says. False: it is no JSON, and the response is a 400 that says why.
+ * Fields that the caller does not look up cause a warning; see api/warning.h. */
 RK_MUST_USE bool body_read(const struct api_call *call, struct http_response *response,
                            struct rk_json_value *ret);
 

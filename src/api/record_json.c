@@ -4,6 +4,7 @@
 
 #include "api/answer.h"
 #include "api/name.h"
+#include "base/text/json_usage.h"
 #include "base/text/parse.h"
 
 enum { NS_PER_S = 1000000000 };
@@ -39,6 +40,8 @@ struct rk_json_value record_pick(const struct rk_json_value *object, const char 
 
     if (object->kind == RK_JSON_OBJECT) {
         rk_json_pick(object, names, 2, values);
+    } else {
+        rk_json_mark_ignored(object);
     }
     return values[0].kind != RK_JSON_NULL || other_name == NULL ? values[0] : values[1];
 }

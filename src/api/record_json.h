@@ -1,7 +1,7 @@
 /* record_json.h -- a record of the registry (registry/record.h) made of the members of a JSON object.
  *
  * A table says which member becomes which field. Names are compared in any case; a null, or a member that is
- * not there, is nothing; members that no table has are ignored, as stock clients send some.
+ * not there, is nothing; members that no table has cause a warning (api/warning.h).
  *
  * Thread: the HTTP loop that has the request.
  */

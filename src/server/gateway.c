@@ -473,6 +473,9 @@ static void begin(struct call *call, struct http_exchange *exchange,
     if (loop->gateway->is_audited) {
         gateway_audit_begin(call);
     }
+    if (call->api.warnings.size > 0) {
+        gateway_warning_log(call);
+    }
     if (action == API_RESPOND) {
         respond(call, exchange, &response);
         return;

@@ -9,6 +9,7 @@
 #include "server/shared_answer.h"
 
 enum { GATEWAY_SUBMITTED_MAX = 64, GATEWAY_ANSWERED_MAX = 256, GATEWAY_BODY_ROOM_SIZE = 2048 };
+enum { GATEWAY_WARNING_SLOTS = 32 };
 
 struct gateway_loop;
 struct held_stream;
@@ -71,6 +72,7 @@ struct gateway {
     struct rk_log_file *audit_file;  /* owned; NULL: the lines go to the log */
     _Atomic uint64_t refusals_count; /* both since gateway_audit_tick() */
     _Atomic uint64_t refusals_left_out;
+    _Atomic uint64_t warning_due_ms[GATEWAY_WARNING_SLOTS]; /* when each may be logged again */
     uint32_t loops_count;
     struct gateway_loop *loops;
 };
@@ -85,6 +87,9 @@ RK_MUST_USE enum rk_status gateway_audit_open(struct gateway *gateway, char *err
 /* Where is_audited: a call has begun, and still has its frame; it is answered. */
 void gateway_audit_begin(struct call *call);
 void gateway_audit_end(struct call *call, const struct http_response *response);
+
+/* gateway_warning.c. The call must have warnings. */
+void gateway_warning_log(const struct call *call);
 
 /* gateway_acl.c */
 /* api_begin_as() at the current root, or api_begin() if ACLs are not enforced. */

@@ -180,6 +180,7 @@ static enum api_action txn_begin(struct api_call *call, const struct node_view *
     struct txn_reading reading = {.is_read_only = true};
 
     txn_parser_init(&reading.parser, call->options);
+    reading.parser.usage = call->body_usage;
     host_origin(call, node, reading.parser.origin);
     rk_buf_init(&reading.ops, SM_TXN_SIZE_MAX);
     enum api_action action = txn_take(call, &reading, response);

@@ -23,6 +23,7 @@ struct txn_op {
 struct txn_parser {
     const struct api_options *options;
     char origin[RK_ADDRESS_SIZE_MAX + 1]; /* host_origin(), where operations are to be proposed */
+    struct rk_json_usage *usage;          /* borrowed; NULL: unused fields are not tracked */
     struct rk_json_walk walk;
     struct rk_buf texts; /* of one operation: verb, key, session */
     struct rk_buf value;

@@ -5,6 +5,7 @@
 #include "api/txn/api_txn.h"
 #include "api/txn/api_txn_registry.h"
 #include "base/assert.h"
+#include "base/text/json_usage.h"
 #include "base/text/parse.h"
 
 enum { TEXTS_SIZE_MAX = 64 * 1024, FAULT_SIZE_MAX = 64 * 1024 };
@@ -86,6 +87,9 @@ bool txn_parser_begin(struct txn_parser *parser, struct rk_bytes body)
         (void)fault_begin(parser);
         rk_buf_append_text(&parser->fault, "expected a JSON array of operations");
         return false;
+    }
+    if (parser->usage != NULL) {
+        rk_json_usage_begin(parser->usage, &value);
     }
     rk_json_walk_begin(&parser->walk, &value);
     return true;
@@ -178,7 +182,7 @@ static bool members_take(struct txn_parser *parser, const struct rk_json_value *
     struct rk_json_value values[COUNT];
 
     rk_json_pick(object, names, COUNT, values);
-    /* What the caller counts on may not be left out in silence; other names are nobody's. */
+    /* What the caller counts on may not be left out in silence; other names only cause a warning. */
     if (values[TTL].kind != RK_JSON_NULL) {
         return op_fault(parser, "TTL is not supported in a transaction");
     }

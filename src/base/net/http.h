@@ -76,7 +76,7 @@ struct http_stream {
 #define HTTP_STREAM_WAIT   SIZE_MAX
 #define HTTP_STREAM_BROKEN (SIZE_MAX - 1)
 
-enum { HTTP_RESPONSE_HEADERS_MAX = 16, HTTP_RESPONSE_ARENA_SIZE = 512 };
+enum { HTTP_RESPONSE_HEADERS_MAX = 16, HTTP_RESPONSE_ARENA_SIZE = 1024 };
 
 struct http_response {
     uint32_t status;

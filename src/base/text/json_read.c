@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/text/json_check.h"
+#include "base/text/json_usage.h"
 
 /* What is walked was checked before: only its ends are looked for. */
 
@@ -110,6 +111,7 @@ void rk_json_walk_begin(struct rk_json_walk *walk, const struct rk_json_value *o
 {
     RK_ASSERT(of->kind == RK_JSON_OBJECT || of->kind == RK_JSON_ARRAY);
     walk->rest = of->text;
+    walk->usage = of->usage;
     step(&walk->rest, 1);
     skip_blanks(&walk->rest);
 }
@@ -119,7 +121,7 @@ static void walk_value(struct rk_json_walk *walk, struct rk_json_value *ret)
 {
     const struct rk_bytes text = take_value(&walk->rest);
 
-    *ret = (struct rk_json_value){.kind = kind_of(*text.data), .text = text};
+    *ret = (struct rk_json_value){.kind = kind_of(*text.data), .text = text, .usage = walk->usage};
     skip_blanks(&walk->rest);
     if (*walk->rest.data == ',') {
         step(&walk->rest, 1);
@@ -228,6 +230,12 @@ void rk_json_pick(const struct rk_json_value *object, const char *const *names, 
         }
         if (i < count) {
             ret[i] = value;
+        }
+    }
+    if (object->usage != NULL) {
+        rk_json_mark_searched(object);
+        for (uint32_t i = 0; i < count; i++) {
+            rk_json_mark_used(&ret[i]);
         }
     }
 }

@@ -27,9 +27,12 @@ enum rk_json_kind {
     RK_JSON_OBJECT,
 };
 
+struct rk_json_usage; /* json_usage.h */
+
 struct rk_json_value {
     enum rk_json_kind kind;
-    struct rk_bytes text; /* as it stands in the document, quotes and brackets included */
+    struct rk_bytes text;        /* as it stands in the document, quotes and brackets included */
+    struct rk_json_usage *usage; /* NULL unless the document is tracked */
 };
 
 /* Where and why a document is none. */
@@ -51,6 +54,7 @@ uint32_t rk_json_line(struct rk_bytes document, const uint8_t *place);
 /* Walks the members of an object, or the elements of an array (asserted: it is one). */
 struct rk_json_walk {
     struct rk_bytes rest;
+    struct rk_json_usage *usage;
 };
 void rk_json_walk_begin(struct rk_json_walk *walk, const struct rk_json_value *of);
 /* False: there are no more. `name` keeps its quotes and escapes. */

@@ -116,7 +116,8 @@ static bool are_the_same_question(const char *target, const char *other)
 START_TEST(question_is_the_same_however_long_it_waits)
 {
     ck_assert(are_the_same_question("/v1/kv/a%2Fb?index=1&wait=5s", "/v1/kv/a/b?wait=1s&index=9"));
-    ck_assert(are_the_same_question("/v1/kv/k", "/v1/kv/k?unknown=1"));
+    ck_assert(are_the_same_question("/v1/kv/k?unknown=2", "/v1/kv/k?unknown=1"));
+    ck_assert(!are_the_same_question("/v1/kv/k", "/v1/kv/k?unknown=1")); /* it has a warning */
 }
 END_TEST
 

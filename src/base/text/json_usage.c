@@ -1,0 +1,219 @@
+#include "base/text/json_usage.h"
+
+#include <string.h>
+
+#include "base/ascii.h"
+#include "base/assert.h"
+#include "base/heap.h"
+
+enum {
+    /* USED and IGNORED are stored at the first byte of a value, SEARCHED at the last byte of an object. */
+    MARK_USED = 1,
+    MARK_IGNORED = 2,
+    MARK_SEARCHED = 1,
+    MARKS_PER_BYTE = 4,
+    NAME_SIZE_MAX = 40,
+    SECRET_DIGITS = 8,
+    PATH_SIZE_MAX = (RK_JSON_READ_DEPTH_MAX + 1) * (4 * NAME_SIZE_MAX + 8),
+};
+
+void rk_json_usage_begin(struct rk_json_usage *usage, struct rk_json_value *root)
+{
+    rk_json_usage_done(usage);
+    root->usage = usage;
+    usage->root = *root;
+    usage->marks = rk_heap_zalloc(root->text.size / MARKS_PER_BYTE + 1, 1);
+}
+
+void rk_json_usage_done(struct rk_json_usage *usage)
+{
+    rk_heap_free(usage->marks);
+    usage->marks = NULL;
+}
+
+static size_t offset_of(const struct rk_json_value *value, uint32_t at)
+{
+    const size_t offset = (size_t)(value->text.data - value->usage->root.text.data) + at;
+
+    RK_ASSERT(offset < value->usage->root.text.size);
+    return offset;
+}
+
+static void mark(const struct rk_json_value *value, uint32_t at, unsigned bits)
+{
+    if (value->usage != NULL) {
+        const size_t offset = offset_of(value, at);
+        value->usage->marks[offset / MARKS_PER_BYTE] |=
+            (uint8_t)(bits << offset % MARKS_PER_BYTE * 2);
+    }
+}
+
+static unsigned marks_of(const struct rk_json_value *value, uint32_t at)
+{
+    const size_t offset = offset_of(value, at);
+
+    return (unsigned)value->usage->marks[offset / MARKS_PER_BYTE] >> offset % MARKS_PER_BYTE * 2 &
+           3;
+}
+
+void rk_json_mark_searched(const struct rk_json_value *object)
+{
+    mark(object, object->text.size - 1, MARK_SEARCHED);
+}
+
+void rk_json_mark_used(const struct rk_json_value *field)
+{
+    mark(field, 0, MARK_USED);
+}
+
+void rk_json_mark_ignored(const struct rk_json_value *field)
+{
+    if (field->kind != RK_JSON_NULL) {
+        mark(field, 0, MARK_IGNORED);
+    }
+}
+
+/* --- names --- */
+
+static bool starts_with_secret(struct rk_bytes name, uint32_t at)
+{
+    uint32_t digits = 0;
+
+    while (digits < SECRET_DIGITS && at + digits < name.size &&
+           memchr("0123456789abcdef", rk_ascii_lower(name.data[at + digits]), 16) != NULL) {
+        digits++;
+    }
+    return digits == SECRET_DIGITS || memchr("=: ", name.data[at], 3) != NULL;
+}
+
+void rk_json_append_name(struct rk_bytes name, struct rk_buf *buf)
+{
+    static const char digits[] = "0123456789abcdef";
+
+    for (uint32_t i = 0; i < name.size; i++) {
+        const uint8_t byte = name.data[i];
+        const uint8_t lower = rk_ascii_lower(byte);
+        if (i == NAME_SIZE_MAX || starts_with_secret(name, i)) {
+            rk_buf_append_text(buf, "...");
+            return;
+        }
+        if ((lower >= 'a' && lower <= 'z') || memchr("0123456789_-./", byte, 14) != NULL) {
+            rk_buf_append_byte(buf, byte);
+        } else {
+            rk_buf_append_text(buf, "\\x");
+            rk_buf_append_byte(buf, (uint8_t)digits[byte >> 4]);
+            rk_buf_append_byte(buf, (uint8_t)digits[byte & 15]);
+        }
+    }
+}
+
+/* --- the search for unused fields; rk_json_read() has limited the depth of the recursion --- */
+
+static bool is_container(const struct rk_json_value *value)
+{
+    return value->kind == RK_JSON_OBJECT || value->kind == RK_JSON_ARRAY;
+}
+
+static bool next_child(struct rk_json_walk *walk, const struct rk_json_value *parent,
+                       struct rk_bytes *name, struct rk_json_value *ret)
+{
+    return parent->kind == RK_JSON_OBJECT ? rk_json_walk_member(walk, name, ret)
+                                          : rk_json_walk_element(walk, ret);
+}
+
+static bool is_zero(const struct rk_json_value *value)
+{
+    static const char *const zeros[] = {"null", "false", "0", "\"\"", "\"0s\""};
+    struct rk_json_walk walk;
+    struct rk_json_value child;
+    struct rk_bytes name;
+
+    if (is_container(value)) {
+        for (rk_json_walk_begin(&walk, value); next_child(&walk, value, &name, &child);) {
+            if (!is_zero(&child)) {
+                return false;
+            }
+        }
+        return true;
+    }
+    for (size_t i = 0; i < sizeof(zeros) / sizeof(zeros[0]); i++) {
+        if (value->text.size == strlen(zeros[i]) &&
+            memcmp(value->text.data, zeros[i], value->text.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct search {
+    bool (*visit)(void *context, const struct rk_json_unused *field);
+    void *context;
+};
+
+/* The position of a value. The path is rendered only for an unused field, which most documents do not have. */
+struct place {
+    const struct place *parent; /* NULL: a child of the root */
+    struct rk_bytes name;       /* empty for an array element */
+    uint32_t index;
+};
+
+static void append_path(const struct place *place, struct rk_buf *path)
+{
+    if (place->parent != NULL) {
+        append_path(place->parent, path);
+    }
+    if (place->name.size == 0) {
+        rk_buf_append_byte(path, '[');
+        rk_buf_append_u64(path, place->index);
+        rk_buf_append_byte(path, ']');
+        return;
+    }
+    rk_buf_append_text(path, place->parent != NULL ? "." : "");
+    rk_json_append_name(
+        (struct rk_bytes){.data = place->name.data + 1, .size = place->name.size - 2}, path);
+}
+
+static bool report(const struct search *search, const struct place *place,
+                   const struct rk_json_value *value)
+{
+    struct rk_buf path;
+
+    rk_buf_init(&path, PATH_SIZE_MAX);
+    append_path(place, &path);
+    rk_buf_append_byte(&path, '\0');
+    RK_ASSERT(!path.overflowed);
+    const struct rk_json_unused field = {
+        .path = (const char *)path.data, .name = place->name, .value = *value};
+    const bool continues = search->visit(search->context, &field);
+    rk_buf_done(&path);
+    return continues;
+}
+
+static bool search_in(const struct search *search, const struct rk_json_value *parent,
+                      const struct place *parent_place)
+{
+    const bool is_searched = marks_of(parent, parent->text.size - 1) == MARK_SEARCHED;
+    struct place place = {.parent = parent_place};
+    struct rk_json_walk walk;
+    struct rk_json_value child;
+    bool continues = true;
+
+    rk_json_walk_begin(&walk, parent);
+    for (; continues && next_child(&walk, parent, &place.name, &child); place.index++) {
+        if (is_searched && marks_of(&child, 0) != MARK_USED) {
+            continues = is_zero(&child) || report(search, &place, &child);
+        } else if (is_container(&child)) {
+            continues = search_in(search, &child, &place);
+        }
+    }
+    return continues;
+}
+
+void rk_json_usage_visit(const struct rk_json_usage *usage,
+                         bool (*visit)(void *context, const struct rk_json_unused *field),
+                         void *context)
+{
+    if (usage->marks != NULL && is_container(&usage->root)) {
+        (void)search_in(&(struct search){.visit = visit, .context = context}, &usage->root, NULL);
+    }
+}

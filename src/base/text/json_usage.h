@@ -1,0 +1,52 @@
+/* json_usage.h -- finds the fields of a JSON document that its parser did not use.
+ *
+ * rk_json_usage_begin() attaches a tracker to a document. From then on, rk_json_pick() records each field that it
+ * finds. The parser's own lookups therefore define the known fields, and there is no second list to maintain.
+ *
+ * Only objects that were passed to rk_json_pick() can have unused fields. An object that the parser only iterates
+ * over (a map) or copies as text counts as fully used.
+ *
+ * Thread: the one that parses. Memory: rk_json_usage_done() frees; the document must outlive the tracker.
+ */
+#ifndef RK_BASE_TEXT_JSON_USAGE_H
+#define RK_BASE_TEXT_JSON_USAGE_H
+
+#include "base/text/json_read.h"
+
+/* Zero-initialize before the first use. */
+struct rk_json_usage {
+    struct rk_json_value root;
+    uint8_t *marks; /* owned; two bits for each byte of root.text */
+};
+
+/* Tracks `root` and every value that is later taken from it. Forgets any earlier document. */
+void rk_json_usage_begin(struct rk_json_usage *usage, struct rk_json_value *root);
+void rk_json_usage_done(struct rk_json_usage *usage);
+
+/* For rk_json_pick(): fields were looked up in this object; this field was found. */
+void rk_json_mark_searched(const struct rk_json_value *object);
+void rk_json_mark_used(const struct rk_json_value *field);
+
+/* Reports the field as unused even though it was picked. Does nothing for an absent or untracked value. */
+void rk_json_mark_ignored(const struct rk_json_value *field);
+
+struct rk_json_unused {
+    const char
+        *path; /* such as `Checks[1].Intervall`; each name as rk_json_append_name() writes it */
+    struct rk_bytes name; /* with its quotes, for rk_json_name_is() */
+    struct rk_json_value value;
+};
+
+/* Calls `visit` for each unused field, in document order, until it returns false. Skips fields with a zero value,
+ * because Go programs send those for every field that they do not set: null, false, 0, "", "0s", and arrays and
+ * objects that contain nothing else. */
+void rk_json_usage_visit(const struct rk_json_usage *usage,
+                         bool (*visit)(void *context, const struct rk_json_unused *field),
+                         void *context);
+
+/* Appends a name that a user wrote, in a form that is safe for a header, a log or a terminal. Bytes other than
+ * letters, digits and `_-./` become \xNN. The name ends in "..." after 40 bytes, and also where a secret may have
+ * slipped into it: at a `=`, `:` or space, or before eight hexadecimal digits. */
+void rk_json_append_name(struct rk_bytes name, struct rk_buf *buf);
+
+#endif
