@@ -51,8 +51,8 @@ struct probe_own_port {
 struct probe_request {
     const struct registry_record *check; /* with HTTP, TCP or GRPC; another is PROBE_NOT_TRIED */
     struct rk_bytes origin; /* the IP address that the registration came from, as text; or empty */
-    /* Address or name of the instance's host, which `localhost` and loopback in the check stand for; it is
-     * judged like any other. Empty or itself loopback: this machine, and they stay as they are. */
+    /* Address or name of the instance's host, which `localhost`, loopback and wildcard addresses in the
+     * check stand for. The rules apply to it like to any other. Empty or loopback: this machine. */
     struct rk_bytes host;
     void *cookie;
 };

@@ -83,13 +83,17 @@ static void forbid(struct probe *probe, const struct target_address *address, co
 
 /* ---- up to the connection ---- */
 
+/* Programs put their bind address into their checks, so a wildcard is treated like localhost. */
 static void host_choose(struct probe *probe, struct rk_bytes instance_host)
 {
+    const char *host = probe->plan.url.host;
+    const char *named = target_host_is_wildcard(host) ? "localhost" : host;
+
     (void)probe_text_copy(instance_host, probe->host, sizeof probe->host);
     const bool is_elsewhere = instance_host.size > 0 && !target_host_is_loopback(probe->host);
 
-    if (!is_elsewhere || !target_host_is_loopback(probe->plan.url.host)) {
-        memcpy(probe->host, probe->plan.url.host, sizeof probe->host);
+    if (!is_elsewhere || !target_host_is_loopback(named)) {
+        memcpy(probe->host, named, strlen(named) + 1);
     }
     (void)target_host_parse(probe->host, &probe->addresses);
 }

@@ -129,6 +129,16 @@ bool target_host_parse(const char *host, struct target_addresses *ret)
     return ret->count > 0;
 }
 
+bool target_host_is_wildcard(const char *host)
+{
+    static const struct target_address any_v4 = {V4(0)};
+    static const struct target_address any_v6 = {{0}};
+    struct target_address address;
+
+    return rk_ip_parse(host, strlen(host), address.bytes) &&
+           (are_equal(&address, &any_v4) || are_equal(&address, &any_v6));
+}
+
 bool target_host_is_loopback(const char *host)
 {
     struct target_addresses addresses;

@@ -53,6 +53,8 @@ bool target_is_health_request(const char *method, const char *path, const char *
 bool target_is_loopback(const struct target_address *address);
 /* Whether an address or a name means the machine that uses it: loopback, or localhost. */
 bool target_host_is_loopback(const char *host);
+/* Whether the host is the address 0.0.0.0 or ::. */
+bool target_host_is_wildcard(const char *host);
 /* The addresses of a host that needs no resolver: an address, or localhost. False: it needs one. */
 bool target_host_parse(const char *host, struct target_addresses *ret);
 

@@ -148,6 +148,22 @@ START_TEST(names_lead_to_an_address_that_accepts)
 }
 END_TEST
 
+START_TEST(wildcard_address_means_the_host_of_the_instance)
+{
+    static const struct row rows[] = {
+        {{.http = "http://0.0.0.0:$0"}, PASSES, "* Output: 127.0.0.1"},
+        {{.tcp = "[::]:$0"}, PASSES, "*: Success"},
+        {{.grpc = "0.0.0.0:$2"}, PASSES, "*"},
+        {{.http = "http://[::]:$0", .host = "two.test", .allowed = "127.0.0.2"},
+         PASSES,
+         "* Output: 127.0.0.2"},
+        {{.http = "http://0.0.0.0:$0", .host = "two.test"}, NOT_LISTED},
+        {{.tcp = "0.0.0.0:$0", .client_port = ":$0"}, OWN_PORT},
+    };
+    expect(rows, COUNT(rows));
+}
+END_TEST
+
 START_TEST(own_ports_take_health_requests_only)
 {
     static const struct row rows[] = {
@@ -324,6 +340,7 @@ TEST_SUITE(probe)
     tcase_add_test(tcase, redirects_are_followed_in_place);
     tcase_add_test(tcase, forbidden_place_sees_no_connection);
     tcase_add_test(tcase, names_lead_to_an_address_that_accepts);
+    tcase_add_test(tcase, wildcard_address_means_the_host_of_the_instance);
     tcase_add_test(tcase, own_ports_take_health_requests_only);
     tcase_add_test(tcase, endless_answer_is_cut_off);
     tcase_add_test(tcase, timeout_says_how_far_it_came);
