@@ -1040,6 +1040,10 @@ paths:
         Describes the node that receives the request, in the format of a Consul agent. `Config.SessionTTLMin` is the
         `session-ttl-min` setting in nanoseconds. `Member` is the node's entry in `GET /v1/agent/members`. The
         numbers in `Stats` are encoded as strings.
+
+        `Config.Version` is the version of the Consul API that RaftKV implements, because clients such as Nomad
+        check it. `Config.RaftKVVersion` is the version of RaftKV. `DebugConfig` contains only the fields in the
+        example. A port of -1 means that the listener is disabled.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -1051,7 +1055,13 @@ paths:
             application/json:
               schema:
                 type: object
-              example: {"Config": {"Datacenter": "dc1", "PrimaryDatacenter": "dc1", "NodeName": "node1", "NodeID": "5274108137266081", "Revision": "", "Server": true, "Version": "0.1.0", "BuildDate": "1970-01-01T00:00:00Z", "SessionTTLMin": 10000000000}, "Coord": null, "DebugConfig": {}, "Member": {"Name": "node1", "Addr": "127.0.0.1", "Port": 8300, "Tags": {"role": "consul", "dc": "dc1", "id": "5274108137266081", "port": "8300", "vsn": "2", "build": "0.1.0"}, "Status": 1, "ProtocolMin": 1, "ProtocolMax": 5, "ProtocolCur": 2, "DelegateMin": 2, "DelegateMax": 5, "DelegateCur": 4}, "Meta": {}, "Stats": {"agent": {}, "consul": {"server": "true", "leader": "true", "leader_addr": "127.0.0.1:8300", "known_datacenters": "1"}, "raft": {"state": "leader", "term": "3", "commit_index": "41", "applied_index": "41", "last_log_index": "41", "latest_configuration_index": "1", "num_peers": "0"}, "runtime": {"version": "0.1.0"}, "serf_lan": {"members": "1"}}}
+              example:
+                Config: {"Datacenter": "dc1", "PrimaryDatacenter": "dc1", "NodeName": "node1", "NodeID": "5274108137266081", "Revision": "", "Server": true, "Version": "1.8.1", "RaftKVVersion": "0.1.0", "BuildDate": "1970-01-01T00:00:00Z", "SessionTTLMin": 10000000000}
+                Coord: null
+                DebugConfig: {"ACLsEnabled": false, "ConnectEnabled": false, "DNSAddrs": [], "DNSDomain": "consul.", "DNSPort": -1, "Datacenter": "dc1", "EnableDebug": false, "GRPCPort": -1, "GRPCTLSPort": -1}
+                Member: {"Name": "node1", "Addr": "127.0.0.1", "Port": 8300, "Tags": {"role": "consul", "dc": "dc1", "segment": "", "id": "5274108137266081", "port": "8300", "vsn": "2", "build": "0.1.0"}, "Status": 1, "ProtocolMin": 1, "ProtocolMax": 5, "ProtocolCur": 2, "DelegateMin": 2, "DelegateMax": 5, "DelegateCur": 4}
+                Meta: {}
+                Stats: {"agent": {}, "consul": {"server": "true", "leader": "true", "leader_addr": "127.0.0.1:8300", "known_datacenters": "1"}, "raft": {"state": "leader", "term": "3", "commit_index": "41", "applied_index": "41", "last_log_index": "41", "latest_configuration_index": "1", "num_peers": "0"}, "runtime": {"version": "0.1.0"}, "serf_lan": {"members": "1"}}
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "500":
@@ -1079,7 +1089,7 @@ paths:
               schema:
                 type: array
                 items: {}
-              example: [{"Name": "node1", "Addr": "127.0.0.1", "Port": 8300, "Tags": {"role": "consul", "dc": "dc1", "id": "5274108137266081", "port": "8300", "vsn": "2", "build": "0.1.0"}, "Status": 1, "ProtocolMin": 1, "ProtocolMax": 5, "ProtocolCur": 2, "DelegateMin": 2, "DelegateMax": 5, "DelegateCur": 4}]
+              example: [{"Name": "node1", "Addr": "127.0.0.1", "Port": 8300, "Tags": {"role": "consul", "dc": "dc1", "segment": "", "id": "5274108137266081", "port": "8300", "vsn": "2", "build": "0.1.0"}, "Status": 1, "ProtocolMin": 1, "ProtocolMax": 5, "ProtocolCur": 2, "DelegateMin": 2, "DelegateMax": 5, "DelegateCur": 4}]
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
         "500":

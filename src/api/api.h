@@ -47,10 +47,11 @@ struct api_options { /* limits and settings that answers depend on; see etc/raft
     char datacenter[65];
     char peer_advertise[RK_ADDRESS_SIZE_MAX + 1];
     struct rk_networks trusted_proxies;
-    const char *client_listen; /* these four are borrowed; NULL is like "" */
+    const char *client_listen; /* these five are borrowed; NULL is like "" */
     const char *client_advertise;
     const char *allowed_origins;
     const char *allowed_hosts;
+    const char *dns_listen;
     bool check_by_default;
     bool keeps_script_checks;
     bool refuses_get_writes;

@@ -18,6 +18,10 @@ enum { NS_PER_MS = 1000000, NUMBER_SIZE = 24 };
 
 static const char build_date[] = "1970-01-01T00:00:00Z"; /* builds are reproducible */
 
+/* Clients such as Nomad compare Config.Version with Consul's release numbers. Consul 1.8.1 is the
+ * first release with both JWT auth methods and node identities. */
+static const char consul_api_level[] = "1.8.1";
+
 /* Figures are texts, as Go's clients decode them. */
 static void put_number_text(struct rk_json *json, const char *name, uint64_t value)
 {
@@ -59,6 +63,7 @@ static void tags_render(const struct api_call *call, struct rk_json *json,
     rk_json_object_begin(json);
     rk_json_member_text(json, "role", "consul");
     rk_json_member_text(json, "dc", call->options->datacenter);
+    rk_json_member_text(json, "segment", "");
     put_number_text(json, "id", member->id);
     put_number_text(json, "port", port);
     rk_json_member_text(json, "vsn", "2");
@@ -155,10 +160,45 @@ static void config_render(const struct api_call *call, const struct node_view *n
     rk_json_text(json, id);
     rk_json_member_text(json, "Revision", "");
     rk_json_member_bool(json, "Server", true);
-    rk_json_member_text(json, "Version", PACKAGE_VERSION);
+    rk_json_member_text(json, "Version", consul_api_level);
+    rk_json_member_text(json, "RaftKVVersion", PACKAGE_VERSION);
     rk_json_member_text(json, "BuildDate", build_date);
     rk_json_member_u64(json, "SessionTTLMin",
                        (uint64_t)call->options->session_ttl_min_ms * NS_PER_MS);
+    rk_json_object_end(json);
+}
+
+/* Consul reports a disabled listener as port -1. */
+static void listener_port_render(struct rk_json *json, const char *name, uint64_t port)
+{
+    rk_json_name(json, name);
+    rk_json_i64(json, port > 0 ? (int64_t)port : -1);
+}
+
+/* The part of Consul's runtime configuration that Nomad and the `consul` command read. */
+static void debug_config_render(const struct api_call *call, struct rk_json *json)
+{
+    static const char *const protocols[] = {"tcp", "udp"};
+    const char *dns_listen = call->options->dns_listen != NULL ? call->options->dns_listen : "";
+    char text[RK_ADDRESS_SIZE_MAX + sizeof("tcp://")];
+    const uint64_t dns_port = address_split(dns_listen, text, sizeof(text));
+
+    rk_json_object_begin(json);
+    rk_json_member_bool(json, "ACLsEnabled", call->access != NULL);
+    rk_json_member_bool(json, "ConnectEnabled", false);
+    rk_json_name(json, "DNSAddrs");
+    rk_json_array_begin(json);
+    for (size_t i = 0; dns_port > 0 && i < sizeof(protocols) / sizeof(*protocols); i++) {
+        (void)snprintf(text, sizeof(text), "%s://%s", protocols[i], dns_listen);
+        rk_json_text(json, text);
+    }
+    rk_json_array_end(json);
+    rk_json_member_text(json, "DNSDomain", "consul.");
+    listener_port_render(json, "DNSPort", dns_port);
+    rk_json_member_text(json, "Datacenter", call->options->datacenter);
+    rk_json_member_bool(json, "EnableDebug", false);
+    listener_port_render(json, "GRPCPort", 0);
+    listener_port_render(json, "GRPCTLSPort", 0);
     rk_json_object_end(json);
 }
 
@@ -208,13 +248,6 @@ static void stats_render(const struct node_view *node, struct rk_json *json)
     rk_json_object_end(json);
 }
 
-static void empty_render(struct rk_json *json, const char *name)
-{
-    rk_json_name(json, name);
-    rk_json_object_begin(json);
-    rk_json_object_end(json);
-}
-
 static enum api_action agent_self_begin(struct api_call *call, const struct node_view *node,
                                         struct http_response *response)
 {
@@ -226,10 +259,13 @@ static enum api_action agent_self_begin(struct api_call *call, const struct node
     config_render(call, node, &json);
     rk_json_name(&json, "Coord");
     rk_json_null(&json);
-    empty_render(&json, "DebugConfig");
+    rk_json_name(&json, "DebugConfig");
+    debug_config_render(call, &json);
     rk_json_name(&json, "Member");
     own_member_render(call, node, &json);
-    empty_render(&json, "Meta");
+    rk_json_name(&json, "Meta");
+    rk_json_object_begin(&json);
+    rk_json_object_end(&json);
     rk_json_name(&json, "Stats");
     stats_render(node, &json);
     rk_json_object_end(&json);

@@ -31,6 +31,7 @@ static void copy_api_options(const struct options *options, struct api_options *
     ret->client_advertise = options->client_advertise;
     ret->allowed_origins = options->allowed_origins;
     ret->allowed_hosts = options->allowed_hosts;
+    ret->dns_listen = options->dns_listen;
     ret->refuses_get_writes = options->refuses_get_writes;
     ret->check_by_default = options->check_by_default;
     ret->keeps_script_checks = options->keeps_script_checks;

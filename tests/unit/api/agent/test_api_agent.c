@@ -67,6 +67,32 @@ START_TEST(case_53_self_has_exactly_the_members_that_clients_compare)
 }
 END_TEST
 
+START_TEST(self_reports_the_consul_api_level_and_its_own_version)
+{
+    const json_t *config = json_object_get(ask("/v1/agent/self"), "Config");
+
+    ck_assert_str_eq(text_at(config, "Version"), "1.8.1");
+    ck_assert_str_eq(text_at(config, "RaftKVVersion"), PACKAGE_VERSION);
+}
+END_TEST
+
+START_TEST(self_reports_the_listeners_that_nomad_fingerprints)
+{
+    const json_t *debug = json_object_get(ask("/v1/agent/self"), "DebugConfig");
+
+    ck_assert(json_is_false(json_object_get(debug, "ConnectEnabled")));
+    ck_assert_int_eq(json_integer_value(json_object_get(debug, "GRPCPort")), -1);
+    ck_assert_int_eq(json_integer_value(json_object_get(debug, "DNSPort")), -1);
+    ck_assert_uint_eq(json_array_size(json_object_get(debug, "DNSAddrs")), 0);
+
+    harness.options.dns_listen = "[::1]:8600";
+    debug = json_object_get(ask("/v1/agent/self"), "DebugConfig");
+    ck_assert_int_eq(json_integer_value(json_object_get(debug, "DNSPort")), 8600);
+    ck_assert_str_eq(json_string_value(json_array_get(json_object_get(debug, "DNSAddrs"), 1)),
+                     "udp://[::1]:8600");
+}
+END_TEST
+
 START_TEST(case_53_own_member_is_the_one_in_the_list_and_alive)
 {
     add_member(9, "node2", "127.0.0.2:8300", true);
@@ -172,6 +198,8 @@ TEST_SUITE(api_agent)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, case_53_self_has_exactly_the_members_that_clients_compare);
+    tcase_add_test(tcase, self_reports_the_consul_api_level_and_its_own_version);
+    tcase_add_test(tcase, self_reports_the_listeners_that_nomad_fingerprints);
     tcase_add_test(tcase, case_53_own_member_is_the_one_in_the_list_and_alive);
     tcase_add_test(tcase, case_53_leader_address_is_that_of_the_status);
     tcase_add_test(tcase, member_that_does_not_answer_the_leader_has_failed);
