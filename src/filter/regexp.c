@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/assert.h"
+#include "base/buf.h"
 #include "base/heap.h"
 #include "filter/regexp_code.h"
 #include "filter/utf8.h"
@@ -46,7 +48,7 @@ static struct regexp *regexp_of(const struct regexp_tree *tree,
     return regexp;
 }
 
-struct regexp *regexp_new(struct rk_bytes pattern, const char **reason)
+static struct regexp *compile(struct rk_bytes pattern, bool captures, const char **reason)
 {
     struct regexp_tree *tree = rk_heap_alloc(sizeof(*tree));
     struct regexp_instruction *code = rk_heap_alloc(REGEXP_CODE_MAX * sizeof(*code));
@@ -54,7 +56,7 @@ struct regexp *regexp_new(struct rk_bytes pattern, const char **reason)
 
     *reason = regexp_parse(tree, pattern);
     if (*reason == NULL) {
-        const uint32_t count = regexp_write(tree, code);
+        const uint32_t count = regexp_write(tree, captures, code);
         if (count == 0) {
             *reason = "expression too large";
         } else {
@@ -64,6 +66,16 @@ struct regexp *regexp_new(struct rk_bytes pattern, const char **reason)
     rk_heap_free(code);
     rk_heap_free(tree);
     return regexp;
+}
+
+struct regexp *regexp_new(struct rk_bytes pattern, const char **reason)
+{
+    return compile(pattern, false, reason);
+}
+
+struct regexp *regexp_new_capturing(struct rk_bytes pattern, const char **reason)
+{
+    return compile(pattern, true, reason);
 }
 
 void regexp_free(struct regexp *regexp)
@@ -137,6 +149,7 @@ static bool may_pass(const struct regexp_instruction *instruction, const struct 
     case OP_CLASS:
     case OP_SPLIT:
     case OP_JUMP:
+    case OP_SAVE:
     case OP_FOUND:
         break;
     }
@@ -222,4 +235,125 @@ bool regexp_matches(struct regexp *regexp, struct rk_bytes text)
         text.size -= size;
         gap = (struct gap){.before = gap.behind};
     }
+}
+
+/* ---- capturing ---- */
+
+enum { UNSET = UINT16_MAX, SLOTS_MAX = REGEXP_PATTERN_SIZE_MAX + 2 };
+
+/* An alternative that remains to be tried, or a slot to restore before trying the earlier alternatives. */
+struct job {
+    uint16_t target; /* an instruction or a slot */
+    uint16_t offset;
+    bool restores_slot;
+};
+
+/* A depth-first search finds the preferred match first. It visits each instruction at most once per offset, so
+ * its time stays linear in the text. */
+struct search {
+    const struct regexp *regexp;
+    struct rk_bytes text;
+    uint8_t *visited; /* one bit for each pair of instruction and offset */
+    struct rk_buf jobs;
+    uint16_t slots[SLOTS_MAX];
+};
+
+static bool visit(struct search *search, uint32_t at, uint32_t offset)
+{
+    const uint32_t bit = at * (search->text.size + 1) + offset;
+    const bool is_new = (search->visited[bit / 8] & 1U << bit % 8) == 0;
+
+    search->visited[bit / 8] |= (uint8_t)(1U << bit % 8);
+    return is_new;
+}
+
+static void job_push(struct search *search, uint32_t target, uint32_t offset, bool restores_slot)
+{
+    const struct job job = {(uint16_t)target, (uint16_t)offset, restores_slot};
+
+    rk_buf_append(&search->jobs, &job, sizeof(job));
+}
+
+/* Only word boundaries look at `before`. Word characters are ASCII, so the previous byte is enough. */
+static struct gap gap_at(struct rk_bytes text, uint32_t offset, uint32_t *ret_rune_size)
+{
+    const struct rk_bytes rest = {.data = text.data + offset, .size = text.size - offset};
+
+    return (struct gap){.before = offset == 0 ? REGEXP_NO_RUNE : text.data[offset - 1],
+                        .behind = rest.size == 0 ? REGEXP_NO_RUNE : utf8_rune(rest, ret_rune_size),
+                        .is_begin = offset == 0,
+                        .is_end = rest.size == 0};
+}
+
+/* Follows the preferred path until it matches or fails, and queues the alternatives. */
+static bool path_matches(struct search *search, uint32_t at, uint32_t offset)
+{
+    while (visit(search, at, offset)) {
+        const struct regexp_instruction *it = &search->regexp->code[at];
+        uint32_t size = 0;
+        at = it->op == OP_JUMP || it->is_lazy ? it->or_to : it->to;
+        if (it->op == OP_FOUND) {
+            search->slots[1] = (uint16_t)offset;
+            return true;
+        }
+        if (it->op == OP_SPLIT) {
+            job_push(search, it->is_lazy ? it->to : it->or_to, offset, false);
+        } else if (it->op == OP_SAVE) {
+            job_push(search, it->slot, search->slots[it->slot], true);
+            search->slots[it->slot] = (uint16_t)offset;
+        } else if (it->op != OP_JUMP) {
+            const struct gap gap = gap_at(search->text, offset, &size);
+            if (it->op == OP_CLASS ? gap.is_end || !takes(search->regexp, &it->class, gap.behind)
+                                   : !may_pass(it, &gap)) {
+                return false;
+            }
+            offset += it->op == OP_CLASS ? size : 0;
+        }
+    }
+    return false;
+}
+
+static bool matches_from(struct search *search, uint32_t start)
+{
+    struct job job;
+
+    search->slots[0] = (uint16_t)start;
+    job_push(search, 0, start, false);
+    while (search->jobs.size > 0) {
+        search->jobs.size -= sizeof(job);
+        memcpy(&job, search->jobs.data + search->jobs.size, sizeof(job));
+        if (job.restores_slot) {
+            search->slots[job.target] = job.offset;
+        } else if (path_matches(search, job.target, job.offset)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void regexp_capture(const struct regexp *regexp, struct rk_bytes text, struct rk_bytes *groups,
+                    uint32_t groups_count)
+{
+    const size_t states_count = (size_t)regexp->code_count * (text.size + 1);
+    struct search search = {.regexp = regexp, .text = text};
+
+    RK_ASSERT(text.size <= REGEXP_CAPTURE_TEXT_SIZE_MAX);
+    search.text.data = text.size > 0 ? text.data : (const uint8_t *)"";
+    search.visited = rk_heap_zalloc(states_count / 8 + 1, 1);
+    rk_buf_init(&search.jobs, (states_count + 1) * sizeof(struct job));
+    memset(search.slots, 0xff, sizeof(search.slots));
+    for (uint32_t start = 0, size = 0; !matches_from(&search, start); start += size) {
+        if (gap_at(search.text, start, &size).is_end) {
+            break;
+        }
+    }
+    for (size_t i = 0; i < groups_count; i++) {
+        groups[i] = (struct rk_bytes){.data = search.text.data, .size = 0};
+        if (i < SLOTS_MAX / 2 && search.slots[2 * i + 1] != UNSET) {
+            groups[i].data += search.slots[2 * i];
+            groups[i].size = (uint32_t)(search.slots[2 * i + 1] - search.slots[2 * i]);
+        }
+    }
+    rk_buf_done(&search.jobs);
+    rk_heap_free(search.visited);
 }

@@ -1,8 +1,8 @@
 /* regexp.h -- regular expressions in time that is linear in the text, whatever the expression.
  *
  * The part of RE2's syntax that there is: characters, `.`, classes such as [a-z_] and [^[:alpha:]], \d \w \s and
- * \D \W \S, groups, `|`, the repetitions `* + ? {n} {n,} {n,m}` (greedy or not is the same here), `^ $ \A \z`,
- * \b and \B, the flags (?i) and (?s). Upper and lower case are those of ASCII. Text is UTF-8; of what is none
+ * \D \W \S, groups, `|`, the repetitions `* + ? {n} {n,} {n,m}` and their lazy forms, `^ $ \A \z`,
+ * \b and \B, named groups (?P<name>...), the flags (?i) and (?s). Upper and lower case are those of ASCII. Text is UTF-8; of what is none
  * each byte is one character that only negated classes hold.
  * Pure: memory comes from rk_heap. Thread: one at a time.
  */
@@ -18,6 +18,7 @@ enum {
     REGEXP_CODE_MAX = 4096, /* what repetitions may make of it */
     REGEXP_REPEAT_MAX = 1000,
     REGEXP_DEPTH_MAX = 32, /* of groups */
+    REGEXP_CAPTURE_TEXT_SIZE_MAX = 255,
 };
 
 struct regexp;
@@ -28,5 +29,13 @@ void regexp_free(struct regexp *regexp); /* NULL: nothing */
 
 /* Whether any part of the text matches. */
 bool regexp_matches(struct regexp *regexp, struct rk_bytes text);
+
+/* Like regexp_new(), for an expression that is also used with regexp_capture(). */
+struct regexp *regexp_new_capturing(struct rk_bytes pattern, const char **reason);
+/* Finds the leftmost match and prefers alternatives in the same order as Go and Perl. groups[0] is the whole match,
+ * and groups[N] is the part that the Nth group matched. Groups that did not match are empty. The results point into
+ * `text`, which has at most REGEXP_CAPTURE_TEXT_SIZE_MAX bytes. */
+void regexp_capture(const struct regexp *regexp, struct rk_bytes text, struct rk_bytes *groups,
+                    uint32_t groups_count);
 
 #endif

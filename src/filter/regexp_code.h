@@ -46,6 +46,8 @@ struct regexp_piece {
     uint32_t max; /* REGEXP_ANY_NUMBER */
     uint32_t next;
     uint32_t branches; /* PIECE_GROUP: the first one */
+    uint32_t group;    /* PIECE_GROUP: its number if it captures */
+    bool is_lazy;      /* repeats as few times as possible */
     struct regexp_class class;
 };
 
@@ -61,22 +63,36 @@ struct regexp_tree {
     uint32_t pieces_count;
     uint32_t branches_count;
     uint32_t ranges_count;
+    uint32_t groups_count;
 };
 
 /* Branch 1 is the first of the whole. NULL: it is read; else why not. */
 const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern);
 
-enum regexp_op { OP_CLASS, OP_SPLIT, OP_JUMP, OP_BEGIN, OP_END, OP_EDGE, OP_INSIDE, OP_FOUND };
+enum regexp_op {
+    OP_CLASS,
+    OP_SPLIT,
+    OP_JUMP,
+    OP_BEGIN,
+    OP_END,
+    OP_EDGE,
+    OP_INSIDE,
+    OP_SAVE,
+    OP_FOUND
+};
 
 /* OP_SPLIT goes on at both places, OP_JUMP at `or_to`, all others at the next instruction, which is `to`. */
 struct regexp_instruction {
     enum regexp_op op;
     uint32_t to;
     uint32_t or_to;
+    uint16_t slot; /* OP_SAVE: 2N records where group N starts, and 2N + 1 where it ends */
+    bool is_lazy;  /* OP_SPLIT prefers `or_to` */
     struct regexp_class class;
 };
 
 /* Returns how many instructions `code` has; 0: it would be more than REGEXP_CODE_MAX. */
-uint32_t regexp_write(const struct regexp_tree *tree, struct regexp_instruction *code);
+uint32_t regexp_write(const struct regexp_tree *tree, bool captures,
+                      struct regexp_instruction *code);
 
 #endif

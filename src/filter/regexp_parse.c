@@ -29,6 +29,21 @@ static bool take_flags(struct regexp_parser *parser)
            (!pattern_take(parser, ")") && pattern_fail(parser, "unsupported (?"));
 }
 
+/* Groups are referred to by number, so the name is only validated. */
+static void skip_group_name(struct regexp_parser *parser)
+{
+    const uint32_t size_before = parser->rest.size;
+
+    for (int byte = pattern_peek(parser); byte == '_' || (byte >= '0' && byte <= '9') ||
+                                          ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z');
+         byte = pattern_peek(parser)) {
+        pattern_skip(parser, 1);
+    }
+    if (parser->rest.size == size_before || !pattern_take(parser, ">")) {
+        (void)pattern_fail(parser, "invalid named capture");
+    }
+}
+
 /* Behind (. What flags say ends with the group that they stand in. */
 static struct regexp_piece take_group(struct regexp_parser *parser)
 {
@@ -36,7 +51,12 @@ static struct regexp_piece take_group(struct regexp_parser *parser)
     const bool was_folded = parser->is_folded;
     const bool had_lines = parser->has_lines;
 
-    if (pattern_take(parser, "?") && !take_flags(parser)) {
+    if (pattern_take(parser, "?P<") || pattern_take(parser, "?<")) {
+        skip_group_name(parser);
+        piece.group = ++parser->tree->groups_count;
+    } else if (!pattern_take(parser, "?")) {
+        piece.group = ++parser->tree->groups_count;
+    } else if (!take_flags(parser)) {
         return piece; /* empty: (?i) */
     }
     if (++parser->depth > REGEXP_DEPTH_MAX) {
@@ -163,7 +183,7 @@ static bool take_repetition(struct regexp_parser *parser, struct regexp_piece *p
     } else if (!take_bounds(parser, piece)) {
         return false;
     }
-    (void)pattern_take(parser, "?"); /* as few as possible: whether it matches is the same */
+    piece->is_lazy = pattern_take(parser, "?");
     return true;
 }
 
@@ -227,6 +247,7 @@ const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern)
     tree->pieces_count = 0;
     tree->branches_count = 0;
     tree->ranges_count = 0;
+    tree->groups_count = 0;
     (void)take_branches(&parser);
     if (parser.fault == NULL && parser.rest.size > 0) {
         return "unexpected )";

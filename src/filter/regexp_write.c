@@ -8,6 +8,7 @@ struct writer {
     struct regexp_instruction *code;
     uint32_t count;
     uint32_t steps;
+    bool captures;
     bool is_full;
 };
 
@@ -24,6 +25,13 @@ static uint32_t write_one(struct writer *writer, enum regexp_op op)
 
 static void write_branches(struct writer *writer, uint32_t branch);
 
+static void write_save(struct writer *writer, uint32_t group, bool is_end)
+{
+    if (writer->captures && group != 0) {
+        writer->code[write_one(writer, OP_SAVE)].slot = (uint16_t)(2 * group + is_end);
+    }
+}
+
 static void write_atom(struct writer *writer, const struct regexp_piece *piece)
 {
     static const enum regexp_op ops[] = {
@@ -32,7 +40,9 @@ static void write_atom(struct writer *writer, const struct regexp_piece *piece)
     };
 
     if (piece->type == PIECE_GROUP) {
+        write_save(writer, piece->group, false);
         write_branches(writer, piece->branches);
+        write_save(writer, piece->group, true);
         return;
     }
     writer->code[write_one(writer, ops[piece->type])].class = piece->class;
@@ -53,6 +63,7 @@ static void write_loop(struct writer *writer, const struct regexp_piece *piece)
 {
     const uint32_t split = write_one(writer, OP_SPLIT);
 
+    writer->code[split].is_lazy = piece->is_lazy;
     write_atom(writer, piece);
     const uint32_t back = write_one(writer, OP_JUMP);
     if (!writer->is_full) {
@@ -69,6 +80,7 @@ static void write_some(struct writer *writer, const struct regexp_piece *piece, 
     for (uint32_t i = 0; i < times && !writer->is_full; i++) {
         const uint32_t split = write_one(writer, OP_SPLIT);
         writer->code[split].or_to = splits;
+        writer->code[split].is_lazy = piece->is_lazy;
         splits = split;
         write_atom(writer, piece);
     }
@@ -117,9 +129,10 @@ static void write_branches(struct writer *writer, uint32_t branch)
     }
 }
 
-uint32_t regexp_write(const struct regexp_tree *tree, struct regexp_instruction *code)
+uint32_t regexp_write(const struct regexp_tree *tree, bool captures,
+                      struct regexp_instruction *code)
 {
-    struct writer writer = {.tree = tree, .code = code};
+    struct writer writer = {.tree = tree, .code = code, .captures = captures};
 
     write_branches(&writer, 1);
     (void)write_one(&writer, OP_FOUND);

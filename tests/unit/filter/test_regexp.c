@@ -105,7 +105,8 @@ static const char *const faults[][2] = {
     {"a\\", "trailing backslash"},
     {"\\q", "invalid escape sequence"},
     {"\\x{110000}", "invalid escape sequence"},
-    {"(?<n>a)", "unsupported (?"},
+    {"(?=a)", "unsupported (?"},
+    {"(?P<>a)", "invalid named capture"},
     {"\xff", "invalid UTF-8"},
     {"((a{100}){100}){100}", "expression too large"},
     {"(((){1000}){1000}){1000}", "expression too large"},
@@ -151,10 +152,42 @@ START_TEST(no_expression_takes_long)
 }
 END_TEST
 
+/* The pattern, the text, and the expected groups 0 to 2. */
+static const char *const captures[][5] = {
+    {"^geo-(.*?)-([^-]+?)$", "geo-my-db-primary", "geo-my-db-primary", "my-db", "primary"},
+    {"(a+)(a*)", "baaa", "aaa", "aaa", ""},
+    {"(a+?)(a*)", "baaa", "aaa", "a", "aa"},
+    {"(a{1,3}?)(a{0,1})", "aaa", "aa", "a", "a"},
+    {"(a|ab)(c|bcd)", "abcd", "abcd", "a", "bcd"},
+    {"(?:(a)x|a(b))", "ab", "ab", "", "b"},
+    {"(?i)(?P<first>[a-c])*(?<second>.)", "ABc\xc3\xa9", "ABc\xc3\xa9", "c", "\xc3\xa9"},
+    {"\\b(b)(\\B.)", "ab bc", "bc", "b", "c"},
+    {"(a)(b)c", "abd", "", "", ""},
+    {"(x+x+)+y", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", "", "", ""},
+    {"(a*)", "", "", "", ""},
+};
+
+START_TEST(groups_capture_the_leftmost_preferred_match)
+{
+    const char *reason = NULL;
+    struct regexp *regexp = regexp_new_capturing(bytes_of(captures[_i][0]), &reason);
+    struct rk_bytes groups[3];
+
+    regexp_capture(regexp, bytes_of(captures[_i][1]), groups, 3);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_uint_eq(groups[i].size, strlen(captures[_i][2 + i]));
+        ck_assert_mem_eq(groups[i].data, captures[_i][2 + i], groups[i].size);
+    }
+    regexp_free(regexp);
+}
+END_TEST
+
 TEST_SUITE(regexp)
 {
     tcase_add_loop_test(tcase, text_matches_as_re2_reads_it, 0, sizeof(cases) / sizeof(cases[0]));
     tcase_add_loop_test(tcase, what_cannot_be_read_is_said, 0, sizeof(faults) / sizeof(faults[0]));
+    tcase_add_loop_test(tcase, groups_capture_the_leftmost_preferred_match, 0,
+                        sizeof(captures) / sizeof(captures[0]));
     tcase_add_test(tcase, groups_nest_as_deeply_as_is_said);
     tcase_add_loop_test(tcase, no_expression_takes_long, 0, 3);
 }
