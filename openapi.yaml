@@ -2385,14 +2385,24 @@ paths:
         selection. A tag written as `!tag` excludes the instances that have that tag.
 
         A prepared query needs a unique `Name` or a `Session`. A query that has a session is deleted when the
-        session is invalidated. If `Template.Type` is `name_prefix_match`, the query matches every name that starts
-        with its `Name`. `Service.Near` and `DNS.TTL` are stored but have no effect, and prepared queries cannot be
-        executed through DNS. A cluster can store up to 1,024 prepared queries.
+        session is invalidated. Instances on the node in `Service.Near` come first. `DNS.TTL` sets the TTL of DNS
+        responses for `NAME.query.consul`. `Service.Failover` is stored, but has no effect in a single datacenter.
+        A cluster can store up to 1,024 prepared queries.
 
-        The unsupported features `Template.Regexp`, `${...}` interpolation, `Failover`, `Connect`, `Peer` and
-        `SamenessGroup` are rejected with status 400. Any other invalid definition is rejected with status 500 and
-        the text `Invalid prepared query: ...`.
+        If `Template.Type` is `name_prefix_match`, the query matches every name that starts with its `Name`. The
+        strings in `Service` may then contain `${name.full}`, `${name.prefix}`, `${name.suffix}`, `${agent.segment}`
+        (always empty) and `${match(N)}`, which is group N of `Template.Regexp`. `Template.RemoveEmptyTags` removes
+        the tags that expand to an empty string.
+
+        If `Token` is set, the query runs with that token's permissions instead of the caller's. RaftKV stores only
+        a digest of the token, and responses show `<hidden>`. An update that sends `<hidden>` back keeps the token,
+        and needs `acl:write`.
+
+        Variables, `Regexp`, `RemoveEmptyTags`, `Failover`, `Token` and `keep-id` require that every member supports
+        feature level 6. `Connect`, `Peer`, `SamenessGroup`, and a `Namespace` or `Partition` other than `default`
+        are rejected with status 400. Most other invalid definitions are rejected with status 500, as in Consul.
       parameters:
+        - $ref: "#/components/parameters/keep-id"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -2415,6 +2425,8 @@ paths:
           $ref: "#/components/responses/BadWrite"
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          description: The request has `keep-id`, and another query has that ID or uses it as its name.
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -2433,10 +2445,12 @@ paths:
         The response depends on the form of the path:
 
         - `/v1/query/ID` returns an array that contains the query's definition.
-        - `/v1/query/ID_OR_NAME/explain` returns the definition in the field `Query`.
+        - `/v1/query/ID_OR_NAME/explain` returns the definition in the field `Query`, with its variables expanded.
         - `/v1/query/ID_OR_NAME/execute` returns the selected instances in the field `Nodes`, in random order and in
           the format of `GET /v1/health/service/{service}`. The `limit` parameter caps the number of instances, and
-          0 means no limit. The `/execute` path does not support blocking queries.
+          0 means no limit. Instances on the node that `near` names come first. `near=_agent` names the caller's host,
+          and `near=_ip` the node that has the caller's address. The `/execute` path does not support blocking
+          queries. It returns 403 if the query's own token no longer exists.
       parameters:
         - $ref: "#/components/parameters/query"
         - $ref: "#/components/parameters/limit"
@@ -4567,6 +4581,13 @@ components:
       description: The name of the ACL policy.
       schema:
         type: string
+    keep-id:
+      name: keep-id
+      in: query
+      description: |
+        RaftKV extension for migrations. Creates the object with the ID in the request body instead of a random ID.
+      schema:
+        type: boolean
     keep-tokens:
       name: keep-tokens
       in: query

@@ -82,6 +82,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(format, "format", TEXT)                                     \
     ROW(replace_existing_checks, "replace-existing-checks", SWITCH) \
     ROW(insecure_peers, "insecure-peers", SWITCH)                   \
+    ROW(keep_id, "keep-id", SWITCH)                                 \
     ROW(keep_tokens, "keep-tokens", SWITCH)                         \
     ROW(token, "token", TEXT)
 

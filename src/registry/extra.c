@@ -80,6 +80,24 @@ uint64_t registry_extras_count(const struct registry_root *root, enum registry_k
     return omap_prefix_total(root->rows, row_key(&key, kind, nothing)).count;
 }
 
+bool registry_query_is_extended(const struct registry_record *query)
+{
+    for (uint32_t tag = REGISTRY_QUERY_REGEXP; tag < REGISTRY_FIELDS_MAX; tag++) {
+        if (query->fields[tag].data != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool registry_query_keeps_token(const struct registry_record *query)
+{
+    const struct rk_bytes hidden = {.data = (const uint8_t *)REGISTRY_QUERY_TOKEN_HIDDEN,
+                                    .size = sizeof(REGISTRY_QUERY_TOKEN_HIDDEN) - 1};
+
+    return omap_bytes_compare(registry_text(query, REGISTRY_QUERY_TOKEN), hidden) == 0;
+}
+
 /* --- queries by name and by session --- */
 
 static void order_begin(struct registry_key *key, uint8_t tag, struct rk_bytes text)

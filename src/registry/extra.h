@@ -36,6 +36,11 @@ static inline bool registry_query_is_named(const struct registry_record *query)
     return registry_text(query, REGISTRY_QUERY_NAME).size > 0 ||
            registry_text(query, REGISTRY_QUERY_TEMPLATE).size > 0;
 }
+/* Returns whether the query has a field that needs feature level 6. */
+bool registry_query_is_extended(const struct registry_record *query);
+/* Responses show this text instead of a query's token. In an update, it means that the stored token is kept. */
+#define REGISTRY_QUERY_TOKEN_HIDDEN "<hidden>"
+bool registry_query_keeps_token(const struct registry_record *query);
 /* A query whose field `tag`, REGISTRY_QUERY_NAME or _SESSION, is `text` in any letter case. False: there is none. */
 bool registry_query_find(const struct registry_root *root, uint8_t tag, struct rk_bytes text,
                          struct registry_extra *ret);

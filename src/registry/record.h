@@ -120,18 +120,25 @@ enum {
     X(COORDINATE_NUMBERS, 1, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0) \
     X(COORDINATE_SEGMENT, 2, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)
 
-#define REGISTRY_QUERY_FIELDS(X)                                         \
-    X(QUERY_NAME, 1, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)           \
-    X(QUERY_SESSION, 2, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)        \
-    X(QUERY_TEMPLATE, 3, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)       \
-    X(QUERY_SERVICE, 4, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)        \
-    X(QUERY_ONLY_PASSING, 5, REGISTRY_NUMBER, 1, 0)                      \
-    X(QUERY_IGNORED_CHECKS, 6, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0) \
-    X(QUERY_NEAR, 7, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)           \
-    X(QUERY_TAGS, 8, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0)           \
-    X(QUERY_NODE_META, 9, REGISTRY_MAP, REGISTRY_TEXT_SIZE_MAX, 0)       \
-    X(QUERY_SERVICE_META, 10, REGISTRY_MAP, REGISTRY_TEXT_SIZE_MAX, 0)   \
-    X(QUERY_DNS_TTL, 11, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)
+#define REGISTRY_QUERY_FIELDS(X)                                                                \
+    X(QUERY_NAME, 1, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)                                  \
+    X(QUERY_SESSION, 2, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)                               \
+    X(QUERY_TEMPLATE, 3, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)                              \
+    X(QUERY_SERVICE, 4, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)                               \
+    X(QUERY_ONLY_PASSING, 5, REGISTRY_NUMBER, 1, 0)                                             \
+    X(QUERY_IGNORED_CHECKS, 6, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0)                        \
+    X(QUERY_NEAR, 7, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)                                  \
+    X(QUERY_TAGS, 8, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0)                                  \
+    X(QUERY_NODE_META, 9, REGISTRY_MAP, REGISTRY_TEXT_SIZE_MAX, 0)                              \
+    X(QUERY_SERVICE_META, 10, REGISTRY_MAP, REGISTRY_TEXT_SIZE_MAX, 0)                          \
+    X(QUERY_DNS_TTL, 11, REGISTRY_TEXT, REGISTRY_NAME_SIZE_MAX, 0)                              \
+    X(QUERY_REGEXP, 12, REGISTRY_TEXT, REGISTRY_TEXT_SIZE_MAX, 0) /* from here on: level 6 */   \
+    X(QUERY_REMOVE_EMPTY_TAGS, 13, REGISTRY_NUMBER, 1, 0)                                       \
+    X(QUERY_FAILOVER_NEAREST, 14, REGISTRY_NUMBER, INT64_MAX, 0)                                \
+    X(QUERY_FAILOVER_DATACENTERS, 15, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0)                 \
+    X(QUERY_FAILOVER_TARGETS, 16, REGISTRY_LIST, REGISTRY_TEXT_SIZE_MAX, 0) /* peer, dc, ... */ \
+    X(QUERY_TOKEN, 17, REGISTRY_TEXT, 32, 0)          /* SHA-256 of the secret */               \
+    X(QUERY_HAS_VARIABLES, 18, REGISTRY_NUMBER, 1, 0) /* else "${" is plain text */
 
 #define REGISTRY_TAG(name, tag, form, most, usual) REGISTRY_##name = (tag),
 enum registry_node_field { REGISTRY_NODE_FIELDS(REGISTRY_TAG) };

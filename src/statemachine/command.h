@@ -59,6 +59,8 @@
     X(SM_COMMAND_QUERY_CREATE, 34, sm_kind_query_create)                     \
     X(SM_COMMAND_QUERY_UPDATE, 35, sm_kind_query_update)                     \
     X(SM_COMMAND_QUERY_DELETE, 36, sm_kind_query_delete)                     \
+    X(SM_COMMAND_QUERY_CREATE_EXTENDED, 73, sm_kind_query_create_extended)   \
+    X(SM_COMMAND_QUERY_UPDATE_EXTENDED, 74, sm_kind_query_update_extended)   \
     X(SM_COMMAND_GUARDED, 37, sm_kind_guarded)                               \
     X(SM_COMMAND_ACL_BOOTSTRAP, 38, sm_kind_acl_bootstrap)                   \
     X(SM_COMMAND_ACL_SET, 39, sm_kind_acl_set)                               \

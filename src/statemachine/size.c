@@ -201,6 +201,8 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_COORDINATE_SET:
     case SM_COMMAND_QUERY_CREATE:
     case SM_COMMAND_QUERY_UPDATE:
+    case SM_COMMAND_QUERY_CREATE_EXTENDED:
+    case SM_COMMAND_QUERY_UPDATE_EXTENDED:
         return new_row;
     /* These are never refused. There is no default, so that a new command must be classified. */
     case SM_COMMAND_KV_DELETE:

@@ -9,29 +9,68 @@
 
 /* --- writes --- */
 
-static enum api_action query_propose(struct api_call *call, enum sm_command_type type,
-                                     struct rk_bytes id, struct http_response *response)
+/* A definition that older members can read keeps the older command, which needs no feature level 6. */
+static enum sm_command_type command_for(const struct api_call *call, struct rk_bytes record)
+{
+    struct registry_record query;
+    const bool is_extended =
+        registry_record_read(REGISTRY_QUERY, record, &query) && registry_query_is_extended(&query);
+
+    if (call->request->method == HTTP_PUT) {
+        return is_extended ? SM_COMMAND_QUERY_UPDATE_EXTENDED : SM_COMMAND_QUERY_UPDATE;
+    }
+    return is_extended || call->parameters.keep_id ? SM_COMMAND_QUERY_CREATE_EXTENDED
+                                                   : SM_COMMAND_QUERY_CREATE;
+}
+
+static enum api_action definition_propose(struct api_call *call, const struct rk_json_value *body,
+                                          struct rk_bytes id, struct http_response *response)
 {
     enum api_action action = API_RESPOND;
-    struct rk_json_value body;
     struct rk_buf record;
 
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    if (type == SM_COMMAND_QUERY_DELETE ||
-        (extra_body_take(call, response, &body) && query_take(&body, &record, response))) {
-        action = extra_propose(call, type, id, rk_buf_bytes(&record));
+    if (query_take(body, &record, response)) {
+        action = extra_propose(call, command_for(call, rk_buf_bytes(&record)), id,
+                               rk_buf_bytes(&record));
     }
     rk_buf_done(&record);
     return action;
+}
+
+static bool id_take(const struct rk_json_value *body, char text[RK_UUID_TEXT_SIZE],
+                    struct http_response *response)
+{
+    const struct rk_json_value value = record_pick(body, "ID", NULL);
+    struct rk_buf given;
+    struct rk_uuid id;
+
+    rk_buf_init(&given, RK_UUID_TEXT_SIZE);
+    const bool is_text = rk_json_read_text(&value, &given) == RK_OK;
+    rk_buf_append_byte(&given, '\0');
+    const bool is_uuid = is_text && rk_buf_status(&given) == RK_OK &&
+                         rk_uuid_parse((const char *)given.data, &id) == RK_OK;
+    rk_buf_done(&given);
+    if (!is_uuid) {
+        return record_fault(response, "ID", "must be a UUID when keep-id is set");
+    }
+    rk_uuid_format(&id, text);
+    return true;
 }
 
 static enum api_action create_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
     char id[RK_UUID_TEXT_SIZE];
+    struct rk_json_value body;
 
     (void)node;
-    return query_propose(call, SM_COMMAND_QUERY_CREATE, extra_id_draw(id), response);
+    (void)extra_id_draw(id);
+    if (!extra_body_take(call, response, &body) ||
+        (call->parameters.keep_id && !id_take(&body, id, response))) {
+        return API_RESPOND;
+    }
+    return definition_propose(call, &body, extra_bytes(id), response);
 }
 
 static void say_missing(struct rk_bytes id, struct http_response *response)
@@ -45,15 +84,21 @@ static void say_missing(struct rk_bytes id, struct http_response *response)
 static enum api_action change_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
-    const bool deletes = call->request->method == HTTP_DELETE;
+    struct rk_json_value body;
 
     (void)node;
     if (!registry_name_is_legal(request_key(call))) {
         say_missing(request_key(call), response);
         return API_RESPOND;
     }
-    return query_propose(call, deletes ? SM_COMMAND_QUERY_DELETE : SM_COMMAND_QUERY_UPDATE,
-                         request_key(call), response);
+    if (call->request->method == HTTP_DELETE) {
+        return extra_propose(call, SM_COMMAND_QUERY_DELETE, request_key(call), extra_bytes(NULL));
+    }
+    if (!extra_body_take(call, response, &body)) {
+        return API_RESPOND;
+    }
+    (void)record_pick(&body, "ID", NULL); /* clients repeat the ID of the path: no warning */
+    return definition_propose(call, &body, request_key(call), response);
 }
 
 static void change_finish(struct api_call *call, const struct sm_result *result,
@@ -65,6 +110,12 @@ static void change_finish(struct api_call *call, const struct sm_result *result,
         answer_text(response, 500, "Invalid prepared query: its name aliases an existing query");
     } else if (result->reason == SM_SESSION_UNKNOWN) {
         answer_text(response, 500, "Invalid prepared query: invalid session");
+    } else if (result->reason == SM_STALE_INDEX) {
+        answer_text(response, 409, "Invalid prepared query: its ID is already in use");
+    } else if (result->reason == SM_NOT_HOLDER) {
+        answer_text(response, 500,
+                    "Invalid prepared query: Bad Token '" REGISTRY_QUERY_TOKEN_HIDDEN
+                    "', it looks like a query definition with a redacted token was submitted");
     } else if (!result->accepted) {
         answer_text(response, 429, "Too many prepared queries: at most 1024");
     }
@@ -87,24 +138,17 @@ static void create_finish(struct api_call *call, const struct sm_result *result,
 
 /* --- reads --- */
 
-static struct rk_bytes judged_name(const struct registry_extra *query,
-                                   uint8_t room[REGISTRY_NAME_SIZE_MAX])
-{
-    return acl_query_name(registry_text(&query->record, REGISTRY_QUERY_NAME), room);
-}
-
 static bool list_step(struct answer_list *base)
 {
     struct catalog_list *list = (struct catalog_list *)base;
     struct registry_extra query;
-    uint8_t room[REGISTRY_NAME_SIZE_MAX];
 
     if (!registry_extra_next(&list->root.registry, REGISTRY_QUERY, list->after, &query)) {
         rk_json_array_end(&base->json);
         return false;
     }
     list->after = query.name;
-    if (access_shows(list->wants.access, ACL_QUERY, judged_name(&query, room))) {
+    if (query_is_readable(list->wants.access, &query)) {
         query_render(&base->json, &query);
     }
     return true;
@@ -142,35 +186,66 @@ static enum verb verb_of(const struct api_call *call, struct rk_bytes *ret_name)
     return suffix_take(ret_name, "/explain") ? VERB_EXPLAIN : VERB_GET;
 }
 
-/* The query of that name, else the template with the longest name that it begins with. */
-static bool find_by_name(const struct registry_root *root, struct rk_bytes name,
-                         struct registry_extra *ret)
+static void failure_respond(const struct query *query, enum query_outcome outcome,
+                            struct http_response *response)
 {
-    for (uint32_t cut = 0; cut <= name.size; cut++) {
-        const struct rk_bytes prefix = {.data = name.data, .size = name.size - cut};
-        if (registry_query_find(root, REGISTRY_QUERY_NAME, prefix, ret) &&
-            (cut == 0 || registry_text(&ret->record, REGISTRY_QUERY_TEMPLATE).size > 0)) {
-            return true;
-        }
+    if (outcome == QUERY_FAILED) {
+        answer_text(response, 500, query->error);
+    } else if (outcome == QUERY_TOKEN_INVALID) {
+        answer_text(response, 403, ACL_NOT_FOUND);
+    } else {
+        answer_text(response, 404, "Query not found");
     }
-    return false;
 }
 
-static void definition_answer(const struct api_call *call, enum verb verb,
-                              const struct registry_extra *query, struct http_response *response)
+static void get_respond(const struct api_call *call, const struct sm_root *root, struct rk_bytes id,
+                        struct http_response *response)
 {
+    struct registry_extra definition;
     struct rk_json json;
 
+    if (!registry_extra_get(&root->registry, REGISTRY_QUERY, id, &definition) ||
+        !query_is_readable(call->access, &definition)) {
+        answer_text(response, 404, "Query not found");
+        return;
+    }
     answer_json_begin(call, response, &json);
-    if (verb == VERB_GET) {
-        rk_json_array_begin(&json);
-        query_render(&json, query);
-        rk_json_array_end(&json);
-    } else {
+    rk_json_array_begin(&json);
+    query_render(&json, &definition);
+    rk_json_array_end(&json);
+}
+
+static void explain_respond(const struct api_call *call, const struct sm_root *root,
+                            struct rk_bytes name, struct http_response *response)
+{
+    struct query query;
+    struct rk_json json;
+    const enum query_outcome outcome = query_explain(&query, root, call->access, name);
+
+    if (outcome == QUERY_FOUND) {
+        answer_json_begin(call, response, &json);
         rk_json_object_begin(&json);
         rk_json_name(&json, "Query");
-        query_render(&json, query);
+        query_render(&json, &query.definition);
         rk_json_object_end(&json);
+    } else {
+        failure_respond(&query, outcome, response);
+    }
+    query_close(&query);
+}
+
+static void execute_respond(const struct api_call *call, const struct sm_root *root,
+                            const struct node_view *node, struct rk_bytes name,
+                            struct http_response *response, bool *ret_streams)
+{
+    struct query query;
+    const enum query_outcome outcome = query_open(&query, root, call->access, name);
+
+    if (outcome == QUERY_FOUND) {
+        query_execute(call, root, node, &query, response, ret_streams);
+    } else {
+        failure_respond(&query, outcome, response);
+        query_close(&query);
     }
 }
 
@@ -188,37 +263,22 @@ static enum api_action read_begin(struct api_call *call, const struct node_view 
     return API_READ;
 }
 
-/* Executing needs no right to the query, but the response names its service. */
-static bool is_shown(const struct api_call *call, enum verb verb,
-                     const struct registry_extra *query)
-{
-    uint8_t room[REGISTRY_NAME_SIZE_MAX];
-
-    return access_shows(call->access, ACL_QUERY, judged_name(query, room)) ||
-           (verb == VERB_EXECUTE &&
-            access_shows(call->access, ACL_SERVICE,
-                         registry_text(&query->record, REGISTRY_QUERY_SERVICE)));
-}
-
 static void read_finish(struct api_call *call, const struct sm_root *root,
                         const struct node_view *node, struct http_response *response,
                         bool *ret_streams)
 {
-    struct registry_extra query;
     struct rk_bytes name;
     const enum verb verb = verb_of(call, &name);
 
     if (verb != VERB_EXECUTE && !access_may_look_up(call->access, ACL_QUERY, name)) {
         return;
     }
-    const bool exists = registry_extra_get(&root->registry, REGISTRY_QUERY, name, &query) ||
-                        (verb != VERB_GET && find_by_name(&root->registry, name, &query));
-    if (!exists || !is_shown(call, verb, &query)) {
-        answer_text(response, 404, "Query not found");
-    } else if (verb == VERB_EXECUTE) {
-        query_execute(call, root, &query.record, response, ret_streams);
+    if (verb == VERB_EXECUTE) {
+        execute_respond(call, root, node, name, response, ret_streams);
+    } else if (verb == VERB_EXPLAIN) {
+        explain_respond(call, root, name, response);
     } else {
-        definition_answer(call, verb, &query, response);
+        get_respond(call, root, name, response);
     }
     catalog_headers(call, node, extra_index(root, SM_TOPIC_QUERIES), response);
 }
@@ -236,7 +296,7 @@ const struct api_route query_routes[] = {
     {.method = HTTP_POST,
      .path = "/v1/query",
      .needs = NEEDS_TO_WRITE(QUERY),
-     .parameters = PARAMETERS_LOCAL,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(keep_id),
      .begin = create_begin,
      .finish_write = create_finish},
     {.method = HTTP_GET,

@@ -5,12 +5,12 @@
 #ifndef RK_API_CATALOG_QUERY_EXECUTE_H
 #define RK_API_CATALOG_QUERY_EXECUTE_H
 
-#include "api/api.h"
+#include "api/catalog/query_resolve.h"
 
-/* Makes the body of the answer, with at most ?limit instances. `query` is lent by `root`, which stays held if
- * the body is streamed (*ret_streams). */
+/* Renders the response, with at most ?limit instances. Takes over the open `query` and closes it. `root` stays
+ * held if the body is streamed (*ret_streams). */
 void query_execute(const struct api_call *call, const struct sm_root *root,
-                   const struct registry_record *query, struct http_response *response,
-                   bool *ret_streams);
+                   const struct node_view *node, const struct query *query,
+                   struct http_response *response, bool *ret_streams);
 
 #endif

@@ -1,7 +1,12 @@
 #include "api/catalog/query_json.h"
 
+#include <gnutls/crypto.h>
+
+#include "acl/store.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
+#include "api/catalog/query_template.h"
+#include "base/assert.h"
 #include "base/text/parse.h"
 
 static const struct record_member members[] = {
@@ -16,6 +21,13 @@ static const struct record_member members[] = {
     {REGISTRY_QUERY_NODE_META, RECORD_META, "NodeMeta", NULL, "Service"},
     {REGISTRY_QUERY_SERVICE_META, RECORD_META, "ServiceMeta", NULL, "Service"},
     {REGISTRY_QUERY_DNS_TTL, RECORD_TEXT, "TTL", NULL, "DNS"},
+    {REGISTRY_QUERY_REGEXP, RECORD_TEXT, "Regexp", NULL, "Template"},
+    {REGISTRY_QUERY_REMOVE_EMPTY_TAGS, RECORD_FLAG, "RemoveEmptyTags", NULL, "Template"},
+};
+
+static const struct record_member failover_members[] = {
+    {REGISTRY_QUERY_FAILOVER_NEAREST, RECORD_NUMBER, "NearestN", NULL, NULL},
+    {REGISTRY_QUERY_FAILOVER_DATACENTERS, RECORD_TEXTS, "Datacenters", NULL, NULL},
 };
 
 /* --- what is not supported --- */
@@ -24,48 +36,107 @@ static const struct record_member members[] = {
 static bool is_set(const struct rk_json_value *object, const char *name)
 {
     const struct rk_json_value value = record_pick(object, name, NULL);
-    struct rk_json_value element;
-    struct rk_json_walk walk;
 
-    if (value.kind == RK_JSON_ARRAY) {
-        rk_json_walk_begin(&walk, &value);
-        return rk_json_walk_element(&walk, &element);
-    }
     return value.kind != RK_JSON_NULL &&
            catalog_bytes_compare(value.text, extra_bytes("\"\"")) != 0 &&
            catalog_bytes_compare(value.text, extra_bytes("0")) != 0 &&
            catalog_bytes_compare(value.text, extra_bytes("false")) != 0;
 }
 
-static bool has_variable(struct rk_bytes text)
+static bool names_other_tenant(const struct rk_json_value *service, const char *name)
 {
-    for (uint32_t i = 1; i < text.size; i++) {
-        if (text.data[i - 1] == '$' && text.data[i] == '{') {
-            return true;
-        }
-    }
-    return false;
+    return is_set(service, name) && catalog_bytes_compare(record_pick(service, name, NULL).text,
+                                                          extra_bytes("\"default\"")) != 0;
 }
 
-/* python-consul makes every query a template, so one that fills nothing in is taken. NULL: all is supported. */
-static const char *unsupported(const struct rk_json_value *body)
+/* Returns NULL if the definition uses only supported features. */
+static const char *unsupported(const struct rk_json_value *service)
 {
-    const struct rk_json_value template = record_pick(body, "Template", NULL);
-    const struct rk_json_value service = record_pick(body, "Service", NULL);
-    const struct rk_json_value failover = record_pick(&service, "Failover", NULL);
-
-    if (is_set(&template, "Regexp") || (is_set(&template, "Type") && has_variable(service.text))) {
-        return "templates with a Regexp or ${...} are not supported";
-    }
-    if (is_set(&failover, "NearestN") || is_set(&failover, "Datacenters") ||
-        is_set(&failover, "Targets")) {
-        return "Failover is not supported: there is one datacenter";
-    }
-    if (is_set(&service, "Connect") || is_set(&service, "Peer") ||
-        is_set(&service, "SamenessGroup")) {
+    if (is_set(service, "Connect") || is_set(service, "Peer") || is_set(service, "SamenessGroup")) {
         return "Connect, Peer and SamenessGroup are not supported: there is no service mesh";
     }
+    if (names_other_tenant(service, "Namespace") || names_other_tenant(service, "Partition")) {
+        return "a Namespace or Partition other than \"default\" is not supported";
+    }
     return NULL;
+}
+
+/* --- fields that record_take() cannot read --- */
+
+static bool target_field_take(const struct rk_json_value *target, const char *name,
+                              struct rk_buf *list, struct http_response *response)
+{
+    const struct rk_json_value value = record_pick(target, name, NULL);
+    struct rk_buf text;
+
+    rk_buf_init(&text, REGISTRY_NAME_SIZE_MAX);
+    const bool is_text = record_text_take(&value, name, &text, response);
+    rk_list_put(list, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+    return is_text;
+}
+
+static bool targets_take(const struct rk_json_value *failover, struct registry_writer *writer,
+                         struct http_response *response)
+{
+    static const char *const wrong_type = "must be an array of objects";
+    const struct rk_json_value targets = record_pick(failover, "Targets", NULL);
+    struct rk_json_value target;
+    struct rk_json_walk walk;
+    struct rk_buf list;
+    bool is_valid = true;
+
+    if (targets.kind != RK_JSON_ARRAY) {
+        return targets.kind == RK_JSON_NULL || record_fault(response, "Targets", wrong_type);
+    }
+    rk_buf_init(&list, REGISTRY_TEXT_SIZE_MAX);
+    for (rk_json_walk_begin(&walk, &targets); is_valid && rk_json_walk_element(&walk, &target);) {
+        is_valid =
+            (target.kind == RK_JSON_OBJECT || record_fault(response, "Targets", wrong_type)) &&
+            target_field_take(&target, "Peer", &list, response) &&
+            target_field_take(&target, "Datacenter", &list, response);
+    }
+    if (is_valid &&
+        (rk_buf_status(&list) != RK_OK ||
+         !registry_put_text(writer, REGISTRY_QUERY_FAILOVER_TARGETS, rk_buf_bytes(&list)))) {
+        is_valid = record_fault(response, "Targets", "is too long");
+    }
+    rk_buf_done(&list);
+    return is_valid;
+}
+
+/* Only the digest of the secret is stored. It identifies the token even if that is created later. This code cannot
+ * use the guard's hash function, because a request has no guard while ACLs are off. */
+static bool token_take(const struct rk_json_value *body, struct registry_writer *writer,
+                       struct http_response *response)
+{
+    const struct rk_json_value token = record_pick(body, "Token", NULL);
+    uint8_t digest[ACL_DIGEST_SIZE];
+    struct rk_buf secret;
+
+    rk_buf_init(&secret, REGISTRY_TEXT_SIZE_MAX);
+    const bool is_text = record_text_take(&token, "Token", &secret, response);
+    struct rk_bytes stored = rk_buf_bytes(&secret);
+    if (is_text && stored.size > 0) {
+        if (catalog_bytes_compare(stored, extra_bytes(REGISTRY_QUERY_TOKEN_HIDDEN)) != 0) {
+            const int error = gnutls_hash_fast(GNUTLS_DIG_SHA256, stored.data, stored.size, digest);
+            RK_ASSERT(error == 0);
+            stored = (struct rk_bytes){.data = digest, .size = sizeof(digest)};
+        }
+        (void)registry_put_text(writer, REGISTRY_QUERY_TOKEN, stored);
+    }
+    rk_buf_done(&secret);
+    return is_text;
+}
+
+static void variables_mark(struct registry_writer *writer)
+{
+    struct registry_record query;
+
+    if (registry_record_read(REGISTRY_QUERY, rk_buf_bytes(writer->buf), &query) &&
+        query_template_has_variables(&query)) {
+        (void)registry_put_number(writer, REGISTRY_QUERY_HAS_VARIABLES, 1);
+    }
 }
 
 /* --- what is wrong --- */
@@ -97,6 +168,11 @@ static const char *fault_of(struct rk_bytes record)
     if (type.size > 0 && catalog_bytes_compare(type, extra_bytes("name_prefix_match")) != 0) {
         return "Bad Template.Type: only name_prefix_match is supported";
     }
+    if (registry_text(&query, REGISTRY_QUERY_FAILOVER_TARGETS).size > 0 &&
+        (registry_text(&query, REGISTRY_QUERY_FAILOVER_DATACENTERS).size > 0 ||
+         registry_number(&query, REGISTRY_QUERY_FAILOVER_NEAREST) > 0)) {
+        return "Targets cannot be populated with NearestN or Datacenters";
+    }
     return ttl_is_good(registry_text(&query, REGISTRY_QUERY_DNS_TTL))
                ? NULL
                : "Bad DNS TTL: must be a duration that is not negative";
@@ -112,14 +188,41 @@ static bool judge(const char *fault, uint32_t status, struct http_response *resp
     return fault == NULL;
 }
 
+static bool template_check(struct rk_bytes record, struct http_response *response)
+{
+    struct registry_record query;
+    const char *field = NULL;
+    const char *error = registry_record_read(REGISTRY_QUERY, record, &query)
+                            ? query_template_check(&query, &field)
+                            : NULL;
+
+    if (error != NULL) {
+        answer_text_begin(response, 500);
+        rk_buf_append_text(&response->body, "failed compiling template: Bad ");
+        rk_buf_append_text(&response->body, field);
+        rk_buf_append_text(&response->body, ": ");
+        rk_buf_append_text(&response->body, error);
+    }
+    return error == NULL;
+}
+
 bool query_take(const struct rk_json_value *body, struct rk_buf *record,
                 struct http_response *response)
 {
     struct registry_writer writer = {.kind = REGISTRY_QUERY, .buf = record};
+    const struct rk_json_value service = record_pick(body, "Service", NULL);
+    const struct rk_json_value failover = record_pick(&service, "Failover", NULL);
 
-    return judge(unsupported(body), 400, response) &&
-           record_take(body, members, sizeof(members) / sizeof(members[0]), &writer, response) &&
-           judge(fault_of(rk_buf_bytes(record)), 500, response);
+    if (!judge(unsupported(&service), 400, response) ||
+        !record_take(body, members, sizeof(members) / sizeof(members[0]), &writer, response) ||
+        !record_take(&failover, failover_members,
+                     sizeof(failover_members) / sizeof(failover_members[0]), &writer, response) ||
+        !targets_take(&failover, &writer, response) || !token_take(body, &writer, response)) {
+        return false;
+    }
+    variables_mark(&writer);
+    return judge(fault_of(rk_buf_bytes(record)), 500, response) &&
+           template_check(rk_buf_bytes(record), response);
 }
 
 /* --- as JSON: lists and maps that are empty are null --- */
@@ -149,14 +252,34 @@ static void object_begin(struct rk_json *json, const char *name)
     rk_json_object_begin(json);
 }
 
+static void failover_render(struct rk_json *json, const struct registry_record *query)
+{
+    struct rk_bytes targets = registry_text(query, REGISTRY_QUERY_FAILOVER_TARGETS);
+    struct rk_bytes peer;
+    struct rk_bytes datacenter;
+
+    object_begin(json, "Failover");
+    rk_json_member_u64(json, "NearestN", registry_number(query, REGISTRY_QUERY_FAILOVER_NEAREST));
+    list_render(json, "Datacenters", registry_text(query, REGISTRY_QUERY_FAILOVER_DATACENTERS));
+    if (targets.size > 0) {
+        rk_json_name(json, "Targets");
+        rk_json_array_begin(json);
+        while (rk_list_next(&targets, &peer) && rk_list_next(&targets, &datacenter)) {
+            rk_json_object_begin(json);
+            catalog_member_bytes(json, "Peer", peer);
+            catalog_member_bytes(json, "Datacenter", datacenter);
+            rk_json_object_end(json);
+        }
+        rk_json_array_end(json);
+    }
+    rk_json_object_end(json);
+}
+
 static void service_render(struct rk_json *json, const struct registry_record *query)
 {
     object_begin(json, "Service");
     catalog_member_bytes(json, "Service", registry_text(query, REGISTRY_QUERY_SERVICE));
-    object_begin(json, "Failover");
-    rk_json_member_u64(json, "NearestN", 0);
-    list_render(json, "Datacenters", extra_bytes(NULL));
-    rk_json_object_end(json);
+    failover_render(json, query);
     rk_json_member_bool(json, "OnlyPassing",
                         registry_number(query, REGISTRY_QUERY_ONLY_PASSING) != 0);
     list_render(json, "IgnoreCheckIDs", registry_text(query, REGISTRY_QUERY_IGNORED_CHECKS));
@@ -172,8 +295,9 @@ static void template_render(struct rk_json *json, const struct registry_record *
 {
     object_begin(json, "Template");
     catalog_member_bytes(json, "Type", registry_text(query, REGISTRY_QUERY_TEMPLATE));
-    rk_json_member_text(json, "Regexp", "");
-    rk_json_member_bool(json, "RemoveEmptyTags", false);
+    catalog_member_bytes(json, "Regexp", registry_text(query, REGISTRY_QUERY_REGEXP));
+    rk_json_member_bool(json, "RemoveEmptyTags",
+                        registry_number(query, REGISTRY_QUERY_REMOVE_EMPTY_TAGS) != 0);
     rk_json_object_end(json);
 }
 
@@ -190,7 +314,10 @@ void query_render(struct rk_json *json, const struct registry_extra *query)
     catalog_member_bytes(json, "ID", query->name);
     catalog_member_bytes(json, "Name", registry_text(&query->record, REGISTRY_QUERY_NAME));
     catalog_member_bytes(json, "Session", registry_text(&query->record, REGISTRY_QUERY_SESSION));
-    rk_json_member_text(json, "Token", "");
+    rk_json_member_text(json, "Token",
+                        registry_text(&query->record, REGISTRY_QUERY_TOKEN).size > 0
+                            ? REGISTRY_QUERY_TOKEN_HIDDEN
+                            : "");
     template_render(json, &query->record);
     service_render(json, &query->record);
     query_dns_render(json, &query->record);

@@ -7,8 +7,8 @@
 
 #include "api/extra.h"
 
-/* Fills the empty `record`. False: the query is wrong, or would do more than list the instances of one service;
- * the response says which. */
+/* Fills the empty `record`. Returns false if the definition is invalid or needs a service mesh. The response then
+ * has the error. */
 bool query_take(const struct rk_json_value *body, struct rk_buf *record,
                 struct http_response *response);
 

@@ -117,6 +117,11 @@ static bool authorize_query(const struct sm_authorizer *auth, const struct sm_co
           authorize_definition(auth, &query, NULL))) {
         return false;
     }
+    /* Keeping the token in a new definition is as good as knowing its secret. */
+    if (command->type == SM_COMMAND_QUERY_UPDATE_EXTENDED && registry_query_keeps_token(&query) &&
+        !may_write(auth, ACL_ACL, nothing)) {
+        return false;
+    }
     return registry_extra_get(&auth->root->registry, REGISTRY_QUERY, command->extra.name, &old)
                ? authorize_definition(auth, &old.record, &command->extra.name)
                : sm_authorize_unknown(auth, ACL_QUERY, command->extra.name);
@@ -165,6 +170,8 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
         return may_write(auth, ACL_NODE, command->extra.name);
     case SM_COMMAND_QUERY_CREATE:
     case SM_COMMAND_QUERY_UPDATE:
+    case SM_COMMAND_QUERY_CREATE_EXTENDED:
+    case SM_COMMAND_QUERY_UPDATE_EXTENDED:
     case SM_COMMAND_QUERY_DELETE:
         return authorize_query(auth, command);
     case SM_COMMAND_ACL_SET:

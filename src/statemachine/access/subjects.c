@@ -147,6 +147,8 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
     case SM_COMMAND_COORDINATE_SET:
     case SM_COMMAND_QUERY_CREATE:
     case SM_COMMAND_QUERY_UPDATE:
+    case SM_COMMAND_QUERY_CREATE_EXTENDED:
+    case SM_COMMAND_QUERY_UPDATE_EXTENDED:
     case SM_COMMAND_QUERY_DELETE:
         add(texts, what, it->extra.name, nothing);
         break;

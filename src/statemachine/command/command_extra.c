@@ -3,6 +3,9 @@
  *    4 name: an event's ID, a coordinate's node, a query's ID
  *      record; of a query's deletion empty
  *
+ * Only the two extended query commands may carry the record fields of feature level 6. The extended creation also
+ * rejects an ID that is in use, because the client may have chosen it.
+ *
  * Each of these is u32 size and its bytes. Records: src/registry/record.h.
  */
 #include "registry/extra.h"
@@ -18,7 +21,10 @@ static bool record_read(const struct sm_command *command, struct registry_record
                                         ? REGISTRY_COORDINATE
                                         : REGISTRY_QUERY;
 
-    return registry_record_read(kind, command->extra.record, ret);
+    return registry_record_read(kind, command->extra.record, ret) &&
+           (kind != REGISTRY_QUERY || !registry_query_is_extended(ret) ||
+            command->type == SM_COMMAND_QUERY_CREATE_EXTENDED ||
+            command->type == SM_COMMAND_QUERY_UPDATE_EXTENDED);
 }
 
 static struct registry_record record_of(const struct sm_command *command)
@@ -151,18 +157,40 @@ static bool name_is_taken(const struct registry_root *root, struct rk_bytes id,
            omap_bytes_compare(other.name, id) != 0;
 }
 
+/* Stores the query with the token of the query that it replaces. Returns false if there is no such token. */
+static bool put_keeping_token(struct sm *sm, raft_index index, struct rk_bytes id,
+                              struct registry_record *query)
+{
+    const struct registry_root root = registry_view(&sm->registry);
+    struct registry_extra old;
+    struct rk_buf record;
+
+    if (!registry_extra_get(&root, REGISTRY_QUERY, id, &old) ||
+        registry_text(&old.record, REGISTRY_QUERY_TOKEN).size == 0) {
+        return false;
+    }
+    query->fields[REGISTRY_QUERY_TOKEN] = old.record.fields[REGISTRY_QUERY_TOKEN];
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    registry_record_write(query, &record);
+    registry_extra_put(&sm->registry, index, REGISTRY_QUERY, id, rk_buf_bytes(&record));
+    rk_buf_done(&record);
+    return true;
+}
+
 static void query_put(struct sm *sm, raft_index index, const struct sm_command *command,
                       struct sm_result *ret)
 {
     const struct sm_command_extra *it = &command->extra;
     const struct registry_root root = registry_view(&sm->registry);
-    const struct registry_record query = record_of(command);
+    struct registry_record query = record_of(command);
     const struct rk_bytes session = registry_text(&query, REGISTRY_QUERY_SESSION);
 
     if (session.size > 0 && !session_exists(sm, session)) {
         ret->reason = SM_SESSION_UNKNOWN;
     } else if (name_is_taken(&root, it->name, &query)) {
         ret->reason = SM_KEY_EXISTS;
+    } else if (registry_query_keeps_token(&query)) {
+        ret->reason = put_keeping_token(sm, index, it->name, &query) ? SM_DONE : SM_NOT_HOLDER;
     } else {
         registry_extra_put(&sm->registry, index, REGISTRY_QUERY, it->name, it->record);
         rk_buf_append(&ret->body, it->name.data, it->name.size);
@@ -173,8 +201,14 @@ static void query_create(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
     const struct registry_root root = registry_view(&sm->registry);
+    const struct rk_bytes id = command->extra.name;
+    struct registry_extra other;
 
-    if (registry_extras_count(&root, REGISTRY_QUERY) >= REGISTRY_QUERIES_MAX) {
+    if (command->type == SM_COMMAND_QUERY_CREATE_EXTENDED &&
+        (registry_extra_get(&root, REGISTRY_QUERY, id, &other) ||
+         registry_query_find(&root, REGISTRY_QUERY_NAME, id, &other))) {
+        ret->reason = SM_STALE_INDEX;
+    } else if (registry_extras_count(&root, REGISTRY_QUERY) >= REGISTRY_QUERIES_MAX) {
         ret->reason = SM_TOO_MANY_SERVICES;
     } else {
         query_put(sm, place->index, command, ret);
@@ -221,15 +255,22 @@ void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
     }
 }
 
-#define KIND(name_, apply_, show_)                                                  \
-    {                                                                               \
-        .name = (name_), .feature_level = 4, .may_be_once = true, .encode = encode, \
-        .decode = decode, .apply = (apply_), .show = (show_)                        \
+#define KIND(name_, level, apply_, show_)                                                 \
+    {                                                                                     \
+        .name = (name_), .feature_level = (level), .may_be_once = true, .encode = encode, \
+        .decode = decode, .apply = (apply_), .show = (show_)                              \
     }
 
-const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", event_apply, event_show);
+const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", 4, event_apply, event_show);
 const struct sm_command_kind sm_kind_coordinate_set =
-    KIND("coordinate-set", coordinate_apply, coordinate_show);
-const struct sm_command_kind sm_kind_query_create = KIND("query-create", query_create, query_show);
-const struct sm_command_kind sm_kind_query_update = KIND("query-update", query_change, query_show);
-const struct sm_command_kind sm_kind_query_delete = KIND("query-delete", query_change, query_show);
+    KIND("coordinate-set", 4, coordinate_apply, coordinate_show);
+const struct sm_command_kind sm_kind_query_create =
+    KIND("query-create", 4, query_create, query_show);
+const struct sm_command_kind sm_kind_query_update =
+    KIND("query-update", 4, query_change, query_show);
+const struct sm_command_kind sm_kind_query_delete =
+    KIND("query-delete", 4, query_change, query_show);
+const struct sm_command_kind sm_kind_query_create_extended =
+    KIND("query-create", 6, query_create, query_show);
+const struct sm_command_kind sm_kind_query_update_extended =
+    KIND("query-update", 6, query_change, query_show);

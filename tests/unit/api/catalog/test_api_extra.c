@@ -180,20 +180,6 @@ START_TEST(large_answer_has_every_instance_once_in_an_order_of_its_own)
 }
 END_TEST
 
-START_TEST(query_that_would_do_more_than_list_is_refused)
-{
-    static const char *const more[] = {
-        ",\"Failover\":{\"NearestN\":1}", ",\"Failover\":{\"Datacenters\":[\"dc2\"]}",
-        ",\"Connect\":true", ",\"Peer\":\"p\"", ",\"Tags\":[\"${name.suffix}\"]"};
-
-    for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++) {
-        ck_assert_ptr_nonnull(strstr(create(TEMPLATE, more[i])->body, "not supported"));
-    }
-    ck_assert_uint_eq(create("\"Name\":\"q\",\"Template\":{\"Regexp\":\"x\"}", "")->status, 400);
-    expect("GET", "/v1/query", "", 200, "[]");
-}
-END_TEST
-
 START_TEST(name_is_of_one_query_and_that_of_a_template_is_a_prefix)
 {
     create("\"Name\":\"a\"," TEMPLATE, ",\"failover\":{}");
@@ -277,7 +263,6 @@ TEST_SUITE(api_extra)
     tcase_add_test(tcase, full_table_of_coordinates_has_room_when_a_node_went);
     tcase_add_loop_test(tcase, query_chooses_instances, 0, 6);
     tcase_add_test(tcase, large_answer_has_every_instance_once_in_an_order_of_its_own);
-    tcase_add_test(tcase, query_that_would_do_more_than_list_is_refused);
     tcase_add_test(tcase, name_is_of_one_query_and_that_of_a_template_is_a_prefix);
     tcase_add_test(tcase, queries_are_bounded_and_end_with_their_session);
     tcase_add_loop_test(tcase, commands_of_version_1_are_shown_and_need_all_their_bytes, 0, 5);
