@@ -60,8 +60,7 @@ info:
     A Boolean query parameter is a flag: its presence enables the option, even if its value is `false`. The
     exceptions are `passing`, `connect`, `replace-existing-checks`, `insecure-peers` and `keep-tokens`. For these
     five parameters, the value `false` or `0` disables the option. If a parameter is repeated, the first value is
-    used, unless the parameter's description says otherwise. Unknown parameters are ignored, and `+` is decoded as a
-    space.
+    used, unless the parameter's description says otherwise. A `+` is decoded as a space.
 
     A query string with an invalid `%` escape or a `;` is rejected with `400 Bad Request`. A request target that is
     neither a path nor an absolute HTTP URL is also rejected with `400 Bad Request`.
@@ -73,6 +72,22 @@ info:
 
     Field names are case-insensitive and are compared after escape sequences have been decoded. If a field is
     repeated, the last value is used. A field whose value is `null` is treated as absent.
+
+    ## Ignored input
+
+    Unless an operation says otherwise, an unknown parameter or body field does not make a request fail. Instead, the
+    response has an `X-Raftkv-Warning` header of at most 500 bytes, and the node logs the event `input_ignored`:
+
+    ```text
+    X-Raftkv-Warning: parameter "cass" is ignored; field "Check.Intervall" is ignored
+    ```
+
+    The header also reports known input that has no effect, such as `separator` without `keys`, an `Index` in a `set`
+    operation, or an `X-Consul-Namespace` header. A warning contains names but never values. Its wording may change.
+
+    There is no warning for a field with a zero value (such as `0`, `""` or `{}`), a read-only field such as
+    `CreateIndex`, or an option that the response satisfies anyway, such as `stale` or `ns=default`. Fields are not
+    reported if the node rejects the body.
 
     ## HTTP methods and unknown paths
 
@@ -593,7 +608,7 @@ paths:
         | `Exact` | If `true`, the session expires after one TTL instead of two. The `exact` parameter has the same effect. |
         | `Behavior` | Determines what happens to the locked keys when the session is invalidated: `release` unlocks them, and `delete` deletes them. |
         | `LockDelay` | After the session is invalidated, other sessions must wait this long before they can lock its keys. The default is 15 seconds, and the maximum is 60 seconds. The value is a duration string or a number. A number below 1000 means seconds, and any other number means nanoseconds. |
-        | `Checks`, `NodeChecks` | The IDs of the health checks that the session depends on. The default is `["serfHealth"]`; use `[]` for no checks. |
+        | `Checks`, `NodeChecks` | The IDs of the health checks that the session depends on. The default is `["serfHealth"]`; use `[]` for no checks. Both lists apply, except that an empty `Checks` overrides `NodeChecks`. |
         | `ServiceChecks` | The service checks that the session depends on, such as `[{"ID": "service:web"}]`. |
 
         A session expires when it has not been renewed for **twice** its TTL. The TTL is measured in cluster time,
@@ -3395,8 +3410,9 @@ paths:
       summary: Read metrics in Consul's format
       description: |
         Returns the same metrics as `GET /metrics`, in Consul's JSON structure or, with `format=prometheus`, in the
-        Prometheus text format. The metric names are RaftKV's, not Consul's. Counters and samples cover the whole
-        time since the node started.
+        Prometheus text format. Without `format`, an `Accept` header that lists `application/openmetrics-text` also
+        selects the Prometheus format. The metric names are RaftKV's, not Consul's. Counters and samples cover the
+        whole time since the node started.
       parameters:
         - $ref: "#/components/parameters/format"
         - $ref: "#/components/parameters/pretty"
@@ -4706,8 +4722,8 @@ components:
       name: near
       in: query
       description: |
-        RaftKV accepts this parameter for compatibility, but ignores it. In Consul, it sorts the results by their
-        distance from the named catalog node.
+        For a prepared query under `/v1/query/`, lists the instances on this catalog node first. The other operations
+        ignore it and return a warning. In Consul, it sorts the results by their distance from the named node.
       schema:
         type: string
     node-meta:

@@ -205,14 +205,16 @@ static enum api_action handler_begin(struct api_call *call, const struct node_vi
 
     usage.marks = NULL;
     call->body_usage = &usage;
-    const enum api_action action = call->route->begin(call, node, response);
+    const enum api_action action =
+        call->route->begin == NULL ? API_READ : call->route->begin(call, node, response);
     call->body_usage = NULL;
-    if (usage.marks == NULL) {
+    if (usage.marks == NULL && (call->request->body.size == 0 || call->route->has_raw_body)) {
         return action;
     }
     /* A handler that rejects a request stops parsing, so valid fields would look unused. */
-    const bool is_denied = call->access != NULL && call->access->why.size > 0;
-    if (!is_denied && (action != API_RESPOND || response->status == 200)) {
+    const bool is_stopped =
+        call->wants_refresh || (call->access != NULL && call->access->why.size > 0);
+    if (!is_stopped && (action != API_RESPOND || response->status == 200)) {
         warning_check_body(call, &usage);
     }
     rk_json_usage_done(&usage);
@@ -230,14 +232,14 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
         !filter_check(call, response)) {
         return API_RESPOND;
     }
-    warning_check_parameters(call);
+    warning_check_head(call);
     if (route->finish_read != NULL) {
         read_options_take(call, node);
         const struct rk_bytes nothing = {.data = NULL, .size = 0};
         read_options_watch(call, route->topic,
                            route->topic == SM_TOPIC_SERVICE ? request_key(call) : nothing);
     }
-    return route->begin == NULL ? API_READ : handler_begin(call, node, response);
+    return handler_begin(call, node, response);
 }
 
 /* Any page can make a browser send a GET; the old clients that write so send none of these fields. */

@@ -100,6 +100,14 @@ static bool switch_take(const char *text, bool *ret)
     return *ret;
 }
 
+bool parameter_is_false_flag(enum api_parameter parameter, const char *value)
+{
+    bool is_on = false;
+
+    return parameters[parameter].kind == KIND_FLAG && *value != '\0' &&
+           switch_take(value, &is_on) && !is_on;
+}
+
 static bool duration_take(const struct parameter *parameter, const char *text, int64_t *ret_ns)
 {
     return (*text == '\0' || rk_parse_duration(text, ret_ns) == RK_OK) &&

@@ -140,6 +140,9 @@ bool parameters_check(const struct api_call *call, uint64_t which, struct http_r
 /* The parameter of `declared` that has this name, or API_PARAMETERS_COUNT. */
 enum api_parameter parameter_find(uint64_t declared, const char *name);
 
+/* Whether the parameter is a FLAG and `value` looks like an attempt to turn it off. */
+bool parameter_is_false_flag(enum api_parameter parameter, const char *value);
+
 /* As it stands in a query. */
 const char *parameter_name(enum api_parameter parameter);
 

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/request.h"
 #include "api/router.h"
+#include "base/ascii.h"
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -54,72 +56,173 @@ void warning_ignored_parameter(struct api_call *call, const char *name)
     rk_buf_done(&escaped);
 }
 
+static bool is_default(const char *value)
+{
+    return *value == '\0' || strcmp(value, "default") == 0;
+}
+
 /* Clients add their default options to every request. Such an option needs no warning if the response satisfies it
  * anyway. For example, `stale` only permits an old result, and `wait` only limits the time of a blocking query. */
 static bool is_satisfied(const struct api_call *call, const struct http_field *field)
 {
-    const uint64_t always = PARAMETER(token) | PARAMETER(pretty) | PARAMETER(stale) |
-                            PARAMETER(max_stale_ns) | PARAMETER(cached) | PARAMETER(wait_ns);
-    const bool is_empty = *field->value == '\0';
+    static const struct {
+        const char *name;
+        const char *value; /* NULL: any. An empty value always satisfies. */
+    } options[] = {
+        {"token", NULL},
+        {"pretty", NULL},
+        {"stale", NULL},
+        {"max_stale", NULL},
+        {"cached", NULL},
+        {"leader", NULL},
+        {"wait", NULL},
+        {"global", NULL},
+        {"index", "0"},
+        {"ns", "default"},
+        {"partition", "default"},
+        {"peer", "default"},
+        {"sameness-group", "default"},
+        {"segment", "_all"},
+        {"filter", ""},
+        {"near", ""},
+        {"hash", ""},
+        {"separator", ""},
+        {"dc", ""},
+    };
 
-    if (parameter_find(always, field->name) != API_PARAMETERS_COUNT) {
-        return true;
+    for (size_t i = 0; i < COUNT_OF(options); i++) {
+        if (strcmp(field->name, options[i].name) == 0 &&
+            (options[i].value == NULL || *field->value == '\0' ||
+             strcmp(field->value, options[i].value) == 0)) {
+            return true;
+        }
     }
-    if (parameter_find(PARAMETERS_NAMESPACE, field->name) != API_PARAMETERS_COUNT) {
-        return is_empty || strcmp(field->value, "default") == 0;
-    }
-    if (strcmp(field->name, "dc") == 0) {
-        return is_empty || strcmp(field->value, call->options->datacenter) == 0;
-    }
-    return strcmp(field->name, "index") == 0 && (is_empty || strcmp(field->value, "0") == 0);
+    return strcmp(field->name, "dc") == 0 && strcmp(field->value, call->options->datacenter) == 0;
 }
 
-void warning_check_parameters(struct api_call *call)
+/* The parameters that the route declares, but that have no effect on this request. */
+static uint64_t ineffective_parameters(const struct api_call *call)
 {
-    const uint64_t honored = call->parameters.given & ~call->route->ignored;
+    const struct api_parameters *given = &call->parameters;
+    uint64_t set = call->route->ignored;
 
-    if (call->fields_count == (uint32_t)__builtin_popcountll(honored)) {
-        return;
+    if (call->route->method != HTTP_GET) {
+        set |= PARAMETER(index);
     }
+    if (!given->keys) {
+        set |= PARAMETER(separator) | PARAMETER(seperator);
+    }
+    set |=
+        given->keys || given->recurse ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after);
+    /* Only prepared queries order their results by `near`. */
+    if (given->near != NULL && strncmp(call->route->path, "/v1/query", strlen("/v1/query")) != 0) {
+        set |= PARAMETER(near);
+    }
+    return set;
+}
+
+static void add_about(struct api_call *call, enum api_parameter parameter, const char *what)
+{
+    char text[WARNINGS_SIZE_MAX];
+
+    (void)snprintf(text, sizeof(text), "parameter \"%s\" %s", parameter_name(parameter), what);
+    warning_add(call, text);
+}
+
+static void check_value(struct api_call *call, enum api_parameter parameter, const char *value,
+                        bool is_repeated)
+{
+    const bool is_list = call->route->method == HTTP_GET &&
+                         (parameter == API_PARAMETER_tag || parameter == API_PARAMETER_node_meta);
+
+    if (parameter_is_false_flag(parameter, value)) {
+        add_about(call, parameter, "is a flag, so it is enabled whatever its value");
+    } else if (is_repeated && !is_list && strcmp(value, request_parameter(call, parameter)) != 0) {
+        add_about(call, parameter, "is repeated, and only its first value is used");
+    }
+}
+
+static void check_parameters(struct api_call *call)
+{
+    const uint64_t honored = call->parameters.given & ~ineffective_parameters(call);
+    uint64_t seen = 0;
+
     for (uint32_t i = 0; i < call->fields_count; i++) {
         const struct http_field *field = &call->fields[i];
-        if (parameter_find(honored, field->name) == API_PARAMETERS_COUNT &&
-            !is_satisfied(call, field)) {
+        const enum api_parameter parameter = parameter_find(honored, field->name);
+        if (parameter != API_PARAMETERS_COUNT) {
+            check_value(call, parameter, field->value, (seen >> parameter & 1) != 0);
+            seen |= UINT64_C(1) << parameter;
+        } else if (!is_satisfied(call, field)) {
             warning_ignored_parameter(call, field->name);
         }
     }
 }
 
-/* --- body fields --- */
+/* --- headers --- */
 
-static bool name_is_one_of(struct rk_bytes name, const char *const *names, size_t count)
+static void check_scope_header(struct api_call *call, const char *name)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (rk_json_name_is(name, names[i])) {
+    const char *value = http_request_header(call->request, name);
+
+    if (value != NULL && !is_default(value)) {
+        add_ignored(call, "header", name);
+    }
+}
+
+/* Rules out nearly every request with one comparison for each header. Both names have the same length. */
+static bool may_have_scope_header(const struct http_request *request)
+{
+    for (uint32_t i = 0; i < request->headers_count; i++) {
+        const char *name = request->headers[i].name;
+        if (rk_ascii_lower((uint8_t)*name) == 'x' && strlen(name) == strlen("X-Consul-Namespace")) {
             return true;
         }
     }
     return false;
 }
 
+void warning_check_head(struct api_call *call)
+{
+    if (call->fields_count > 0) {
+        check_parameters(call);
+    }
+    if (may_have_scope_header(call->request)) {
+        check_scope_header(call, "X-Consul-Namespace");
+        check_scope_header(call, "X-Consul-Partition");
+    }
+}
+
+/* --- body fields --- */
+
 static bool visit_field(void *context, const struct rk_json_unused *field)
 {
-    /* A client that reads an object, changes it and writes it back sends these too. */
-    static const char *const read_only[] = {"CreateIndex", "ModifyIndex", "RaftIndex",
-                                            "CreateTime",  "Hash",        "ContentHash"};
-    static const char *const scopes[] = {"Namespace", "Partition"};
-    struct api_call *call = context;
+    add_ignored(context, "field", field->path);
+    return !has_warning(context, omitted);
+}
 
-    const bool is_default_scope = name_is_one_of(field->name, scopes, COUNT_OF(scopes)) &&
-                                  field->value.kind == RK_JSON_TEXT &&
-                                  rk_json_name_is(field->value.text, "default");
-    if (!is_default_scope && !name_is_one_of(field->name, read_only, COUNT_OF(read_only))) {
-        add_ignored(call, "field", field->path);
+/* Some clients send an empty JSON value with every write. */
+static bool is_empty_body(struct rk_bytes body)
+{
+    static const char *const empty[] = {"", "{}", "null", "\"\""};
+
+    while (body.size > 0 && body.data[body.size - 1] <= ' ') {
+        body.size--;
     }
-    return !has_warning(call, omitted);
+    for (size_t i = 0; i < COUNT_OF(empty); i++) {
+        if (body.size == strlen(empty[i]) &&
+            (body.size == 0 || memcmp(body.data, empty[i], body.size) == 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void warning_check_body(struct api_call *call, const struct rk_json_usage *usage)
 {
-    rk_json_usage_visit(usage, visit_field, call);
+    if (usage->marks != NULL) {
+        rk_json_usage_visit(usage, visit_field, call);
+    } else if (!is_empty_body(call->request->body)) {
+        warning_add(call, "the request body is ignored");
+    }
 }

@@ -3,6 +3,7 @@
  * The warnings of a call are sent in one X-Raftkv-Warning header, separated by "; ". Most need no code in a handler:
  *
  * - A query parameter causes a warning if the route does not declare it, or lists it in `ignored`.
+ * - A body causes a warning if the route neither reads it as JSON nor sets `has_raw_body`.
  * - A field of a body from body_read() causes a warning if the route's `begin` function succeeds without having
  *   looked the field up with rk_json_pick(), record_pick() or record_take(). Zero values, read-only fields such as
  *   CreateIndex, and a Namespace or Partition of "default" are exempt.
@@ -28,7 +29,7 @@ void warning_add(struct api_call *call, const char *text);
 void warning_ignored_parameter(struct api_call *call, const char *name);
 
 /* For api.c: add the automatic warnings, before and after the route's `begin` function. */
-void warning_check_parameters(struct api_call *call);
+void warning_check_head(struct api_call *call);
 void warning_check_body(struct api_call *call, const struct rk_json_usage *usage);
 
 #endif

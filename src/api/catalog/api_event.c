@@ -194,6 +194,7 @@ const struct api_route event_routes[] = {
      .rest_missing = "Missing name",
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(host) | PARAMETER(service) |
                    PARAMETER(tag),
+     .has_raw_body = true,
      .begin = fire_begin,
      .finish_write = fire_finish},
     {.method = HTTP_GET,

@@ -3,6 +3,7 @@
 
 #include "api/answer.h"
 #include "api/router.h"
+#include "api/warning.h"
 
 static const struct rk_exporter *exporter_of(const struct node_view *node)
 {
@@ -24,15 +25,31 @@ static enum api_action prometheus_begin(struct api_call *call, const struct node
     return API_RESPOND;
 }
 
-/* As in Consul, a format that is not known is the usual one. */
+/* As in Consul, Prometheus is recognized by its Accept header, and an unknown format selects JSON. */
+static bool wants_prometheus(struct api_call *call)
+{
+    const char *format = call->parameters.format;
+    const char *accept = http_request_header(call->request, "Accept");
+
+    if (format == NULL || *format == '\0') {
+        return accept != NULL && strstr(accept, "application/openmetrics-text") != NULL;
+    }
+    if (strcmp(format, "prometheus") == 0) {
+        return true;
+    }
+    if (strcmp(format, "json") != 0) {
+        warning_ignored_parameter(call, "format");
+    }
+    return false;
+}
+
 static enum api_action agent_metrics_begin(struct api_call *call, const struct node_view *node,
                                            struct http_response *response)
 {
     const struct rk_exporter *exporter = exporter_of(node);
-    const char *format = call->parameters.format;
     struct rk_json json;
 
-    if (exporter == NULL || (format != NULL && strcmp(format, "prometheus") == 0)) {
+    if (exporter == NULL || wants_prometheus(call)) {
         return prometheus_begin(call, node, response);
     }
     answer_json_begin(call, response, &json);

@@ -330,6 +330,7 @@ const struct api_route kv_routes[] = {
      .rest_missing = key_missing,
      .parameters = PARAMETERS_READ | PARAMETER(flags) | PARAMETER(cas) | PARAMETER(acquire) |
                    PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename),
+     .has_raw_body = true,
      .begin = put_begin,
      .finish_write = write_finish},
     {.method = HTTP_DELETE,

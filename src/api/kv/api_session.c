@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text/json_read.h"
+#include "base/text/json_usage.h"
 #include "base/text/parse.h"
 #include "registry/check.h"
 
@@ -243,11 +244,9 @@ static bool check_take(struct creation *creation, const struct rk_json_value *id
 static bool checks_take(struct creation *creation, const struct rk_json_value *value,
                         const char *member)
 {
-    struct session_record *record = &creation->session->record;
     struct rk_json_walk walk;
     struct rk_json_value element;
 
-    record->checks_count = 0;
     if (value->kind == RK_JSON_NULL) {
         return true;
     }
@@ -300,14 +299,28 @@ static bool exact_take(struct creation *creation, const struct rk_json_value *va
     return true;
 }
 
-/* Where Checks is given, NodeChecks is not looked at; null is none, and neither is one check. */
+/* As in Consul, either list replaces the default, both apply, and an empty or null Checks means no checks at all. */
 static bool node_checks_take(struct creation *creation, const struct rk_json_value *checks,
                              const struct rk_json_value *node_checks)
 {
-    if (rk_json_is_given(checks)) {
-        return checks_take(creation, checks, "Checks");
+    struct session_record *record = &creation->session->record;
+
+    if (!rk_json_is_given(checks) && !rk_json_is_given(node_checks)) {
+        return true;
     }
-    return !rk_json_is_given(node_checks) || checks_take(creation, node_checks, "NodeChecks");
+    record->checks_count = 0;
+    if (!checks_take(creation, checks, "Checks")) {
+        return false;
+    }
+    if (rk_json_is_given(checks) && record->checks_count == 0) {
+        rk_json_mark_ignored(node_checks);
+        return true;
+    }
+    /* Clients that support old and new Consul versions send the same list twice. */
+    const bool is_copy = node_checks->text.size > 0 &&
+                         node_checks->text.size == checks->text.size &&
+                         memcmp(node_checks->text.data, checks->text.data, checks->text.size) == 0;
+    return is_copy || checks_take(creation, node_checks, "NodeChecks");
 }
 
 static bool members_take(struct creation *creation, const struct rk_json_value *object)

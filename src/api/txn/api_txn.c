@@ -1,5 +1,6 @@
 #include "api/txn/api_txn.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/access.h"
@@ -10,6 +11,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "api/txn/api_txn_registry.h"
+#include "api/warning.h"
 #include "base/assert.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/txn.h"
@@ -30,7 +32,9 @@ struct txn_reading {
     uint32_t trees;
     bool is_read_only;
     uint32_t unknown_count; /* verbs that nobody knows */
-    bool has_registered;    /* an operation on a node, a service or a check */
+    uint32_t emptied_count; /* operations with lacks_value */
+    uint32_t first_emptied;
+    bool has_registered; /* an operation on a node, a service or a check */
 };
 
 static enum api_action too_many(struct http_response *response, const char *what, uint64_t count,
@@ -70,6 +74,9 @@ static void op_take(struct txn_reading *reading, const struct txn_op *op)
     if (reading->parser.is_unknown_verb) {
         reading->unknown_count++;
         return;
+    }
+    if (op->lacks_value && reading->emptied_count++ == 0) {
+        reading->first_emptied = reading->count - 1;
     }
     reading->has_registered |= op->kind != NULL;
     reading->trees += is_tree(op->op.verb) ? 1 : 0;
@@ -173,6 +180,19 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
     return API_READ;
 }
 
+static void warn_about_empty_values(struct api_call *call, const struct txn_reading *reading)
+{
+    char text[128];
+
+    if (reading->emptied_count == 0) {
+        return;
+    }
+    (void)snprintf(text, sizeof(text),
+                   "operation %u has no Value field, so it sets its key to an empty value%s",
+                   reading->first_emptied, reading->emptied_count > 1 ? ", as do later ones" : "");
+    warning_add(call, text);
+}
+
 /* Proposed; or, when no operation can change anything, a read. */
 static enum api_action txn_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
@@ -185,6 +205,7 @@ static enum api_action txn_begin(struct api_call *call, const struct node_view *
     rk_buf_init(&reading.ops, SM_TXN_SIZE_MAX);
     enum api_action action = txn_take(call, &reading, response);
     if (action == API_PROPOSE) {
+        warn_about_empty_values(call, &reading);
         action = command_make(call, &reading);
     }
     txn_parser_done(&reading.parser);

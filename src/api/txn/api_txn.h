@@ -17,6 +17,7 @@ struct txn_op {
     struct rk_bytes verb;    /* as it was given; without escapes */
     struct rk_bytes session; /* the same */
     const char *kind;        /* "Node", "Service", "Check"; NULL: it is on a key */
+    bool lacks_value;        /* it stores a value but has none, and has an unused field instead */
 };
 
 /* Walks the operations of a request's body. */

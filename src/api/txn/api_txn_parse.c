@@ -173,6 +173,31 @@ static bool key_take(struct txn_parser *parser, const struct rk_json_value *text
     return !is_given || ret->size > 0 || op_fault(parser, "Key must not consist only of slashes");
 }
 
+/* For example, `set` with an Index writes unconditionally. */
+static void mark_unused_by_verb(const struct rk_json_value *object, struct txn_op *op)
+{
+    enum { VALUE, FLAGS, INDEX, SESSION, COUNT };
+    static const char *const names[COUNT] = {"Value", "Flags", "Index", "Session"};
+    const enum sm_kv_verb verb = op->op.verb;
+    const bool locks = verb == SM_KV_LOCK || verb == SM_KV_UNLOCK;
+    const bool stores = locks || verb == SM_KV_SET || verb == SM_KV_CAS;
+    const bool is_used[COUNT] = {
+        [VALUE] = stores,
+        [FLAGS] = stores,
+        [INDEX] = verb == SM_KV_CAS || verb == SM_KV_DELETE_CAS || verb == SM_KV_CHECK_INDEX,
+        [SESSION] = locks || verb == SM_KV_CHECK_SESSION,
+    };
+    struct rk_json_value values[COUNT];
+
+    rk_json_pick(object, names, COUNT, values);
+    op->lacks_value = stores && !rk_json_is_given(&values[VALUE]) && rk_json_has_unused(object);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        if (!is_used[i]) {
+            rk_json_mark_ignored(&values[i]);
+        }
+    }
+}
+
 static bool members_take(struct txn_parser *parser, const struct rk_json_value *object,
                          struct txn_op *op)
 {
@@ -303,6 +328,9 @@ bool txn_parser_next(struct txn_parser *parser, struct txn_op *ret)
     }
     if (!members_take(parser, &inner, ret) || !op_finish(parser, ret)) {
         return false;
+    }
+    if (parser->usage != NULL) {
+        mark_unused_by_verb(&inner, ret);
     }
     parser->op++;
     return true;

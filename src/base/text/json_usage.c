@@ -145,6 +145,21 @@ static bool is_zero(const struct rk_json_value *value)
     return false;
 }
 
+static bool is_harmless(struct rk_bytes name, const struct rk_json_value *value)
+{
+    static const char *const read_only[] = {"CreateIndex", "ModifyIndex", "LockIndex",  "RaftIndex",
+                                            "CreateTime",  "Hash",        "ContentHash"};
+
+    for (size_t i = 0; i < sizeof(read_only) / sizeof(read_only[0]); i++) {
+        if (rk_json_name_is(name, read_only[i])) {
+            return true;
+        }
+    }
+    return is_zero(value) ||
+           ((rk_json_name_is(name, "Namespace") || rk_json_name_is(name, "Partition")) &&
+            value->kind == RK_JSON_TEXT && rk_json_name_is(value->text, "default"));
+}
+
 struct search {
     bool (*visit)(void *context, const struct rk_json_unused *field);
     void *context;
@@ -201,7 +216,7 @@ static bool search_in(const struct search *search, const struct rk_json_value *p
     rk_json_walk_begin(&walk, parent);
     for (; continues && next_child(&walk, parent, &place.name, &child); place.index++) {
         if (is_searched && marks_of(&child, 0) != MARK_USED) {
-            continues = is_zero(&child) || report(search, &place, &child);
+            continues = is_harmless(place.name, &child) || report(search, &place, &child);
         } else if (is_container(&child)) {
             continues = search_in(search, &child, &place);
         }
@@ -216,4 +231,17 @@ void rk_json_usage_visit(const struct rk_json_usage *usage,
     if (usage->marks != NULL && is_container(&usage->root)) {
         (void)search_in(&(struct search){.visit = visit, .context = context}, &usage->root, NULL);
     }
+}
+
+static bool stop_at_first(void *context, const struct rk_json_unused *field)
+{
+    (void)context;
+    (void)field;
+    return false;
+}
+
+bool rk_json_has_unused(const struct rk_json_value *object)
+{
+    return object->usage != NULL &&
+           !search_in(&(struct search){.visit = stop_at_first}, object, NULL);
 }

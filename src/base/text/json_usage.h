@@ -37,12 +37,17 @@ struct rk_json_unused {
     struct rk_json_value value;
 };
 
-/* Calls `visit` for each unused field, in document order, until it returns false. Skips fields with a zero value,
- * because Go programs send those for every field that they do not set: null, false, 0, "", "0s", and arrays and
- * objects that contain nothing else. */
+/* Calls `visit` for each unused field, in document order, until it returns false. Skips the fields that Consul's
+ * clients send without meaning anything by them:
+ * - zero values: null, false, 0, "", "0s", and arrays and objects that contain nothing else;
+ * - read-only fields such as CreateIndex, which a client sends when it writes back an object that it has read;
+ * - a Namespace or Partition of "default". */
 void rk_json_usage_visit(const struct rk_json_usage *usage,
                          bool (*visit)(void *context, const struct rk_json_unused *field),
                          void *context);
+
+/* Whether rk_json_usage_visit() would find a field in this object. False if the object is not tracked. */
+bool rk_json_has_unused(const struct rk_json_value *object);
 
 /* Appends a name that a user wrote, in a form that is safe for a header, a log or a terminal. Bytes other than
  * letters, digits and `_-./` become \xNN. The name ends in "..." after 40 bytes, and also where a secret may have

@@ -11,6 +11,7 @@
 #include "api/router.h"
 #include "base/heap.h"
 #include "support/run.h"
+#include "unit/api/api_harness.h"
 
 enum { LINES_MAX = 8000, LINE_SIZE_MAX = 1024, WORDS_MAX = 2048, WORD_SIZE_MAX = 128 };
 
@@ -448,9 +449,59 @@ START_TEST(a_damaged_document_differs)
 }
 END_TEST
 
+/* Copies the definition of a parameter from components/parameters, with each run of whitespace as one space. */
+static void definition_copy(const char *name, char *ret, size_t size_max)
+{
+    char key[WORD_SIZE_MAX];
+    size_t size = 0;
+
+    snprintf(key, sizeof(key), "\n      name: %s\n      in: query\n", name);
+    const char *at = strstr(document, key);
+    ck_assert_msg(at != NULL, "%s is not defined", name);
+    const char *end = strstr(at, "\n      schema:");
+    for (; at < end && size + 1 < size_max; at++) {
+        if (*at > ' ' || at[1] > ' ') {
+            ret[size++] = (char)(*at > ' ' ? *at : ' ');
+        }
+    }
+    ret[size] = '\0';
+}
+
+/* A definition that says "ignores it" applies to every route except those whose path it names. */
+START_TEST(parameter_that_is_documented_as_ignored_causes_a_warning)
+{
+    char definition[4096];
+    char target[WORD_SIZE_MAX];
+    uint32_t count = 0;
+
+    harness_open();
+    for (uint32_t i = 0; i < API_PARAMETERS_COUNT; i++) {
+        definition_copy(parameter_name(i), definition, sizeof(definition));
+        if (strstr(definition, "ignores it") == NULL && strstr(definition, "ignore it") == NULL) {
+            continue;
+        }
+        for (uint32_t at = 0; route_at(at) != NULL; at++) {
+            const struct api_route *route = route_at(at);
+            if ((route->parameters >> i & 1) == 0 || route->is_of_acl ||
+                strstr(definition, route->path) != NULL) {
+                continue;
+            }
+            snprintf(target, sizeof(target), "%s%s?%s=1", route->path,
+                     route->rest != NULL ? "any" : "", parameter_name(i));
+            send_text(route_method_name(route->method), target, "");
+            ck_assert_msg(header("X-Raftkv-Warning") != NULL, "no warning for %s", target);
+            count++;
+        }
+    }
+    harness_close();
+    ck_assert_uint_gt(count, 0);
+}
+END_TEST
+
 TEST_SUITE(api_openapi)
 {
     tcase_add_checked_fixture(tcase, document_open, document_close);
     tcase_add_test(tcase, the_document_equals_the_route_table);
+    tcase_add_test(tcase, parameter_that_is_documented_as_ignored_causes_a_warning);
     tcase_add_loop_test(tcase, a_damaged_document_differs, 0, sizeof(damages) / sizeof(damages[0]));
 }

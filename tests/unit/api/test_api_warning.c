@@ -23,7 +23,8 @@ static const struct {
      "{\"Name\":\"a\",\"Checks\":[{\"TTL\":\"5s\"},{\"TTL\":\"5s\",\"x\":1}],\"y\":[2]}",
      FIELD("Checks[1].x") "; " FIELD("y")},
     {"PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"set\",\"Key\":\"k\",\"vaule\":\"dg==\"}}]",
-     FIELD("[0].KV.vaule")},
+     "operation 0 has no Value field, so it sets its key to an empty value; " FIELD(
+         "[0].KV.vaule")},
     {"PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"get-tree\",\"Kye\":\"k\"}}]", FIELD("[0].KV.Kye")},
     {"PUT", "/v1/session/create", "{\"TLL\":\"10s\"}", FIELD("TLL")},
     /* A repeated field, and a value that should have been an object. */
