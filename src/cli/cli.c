@@ -8,6 +8,7 @@
 #include "cli/flags.h"
 #include "cli/help.h"
 #include "cli/output.h"
+#include "cli/warning.h"
 
 static const char default_addr[] = "127.0.0.1:8500";
 
@@ -129,6 +130,7 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
                                           "host:port, or a comma-separated list): ",
                      chosen);
     }
+    warning_begin(cli->err);
     client_choose(&cli->nodes, &cli->credentials);
     return CLI_DONE;
 }

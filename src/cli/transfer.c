@@ -11,6 +11,7 @@
 #include "cli/advice.h"
 #include "cli/lookup.h"
 #include "cli/transfer_tls.h"
+#include "cli/warning.h"
 
 enum {
     CONNECT_MS = 5000,
@@ -106,6 +107,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     const size_t header_size = size * count;
     const char *outcome = header_value(data, header_size, "X-Raftkv-Outcome:");
     const char *index = header_value(data, header_size, "X-Consul-Index:");
+    const char *warning = header_value(data, header_size, "X-Raftkv-Warning:");
 
     if (outcome != NULL) {
         response->outcome =
@@ -117,6 +119,10 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     /* The line has no NUL, and strtoull() would skip the line break after an empty value. */
     if (index != NULL && *index >= '0' && *index <= '9') {
         response->index = strtoull(index, NULL, 10);
+    }
+    if (warning != NULL) {
+        warning_print_header((struct rk_bytes){.data = (const uint8_t *)warning,
+                                               .size = (uint32_t)(data + header_size - warning)});
     }
     omission_take(data, header_size, response);
     readable_take(data, header_size, &response->readable);

@@ -5,10 +5,13 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/text/json_usage.h"
 #include "base/text/parse.h"
 #include "cli/input.h"
 #include "cli/kv/kv_file.h"
+#include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/warning.h"
 
 enum {
     STATUS_OK = 200,
@@ -16,7 +19,10 @@ enum {
     CHUNK_OPS_MAX = 128,           /* what any server of this API takes at once */
     CHUNK_BYTES_MAX = 768 * 1024,  /* of keys and values: a node's command has 1 MiB */
     CHUNK_TEXT_SIZE_MAX = 6 << 20, /* of the request */
-    OP_SIZE = 128,                 /* of an operation, beside key and value */
+    EMPTIED_SHOWN_MAX = 10,
+    KEY_SHOWN_SIZE_MAX = 200,
+    WARNING_SIZE = 512,
+    OP_SIZE = 128, /* of an operation, beside key and value */
 };
 
 _Static_assert(CHUNK_OPS_MAX *(6 * RK_KEY_SIZE_MAX + OP_SIZE) + CHUNK_BYTES_MAX / 3 * 4 + 4096 <=
@@ -33,6 +39,7 @@ struct importing {
     uint64_t written; /* keys */
     uint64_t total;
     uint64_t slashes; /* keys that begin with one */
+    uint64_t emptied; /* entries that have an unknown field instead of a value */
 };
 
 static enum cli_exit bad_file(const struct importing *importing)
@@ -42,21 +49,63 @@ static enum cli_exit bad_file(const struct importing *importing)
     return CLI_USAGE;
 }
 
+static bool warn_about_field(void *context, const struct rk_json_unused *field)
+{
+    char text[WARNING_SIZE];
+
+    *(bool *)context = true;
+    (void)snprintf(text, sizeof(text), "field \"%.200s\" is ignored", field->path);
+    warning_print(output_text(text));
+    return true;
+}
+
+static void warn_about_entry(struct importing *importing, const struct kv_file_entry *entry)
+{
+    bool has_unused = false;
+    struct rk_buf key;
+
+    rk_json_usage_visit(importing->file.usage, warn_about_field, &has_unused);
+    if (!has_unused || entry->has_value || ++importing->emptied > EMPTIED_SHOWN_MAX) {
+        return;
+    }
+    rk_buf_init(&key, KEY_SHOWN_SIZE_MAX);
+    output_append_safe(&key, entry->key);
+    progress_end(&importing->progress);
+    fprintf(importing->cli->err,
+            "raftkv: warning: entry %llu has no \"value\" field, so key %.*s%s is set to an empty "
+            "value\n",
+            (unsigned long long)importing->file.number, (int)key.size, (const char *)key.data,
+            key.overflowed ? "..." : "");
+    rk_buf_done(&key);
+}
+
 /* Looks at every entry. */
 static enum cli_exit check(struct importing *importing, struct rk_bytes document)
 {
     struct kv_file_entry entry;
+    struct rk_json_usage usage = {.marks = NULL};
     bool has = true;
     enum rk_status status = kv_file_begin(&importing->file, document);
 
+    importing->file.usage = &usage;
     progress_begin(&importing->progress, importing->cli->err, "checking", NULL, document.size);
     while (status == RK_OK && has) {
         progress_show(&importing->progress, document.size - importing->file.walk.rest.size);
         status = kv_file_next(&importing->file, &entry, &has);
         importing->total += status == RK_OK && has ? 1 : 0;
         importing->slashes += status == RK_OK && entry.has_slash ? 1 : 0;
+        if (status == RK_OK && has) {
+            warn_about_entry(importing, &entry);
+        }
     }
     progress_end(&importing->progress);
+    importing->file.usage = NULL;
+    rk_json_usage_done(&usage);
+    if (importing->emptied > EMPTIED_SHOWN_MAX) {
+        fprintf(importing->cli->err,
+                "raftkv: warning: further keys that are set to an empty value: %llu\n",
+                (unsigned long long)(importing->emptied - EMPTIED_SHOWN_MAX));
+    }
     return status == RK_OK ? CLI_DONE : bad_file(importing);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/text/json_usage.h"
 #include "base/text/parse.h"
 
 enum {
@@ -165,6 +166,7 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
     struct rk_json_value values[COUNT];
 
     rk_json_pick(object, names, COUNT, values);
+    ret->has_value = rk_json_is_given(&values[VALUE]);
     const bool is_bytes = values[KEY_BYTES].kind != RK_JSON_NULL;
     if (!is_bytes && !rk_json_is_given(&values[KEY])) {
         return fault(file, object->text.data, "key", "is missing");
@@ -192,6 +194,9 @@ enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret, boo
     file->number++;
     if (element.kind != RK_JSON_OBJECT) {
         return fault(file, element.text.data, "", "not an object with key, flags and value");
+    }
+    if (file->usage != NULL) {
+        rk_json_usage_begin(file->usage, &element);
     }
     return members_take(file, &element, ret);
 }

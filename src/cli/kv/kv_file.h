@@ -23,6 +23,7 @@ struct kv_file_entry {
     bool is_bytes;        /* and that is base64 */
     struct rk_bytes text; /* then: a JSON text that says the same bytes; empty: there is none */
     bool has_slash;       /* it begins with one, which the node leaves out */
+    bool has_value;       /* the entry has a "value" field, which may be null */
     struct rk_bytes value;
     uint64_t flags;
 };
@@ -31,7 +32,8 @@ struct kv_file_entry {
 struct kv_file {
     struct rk_bytes document;
     struct rk_json_walk walk;
-    uint64_t number;                  /* of the entry, from 1 */
+    struct rk_json_usage *usage; /* may be set after kv_file_begin(): tracks the current entry */
+    uint64_t number;             /* of the entry, from 1 */
     char reason[KV_FILE_REASON_SIZE]; /* "line 3, entry 2: ..." of an error */
     struct rk_buf text;
     struct rk_buf value;

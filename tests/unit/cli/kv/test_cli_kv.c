@@ -252,6 +252,60 @@ START_TEST(import_says_that_leading_slashes_are_left_out)
 }
 END_TEST
 
+START_TEST(import_warns_about_unknown_fields_and_emptied_keys)
+{
+    struct http_stub *node = node_start(TXN_DONE);
+
+    ck_assert_int_eq(import("[{\"key\":\"a\",\"value\":\"\",\"falgs\":1,\"ModifyIndex\":7},"
+                            "{\"key\":\"b\",\"vaule\":\"dg==\",\"falgs\":1},{\"key\":\"c\"}]"),
+                     CLI_DONE);
+
+    ck_assert_str_eq(
+        err_text,
+        "raftkv: warning: field \"falgs\" is ignored\n"
+        "raftkv: warning: field \"vaule\" is ignored\n"
+        "raftkv: warning: entry 2 has no \"value\" field, so key \"b\" is set to an empty value\n");
+    http_stub_stop(node);
+}
+END_TEST
+
+START_TEST(import_limits_its_warnings)
+{
+    struct http_stub *node = node_start(TXN_DONE);
+    struct rk_buf text;
+    uint32_t lines = 0;
+
+    rk_buf_init(&text, 1 << 20);
+    for (uint32_t i = 0; i < 100; i++) {
+        rk_buf_append_text(&text, i == 0 ? "[{\"key\":\"k\",\"x" : ",{\"key\":\"k\",\"x");
+        rk_buf_append_u64(&text, i);
+        rk_buf_append_text(&text, "\":1}");
+    }
+    rk_buf_append(&text, "]", 2);
+    ck_assert_int_eq(import((const char *)text.data), CLI_DONE);
+
+    for (const char *at = err_text; *at != '\0'; at++) {
+        lines += *at == '\n';
+    }
+    ck_assert_uint_eq(lines, 50 + 1 + 10 + 1);
+    ck_assert_contains(err_text, "further keys that are set to an empty value: 90\n");
+    rk_buf_done(&text);
+    http_stub_stop(node);
+}
+END_TEST
+
+START_TEST(warnings_of_the_node_are_printed_once_and_safely)
+{
+    struct http_stub *node = node_start("HTTP/1.1 200 OK\r\nX-Raftkv-Warning: one; t\033wo; one\r\n"
+                                        "x-raftkv-warning: one\r\nContent-Length: 4\r\n\r\ntrue");
+
+    ck_assert_int_eq(RUN("kv", "put", "k", "v"), CLI_DONE);
+
+    ck_assert_str_eq(err_text, "raftkv: warning: one\nraftkv: warning: t?wo\n");
+    http_stub_stop(node);
+}
+END_TEST
+
 START_TEST(import_of_nothing_sends_nothing)
 {
     struct http_stub *node = node_start(TXN_DONE);
@@ -463,6 +517,9 @@ void kv_file_tests_add(TCase *tcase)
     tcase_add_test(tcase, import_writes_what_export_wrote);
     tcase_add_test(tcase, import_takes_a_key_in_bytes);
     tcase_add_test(tcase, import_says_that_leading_slashes_are_left_out);
+    tcase_add_test(tcase, import_warns_about_unknown_fields_and_emptied_keys);
+    tcase_add_test(tcase, import_limits_its_warnings);
+    tcase_add_test(tcase, warnings_of_the_node_are_printed_once_and_safely);
     tcase_add_test(tcase, import_of_nothing_sends_nothing);
     tcase_add_loop_test(tcase, bad_file_names_the_place_and_sends_nothing, 0,
                         sizeof(bad_files) / sizeof(bad_files[0]));
