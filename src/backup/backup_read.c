@@ -2,127 +2,37 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
-#include "backup/gzip.h"
-#include "base/assert.h"
+#include "backup/gzip_reader.h"
 #include "base/heap.h"
 #include "base/text/json_read.h"
 
-enum { PACKED_PIECE_SIZE = 64 * 1024, TEXT_SIZE_MAX = 256, GZIP_FIRST_BYTE = 0x1f };
+enum { TEXT_SIZE_MAX = 256 };
 
-static const char no_gzip[] = "the file is not in gzip format, or is corrupt";
-static const char cut_off[] = "it is cut off";
-static const char goes_on[] = "unexpected data after the end of the backup";
 static const char no_backup[] =
     "the file is not a RaftKV backup, or this version cannot read its format";
 static const char damaged[] = "checksum mismatch: the backup is corrupt or truncated";
-static const char too_large[] = "the uncompressed backup exceeds the size limit";
-static const char unreadable[] = "the backup cannot be read";
-
-/* The packed bytes, and how far they are unpacked. */
-struct unpacking {
-    snap_read *read;
-    void *context;
-    uint64_t offset; /* of the byte behind `rest` */
-    uint64_t unpacked;
-    uint64_t unpacked_max;
-    uint8_t *piece; /* PACKED_PIECE_SIZE bytes */
-    struct rk_bytes rest;
-    struct gzip_unpacker *unpacker;
-    bool is_over;
-    const char *why;
-};
 
 struct backup_reader {
-    struct unpacking unpacking;
+    struct gzip_reader gzip;
     struct snap_reader *file;
     struct backup_about about;
 };
 
-static enum rk_status fail(struct unpacking *unpacking, enum rk_status status, const char *why)
-{
-    unpacking->why = why;
-    return status;
-}
-
-/* Reads on; with nothing left, *ret_came is false. */
-static enum rk_status refill(struct unpacking *unpacking, bool *ret_came)
-{
-    size_t size = 0;
-    const enum rk_status status = unpacking->read(unpacking->context, unpacking->offset,
-                                                  unpacking->piece, PACKED_PIECE_SIZE, &size);
-
-    if (status != RK_OK) {
-        return fail(unpacking, status, unreadable);
-    }
-    unpacking->offset += size;
-    unpacking->rest = (struct rk_bytes){.data = unpacking->piece, .size = (uint32_t)size};
-    *ret_came = size > 0;
-    return RK_OK;
-}
-
-/* A member has ended. Other programs pack a file in several (RFC 1952, 2.2): the next one begins where
- * this one ended, or that was all. */
-static enum rk_status unpack_end(struct unpacking *unpacking)
-{
-    bool came = unpacking->rest.size > 0;
-
-    if (!came) {
-        const enum rk_status status = refill(unpacking, &came);
-        if (status != RK_OK) {
-            return status;
-        }
-    }
-    unpacking->is_over = !came;
-    return came && *unpacking->rest.data != GZIP_FIRST_BYTE ? fail(unpacking, RK_CORRUPT, goes_on)
-                                                            : RK_OK;
-}
-
-static enum rk_status unpack_some(struct unpacking *unpacking, uint8_t *to, size_t size,
-                                  size_t *ret_size)
-{
-    bool came = true;
-
-    if (unpacking->rest.size == 0) {
-        const enum rk_status status = refill(unpacking, &came);
-        if (status != RK_OK) {
-            return status;
-        }
-    }
-    if (!came) {
-        return fail(unpacking, RK_CORRUPT, cut_off);
-    }
-    const enum rk_status status =
-        gzip_unpack(unpacking->unpacker, &unpacking->rest, to, size, ret_size);
-    unpacking->unpacked += *ret_size;
-    if (unpacking->unpacked > unpacking->unpacked_max) {
-        return fail(unpacking, RK_TOO_LARGE, too_large);
-    }
-    if (status == RK_NOT_FOUND) {
-        return unpack_end(unpacking);
-    }
-    return status == RK_OK ? RK_OK : fail(unpacking, RK_CORRUPT, no_gzip);
-}
-
-/* A snap_read. */
+/* A snap_read. The snapshot reader never seeks. */
 static enum rk_status unpack(void *context, uint64_t offset, uint8_t *to, size_t size,
                              size_t *ret_size)
 {
-    struct unpacking *unpacking = context;
-    enum rk_status status = RK_OK;
+    struct backup_reader *reader = context;
 
-    RK_ASSERT(offset == unpacking->unpacked);
-    *ret_size = 0;
-    while (status == RK_OK && *ret_size == 0 && !unpacking->is_over) {
-        status = unpack_some(unpacking, to, size, ret_size);
-    }
-    return status;
+    (void)offset;
+    return gzip_reader_read(&reader->gzip, to, size, ret_size);
 }
 
-/* The reason is the unpacking's, where that has one. */
+/* An error of a lower layer takes precedence. */
 static enum rk_status reason(const struct backup_reader *reader, enum rk_status status,
                              const char *otherwise, const char **ret_why)
 {
-    *ret_why = reader->unpacking.why != NULL ? reader->unpacking.why : otherwise;
+    *ret_why = reader->gzip.why != NULL ? reader->gzip.why : otherwise;
     return status;
 }
 
@@ -187,15 +97,9 @@ enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max
 {
     struct backup_reader *reader = rk_heap_zalloc(1, sizeof(*reader));
 
-    reader->unpacking = (struct unpacking){
-        .read = read,
-        .context = context,
-        .unpacked_max = unpacked_max,
-        .piece = rk_heap_alloc(PACKED_PIECE_SIZE),
-        .unpacker = gzip_unpacker_new(),
-    };
-    enum rk_status status = snap_reader_open(unpack, &reader->unpacking, &reader->file);
-    if (status == RK_CORRUPT && reader->unpacking.why == NULL) {
+    gzip_reader_init(&reader->gzip, read, context, unpacked_max);
+    enum rk_status status = snap_reader_open(unpack, reader, &reader->file);
+    if (status == RK_CORRUPT && reader->gzip.why == NULL) {
         status = RK_INVALID; /* it unpacks, to something else */
     }
     if (status == RK_OK) {
@@ -204,9 +108,6 @@ enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max
     if (status == RK_OK) {
         *ret = reader;
         return RK_OK;
-    }
-    if (reader->unpacking.why == no_gzip && reader->unpacking.unpacked == 0) {
-        status = RK_INVALID;
     }
     status = reason(reader, status, no_backup, ret_why);
     backup_reader_free(reader);
@@ -217,8 +118,7 @@ void backup_reader_free(struct backup_reader *reader)
 {
     if (reader != NULL) {
         snap_reader_free(reader->file);
-        gzip_unpacker_free(reader->unpacking.unpacker);
-        rk_heap_free(reader->unpacking.piece);
+        gzip_reader_done(&reader->gzip);
         rk_heap_free(reader);
     }
 }
@@ -236,7 +136,8 @@ enum rk_status backup_next(struct backup_reader *reader, uint8_t *ret_type,
     if (status == RK_OK || status == RK_NOT_FOUND) {
         return status;
     }
-    return reason(reader, status, snap_reader_goes_on(reader->file) ? goes_on : damaged, ret_why);
+    return reason(reader, status,
+                  snap_reader_goes_on(reader->file) ? gzip_reader_trailing_data : damaged, ret_why);
 }
 
 struct snap_ref backup_reader_ref(const struct backup_reader *reader)
@@ -246,5 +147,5 @@ struct snap_ref backup_reader_ref(const struct backup_reader *reader)
 
 uint64_t backup_reader_packed_size(const struct backup_reader *reader)
 {
-    return reader->unpacking.offset;
+    return reader->gzip.packed_size;
 }
