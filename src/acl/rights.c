@@ -1,24 +1,81 @@
 #include "acl/rights.h"
 
+#include <stddef.h>
+
 #include "base/ascii.h"
+
+/* The objects that a token's rights come from. Changing or adding one raises `newest`, and deleting one lowers
+ * `count`, so the pair identifies a version of the rights. */
+struct sources {
+    raft_index newest;
+    uint32_t count;
+};
+enum { SOURCES_MAX = (ACL_LINKS_MAX + 1) * (ACL_LINKS_MAX + 1) };
+
+static void add_source(struct acl_rights *rights, struct sources *sources,
+                       const struct acl_item *item)
+{
+    const struct rk_bytes rules =
+        item->fields[item->table == ACL_POLICIES ? ACL_POLICY_RULES : ACL_IDENTITY_RULES];
+    bool is_new = item->table == ACL_POLICIES || rules.size > 0;
+
+    sources->count++;
+    sources->newest = item->modify_index > sources->newest ? item->modify_index : sources->newest;
+    for (uint32_t i = 0; is_new && i < rights->count; i++) {
+        is_new = rights->rules[i].data != rules.data;
+    }
+    if (is_new && rights->count == ACL_RULE_SETS_MAX) {
+        rights->has_too_many = true;
+    } else if (is_new) {
+        rights->rules[rights->count++] = rules;
+    }
+}
+
+static void add_token_or_role(const struct omap_node *rows, struct acl_rights *rights,
+                              struct sources *sources, const struct acl_item *item)
+{
+    struct rk_bytes links = item->fields[ACL_POLICY_LINKS];
+    struct acl_item policy;
+
+    add_source(rights, sources, item);
+    while (acl_link_next(rows, ACL_POLICIES, &links, &policy)) {
+        add_source(rights, sources, &policy);
+    }
+}
+
+void acl_rights_of_token(const struct omap_node *rows, const struct acl_item *token,
+                         bool allows_by_default, struct acl_rights *ret)
+{
+    struct rk_bytes links = token->fields[ACL_TOKEN_ROLES];
+    struct sources sources = {.count = 0};
+    struct acl_item role;
+
+    memset(ret, 0, offsetof(struct acl_rights, rules));
+    ret->accessor = token->id;
+    ret->allows_by_default = allows_by_default;
+    ret->expires_ms = acl_token_ms(token, ACL_TOKEN_EXPIRES);
+    add_token_or_role(rows, ret, &sources, token);
+    while (acl_link_next(rows, ACL_ROLES, &links, &role)) {
+        add_token_or_role(rows, ret, &sources, &role);
+    }
+    ret->version = sources.newest * SOURCES_MAX + sources.count - 1;
+    if (ret->has_too_many) {
+        ret->count = 0;
+    }
+}
 
 bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool allows_by_default,
                    struct acl_rights *ret)
 {
-    struct acl_item token = {.table = ACL_TOKENS};
-    struct acl_item policy;
-    const bool exists =
-        acl_get(rows, ACL_TOKENS, accessor, &token) || rk_uuid_equal(&accessor, &acl_anonymous_id);
+    struct acl_item token;
+    const bool is_stored =
+        acl_get(rows, ACL_TOKENS, accessor, &token) && !acl_token_is_orphan(rows, &token);
+    const bool exists = is_stored || rk_uuid_equal(&accessor, &acl_anonymous_id);
 
-    *ret = (struct acl_rights){.accessor = accessor,
-                               .allows_by_default = exists && allows_by_default,
-                               .expires_ms = acl_token_ms(&token, ACL_TOKEN_EXPIRES)};
-    raft_index newest = token.modify_index;
-    while (acl_link_next(rows, &token.fields[ACL_TOKEN_LINKS], &policy)) {
-        ret->rules[ret->count++] = policy.fields[ACL_POLICY_RULES];
-        newest = policy.modify_index > newest ? policy.modify_index : newest;
+    if (!is_stored) {
+        token = (struct acl_item){.table = ACL_TOKENS, .id = accessor};
     }
-    ret->version = newest * (ACL_LINKS_MAX + 1) + ret->count;
+    acl_rights_of_token(rows, &token, exists && allows_by_default, ret);
     return exists;
 }
 
@@ -60,7 +117,7 @@ static struct acl_rule best_match_any_case(const struct acl_rights *rights,
 static bool grants(const struct acl_rights *rights, struct acl_rule rule, enum acl_level level)
 {
     if (rule.level == ACL_NO_RULE) {
-        return rights->allows_by_default && rule.resource != ACL_ACL;
+        return rights->allows_by_default && !rights->has_too_many && rule.resource != ACL_ACL;
     }
     return rule.level != ACL_DENY && rule.level >= level;
 }
@@ -195,6 +252,9 @@ bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, str
         rk_buf_append_text(why, " on \"");
         rk_buf_append(why, name.data, name.size);
         rk_buf_append_text(why, "\"");
+    }
+    if (rights->has_too_many) {
+        rk_buf_append_text(why, ": the token and its roles have more than 128 policies");
     }
     return false;
 }

@@ -6,12 +6,15 @@
  * DNS finds services and nodes in any case. With is_strict, such a name must therefore be allowed twice: as it is
  * spelled, and by the rules that match it when case is ignored. The second check only ever takes rights away.
  *
- * Thread: any. Rules are lent from the rows: they last as long as no token or policy changes in that map.
+ * Thread: any. Rules are lent from the rows: they last as long as no ACL object changes in that map.
  */
 #ifndef RK_ACL_RIGHTS_H
 #define RK_ACL_RIGHTS_H
 
 #include "acl/store.h"
+
+/* The distinct policies of a token and its roles. The identities of the token or of a role count as one more. */
+enum { ACL_RULE_SETS_MAX = 128 };
 
 /* All zero: nothing is allowed. */
 struct acl_rights {
@@ -19,15 +22,20 @@ struct acl_rights {
     bool allows_by_default;
     bool
         is_strict; /* also the checks of feature level 5, which older log entries are replayed without */
+    bool has_too_many; /* rule sets: nothing is allowed, because an omitted one might deny */
     uint32_t count;
-    uint64_t version;    /* differs once the token or one of its policies has changed */
+    uint64_t version;    /* differs once the token or one of its roles or policies has changed */
     uint64_t expires_ms; /* since 1970; 0: never. For who has a clock to look at */
-    struct rk_bytes rules[ACL_LINKS_MAX];
+    struct rk_bytes rules[ACL_RULE_SETS_MAX];
 };
 
 /* False: there is no such token, and *ret allows nothing. The anonymous one is always there. */
 bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool allows_by_default,
                    struct acl_rights *ret);
+
+/* The same for a token that need not be stored. */
+void acl_rights_of_token(const struct omap_node *rows, const struct acl_item *token,
+                         bool allows_by_default, struct acl_rights *ret);
 
 /* `level` is ACL_READ or ACL_WRITE: on the name; on all names with the prefix; possibly on some of them. */
 bool acl_allows(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,

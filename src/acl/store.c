@@ -6,41 +6,115 @@
 const struct rk_uuid acl_management_id = {.bytes = {[RK_UUID_SIZE - 1] = 1}};
 const struct rk_uuid acl_anonymous_id = {.bytes = {[RK_UUID_SIZE - 1] = 2}};
 
-enum { KEY_SIZE_MAX = 2 + ACL_NAME_SIZE_MAX, BY_HANDLE = 'A' - 'a' };
+enum { KEY_SIZE_MAX = 2 + ACL_ROLE_NAME_SIZE_MAX, BY_HANDLE = 'A' - 'a' };
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
+/* --- tables --- */
+
+const char *acl_table_name(enum acl_table table)
+{
+    switch (table) {
+    case ACL_TOKENS:
+        return "token";
+    case ACL_POLICIES:
+        return "policy";
+    case ACL_ROLES:
+        return "role";
+    case ACL_METHODS:
+        return "auth method";
+    case ACL_BINDING_RULES:
+        return "binding rule";
+    }
+    return NULL;
+}
+
+uint32_t acl_table_limit(enum acl_table table)
+{
+    switch (table) {
+    case ACL_TOKENS:
+        return ACL_TOKENS_MAX;
+    case ACL_POLICIES:
+        return ACL_POLICIES_MAX;
+    case ACL_ROLES:
+        return ACL_ROLES_MAX;
+    case ACL_METHODS:
+        return ACL_METHODS_MAX;
+    case ACL_BINDING_RULES:
+        return ACL_BINDING_RULES_MAX;
+    }
+    return 0;
+}
+
+static bool has_handles(enum acl_table table)
+{
+    return acl_table_name(table) != NULL && table != ACL_BINDING_RULES;
+}
+
 /* --- records --- */
+
+static uint32_t fields_count(const struct acl_item *item)
+{
+    uint32_t count = ACL_FIELDS_COUNT;
+
+    while (count > ACL_BASIC_FIELDS_COUNT && item->fields[count - 1].size == 0) {
+        count--;
+    }
+    return count;
+}
 
 static bool fields_split(struct rk_bytes record, struct acl_item *item)
 {
-    for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
-        if (!rk_list_next(&record, &item->fields[i])) {
-            return false;
-        }
+    uint32_t count = 0;
+
+    while (count < ACL_FIELDS_COUNT && rk_list_next(&record, &item->fields[count])) {
+        count++;
     }
-    return record.size == 0;
+    for (uint32_t i = count; i < ACL_FIELDS_COUNT; i++) {
+        item->fields[i] = nothing;
+    }
+    return record.size == 0 && count == fields_count(item);
+}
+
+static bool links_are_legal(struct rk_bytes links, uint32_t count_max)
+{
+    return links.size % RK_UUID_SIZE == 0 && links.size / RK_UUID_SIZE <= count_max;
 }
 
 bool acl_record_read(struct rk_bytes record, struct acl_item *item)
 {
+    const struct rk_bytes *fields = item->fields;
+
     if (record.size > ACL_RECORD_SIZE_MAX || !fields_split(record, item) ||
-        item->fields[ACL_HANDLE].size > ACL_NAME_SIZE_MAX) {
+        fields[ACL_HANDLE].size >
+            (item->table == ACL_ROLES ? ACL_ROLE_NAME_SIZE_MAX : ACL_NAME_SIZE_MAX)) {
         return false;
     }
     if (item->table == ACL_POLICIES) {
-        return acl_rules_are_legal(item->fields[ACL_POLICY_RULES]);
+        return acl_is_basic(item) && acl_rules_are_legal(fields[ACL_POLICY_RULES]);
     }
-    const uint32_t size = item->fields[ACL_TOKEN_LINKS].size;
-    return item->table == ACL_TOKENS && size % RK_UUID_SIZE == 0 &&
-           size / RK_UUID_SIZE <= ACL_LINKS_MAX;
+    if (item->table == ACL_TOKENS || item->table == ACL_ROLES) {
+        return links_are_legal(fields[ACL_POLICY_LINKS], ACL_LINKS_MAX) &&
+               links_are_legal(fields[ACL_TOKEN_ROLES], ACL_LINKS_MAX) &&
+               links_are_legal(fields[ACL_TOKEN_METHOD_ID], 1) &&
+               acl_rules_are_legal(fields[ACL_IDENTITY_RULES]);
+    }
+    return acl_table_name(item->table) != NULL;
 }
 
 void acl_record_write(const struct acl_item *item, struct rk_buf *record)
 {
-    for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
+    const uint32_t count = fields_count(item);
+
+    for (uint32_t i = 0; i < count; i++) {
         rk_list_put(record, item->fields[i]);
     }
+}
+
+bool acl_is_basic(const struct acl_item *item)
+{
+    return (item->table == ACL_TOKENS || item->table == ACL_POLICIES) &&
+           fields_count(item) == ACL_BASIC_FIELDS_COUNT;
 }
 
 uint64_t acl_token_ms(const struct acl_item *token, enum acl_field field)
@@ -63,14 +137,39 @@ static struct rk_uuid id_at(const uint8_t *bytes)
     return id;
 }
 
-bool acl_link_next(const struct omap_node *rows, struct rk_bytes *links, struct acl_item *ret)
+bool acl_token_is_orphan(const struct omap_node *rows, const struct acl_item *token)
+{
+    const struct rk_bytes id = token->fields[ACL_TOKEN_METHOD_ID];
+    struct acl_item method;
+
+    return id.size > 0 && !acl_get(rows, ACL_METHODS, id_at(id.data), &method);
+}
+
+bool acl_token_is_valid(const struct omap_node *rows, const struct acl_item *token,
+                        uint64_t wall_ms)
+{
+    return !acl_token_has_expired(token, wall_ms) && !acl_token_is_orphan(rows, token);
+}
+
+bool acl_link_next(const struct omap_node *rows, enum acl_table table, struct rk_bytes *links,
+                   struct acl_item *ret)
 {
     bool exists = false;
 
     for (; !exists && links->size > 0; links->data += RK_UUID_SIZE, links->size -= RK_UUID_SIZE) {
-        exists = acl_get(rows, ACL_POLICIES, id_at(links->data), ret);
+        exists = acl_get(rows, table, id_at(links->data), ret);
     }
     return exists;
+}
+
+bool acl_links_have(struct rk_bytes links, const struct rk_uuid *id)
+{
+    for (uint32_t at = 0; at < links.size; at += RK_UUID_SIZE) {
+        if (memcmp(links.data + at, id->bytes, RK_UUID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* --- reading --- */
@@ -124,7 +223,7 @@ bool acl_find(const struct omap_node *rows, enum acl_table table, struct rk_byte
     uint8_t key[KEY_SIZE_MAX];
     struct omap_entry row;
 
-    return handle.size <= ACL_NAME_SIZE_MAX &&
+    return handle.size <= ACL_ROLE_NAME_SIZE_MAX &&
            row_read(omap_find(rows, key_of(key, (int)table + BY_HANDLE, handle)), &row) &&
            acl_get(rows, table, id_at(row.value.data), ret);
 }
@@ -138,12 +237,11 @@ bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid
     return item_read(omap_first_after(rows, cut).item, table, ret);
 }
 
-bool acl_is_full(const struct omap_node *rows, enum acl_table table)
+uint64_t acl_count(const struct omap_node *rows, enum acl_table table)
 {
     uint8_t key[KEY_SIZE_MAX];
 
-    return omap_prefix_total(rows, key_of(key, (int)table, nothing)).count >=
-           (table == ACL_TOKENS ? ACL_TOKENS_MAX : ACL_POLICIES_MAX);
+    return omap_prefix_total(rows, key_of(key, (int)table, nothing)).count;
 }
 
 raft_index acl_mark_index(const struct omap_node *rows, enum acl_mark mark)
@@ -165,7 +263,7 @@ bool acl_row_is_legal(const struct omap_entry *row)
     if (letter == ACL_BOOTSTRAPPED || letter == ACL_CHANGED) {
         return row->key.size == 2 && row->value.size == 0;
     }
-    if (letter == ACL_TOKENS + BY_HANDLE || letter == ACL_POLICIES + BY_HANDLE) {
+    if (has_handles((enum acl_table)(letter - BY_HANDLE))) {
         return row->value.size == RK_UUID_SIZE;
     }
     return row->key.size == 2 + RK_UUID_SIZE && acl_record_read(row->value, &item);
@@ -197,9 +295,11 @@ void acl_put(struct omap *rows, raft_index index, const struct acl_item *item)
     row.key = key_of(key, (int)item->table, id_bytes(&item->id));
     row.value = rk_buf_bytes(&record);
     omap_put(rows, &row);
-    row.key = key_of(key, (int)item->table + BY_HANDLE, item->fields[ACL_HANDLE]);
-    row.value = id_bytes(&item->id);
-    omap_put(rows, &row);
+    if (has_handles(item->table)) {
+        row.key = key_of(key, (int)item->table + BY_HANDLE, item->fields[ACL_HANDLE]);
+        row.value = id_bytes(&item->id);
+        omap_put(rows, &row);
+    }
     rk_buf_done(&record);
 }
 

@@ -1,13 +1,18 @@
-/* store.h -- tokens and policies as rows of the registry's map, with which they are replicated and saved.
+/* store.h -- ACL objects, stored as rows of the registry's map, with which they are replicated and saved.
  *
- *   a t ACCESSOR   a token      a T DIGEST   the accessor of the token whose secret has this SHA-256
- *   a p ID         a policy     a P NAME     the ID of the policy
+ *   a t ACCESSOR   a token          a T DIGEST   the accessor of the token whose secret has this SHA-256
+ *   a p ID         a policy         a P NAME     the ID of the policy
+ *   a r ID         a role           a R NAME     the ID of the role
+ *   a m ID         an auth method   a M NAME     the ID of the auth method
+ *   a n ID         a binding rule
  *   a b            modified by the last bootstrap
  *   a c            modified by the last change of any of these
  *
- * A record is a list (base/list.h) of all its fields. IDs are UUIDs.
+ * A record is a list (base/list.h) of its fields. It has at least ACL_BASIC_FIELDS_COUNT fields, and any further
+ * empty fields at its end are omitted. A token or policy without further fields is called basic. All other objects
+ * need feature level 6. IDs are UUIDs.
  *
- * Thread: reading any, on a root that somebody holds, and what is lent lives as long; writing the node thread.
+ * Thread: any thread may read a root that is held, and results point into that root. Only the node thread writes.
  */
 #ifndef RK_ACL_STORE_H
 #define RK_ACL_STORE_H
@@ -19,32 +24,67 @@
 
 enum {
     ACL_ROW = 'a',
+    ACL_EXTENDED_LEVEL = 6, /* the feature level of objects that are not basic */
     ACL_DIGEST_SIZE = 32,
     ACL_NAME_SIZE_MAX = 128,
+    ACL_ROLE_NAME_SIZE_MAX = 256,
     ACL_DESCRIPTION_SIZE_MAX = 1024,
-    ACL_LINKS_MAX = 32, /* policies of one token */
-    ACL_TOKENS_MAX = 8192,
+    ACL_LINKS_MAX = 32, /* policies of one token or role, and roles of one token */
+    ACL_TOKENS_MAX = 110000,
+    ACL_BASIC_TOKENS_MAX = 8192, /* below ACL_EXTENDED_LEVEL */
     ACL_POLICIES_MAX = 4096,
+    ACL_ROLES_MAX = 4096,
+    ACL_METHODS_MAX = 256,
+    ACL_BINDING_RULES_MAX = 1024,
+    ACL_FIELD_SIZE_MAX = UINT16_MAX,
     ACL_RECORD_SIZE_MAX = 80 * 1024,
 };
 
-enum acl_table { ACL_TOKENS = 't', ACL_POLICIES = 'p' };
+enum acl_table {
+    ACL_TOKENS = 't',
+    ACL_POLICIES = 'p',
+    ACL_ROLES = 'r',
+    ACL_METHODS = 'm',
+    ACL_BINDING_RULES = 'n',
+};
 enum acl_mark { ACL_BOOTSTRAPPED = 'b', ACL_CHANGED = 'c' };
 
 enum acl_field {
-    ACL_HANDLE, /* unique in its table: a policy's name; the digest of a token's secret, of the anonymous one empty */
+    /* Unique in its table: a name, or the digest of a token's secret. Empty for the anonymous token and for
+     * binding rules. */
+    ACL_HANDLE,
     ACL_DESCRIPTION,
 
-    ACL_TOKEN_LINKS = 2, /* IDs of policies, which may have gone since */
-    ACL_TOKEN_CREATED,   /* u64 milliseconds since 1970; empty: 0 */
-    ACL_TOKEN_EXPIRES,   /* the same; 0: never */
-    ACL_TOKEN_LOCAL,     /* not empty: true */
+    /* Tokens and roles. */
+    ACL_POLICY_LINKS = 2, /* IDs of policies, which may have been deleted since */
+    ACL_IDENTITIES = 6,   /* see identity.h */
+    ACL_IDENTITY_RULES,   /* compiled from the identities */
+
+    ACL_TOKEN_CREATED = 3, /* u64 milliseconds since 1970; empty: 0 */
+    ACL_TOKEN_EXPIRES,     /* the same; 0: never */
+    ACL_TOKEN_LOCAL,       /* not empty: true */
+    ACL_TOKEN_ROLES = 8,   /* IDs of roles, which may have been deleted since */
+    ACL_TOKEN_METHOD,      /* the name of the auth method that created the token */
+    ACL_TOKEN_METHOD_ID,   /* if not empty, the token is valid only while this auth method exists */
 
     ACL_POLICY_TEXT = 2,
     ACL_POLICY_RULES,       /* compiled */
     ACL_POLICY_DATACENTERS, /* a list */
     ACL_POLICY_HASH,
-    ACL_FIELDS_COUNT
+
+    ACL_METHOD_TYPE = 2,
+    ACL_METHOD_DISPLAY_NAME,
+    ACL_METHOD_MAX_TTL, /* u64 milliseconds; empty or 0: tokens do not expire */
+    ACL_METHOD_LOCALITY,
+    ACL_METHOD_CONFIG, /* JSON text */
+
+    ACL_BINDING_METHOD = 2, /* the name of the auth method */
+    ACL_BINDING_SELECTOR,
+    ACL_BINDING_TYPE,
+    ACL_BINDING_NAME,
+
+    ACL_BASIC_FIELDS_COUNT = 6,
+    ACL_FIELDS_COUNT = 11,
 };
 
 struct acl_item {
@@ -59,22 +99,36 @@ struct acl_item {
 extern const struct rk_uuid acl_management_id;
 extern const struct rk_uuid acl_anonymous_id;
 
-/* Fills the fields of an item that has its table, lent from `record`. False: it is no legal record. */
+/* "token", "policy", "role", "auth method" or "binding rule". Returns NULL if there is no such table. */
+const char *acl_table_name(enum acl_table table);
+uint32_t acl_table_limit(enum acl_table table);
+
+/* Fills the fields of an item whose table is set. They point into `record`. Returns false if it is invalid. */
 bool acl_record_read(struct rk_bytes record, struct acl_item *item);
 void acl_record_write(const struct acl_item *item, struct rk_buf *record);
+bool acl_is_basic(const struct acl_item *item);
+/* Reads a field that holds milliseconds. */
 uint64_t acl_token_ms(const struct acl_item *token, enum acl_field field);
 bool acl_token_has_expired(const struct acl_item *token, uint64_t wall_ms);
-/* Takes links off the front up to one whose policy exists. False: there is none. */
-bool acl_link_next(const struct omap_node *rows, struct rk_bytes *links, struct acl_item *ret);
+/* Whether the token's auth method has been deleted. Such a token is invalid, and the leader removes it later. */
+bool acl_token_is_orphan(const struct omap_node *rows, const struct acl_item *token);
+/* Whether the token has neither expired nor lost its auth method. */
+bool acl_token_is_valid(const struct omap_node *rows, const struct acl_item *token,
+                        uint64_t wall_ms);
+/* Takes IDs off the front of `links` until one exists in the table. Returns false if none does. */
+bool acl_link_next(const struct omap_node *rows, enum acl_table table, struct rk_bytes *links,
+                   struct acl_item *ret);
+bool acl_links_have(struct rk_bytes links, const struct rk_uuid *id);
 
-/* By ID; by handle; the one after an ID, of which all zero is before the first. False: there is none. */
+/* Look an object up by ID, by handle, or as the successor of an ID. The zero ID precedes all others. */
 bool acl_get(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
              struct acl_item *ret);
 bool acl_find(const struct omap_node *rows, enum acl_table table, struct rk_bytes handle,
               struct acl_item *ret);
 bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
               struct acl_item *ret);
-bool acl_is_full(const struct omap_node *rows, enum acl_table table);
+/* O(log n). */
+uint64_t acl_count(const struct omap_node *rows, enum acl_table table);
 /* 0: it never happened. */
 raft_index acl_mark_index(const struct omap_node *rows, enum acl_mark mark);
 /* Whether an image may have this row, whose key has two bytes or more. */
@@ -82,7 +136,7 @@ bool acl_row_is_legal(const struct omap_entry *row);
 
 /* Adds or replaces an item whose handle no other has. */
 void acl_put(struct omap *rows, raft_index index, const struct acl_item *item);
-/* Nothing happens where there is none. */
+/* Does nothing if the item does not exist. */
 void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id);
 void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark);
 /* Copies all these rows into a map that has none. */

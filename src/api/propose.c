@@ -91,7 +91,8 @@ static void guard_encode(struct api_call *call, const struct sm_command *command
 enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size)
 {
     const size_t token_size = call->token == NULL ? 0 : strlen(call->token) + ONCE_FIXED_SIZE;
-    const bool is_guarded = call->access != NULL && command->type != SM_COMMAND_ACL_BOOTSTRAP;
+    const bool is_guarded = call->access != NULL && command->type != SM_COMMAND_ACL_BOOTSTRAP &&
+                            command->type != SM_COMMAND_ACL_LOGIN;
     buf_reserve(&call->frame, bytes_size + FRAME_FIXED_SIZE + token_size +
                                   (is_guarded ? SM_GUARDED_FIXED_SIZE : 0));
     const size_t offset = rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);

@@ -65,6 +65,11 @@
     X(SM_COMMAND_ACL_BOOTSTRAP, 38, sm_kind_acl_bootstrap)                   \
     X(SM_COMMAND_ACL_SET, 39, sm_kind_acl_set)                               \
     X(SM_COMMAND_ACL_DELETE, 40, sm_kind_acl_delete)                         \
+    X(SM_COMMAND_ACL_PUT_BASIC, 51, sm_kind_acl_put_basic)                   \
+    X(SM_COMMAND_ACL_PUT, 52, sm_kind_acl_put)                               \
+    X(SM_COMMAND_ACL_REMOVE, 53, sm_kind_acl_remove)                         \
+    X(SM_COMMAND_ACL_LOGIN, 54, sm_kind_acl_login)                           \
+    X(SM_COMMAND_ACL_PURGE, 55, sm_kind_acl_purge)                           \
     X(SM_COMMAND_REGISTER_DISPLACING, 41, sm_kind_register_displacing)       \
     X(SM_COMMAND_DEREGISTER_IF, 42, sm_kind_deregister_if)                   \
     X(SM_COMMAND_SESSION_CREATE_REMOTE, 43, sm_kind_session_create_remote)   \
@@ -297,8 +302,15 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
     return (struct rk_bytes){.data = command.data + skip, .size = command.size - skip};
 }
 
-/* Refused: SM_KEY_MISSING (none to update), SM_KEY_EXISTS (ID, name or secret is taken), SM_TOO_MANY_SERVICES;
- * a bootstrap with SM_STALE_INDEX, and that of the last one in modify_index. */
+/* ACL_SET and ACL_DELETE take basic tokens and policies (acl/store.h). The others need feature level 6:
+ *   ACL_PUT_BASIC   like ACL_SET, which it falls back to, but with the higher token limit
+ *   ACL_PUT         stores any object
+ *   ACL_LOGIN       creates a token of an auth method, and needs no ACL token
+ *   ACL_REMOVE      deletes any object. An auth method takes its binding rules with it and invalidates its tokens.
+ *                   A token may remove itself without acl:write.
+ * Rejections: SM_KEY_MISSING (the object to update or its auth method does not exist), SM_KEY_EXISTS (the ID, name
+ * or secret is in use), SM_TOO_MANY_SERVICES (the table is full). A bootstrap is rejected with SM_STALE_INDEX, and
+ * the index of the last bootstrap in modify_index. */
 struct sm_command_acl {
     enum acl_table table;
     struct rk_uuid id;
@@ -306,6 +318,13 @@ struct sm_command_acl {
         index; /* at which what is replaced was created, or the last bootstrap was; 0: none */
     struct rk_bytes record;     /* of a deletion empty */
     struct rk_bytes management; /* of a bootstrap: the record of global-management */
+};
+
+/* Removes those of the listed tokens that are invalid at `wall_ms`. Only the leader proposes it. */
+enum { SM_ACL_PURGE_MAX = 256 };
+struct sm_command_acl_purge {
+    uint64_t wall_ms;
+    struct rk_bytes accessors; /* at most SM_ACL_PURGE_MAX */
 };
 
 /* Whether the encoded command creates ACL tokens, by bootstrap or restore, or is sent in the name of one. */
@@ -329,6 +348,7 @@ struct sm_command {
         struct sm_command_extra extra;
         struct sm_command_guarded guarded;
         struct sm_command_acl acl;
+        struct sm_command_acl_purge acl_purge;
         /* Refused: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, SM_SERVICE_UNKNOWN: in the result's body
          * stand the service's ID, a 0, and the ID of the check that is of it. Done, with keeps_status:
          * nothing; or, where an instance that passes was at another address, its node, its ID, that

@@ -197,6 +197,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_SESSION_CREATE:
     case SM_COMMAND_SESSION_CREATE_TIED:
     case SM_COMMAND_SESSION_CREATE_REMOTE:
+    case SM_COMMAND_ACL_LOGIN:
     case SM_COMMAND_EVENT_FIRE:
     case SM_COMMAND_COORDINATE_SET:
     case SM_COMMAND_QUERY_CREATE:
@@ -218,6 +219,10 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_ACL_BOOTSTRAP:
     case SM_COMMAND_ACL_SET:
     case SM_COMMAND_ACL_DELETE:
+    case SM_COMMAND_ACL_PUT_BASIC:
+    case SM_COMMAND_ACL_PUT:
+    case SM_COMMAND_ACL_REMOVE:
+    case SM_COMMAND_ACL_PURGE:
     case SM_COMMAND_EXPIRE:
     case SM_COMMAND_EXPIRE_KEYS:
     case SM_COMMAND_FEATURE_LEVEL:

@@ -26,7 +26,7 @@ static const char *word_of(const struct rk_json_value *value, char word[WORD_SIZ
 
 static bool link_add(struct acl_form *form, const struct rk_uuid *id)
 {
-    struct rk_buf *links = &form->fields[ACL_TOKEN_LINKS];
+    struct rk_buf *links = &form->fields[ACL_POLICY_LINKS];
 
     for (size_t at = 0; at < links->size; at += RK_UUID_SIZE) {
         if (memcmp(links->data + at, id->bytes, RK_UUID_SIZE) == 0) {
@@ -219,7 +219,7 @@ static void links_render(struct rk_json *json, const struct omap_node *rows, str
     if (acl_mark_index(rows, ACL_BOOTSTRAPPED) == 0) { /* it comes with the first token */
         link_render(json, &acl_management_id, extra_bytes(ACL_MANAGEMENT_NAME));
     }
-    while (acl_link_next(rows, &links, &policy)) {
+    while (acl_link_next(rows, ACL_POLICIES, &links, &policy)) {
         link_render(json, &policy.id, policy.fields[ACL_HANDLE]);
     }
     rk_json_array_end(json);
@@ -247,7 +247,7 @@ void acl_token_render(struct rk_json *json, const struct api_guard *guard,
     acl_id_render(json, "AccessorID", &token->id);
     rk_json_member_text(json, "SecretID", secret);
     catalog_member_bytes(json, "Description", token->fields[ACL_DESCRIPTION]);
-    links_render(json, rows, token->fields[ACL_TOKEN_LINKS]);
+    links_render(json, rows, token->fields[ACL_POLICY_LINKS]);
     rk_json_member_bool(json, "Local", token->fields[ACL_TOKEN_LOCAL].size > 0);
     if (acl_token_ms(token, ACL_TOKEN_EXPIRES) != 0) {
         timestamp_render(json, "ExpirationTime", acl_token_ms(token, ACL_TOKEN_EXPIRES));

@@ -127,6 +127,13 @@ static bool authorize_query(const struct sm_authorizer *auth, const struct sm_co
                : sm_authorize_unknown(auth, ACL_QUERY, command->extra.name);
 }
 
+static bool is_logout(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return command->type == SM_COMMAND_ACL_REMOVE && command->acl.table == ACL_TOKENS &&
+           rk_uuid_equal(&command->acl.id, &auth->rights->accessor) &&
+           !rk_uuid_equal(&command->acl.id, &acl_anonymous_id);
+}
+
 /* There is no default, so that a new command does not compile until it has an ACL rule here. */
 bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_command *command)
 {
@@ -176,10 +183,15 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
         return authorize_query(auth, command);
     case SM_COMMAND_ACL_SET:
     case SM_COMMAND_ACL_DELETE:
-        return may_write(auth, ACL_ACL, nothing);
+    case SM_COMMAND_ACL_PUT_BASIC:
+    case SM_COMMAND_ACL_PUT:
+    case SM_COMMAND_ACL_REMOVE:
+        return is_logout(auth, command) || may_write(auth, ACL_ACL, nothing);
     case SM_COMMAND_ONCE:
     case SM_COMMAND_GUARDED:
     case SM_COMMAND_ACL_BOOTSTRAP:
+    case SM_COMMAND_ACL_LOGIN:
+    case SM_COMMAND_ACL_PURGE:
     case SM_COMMAND_EXPIRE:
     case SM_COMMAND_EXPIRE_KEYS:
     case SM_COMMAND_RESTORE_BEGIN:

@@ -92,6 +92,15 @@ static struct rk_bytes event_name(struct rk_bytes record)
                : nothing;
 }
 
+/* The name in the audit log must not depend on the feature level. */
+static const char *acl_operation(enum sm_command_type type, const char *name)
+{
+    if (type == SM_COMMAND_ACL_PUT_BASIC || type == SM_COMMAND_ACL_PUT) {
+        return "acl-set";
+    }
+    return type == SM_COMMAND_ACL_REMOVE ? "acl-delete" : name;
+}
+
 static void command_add(struct rk_buf *texts, const char *what, const struct sm_command *it)
 {
     switch ((uint8_t)it->type) {
@@ -153,9 +162,13 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
         add(texts, what, it->extra.name, nothing);
         break;
     case SM_COMMAND_ACL_BOOTSTRAP:
+    case SM_COMMAND_ACL_LOGIN:
     case SM_COMMAND_ACL_SET:
     case SM_COMMAND_ACL_DELETE:
-        id_add(texts, what, &it->acl.id, nothing);
+    case SM_COMMAND_ACL_PUT_BASIC:
+    case SM_COMMAND_ACL_PUT:
+    case SM_COMMAND_ACL_REMOVE:
+        id_add(texts, acl_operation(it->type, what), &it->acl.id, nothing);
         break;
     default:
         add(texts, what, nothing, nothing);

@@ -1,14 +1,18 @@
-/* command_acl.c -- tokens and policies come, change and go (src/acl/store.h).
+/* command_acl.c -- the commands that create, change and delete ACL objects (src/acl/store.h).
  *
  *    4 u8 table          21 u64 index
  *    5 id                29 record, management: each u32 size and its bytes
+ *
+ * ACL_PURGE has its own layout:
+ *
+ *    4 u64 wall_ms       12 accessors
  */
 #include "registry/check.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 29 };
+enum { FIXED_SIZE = 29, PURGE_FIXED_SIZE = 12 };
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -30,11 +34,22 @@ static bool is_legal(enum sm_command_type type, const struct sm_command_acl *it)
 
     if (type == SM_COMMAND_ACL_BOOTSTRAP) {
         return it->table == ACL_TOKENS && acl_record_read(it->record, &item) &&
-               acl_record_read(it->management, &management);
+               acl_is_basic(&item) && acl_record_read(it->management, &management);
     }
-    return (it->table == ACL_TOKENS || it->table == ACL_POLICIES) && it->management.size == 0 &&
-           (type == SM_COMMAND_ACL_DELETE ? it->record.size == 0
-                                          : acl_record_read(it->record, &item));
+    if (acl_table_name(it->table) == NULL || it->management.size > 0) {
+        return false;
+    }
+    if (type == SM_COMMAND_ACL_DELETE || type == SM_COMMAND_ACL_REMOVE) {
+        return it->record.size == 0 && (type == SM_COMMAND_ACL_REMOVE || acl_is_basic(&item));
+    }
+    if (!acl_record_read(it->record, &item)) {
+        return false;
+    }
+    if (type == SM_COMMAND_ACL_LOGIN) {
+        return it->table == ACL_TOKENS && it->index == 0 &&
+               item.fields[ACL_TOKEN_METHOD_ID].size > 0;
+    }
+    return type == SM_COMMAND_ACL_PUT || acl_is_basic(&item);
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
@@ -85,12 +100,13 @@ static enum sm_reason conflict_of(const struct omap_node *rows, const struct acl
     return is_taken ? SM_KEY_EXISTS : SM_DONE;
 }
 
-/* A token that has expired stays until its room is needed. */
+/* Below feature level 6, an expired token stays until its room is needed. */
 static bool room_make(struct omap *rows, const struct acl_item *item)
 {
+    const uint32_t limit = item->table == ACL_TOKENS ? ACL_BASIC_TOKENS_MAX : ACL_POLICIES_MAX;
     struct acl_item old = {.table = ACL_TOKENS};
 
-    if (item->create_index > 0 || !acl_is_full(rows->root, item->table)) {
+    if (item->create_index > 0 || acl_count(rows->root, item->table) < limit) {
         return true;
     }
     while (item->table == ACL_TOKENS && acl_next(rows->root, ACL_TOKENS, old.id, &old)) {
@@ -118,11 +134,58 @@ static void set_apply(struct sm *sm, const struct sm_place *place, const struct 
     }
 }
 
+static bool lacks_method(const struct omap_node *rows, const struct acl_item *item)
+{
+    struct acl_item method;
+
+    if (item->table == ACL_BINDING_RULES) {
+        return !acl_find(rows, ACL_METHODS, item->fields[ACL_BINDING_METHOD], &method);
+    }
+    return item->table == ACL_TOKENS && acl_token_is_orphan(rows, item);
+}
+
+static void put_apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
+                      struct sm_result *ret)
+{
+    struct acl_item item = item_of(command->acl.table, command->acl.id, command->acl.record);
+    struct omap *rows = &sm->registry.rows;
+
+    item.create_index = command->acl.index;
+    ret->reason = lacks_method(rows->root, &item) ? SM_KEY_MISSING : conflict_of(rows->root, &item);
+    if (ret->reason == SM_DONE && item.create_index == 0 &&
+        acl_count(rows->root, item.table) >= acl_table_limit(item.table)) {
+        ret->reason = SM_TOO_MANY_SERVICES;
+    }
+    if (ret->reason == SM_DONE) {
+        acl_put(rows, place->index, &item);
+        note_change(sm, place->index);
+    }
+}
+
+static void binding_rules_remove(struct omap *rows, const struct acl_item *method)
+{
+    struct acl_item rule = {.table = ACL_BINDING_RULES};
+
+    while (acl_next(rows->root, ACL_BINDING_RULES, rule.id, &rule)) {
+        if (omap_bytes_compare(rule.fields[ACL_BINDING_METHOD], method->fields[ACL_HANDLE]) == 0) {
+            acl_remove(rows, ACL_BINDING_RULES, rule.id);
+        }
+    }
+}
+
+/* An auth method can have too many tokens for one entry. They become orphans, which ACL_PURGE removes. */
 static void delete_apply(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
+    struct omap *rows = &sm->registry.rows;
+    struct acl_item method;
+
     (void)ret;
-    acl_remove(&sm->registry.rows, command->acl.table, command->acl.id);
+    if (command->acl.table == ACL_METHODS &&
+        acl_get(rows->root, ACL_METHODS, command->acl.id, &method)) {
+        binding_rules_remove(rows, &method);
+    }
+    acl_remove(rows, command->acl.table, command->acl.id);
     note_change(sm, place->index);
 }
 
@@ -168,7 +231,8 @@ bool sm_command_shows_tokens(struct rk_bytes command)
     struct omap_entry row;
 
     if (type != SM_COMMAND_RESTORE_RECORD) {
-        return type == SM_COMMAND_ACL_BOOTSTRAP || type == SM_COMMAND_GUARDED;
+        return type == SM_COMMAND_ACL_BOOTSTRAP || type == SM_COMMAND_ACL_LOGIN ||
+               type == SM_COMMAND_GUARDED;
     }
     if (sm_command_decode(command, &decoded) != RK_OK ||
         decoded.restore.record_type != SM_IMAGE_REGISTRY) {
@@ -187,15 +251,82 @@ static void show(const struct sm_command *command, struct rk_json *json)
     char id[RK_UUID_TEXT_SIZE];
 
     rk_uuid_format(&command->acl.id, id);
-    rk_json_member_text(json, command->acl.table == ACL_TOKENS ? "accessor" : "policy", id);
+    rk_json_member_text(
+        json, command->acl.table == ACL_TOKENS ? "accessor" : acl_table_name(command->acl.table),
+        id);
 }
 
-#define KIND(name_, apply_)                                                      \
-    {                                                                            \
-        .name = (name_), .feature_level = 4, .encode = encode, .decode = decode, \
-        .apply = (apply_), .show = show                                          \
-    }
+#define KIND(name_, level, apply_)                                                 \
+    .name = (name_), .feature_level = (level), .encode = encode, .decode = decode, \
+    .apply = (apply_), .show = show
 
-const struct sm_command_kind sm_kind_acl_bootstrap = KIND("acl-bootstrap", bootstrap_apply);
-const struct sm_command_kind sm_kind_acl_set = KIND("acl-set", set_apply);
-const struct sm_command_kind sm_kind_acl_delete = KIND("acl-delete", delete_apply);
+const struct sm_command_kind sm_kind_acl_bootstrap = {KIND("acl-bootstrap", 4, bootstrap_apply)};
+const struct sm_command_kind sm_kind_acl_set = {KIND("acl-set", 4, set_apply)};
+const struct sm_command_kind sm_kind_acl_delete = {KIND("acl-delete", 4, delete_apply)};
+const struct sm_command_kind sm_kind_acl_put_basic = {KIND("acl-put-basic", 6, put_apply),
+                                                      .fallback = SM_COMMAND_ACL_SET};
+const struct sm_command_kind sm_kind_acl_put = {KIND("acl-put", 6, put_apply)};
+const struct sm_command_kind sm_kind_acl_login = {KIND("acl-login", 6, put_apply)};
+const struct sm_command_kind sm_kind_acl_remove = {KIND("acl-remove", 6, delete_apply)};
+
+/* --- ACL_PURGE --- */
+
+static void purge_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    uint8_t fixed[PURGE_FIXED_SIZE];
+
+    sm_command_head(fixed, command->type, 0);
+    rk_le_put_u64(&fixed[4], command->acl_purge.wall_ms);
+    rk_buf_append(buf, fixed, sizeof(fixed));
+    rk_buf_append(buf, command->acl_purge.accessors.data, command->acl_purge.accessors.size);
+}
+
+static enum rk_status purge_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    const uint32_t size = bytes.size - PURGE_FIXED_SIZE;
+
+    if (bytes.size < PURGE_FIXED_SIZE || size % RK_UUID_SIZE != 0 ||
+        size / RK_UUID_SIZE > SM_ACL_PURGE_MAX) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){
+        .type = SM_COMMAND_ACL_PURGE,
+        .acl_purge = {.wall_ms = rk_le_u64(&bytes.data[4]),
+                      .accessors = sm_command_part(bytes, PURGE_FIXED_SIZE, size)}};
+    return RK_OK;
+}
+
+/* Each token is checked again, because its accessor may have been reused since the leader saw it. */
+static void purge_apply(struct sm *sm, const struct sm_place *place,
+                        const struct sm_command *command, struct sm_result *ret)
+{
+    struct rk_bytes accessors = command->acl_purge.accessors;
+    struct omap *rows = &sm->registry.rows;
+    struct acl_item token;
+    bool has_changed = false;
+
+    (void)ret;
+    while (acl_link_next(rows->root, ACL_TOKENS, &accessors, &token)) {
+        if (!acl_token_is_valid(rows->root, &token, command->acl_purge.wall_ms)) {
+            acl_remove(rows, ACL_TOKENS, token.id);
+            has_changed = true;
+        }
+    }
+    if (has_changed) {
+        note_change(sm, place->index);
+    }
+}
+
+static void purge_show(const struct sm_command *command, struct rk_json *json)
+{
+    rk_json_member_u64(json, "tokens", command->acl_purge.accessors.size / RK_UUID_SIZE);
+}
+
+const struct sm_command_kind sm_kind_acl_purge = {
+    .name = "acl-purge",
+    .feature_level = 6,
+    .encode = purge_encode,
+    .decode = purge_decode,
+    .apply = purge_apply,
+    .show = purge_show,
+};

@@ -16,7 +16,7 @@ static void setup(void)
 /* Each request creates a different ACL token. */
 static struct rk_buf bootstrap(void)
 {
-    static const uint8_t empty[2 * ACL_FIELDS_COUNT];
+    static const uint8_t empty[2 * ACL_BASIC_FIELDS_COUNT];
     const uint8_t number = (uint8_t)(clients.count + 1);
     struct acl_item token = {.table = ACL_TOKENS};
     struct rk_buf record;

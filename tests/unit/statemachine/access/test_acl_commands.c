@@ -148,7 +148,7 @@ static enum sm_reason token_make(uint64_t number, uint64_t now_ms, uint64_t expi
 
 START_TEST(full_table_has_room_when_a_token_has_expired)
 {
-    for (uint32_t i = 2; i < ACL_TOKENS_MAX; i++) {
+    for (uint32_t i = 2; i < ACL_BASIC_TOKENS_MAX; i++) {
         ck_assert_int_eq(token_make(i, 1, i == 77 ? 100 : 0), SM_DONE);
     }
     ck_assert_int_eq(token_make(0, 99, 0), SM_TOO_MANY_SERVICES);

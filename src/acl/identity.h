@@ -1,0 +1,43 @@
+/* identity.h -- service and node identities, which grant a token or a role a fixed set of rules for one name.
+ *
+ * The field ACL_IDENTITIES is a list (base/list.h). Each element is itself a list: one byte for the kind, the name,
+ * and then the datacenters in which the identity is valid. Without datacenters it is valid everywhere.
+ *
+ * Thread: any; no state.
+ */
+#ifndef RK_ACL_IDENTITY_H
+#define RK_ACL_IDENTITY_H
+
+#include "base/buf.h"
+
+enum {
+    ACL_IDENTITIES_MAX = 32, /* of one token or role */
+    ACL_IDENTITY_NAME_SIZE_MAX = 256,
+    ACL_DATACENTERS_SIZE_MAX = 1024,
+};
+
+/* Values on disk. A templated policy grants the same rules as the identity, but clients see it in another field. */
+enum acl_identity_kind {
+    ACL_SERVICE_IDENTITY = 1,
+    ACL_NODE_IDENTITY = 2,
+    ACL_SERVICE_TEMPLATE = 3,
+    ACL_NODE_TEMPLATE = 4,
+};
+
+struct acl_identity {
+    enum acl_identity_kind kind;
+    struct rk_bytes name;
+    struct rk_bytes datacenters; /* a list of at most ACL_DATACENTERS_SIZE_MAX bytes */
+};
+
+/* Lowercase letters and digits, with '-' and '_' allowed between them. */
+bool acl_identity_name_is_valid(struct rk_bytes name);
+/* Appends an identity with a valid name, unless the list has an equal one. Returns false if the list is full. */
+RK_MUST_USE bool acl_identity_add(struct rk_buf *list, const struct acl_identity *identity);
+/* Takes the first identity off *list. Returns false at the end. */
+bool acl_identity_next(struct rk_bytes *list, struct acl_identity *ret);
+/* Appends the compiled rules that a list from acl_identity_add() grants in the datacenter. */
+void acl_identities_compile(struct rk_bytes list, struct rk_bytes datacenter,
+                            struct rk_buf *compiled);
+
+#endif
