@@ -3941,6 +3941,7 @@ paths:
       operationId: aclTokenCreate
       summary: Create an ACL token
       parameters:
+        - $ref: "#/components/parameters/keep-id"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -3976,6 +3977,7 @@ paths:
       summary: Read an ACL token
       parameters:
         - $ref: "#/components/parameters/accessor"
+        - $ref: "#/components/parameters/expanded"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -4008,7 +4010,11 @@ paths:
     put:
       tags: [acl]
       operationId: aclTokenUpdate
-      summary: Update an ACL token
+      summary: Update or clone an ACL token
+      description: |
+        `PUT /v1/acl/token/ACCESSOR/clone` creates a token with the same policies, roles, identities and expiration
+        time, and returns its secret. The body may contain a new `Description`. A token that was created by an auth
+        method cannot be cloned.
       parameters:
         - $ref: "#/components/parameters/accessor"
         - $ref: "#/components/parameters/dc"
@@ -4077,6 +4083,10 @@ paths:
       operationId: aclTokenList
       summary: List ACL tokens
       parameters:
+        - $ref: "#/components/parameters/policy"
+        - $ref: "#/components/parameters/role"
+        - $ref: "#/components/parameters/authmethod"
+        - $ref: "#/components/parameters/servicename"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -4113,6 +4123,7 @@ paths:
       operationId: aclPolicyCreate
       summary: Create an ACL policy
       parameters:
+        - $ref: "#/components/parameters/keep-id"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -4141,13 +4152,13 @@ paths:
         "500":
           $ref: "#/components/responses/AclInvalid"
 
-  /v1/acl/policy/{policy}:
+  /v1/acl/policy/{policy-id}:
     get:
       tags: [acl]
       operationId: aclPolicyRead
       summary: Read an ACL policy
       parameters:
-        - $ref: "#/components/parameters/policy"
+        - $ref: "#/components/parameters/policy-id"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -4182,7 +4193,7 @@ paths:
       operationId: aclPolicyUpdate
       summary: Update an ACL policy
       parameters:
-        - $ref: "#/components/parameters/policy"
+        - $ref: "#/components/parameters/policy-id"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -4217,7 +4228,7 @@ paths:
       operationId: aclPolicyDelete
       summary: Delete an ACL policy
       parameters:
-        - $ref: "#/components/parameters/policy"
+        - $ref: "#/components/parameters/policy-id"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
         - $ref: "#/components/parameters/ns"
@@ -4276,6 +4287,217 @@ paths:
           $ref: "#/components/responses/AclDisabled"
         "403":
           $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/acl/role:
+    put:
+      tags: [acl]
+      operationId: aclRoleCreate
+      summary: Create an ACL role
+      parameters:
+        - $ref: "#/components/parameters/keep-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Role"
+      responses:
+        "200":
+          description: The new role.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Role"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/role/{role-id}:
+    get:
+      tags: [acl]
+      operationId: aclRoleRead
+      summary: Read an ACL role
+      parameters:
+        - $ref: "#/components/parameters/role-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: The role.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Role"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [acl]
+      operationId: aclRoleUpdate
+      summary: Update an ACL role
+      parameters:
+        - $ref: "#/components/parameters/role-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Role"
+      responses:
+        "200":
+          description: The updated role.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Role"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+    delete:
+      tags: [acl]
+      operationId: aclRoleDelete
+      summary: Delete an ACL role
+      parameters:
+        - $ref: "#/components/parameters/role-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      responses:
+        "200":
+          description: The role was deleted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/roles:
+    get:
+      tags: [acl]
+      operationId: aclRoleList
+      summary: List ACL roles
+      parameters:
+        - $ref: "#/components/parameters/policy"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: All roles.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/Role"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/acl/role/name/{role-name}:
+    get:
+      tags: [acl]
+      operationId: aclRoleReadByName
+      summary: Read an ACL role by name
+      parameters:
+        - $ref: "#/components/parameters/role-name"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: The role.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Role"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
         "500":
           $ref: "#/components/responses/ReadFailed"
 
@@ -4359,7 +4581,7 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support this part of Consul's ACL API.
         "410":
           description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
@@ -4372,7 +4594,7 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support this part of Consul's ACL API.
         "410":
           description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
@@ -4385,7 +4607,7 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support this part of Consul's ACL API.
         "410":
           description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
@@ -4398,7 +4620,7 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support this part of Consul's ACL API.
         "410":
           description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
@@ -4413,7 +4635,7 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support roles, auth methods, binding rules or agent tokens.
+          description: RaftKV does not support this part of Consul's ACL API.
         "410":
           description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
@@ -4583,13 +4805,57 @@ components:
       description: The `AccessorID` of the ACL token.
       schema:
         type: string
-    policy:
-      name: policy
+    policy-id:
+      name: policy-id
       in: path
       required: true
       description: The ID of the ACL policy.
       schema:
         type: string
+    role-id:
+      name: role-id
+      in: path
+      required: true
+      description: The ID of the role.
+      schema:
+        type: string
+    role-name:
+      name: role-name
+      in: path
+      required: true
+      description: The name of the role.
+      schema:
+        type: string
+    policy:
+      name: policy
+      in: query
+      description: Lists only the objects that link directly to the policy with this ID.
+      schema:
+        type: string
+    role:
+      name: role
+      in: query
+      description: Lists only the tokens that link to the role with this ID.
+      schema:
+        type: string
+    authmethod:
+      name: authmethod
+      in: query
+      description: Lists only the objects of the auth method with this name.
+      schema:
+        type: string
+    servicename:
+      name: servicename
+      in: query
+      description: Lists only the tokens that have a service identity with this name.
+      schema:
+        type: string
+    expanded:
+      name: expanded
+      in: query
+      description: Adds the token's roles and policies as `ExpandedRoles` and `ExpandedPolicies`.
+      schema:
+        type: boolean
     policy-name:
       name: policy-name
       in: path
@@ -5545,7 +5811,7 @@ components:
             type: string
           example: ACL not found
     AclMissing:
-      description: The requested ACL token or policy does not exist.
+      description: The requested ACL object does not exist.
       content:
         text/plain; charset=utf-8:
           schema:
@@ -5598,8 +5864,8 @@ components:
         SecretID:
           type: string
           description: |
-            The secret of the token, which is a UUID. The secret is returned only when the token is created; later
-            responses contain `<hidden>`.
+            The secret of the token, which is a UUID. With `keep-id`, it can be any string of up to 512 bytes. The
+            secret is returned only when the token is created; later responses contain `<hidden>`.
         Description:
           type: string
         Policies:
@@ -5608,6 +5874,31 @@ components:
             type: object
           description: |
             The policies of the token, each identified by `ID` or `Name`. A token can have at most 32 policies.
+        Roles:
+          type: array
+          items:
+            type: object
+          description: The roles of the token, each identified by `ID` or `Name`. A token can have at most 32 roles.
+        ServiceIdentities:
+          type: array
+          items:
+            type: object
+          description: Service identities, each with `ServiceName` and optional `Datacenters`.
+        NodeIdentities:
+          type: array
+          items:
+            type: object
+          description: Node identities, each with `NodeName` and `Datacenter`.
+        TemplatedPolicies:
+          type: array
+          items:
+            type: object
+          description: |
+            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `Name`, and
+            optional `Datacenters`.
+        AuthMethod:
+          type: string
+          description: The auth method that created the token. A request can set this field only with `keep-id`.
         Local:
           type: boolean
         ExpirationTTL:
@@ -5618,6 +5909,43 @@ components:
           description: The time at which the token expires, in RFC 3339 format.
         CreateTime:
           type: string
+        Hash:
+          type: string
+        CreateIndex:
+          type: integer
+        ModifyIndex:
+          type: integer
+    Role:
+      type: object
+      properties:
+        ID:
+          type: string
+        Name:
+          type: string
+        Description:
+          type: string
+        Policies:
+          type: array
+          items:
+            type: object
+          description: The policies of the role, each identified by `ID` or `Name`. A role can have at most 32.
+        ServiceIdentities:
+          type: array
+          items:
+            type: object
+          description: Service identities, each with `ServiceName` and optional `Datacenters`.
+        NodeIdentities:
+          type: array
+          items:
+            type: object
+          description: Node identities, each with `NodeName` and `Datacenter`.
+        TemplatedPolicies:
+          type: array
+          items:
+            type: object
+          description: |
+            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `Name`, and
+            optional `Datacenters`.
         Hash:
           type: string
         CreateIndex:

@@ -81,6 +81,11 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(check_notes, "check-notes", TEXT)                           \
     ROW(format, "format", TEXT)                                     \
     ROW(replace_existing_checks, "replace-existing-checks", SWITCH) \
+    ROW(policy, "policy", TEXT)                                     \
+    ROW(role, "role", TEXT)                                         \
+    ROW(service_name, "servicename", TEXT)                          \
+    ROW(expanded, "expanded", SWITCH)                               \
+    ROW(auth_method, "authmethod", TEXT)                            \
     ROW(insecure_peers, "insecure-peers", SWITCH)                   \
     ROW(keep_id, "keep-id", SWITCH)                                 \
     ROW(keep_tokens, "keep-tokens", SWITCH)                         \

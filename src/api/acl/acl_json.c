@@ -1,8 +1,10 @@
 #include "api/acl/acl_json.h"
 
+#include "acl/identity.h"
 #include "api/answer.h"
 #include "api/body.h"
 #include "api/extra.h"
+#include "base/ascii.h"
 
 enum { BODY_SIZE_MAX = 256 * 1024 };
 
@@ -23,11 +25,16 @@ void acl_form_done(struct acl_form *form)
     }
 }
 
-void acl_form_write(struct acl_form *form, struct rk_buf *record)
+void acl_form_seal(struct acl_form *form)
 {
     for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
         form->item.fields[i] = rk_buf_bytes(&form->fields[i]);
     }
+}
+
+void acl_form_write(struct acl_form *form, struct rk_buf *record)
+{
+    acl_form_seal(form);
     acl_record_write(&form->item, record);
 }
 
@@ -83,8 +90,8 @@ bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret)
 {
     char whole[RK_UUID_TEXT_SIZE] = "";
 
-    if (text.size == sizeof(whole) - 1) {
-        rk_bytes_copy(whole, text);
+    for (uint32_t i = 0; text.size == sizeof(whole) - 1 && i < text.size; i++) {
+        whole[i] = (char)rk_ascii_lower(text.data[i]);
     }
     return rk_uuid_parse(whole, ret) == RK_OK;
 }
@@ -106,7 +113,7 @@ bool acl_form_uuid(struct acl_form *form, const char *member, struct rk_uuid *id
            (value.kind == RK_JSON_TEXT &&
             acl_id_parse(
                 (struct rk_bytes){.data = value.text.data + 1, .size = value.text.size - 2}, id)) ||
-           record_fault(form->response, member, "is not a valid UUID in lower case");
+           record_fault(form->response, member, "is not a valid UUID");
 }
 
 bool acl_form_common(struct acl_form *form, const char *id_member)
@@ -117,7 +124,9 @@ bool acl_form_common(struct acl_form *form, const char *id_member)
     if (!acl_form_uuid(form, id_member, &id)) {
         return false;
     }
-    if (is_new && memcmp(id.bytes, acl_anonymous_id.bytes, RK_UUID_SIZE - 1) == 0) {
+    /* Later versions of Consul have more built-in objects, which a migration copies. */
+    const bool is_copy = form->call->parameters.keep_id && id.bytes[RK_UUID_SIZE - 1] != 0;
+    if (is_new && !is_copy && memcmp(id.bytes, acl_anonymous_id.bytes, RK_UUID_SIZE - 1) == 0) {
         return record_fault(form->response, id_member, "is reserved");
     }
     if (!is_new && !rk_uuid_equal(&id, &form->item.id)) {
@@ -125,6 +134,87 @@ bool acl_form_common(struct acl_form *form, const char *id_member)
     }
     form->item.id = id;
     return acl_form_text(form, "Description", ACL_DESCRIPTION, ACL_DESCRIPTION_SIZE_MAX);
+}
+
+/* Links to a deleted object remain, so reusing its ID would restore the permissions that it granted. */
+bool acl_form_id_check(struct acl_form *form)
+{
+    const struct rk_json_value id = record_pick(&form->body, "ID", NULL);
+
+    if (form->item.create_index > 0 || form->call->parameters.keep_id || acl_value_is_empty(&id)) {
+        return true;
+    }
+    (void)record_fault(form->response, "ID", "cannot be specified when creating a ");
+    rk_buf_append_text(&form->response->body, acl_table_name(form->item.table));
+    return false;
+}
+
+static bool datacenter_take(const struct rk_json_value *value, struct rk_buf *list)
+{
+    struct rk_buf name;
+
+    rk_buf_init(&name, ACL_NAME_SIZE_MAX);
+    const bool is_text = rk_json_read_text(value, &name) == RK_OK;
+    rk_list_put(list, rk_buf_bytes(&name));
+    rk_buf_done(&name);
+    return is_text && list->size <= ACL_DATACENTERS_SIZE_MAX;
+}
+
+bool acl_form_datacenters(struct acl_form *form, const struct rk_json_value *object,
+                          struct rk_buf *list)
+{
+    const struct rk_json_value all = record_pick(object, "Datacenters", NULL);
+    bool is_good = all.kind == RK_JSON_NULL || all.kind == RK_JSON_ARRAY;
+    struct rk_json_walk walk;
+    struct rk_json_value one;
+
+    if (all.kind == RK_JSON_ARRAY) {
+        for (rk_json_walk_begin(&walk, &all); is_good && rk_json_walk_element(&walk, &one);) {
+            is_good = datacenter_take(&one, list);
+        }
+    }
+    return is_good || record_fault(form->response, "Datacenters", "must be a short array of names");
+}
+
+bool acl_name_is_valid(struct rk_bytes name)
+{
+    for (uint32_t i = 0; i < name.size; i++) {
+        const uint32_t byte = rk_ascii_lower(name.data[i]);
+        if (!(byte >= 'a' && byte <= 'z') && !(byte >= '0' && byte <= '9') && byte != '-' &&
+            byte != '_') {
+            return false;
+        }
+    }
+    return name.size > 0;
+}
+
+const char *acl_word_of(const struct rk_json_value *value, char word[ACL_WORD_SIZE])
+{
+    struct rk_buf buf;
+
+    rk_buf_init(&buf, ACL_WORD_SIZE - 1);
+    rk_buf_lend(&buf, word, ACL_WORD_SIZE - 1);
+    const bool is_read =
+        rk_json_read_text(value, &buf) == RK_OK && memchr(word, '\0', buf.size) == NULL;
+    word[is_read ? buf.size : 0] = '\0';
+    return word;
+}
+
+/* A token's hash omits the digest of the secret, against which guesses could be tested. */
+void acl_hash_render(struct rk_json *json, const struct api_guard *guard, struct acl_item item)
+{
+    uint8_t digest[ACL_DIGEST_SIZE];
+    struct rk_buf record;
+
+    if (item.table == ACL_TOKENS) {
+        item.fields[ACL_HANDLE].size = 0;
+    }
+    rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
+    acl_record_write(&item, &record);
+    guard->sha256(rk_buf_bytes(&record), digest);
+    rk_buf_done(&record);
+    rk_json_name(json, "Hash");
+    rk_json_base64(json, (struct rk_bytes){.data = digest, .size = sizeof(digest)});
 }
 
 void acl_id_render(struct rk_json *json, const char *member, const struct rk_uuid *id)

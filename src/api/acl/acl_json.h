@@ -1,38 +1,42 @@
-/* acl_json.h -- tokens and policies as clients write and read them.
+/* acl_json.h -- tokens, policies and roles as clients write and read them.
  *
  * Thread: the HTTP loop that has the request, whose call has an access.
  */
 #ifndef RK_API_ACL_ACL_JSON_H
 #define RK_API_ACL_ACL_JSON_H
 
+#include "acl/secret.h"
 #include "api/access.h"
 #include "base/text/json_read.h"
 
-/* What stands for a secret in every answer but the first. */
-#define ACL_HIDDEN "<hidden>"
-
 #define ACL_MANAGEMENT_NAME "global-management"
 
-/* A token or policy that is being made of a request. */
+enum { ACL_WORD_SIZE = ACL_SECRET_SIZE_MAX + 1 };
+
+/* An ACL object that is being built from a request. */
 struct acl_form {
     struct api_call *call;
     struct http_response *response;
     struct rk_json_value body;
     struct acl_item item; /* as it is stored; create_index 0: it is new */
     struct rk_buf fields[ACL_FIELDS_COUNT];
-    char secret[RK_UUID_TEXT_SIZE]; /* of a new token; else ACL_HIDDEN */
+    char secret[ACL_WORD_SIZE]; /* of a new token; else ACL_HIDDEN */
 };
 
 void acl_form_init(struct acl_form *form, struct api_call *call, enum acl_table table,
                    struct http_response *response);
 void acl_form_done(struct acl_form *form);
-/* Makes form->item of the fields, and appends its record. */
+/* Points form->item at the fields. */
+void acl_form_seal(struct acl_form *form);
+/* Seals the form and appends its record. */
 void acl_form_write(struct acl_form *form, struct rk_buf *record);
 
 /* False, for all that fill a form: its response says what is wrong. */
 bool acl_form_body(struct acl_form *form);
 bool acl_form_token(struct acl_form *form);
 bool acl_form_first_token(struct acl_form *form);
+bool acl_form_clone(struct acl_form *form, const struct acl_item *original);
+bool acl_form_role(struct acl_form *form);
 bool acl_form_policy(struct acl_form *form);
 void acl_form_management(struct acl_form *form);
 
@@ -44,8 +48,26 @@ bool acl_form_text(struct acl_form *form, const char *member, enum acl_field fie
 bool acl_form_uuid(struct acl_form *form, const char *member, struct rk_uuid *id);
 /* The description, and the ID: that of a new item is given or drawn, another's cannot change. */
 bool acl_form_common(struct acl_form *form, const char *id_member);
+/* Rejects an "ID" for a new object, unless the request has ?keep-id. */
+bool acl_form_id_check(struct acl_form *form);
+/* Appends the array "Datacenters" of `object` to a list. */
+bool acl_form_datacenters(struct acl_form *form, const struct rk_json_value *object,
+                          struct rk_buf *list);
+/* The policies and identities of a token or a role, and the roles of a token. */
+bool acl_form_grants(struct acl_form *form);
+void acl_form_compile_identities(struct acl_form *form);
+/* Gives a new token its secret and its times. `secret` NULL: a random one. */
+void acl_form_issue(struct acl_form *form, const char *secret, uint64_t created_ms,
+                    uint64_t expires_ms);
+/* Rejects a token that would exceed ACL_RULE_SETS_MAX. */
+bool acl_form_rights_check(struct acl_form *form);
+/* Letters, digits, '-' and '_'; not empty. */
+bool acl_name_is_valid(struct rk_bytes name);
+/* Returns the text of a string, or "" if the value is not a string, is too long or contains NUL. */
+const char *acl_word_of(const struct rk_json_value *value, char word[ACL_WORD_SIZE]);
 /* Absent, null, "" or []. */
 bool acl_value_is_empty(const struct rk_json_value *value);
+/* Accepts both cases. */
 bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret);
 struct rk_uuid acl_id_draw(void);
 
@@ -54,6 +76,11 @@ void acl_token_render(struct rk_json *json, const struct api_guard *guard,
                       const struct omap_node *rows, const struct acl_item *token,
                       const char *secret);
 void acl_policy_render(struct rk_json *json, const struct acl_item *policy, bool with_rules);
+void acl_role_render(struct rk_json *json, const struct api_guard *guard,
+                     const struct omap_node *rows, const struct acl_item *role);
+void acl_grants_render(struct rk_json *json, const struct omap_node *rows,
+                       const struct acl_item *item);
+void acl_hash_render(struct rk_json *json, const struct api_guard *guard, struct acl_item item);
 void acl_id_render(struct rk_json *json, const char *member, const struct rk_uuid *id);
 
 #endif

@@ -4,8 +4,6 @@
 #include "api/extra.h"
 #include "base/assert.h"
 
-enum { DATACENTERS_SIZE_MAX = 1024 };
-
 static const char management_rules[] = "acl = \"write\"\n"
                                        "agent_prefix \"\" { policy = \"write\" }\n"
                                        "event_prefix \"\" { policy = \"write\" }\n"
@@ -17,43 +15,21 @@ static const char management_rules[] = "acl = \"write\"\n"
                                        "service_prefix \"\" { policy = \"write\" }\n"
                                        "session_prefix \"\" { policy = \"write\" }\n";
 
+/* One slash is allowed, as in Consul's builtin/global-read-only. */
 static bool name_check(struct acl_form *form)
 {
-    char name[ACL_NAME_SIZE_MAX + 1] = "";
+    const struct rk_bytes name = rk_buf_bytes(&form->fields[ACL_HANDLE]);
+    uint32_t size = 0;
 
-    rk_bytes_copy(name, rk_buf_bytes(&form->fields[ACL_HANDLE]));
-    const size_t size =
-        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
-    return (size > 0 && size == form->fields[ACL_HANDLE].size) ||
+    while (size < name.size && name.data[size] != '/') {
+        size++;
+    }
+    return (acl_name_is_valid((struct rk_bytes){.data = name.data, .size = size}) &&
+            (size == name.size ||
+             acl_name_is_valid(
+                 (struct rk_bytes){.data = name.data + size + 1, .size = name.size - size - 1}))) ||
            acl_form_fault(form, "Invalid Policy: invalid Name. Only alphanumeric characters, '-' "
                                 "and '_' are allowed");
-}
-
-static bool datacenter_take(struct acl_form *form, const struct rk_json_value *value)
-{
-    struct rk_buf *list = &form->fields[ACL_POLICY_DATACENTERS];
-    struct rk_buf name;
-
-    rk_buf_init(&name, ACL_NAME_SIZE_MAX);
-    const bool is_text = rk_json_read_text(value, &name) == RK_OK;
-    rk_list_put(list, rk_buf_bytes(&name));
-    rk_buf_done(&name);
-    return is_text && list->size <= DATACENTERS_SIZE_MAX;
-}
-
-static bool datacenters_take(struct acl_form *form)
-{
-    const struct rk_json_value all = record_pick(&form->body, "Datacenters", NULL);
-    bool is_good = all.kind == RK_JSON_NULL || all.kind == RK_JSON_ARRAY;
-    struct rk_json_walk walk;
-    struct rk_json_value one;
-
-    if (all.kind == RK_JSON_ARRAY) {
-        for (rk_json_walk_begin(&walk, &all); is_good && rk_json_walk_element(&walk, &one);) {
-            is_good = datacenter_take(form, &one);
-        }
-    }
-    return is_good || record_fault(form->response, "Datacenters", "must be a short array of names");
 }
 
 static bool builtin_check(struct acl_form *form)
@@ -100,21 +76,13 @@ static bool compile(struct acl_form *form)
     return true;
 }
 
-/* Tokens keep their links to a deleted policy: its ID must not come back. */
-static bool id_check(struct acl_form *form)
-{
-    const struct rk_json_value id = record_pick(&form->body, "ID", NULL);
-
-    return form->item.create_index > 0 || acl_value_is_empty(&id) ||
-           record_fault(form->response, "ID", "cannot be specified when creating a policy");
-}
-
 bool acl_form_policy(struct acl_form *form)
 {
-    return id_check(form) && acl_form_common(form, "ID") &&
+    return acl_form_id_check(form) && acl_form_common(form, "ID") &&
            acl_form_text(form, "Name", ACL_HANDLE, ACL_NAME_SIZE_MAX) && name_check(form) &&
            acl_form_text(form, "Rules", ACL_POLICY_TEXT, ACL_TEXT_SIZE_MAX) &&
-           datacenters_take(form) && builtin_check(form) && compile(form);
+           acl_form_datacenters(form, &form->body, &form->fields[ACL_POLICY_DATACENTERS]) &&
+           builtin_check(form) && compile(form);
 }
 
 void acl_form_management(struct acl_form *form)

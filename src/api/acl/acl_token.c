@@ -1,97 +1,39 @@
 /* A token from JSON and to JSON: acl_json.h. */
+#include <stdio.h>
+
 #include "api/acl/acl_json.h"
-#include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
 #include "api/timestamp.h"
+#include "api/warning.h"
 #include "base/clock.h"
 #include "base/le.h"
 #include "base/text/parse.h"
 
-enum { WORD_SIZE = ACL_NAME_SIZE_MAX + 1, NS_PER_MS = 1000000 };
+enum { NS_PER_MS = 1000000 };
 
-/* What a short text says; of anything else, nothing. */
-static const char *word_of(const struct rk_json_value *value, char word[WORD_SIZE])
+/* Ignoring them would create a token with other permissions than the client expects. */
+static bool legacy_rules_check(struct acl_form *form)
 {
-    struct rk_buf buf;
+    const struct rk_json_value rules = record_pick(&form->body, "Rules", NULL);
 
-    rk_buf_init(&buf, WORD_SIZE - 1);
-    rk_buf_lend(&buf, word, WORD_SIZE - 1);
-    const bool is_read = rk_json_read_text(value, &buf) == RK_OK;
-    word[is_read ? buf.size : 0] = '\0';
-    return word;
+    return acl_value_is_empty(&rules) ||
+           record_fault(form->response, "Rules", "is not supported: use Policies instead");
 }
 
-/* --- policies --- */
-
-static bool link_add(struct acl_form *form, const struct rk_uuid *id)
+static void field_copy(struct acl_form *form, const struct acl_item *from, enum acl_field field)
 {
-    struct rk_buf *links = &form->fields[ACL_POLICY_LINKS];
-
-    for (size_t at = 0; at < links->size; at += RK_UUID_SIZE) {
-        if (memcmp(links->data + at, id->bytes, RK_UUID_SIZE) == 0) {
-            return true;
-        }
-    }
-    rk_buf_append(links, id->bytes, RK_UUID_SIZE);
-    return true;
+    rk_buf_append(&form->fields[field], from->fields[field].data, from->fields[field].size);
 }
 
-static bool link_take(struct acl_form *form, const struct rk_json_value *link)
+bool acl_form_rights_check(struct acl_form *form)
 {
-    const struct omap_node *rows = form->call->access->root->registry.rows;
-    const struct rk_json_value id = record_pick(link, "ID", NULL);
-    const struct rk_json_value name = record_pick(link, "Name", NULL);
-    const bool is_by_name = acl_value_is_empty(&id);
-    char word[WORD_SIZE];
-    const struct rk_bytes text = extra_bytes(word_of(is_by_name ? &name : &id, word));
-    struct acl_item policy;
+    struct acl_rights rights;
 
-    if (is_by_name
-            ? acl_find(rows, ACL_POLICIES, text, &policy)
-            : acl_id_parse(text, &policy.id) && acl_get(rows, ACL_POLICIES, policy.id, &policy)) {
-        return link_add(form, &policy.id);
-    }
-    (void)acl_form_fault(form, is_by_name ? "No such ACL policy with name "
-                                          : "No such ACL policy with ID ");
-    answer_append_quoted(&form->response->body, word);
-    return false;
-}
-
-static bool links_take(struct acl_form *form)
-{
-    const struct rk_json_value all = record_pick(&form->body, "Policies", NULL);
-    struct rk_json_walk walk;
-    struct rk_json_value link;
-    bool is_good = true;
-
-    if (all.kind != RK_JSON_ARRAY) {
-        return all.kind == RK_JSON_NULL ||
-               record_fault(form->response, "Policies", "must be an array");
-    }
-    rk_json_walk_begin(&walk, &all);
-    for (uint32_t count = 0; is_good && rk_json_walk_element(&walk, &link); count++) {
-        is_good = count < ACL_LINKS_MAX
-                      ? link_take(form, &link)
-                      : record_fault(form->response, "Policies", "must have at most 32 entries");
-    }
-    return is_good;
-}
-
-/* To pass them over would make a token with other rights than its maker thinks. */
-static bool unsupported_check(struct acl_form *form)
-{
-    static const char *const members[] = {
-        "Roles", "ServiceIdentities", "NodeIdentities", "TemplatedPolicies", "AuthMethod", "Rules"};
-
-    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
-        const struct rk_json_value value = record_pick(&form->body, members[i], NULL);
-        if (!acl_value_is_empty(&value)) {
-            return record_fault(form->response, members[i],
-                                "is not supported: use Policies instead");
-        }
-    }
-    return true;
+    acl_form_seal(form);
+    acl_rights_of_token(form->call->access->root->registry.rows, &form->item, false, &rights);
+    return !rights.has_too_many ||
+           record_fault(form->response, "Roles", "must not give a token more than 128 policies");
 }
 
 /* --- what is settled when it is made --- */
@@ -106,53 +48,112 @@ static bool expiry_read(struct acl_form *form, uint64_t *ret_ms)
 {
     const struct rk_json_value ttl = record_pick(&form->body, "ExpirationTTL", NULL);
     const struct rk_json_value end = record_pick(&form->body, "ExpirationTime", NULL);
-    char word[WORD_SIZE];
+    char word[ACL_WORD_SIZE];
     int64_t ttl_ns = 0;
 
-    if (!acl_value_is_empty(&ttl) && ((rk_json_read_i64(&ttl, &ttl_ns) != RK_OK &&
-                                       rk_parse_duration(word_of(&ttl, word), &ttl_ns) != RK_OK) ||
-                                      ttl_ns < 0)) {
+    if (!acl_value_is_empty(&ttl) &&
+        ((rk_json_read_i64(&ttl, &ttl_ns) != RK_OK &&
+          rk_parse_duration(acl_word_of(&ttl, word), &ttl_ns) != RK_OK) ||
+         ttl_ns < 0)) {
         return record_fault(form->response, "ExpirationTTL", "must be a duration such as \"24h\"");
     }
     if (ttl_ns > 0) {
         *ret_ms = rk_wall_ms() + (uint64_t)ttl_ns / NS_PER_MS;
     }
     return acl_value_is_empty(&end) ||
-           (ttl_ns == 0 && timestamp_parse(word_of(&end, word), ret_ms) &&
+           (ttl_ns == 0 && timestamp_parse(acl_word_of(&end, word), ret_ms) &&
             *ret_ms > rk_wall_ms()) ||
            record_fault(
                form->response, "ExpirationTime",
                "must be an RFC 3339 time in the future, and cannot be combined with ExpirationTTL");
 }
 
-/* Accessors are shown to others and logged. */
-static bool secret_take(struct acl_form *form, const char *member)
+void acl_form_issue(struct acl_form *form, const char *secret, uint64_t created_ms,
+                    uint64_t expires_ms)
 {
-    const struct api_access *access = form->call->access;
-    struct rk_uuid secret = acl_id_draw();
+    if (secret == NULL) {
+        (void)extra_id_draw(form->secret);
+    } else {
+        (void)snprintf(form->secret, sizeof(form->secret), "%s", secret);
+    }
+    form->call->access->guard->sha256(extra_bytes(form->secret),
+                                      rk_buf_extend(&form->fields[ACL_HANDLE], ACL_DIGEST_SIZE));
+    time_put(&form->fields[ACL_TOKEN_CREATED], created_ms);
+    time_put(&form->fields[ACL_TOKEN_EXPIRES], expires_ms);
+}
+
+/* Accessors are shown to others and logged, so they cannot serve as secrets. */
+static bool secret_check(struct acl_form *form, const char *member, const char *secret)
+{
     struct acl_item other;
 
-    if (!acl_form_uuid(form, member, &secret)) {
+    if (acl_id_parse(extra_bytes(secret), &other.id)) {
+        return (!rk_uuid_equal(&other.id, &form->item.id) &&
+                !acl_get(form->call->access->root->registry.rows, ACL_TOKENS, other.id, &other)) ||
+               record_fault(form->response, member, "must not be an AccessorID");
+    }
+    if (!form->call->parameters.keep_id) {
+        return record_fault(form->response, member, "is not a valid UUID");
+    }
+    return acl_secret_is_valid(secret) ||
+           record_fault(form->response, member,
+                        "must have at most 512 bytes, no control characters and no spaces at "
+                        "either end, and must not be \"anonymous\" or \"" ACL_HIDDEN "\"");
+}
+
+static bool secret_take(struct acl_form *form, const char *member, uint64_t created_ms,
+                        uint64_t expires_ms)
+{
+    const struct rk_json_value given = record_pick(&form->body, member, NULL);
+    char word[ACL_WORD_SIZE];
+    const char *secret = acl_value_is_empty(&given) ? NULL : acl_word_of(&given, word);
+
+    if (secret != NULL && !secret_check(form, member, secret)) {
         return false;
     }
-    rk_uuid_format(&secret, form->secret);
-    access->guard->sha256(extra_bytes(form->secret),
-                          rk_buf_extend(&form->fields[ACL_HANDLE], ACL_DIGEST_SIZE));
-    time_put(&form->fields[ACL_TOKEN_CREATED], rk_wall_ms());
-    return (!rk_uuid_equal(&secret, &form->item.id) &&
-            !acl_get(access->root->registry.rows, ACL_TOKENS, secret, &other)) ||
-           record_fault(form->response, member, "must not be an AccessorID");
+    acl_form_issue(form, secret, created_ms, expires_ms);
+    return true;
+}
+
+static bool is_local(const struct acl_form *form)
+{
+    const struct rk_json_value local = record_pick(&form->body, "Local", NULL);
+
+    return local.kind == RK_JSON_BOOL && *local.text.data == 't';
+}
+
+/* A copied token may name an auth method that was not copied. It then does not depend on one. */
+static bool method_take(struct acl_form *form)
+{
+    struct acl_item method;
+
+    if (!acl_form_text(form, "AuthMethod", ACL_TOKEN_METHOD, ACL_NAME_SIZE_MAX)) {
+        return false;
+    }
+    const struct rk_bytes name = rk_buf_bytes(&form->fields[ACL_TOKEN_METHOD]);
+    if (name.size > 0 && !form->call->parameters.keep_id) {
+        return acl_form_fault(form, "AuthMethod field is disallowed outside of Login");
+    }
+    if (acl_find(form->call->access->root->registry.rows, ACL_METHODS, name, &method)) {
+        rk_buf_append(&form->fields[ACL_TOKEN_METHOD_ID], method.id.bytes, RK_UUID_SIZE);
+    }
+    return true;
 }
 
 static bool new_take(struct acl_form *form, uint64_t expires_ms)
 {
-    const struct rk_json_value local = record_pick(&form->body, "Local", NULL);
+    const struct rk_json_value created = record_pick(&form->body, "CreateTime", NULL);
+    char word[ACL_WORD_SIZE];
+    uint64_t created_ms = 0;
 
-    if (local.kind == RK_JSON_BOOL && *local.text.data == 't') {
+    if (!form->call->parameters.keep_id ||
+        !timestamp_parse(acl_word_of(&created, word), &created_ms) || created_ms > rk_wall_ms()) {
+        created_ms = rk_wall_ms();
+    }
+    if (is_local(form)) {
         rk_buf_append_byte(&form->fields[ACL_TOKEN_LOCAL], 1);
     }
-    time_put(&form->fields[ACL_TOKEN_EXPIRES], expires_ms);
-    return secret_take(form, "SecretID");
+    return method_take(form) && secret_take(form, "SecretID", created_ms, expires_ms);
 }
 
 /* Clients send back what they read. */
@@ -160,9 +161,9 @@ static bool secret_stays(const struct acl_form *form)
 {
     const struct rk_json_value given = record_pick(&form->body, "SecretID", NULL);
     uint8_t digest[ACL_DIGEST_SIZE];
-    char word[WORD_SIZE];
+    char word[ACL_WORD_SIZE];
 
-    form->call->access->guard->sha256(extra_bytes(word_of(&given, word)), digest);
+    form->call->access->guard->sha256(extra_bytes(acl_word_of(&given, word)), digest);
     return acl_value_is_empty(&given) || strcmp(word, ACL_HIDDEN) == 0 ||
            catalog_bytes_compare(form->item.fields[ACL_HANDLE],
                                  (struct rk_bytes){.data = digest, .size = sizeof(digest)}) == 0;
@@ -170,15 +171,24 @@ static bool secret_stays(const struct acl_form *form)
 
 static bool old_keep(struct acl_form *form, uint64_t expires_ms)
 {
-    static const enum acl_field kept[] = {ACL_HANDLE, ACL_TOKEN_CREATED, ACL_TOKEN_EXPIRES,
-                                          ACL_TOKEN_LOCAL};
+    static const enum acl_field kept[] = {ACL_HANDLE,      ACL_TOKEN_CREATED, ACL_TOKEN_EXPIRES,
+                                          ACL_TOKEN_LOCAL, ACL_TOKEN_METHOD,  ACL_TOKEN_METHOD_ID};
+    const struct rk_json_value method = record_pick(&form->body, "AuthMethod", NULL);
+    char word[ACL_WORD_SIZE];
 
     for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
-        const struct rk_bytes old = form->item.fields[kept[i]];
-        rk_buf_append(&form->fields[kept[i]], old.data, old.size);
+        field_copy(form, &form->item, kept[i]);
+    }
+    if (is_local(form) && form->item.fields[ACL_TOKEN_LOCAL].size == 0) {
+        warning_add(form->call, "field \"Local\" cannot be changed");
     }
     if (expires_ms / 1000 != acl_token_ms(&form->item, ACL_TOKEN_EXPIRES) / 1000) {
         return acl_form_fault(form, "Cannot change expiration time of a token");
+    }
+    if (!acl_value_is_empty(&method) &&
+        catalog_bytes_compare(extra_bytes(acl_word_of(&method, word)),
+                              form->item.fields[ACL_TOKEN_METHOD]) != 0) {
+        return acl_form_fault(form, "Cannot change AuthMethod of a token");
     }
     return secret_stays(form) ||
            acl_form_fault(form, "Changing a tokens SecretID is not permitted");
@@ -186,59 +196,46 @@ static bool old_keep(struct acl_form *form, uint64_t expires_ms)
 
 bool acl_form_token(struct acl_form *form)
 {
+    const bool is_new = form->item.create_index == 0;
     uint64_t expires_ms = acl_token_ms(&form->item, ACL_TOKEN_EXPIRES);
 
-    return acl_form_common(form, "AccessorID") && unsupported_check(form) && links_take(form) &&
-           expiry_read(form, &expires_ms) &&
-           (form->item.create_index == 0 ? new_take(form, expires_ms) : old_keep(form, expires_ms));
+    return acl_form_common(form, "AccessorID") && legacy_rules_check(form) &&
+           acl_form_grants(form) && expiry_read(form, &expires_ms) &&
+           (is_new ? new_take(form, expires_ms) : old_keep(form, expires_ms)) &&
+           acl_form_rights_check(form);
 }
 
 bool acl_form_first_token(struct acl_form *form)
 {
     form->item.id = acl_id_draw();
     rk_buf_append_text(&form->fields[ACL_DESCRIPTION], "Bootstrap Token (Global Management)");
-    return link_add(form, &acl_management_id) && secret_take(form, "BootstrapSecret");
+    rk_buf_append(&form->fields[ACL_POLICY_LINKS], acl_management_id.bytes, RK_UUID_SIZE);
+    return secret_take(form, "BootstrapSecret", rk_wall_ms(), 0);
 }
 
-/* --- out --- */
-
-static void link_render(struct rk_json *json, const struct rk_uuid *id, struct rk_bytes name)
+bool acl_form_clone(struct acl_form *form, const struct acl_item *original)
 {
-    rk_json_object_begin(json);
-    acl_id_render(json, "ID", id);
-    catalog_member_bytes(json, "Name", name);
-    rk_json_object_end(json);
-}
+    static const enum acl_field copied[] = {ACL_POLICY_LINKS, ACL_TOKEN_ROLES, ACL_IDENTITIES,
+                                            ACL_IDENTITY_RULES, ACL_TOKEN_LOCAL};
 
-static void links_render(struct rk_json *json, const struct omap_node *rows, struct rk_bytes links)
-{
-    struct acl_item policy;
-
-    rk_json_name(json, "Policies");
-    rk_json_array_begin(json);
-    if (acl_mark_index(rows, ACL_BOOTSTRAPPED) == 0) { /* it comes with the first token */
-        link_render(json, &acl_management_id, extra_bytes(ACL_MANAGEMENT_NAME));
+    if (original->fields[ACL_TOKEN_METHOD].size > 0) {
+        return acl_form_fault(form, "Cannot clone a token created from an auth method");
     }
-    while (acl_link_next(rows, ACL_POLICIES, &links, &policy)) {
-        link_render(json, &policy.id, policy.fields[ACL_HANDLE]);
+    if (!acl_form_text(form, "Description", ACL_DESCRIPTION, ACL_DESCRIPTION_SIZE_MAX)) {
+        return false;
     }
-    rk_json_array_end(json);
+    if (form->fields[ACL_DESCRIPTION].size == 0) {
+        field_copy(form, original, ACL_DESCRIPTION);
+    }
+    for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++) {
+        field_copy(form, original, copied[i]);
+    }
+    form->item.id = acl_id_draw();
+    acl_form_issue(form, NULL, rk_wall_ms(), acl_token_ms(original, ACL_TOKEN_EXPIRES));
+    return acl_form_rights_check(form);
 }
 
-/* Not of the secret: guesses could be tried against it. */
-static void hash_render(struct rk_json *json, const struct api_guard *guard, struct acl_item token)
-{
-    uint8_t digest[ACL_DIGEST_SIZE];
-    struct rk_buf record;
-
-    token.fields[ACL_HANDLE].size = 0;
-    rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
-    acl_record_write(&token, &record);
-    guard->sha256(rk_buf_bytes(&record), digest);
-    rk_buf_done(&record);
-    rk_json_name(json, "Hash");
-    rk_json_base64(json, (struct rk_bytes){.data = digest, .size = sizeof(digest)});
-}
+/* --- rendering --- */
 
 void acl_token_render(struct rk_json *json, const struct api_guard *guard,
                       const struct omap_node *rows, const struct acl_item *token,
@@ -247,11 +244,14 @@ void acl_token_render(struct rk_json *json, const struct api_guard *guard,
     acl_id_render(json, "AccessorID", &token->id);
     rk_json_member_text(json, "SecretID", secret);
     catalog_member_bytes(json, "Description", token->fields[ACL_DESCRIPTION]);
-    links_render(json, rows, token->fields[ACL_POLICY_LINKS]);
+    acl_grants_render(json, rows, token);
     rk_json_member_bool(json, "Local", token->fields[ACL_TOKEN_LOCAL].size > 0);
+    if (token->fields[ACL_TOKEN_METHOD].size > 0) {
+        catalog_member_bytes(json, "AuthMethod", token->fields[ACL_TOKEN_METHOD]);
+    }
     if (acl_token_ms(token, ACL_TOKEN_EXPIRES) != 0) {
         timestamp_render(json, "ExpirationTime", acl_token_ms(token, ACL_TOKEN_EXPIRES));
     }
     timestamp_render(json, "CreateTime", acl_token_ms(token, ACL_TOKEN_CREATED));
-    hash_render(json, guard, *token);
+    acl_hash_render(json, guard, *token);
 }

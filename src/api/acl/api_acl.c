@@ -1,9 +1,12 @@
-/* Bootstrap, and changes of tokens and policies. They begin at a fresh root, so a name means what it means now. */
+/* Bootstrap, and changes of ACL objects. They begin at a fresh root, so a name means what it means now. */
 #include "api/acl/api_acl.h"
 
 #include "api/answer.h"
+#include "api/catalog/catalog_render.h"
+#include "api/extra.h"
 #include "api/propose.h"
 #include "api/router.h"
+#include "base/clock.h"
 #include "base/heap.h"
 
 /* All of the answer but its indexes: only the node that was asked ever has the secret. */
@@ -14,31 +17,35 @@ struct prepared {
     uint8_t text[];
 };
 
-static void form_render(const struct acl_form *form, enum sm_command_type type,
-                        struct rk_json *json)
+static void form_render(struct rk_json *json, const struct acl_form *form)
 {
     const struct api_access *access = form->call->access;
+    const struct omap_node *rows = access->root->registry.rows;
 
-    rk_json_object_begin(json);
-    if (type == SM_COMMAND_ACL_BOOTSTRAP) {
-        rk_json_member_text(json, "ID", form->secret);
-    }
     if (form->item.table == ACL_TOKENS) {
-        acl_token_render(json, access->guard, access->root->registry.rows, &form->item,
-                         form->secret);
+        acl_token_render(json, access->guard, rows, &form->item, form->secret);
+    } else if (form->item.table == ACL_ROLES) {
+        acl_role_render(json, access->guard, rows, &form->item);
     } else {
         acl_policy_render(json, &form->item, true);
     }
 }
 
-static struct prepared *prepare(const struct acl_form *form, enum sm_command_type type)
+static void first_token_render(struct rk_json *json, const struct acl_form *form)
+{
+    rk_json_member_text(json, "ID", form->secret);
+    form_render(json, form);
+}
+
+static struct prepared *prepare(const struct acl_form *form, acl_form_renderer *render)
 {
     struct rk_json json;
     struct rk_buf text;
 
     rk_buf_init(&text, ANSWER_BODY_SIZE_MAX);
     rk_json_init(&json, &text, form->call->parameters.pretty);
-    form_render(form, type, &json);
+    rk_json_object_begin(&json);
+    render(&json, form);
     struct prepared *prepared = rk_heap_alloc(sizeof(*prepared) + text.size);
     *prepared =
         (struct prepared){.json = json, .create_index = form->item.create_index, .size = text.size};
@@ -57,7 +64,8 @@ static void management_write(struct api_call *call, struct rk_buf *record)
     acl_form_done(&form);
 }
 
-static enum api_action form_propose(struct acl_form *form, enum sm_command_type type)
+static enum api_action form_propose(struct acl_form *form, enum sm_command_type type,
+                                    acl_form_renderer *render)
 {
     struct rk_buf record;
     struct rk_buf management;
@@ -74,72 +82,199 @@ static enum api_action form_propose(struct acl_form *form, enum sm_command_type 
                                                .index = form->item.create_index,
                                                .record = rk_buf_bytes(&record),
                                                .management = rk_buf_bytes(&management)}};
-    form->call->access->prepared = prepare(form, type);
+    form->call->access->prepared = prepare(form, render);
     const enum api_action action = propose(form->call, &command, record.size + management.size);
     rk_buf_done(&record);
     rk_buf_done(&management);
     return action;
 }
 
-static enum api_action form_begin(struct api_call *call, enum sm_command_type type,
-                                  bool (*fill)(struct acl_form *form),
+/* Chooses the oldest command that suffices, so that ordinary writes do not raise the feature level. */
+static enum sm_command_type put_type(const struct sm_root *root, const struct acl_item *item)
+{
+    if (!acl_is_basic(item)) {
+        return SM_COMMAND_ACL_PUT;
+    }
+    const bool needs_room = item->table == ACL_TOKENS && item->create_index == 0 &&
+                            acl_count(root->registry.rows, ACL_TOKENS) >= ACL_BASIC_TOKENS_MAX;
+    return needs_room || root->feature_level >= ACL_EXTENDED_LEVEL ? SM_COMMAND_ACL_PUT_BASIC
+                                                                   : SM_COMMAND_ACL_SET;
+}
+
+enum api_action acl_put_propose(struct acl_form *form, acl_form_renderer *render)
+{
+    acl_form_seal(form);
+    return form_propose(form, put_type(form->call->access->root, &form->item), render);
+}
+
+static void login_fill(struct acl_form *form, const struct acl_login *login)
+{
+    const struct acl_item *method = login->method;
+    const struct rk_bytes values[ACL_FIELDS_COUNT] = {
+        [ACL_DESCRIPTION] = login->description,
+        [ACL_POLICY_LINKS] = login->policies,
+        [ACL_IDENTITIES] = login->identities,
+        [ACL_TOKEN_ROLES] = login->roles,
+        [ACL_TOKEN_METHOD] = method->fields[ACL_HANDLE],
+        [ACL_TOKEN_METHOD_ID] = {.data = method->id.bytes, .size = RK_UUID_SIZE}};
+    const uint64_t ttl_ms = acl_token_ms(method, ACL_METHOD_MAX_TTL);
+    const uint64_t now_ms = rk_wall_ms();
+
+    for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
+        rk_buf_append(&form->fields[i], values[i].data, values[i].size);
+    }
+    if (catalog_bytes_compare(method->fields[ACL_METHOD_LOCALITY], extra_bytes("global")) != 0) {
+        rk_buf_append_byte(&form->fields[ACL_TOKEN_LOCAL], 1);
+    }
+    form->item.id = acl_id_draw();
+    acl_form_compile_identities(form);
+    acl_form_issue(form, NULL, now_ms, ttl_ms > 0 ? now_ms + ttl_ms : 0);
+}
+
+enum api_action acl_login_propose(struct api_call *call, const struct acl_login *login,
                                   struct http_response *response)
 {
     struct acl_form form;
 
-    acl_form_init(&form, call, acl_table_of(call), response);
-    const bool is_filled =
-        (call->key.size == 0 || acl_named_get(call, call->access->root, response, &form.item)) &&
-        acl_form_body(&form) && fill(&form);
-    const enum api_action action = is_filled ? form_propose(&form, type) : API_RESPOND;
+    if (login->policies.size > ACL_LINKS_MAX * RK_UUID_SIZE ||
+        login->roles.size > ACL_LINKS_MAX * RK_UUID_SIZE) {
+        return answer_text(response, 500, "A token can have at most 32 policies and 32 roles");
+    }
+    acl_form_init(&form, call, ACL_TOKENS, response);
+    login_fill(&form, login);
+    const enum api_action action = acl_form_rights_check(&form)
+                                       ? form_propose(&form, SM_COMMAND_ACL_LOGIN, form_render)
+                                       : API_RESPOND;
     acl_form_done(&form);
     return action;
 }
 
-static enum api_action set_begin(struct api_call *call, const struct node_view *node,
+/* Finds the accessor in the path ACCESSOR/clone. */
+static bool is_clone(const struct api_call *call, struct rk_bytes *ret_accessor)
+{
+    static const char suffix[] = "/clone";
+    const uint32_t size = sizeof(suffix) - 1;
+
+    *ret_accessor = request_key(call);
+    if (acl_table_of(call) != ACL_TOKENS || ret_accessor->size < size) {
+        return false;
+    }
+    ret_accessor->size -= size;
+    return memcmp(ret_accessor->data + ret_accessor->size, suffix, size) == 0;
+}
+
+static bool clone_fill(struct acl_form *form, struct rk_bytes accessor)
+{
+    const struct omap_node *rows = form->call->access->root->registry.rows;
+    struct acl_item original;
+
+    if (!acl_id_parse(accessor, &original.id) ||
+        !acl_get(rows, ACL_TOKENS, original.id, &original) ||
+        !acl_token_is_valid(rows, &original, rk_wall_ms())) {
+        acl_say_missing(form->call, form->response);
+        return false;
+    }
+    return acl_form_body(form) && acl_form_clone(form, &original);
+}
+
+static bool form_fill(struct acl_form *form)
+{
+    const struct api_call *call = form->call;
+    struct rk_bytes accessor;
+
+    if (is_clone(call, &accessor)) {
+        return clone_fill(form, accessor);
+    }
+    if ((call->key.size > 0 &&
+         !acl_named_get(call, call->access->root, form->response, &form->item)) ||
+        !acl_form_body(form)) {
+        return false;
+    }
+    if (form->item.table == ACL_TOKENS) {
+        return acl_form_token(form);
+    }
+    return form->item.table == ACL_ROLES ? acl_form_role(form) : acl_form_policy(form);
+}
+
+static enum api_action put_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
 {
+    struct acl_form form;
+
     (void)node;
-    return form_begin(call, SM_COMMAND_ACL_SET,
-                      acl_table_of(call) == ACL_TOKENS ? acl_form_token : acl_form_policy,
-                      response);
+    acl_form_init(&form, call, acl_table_of(call), response);
+    const enum api_action action =
+        form_fill(&form) ? acl_put_propose(&form, form_render) : API_RESPOND;
+    acl_form_done(&form);
+    return action;
+}
+
+static const char *conflict_text(const struct api_call *call)
+{
+    switch (acl_table_of(call)) {
+    case ACL_TOKENS:
+        return "Invalid Token: its AccessorID or SecretID is already in use";
+    case ACL_POLICIES:
+        return call->parameters.keep_id
+                   ? "Invalid Policy: A Policy with this ID or Name already exists"
+                   : "Invalid Policy: A Policy with this Name already exists";
+    case ACL_ROLES:
+        return call->parameters.keep_id ? "Invalid Role: A Role with this ID or Name already exists"
+                                        : "Invalid Role: A Role with this Name already exists";
+    case ACL_METHODS:
+        return "Invalid Auth Method: An Auth Method with this Name already exists";
+    case ACL_BINDING_RULES:
+        break;
+    }
+    return "Invalid Binding Rule: A Binding Rule with this ID already exists";
 }
 
 static enum api_action bootstrap_begin(struct api_call *call, const struct node_view *node,
                                        struct http_response *response)
 {
+    struct acl_form form;
+
     if (node->tls.peer != RK_PEER_TLS_REQUIRE && !call->parameters.insecure_peers) {
         return answer_text(
             response, 400,
             "The peer ports accept writes without an ACL token: set peer-tls = require on every "
             "node, or accept the risk with --insecure-peers (?insecure-peers)");
     }
-    return form_begin(call, SM_COMMAND_ACL_BOOTSTRAP, acl_form_first_token, response);
+    acl_form_init(&form, call, ACL_TOKENS, response);
+    const enum api_action action =
+        acl_form_body(&form) && acl_form_first_token(&form)
+            ? form_propose(&form, SM_COMMAND_ACL_BOOTSTRAP, first_token_render)
+            : API_RESPOND;
+    acl_form_done(&form);
+    return action;
 }
 
 static void say_refused(const struct api_call *call, const struct sm_result *result,
                         struct http_response *response)
 {
+    const struct prepared *prepared = call->access->prepared;
+
     if (result->reason == SM_STALE_INDEX) {
         answer_text_begin(response, 403);
         rk_buf_append_text(&response->body,
                            "Permission denied: ACL bootstrap no longer allowed (reset index: ");
         rk_buf_append_u64(&response->body, result->modify_index);
         rk_buf_append_text(&response->body, ")");
+    } else if (result->reason == SM_KEY_MISSING && prepared->create_index == 0) {
+        answer_text(response, 404, "Requested auth method does not exist: " ACL_NOT_FOUND);
     } else if (result->reason == SM_KEY_MISSING) {
         acl_say_missing(call, response);
     } else if (result->reason == SM_KEY_EXISTS) {
-        answer_text(response, 500,
-                    acl_table_of(call) == ACL_TOKENS
-                        ? "Invalid Token: its AccessorID or SecretID is already in use"
-                        : "Invalid Policy: A Policy with this Name already exists");
+        answer_text(response, 500, conflict_text(call));
     } else {
-        answer_text(response, 429, "ACL limit reached: at most 8192 tokens and 4096 policies");
+        answer_text(response, 429,
+                    "ACL limit reached: at most 110000 tokens (8192 below feature level 6), 4096 "
+                    "policies, 4096 roles, 256 auth methods and 1024 binding rules");
     }
 }
 
-static void set_finish(struct api_call *call, const struct sm_result *result,
-                       struct http_response *response)
+void acl_put_finish(struct api_call *call, const struct sm_result *result,
+                    struct http_response *response)
 {
     struct prepared *prepared = call->access->prepared;
 
@@ -156,6 +291,15 @@ static void set_finish(struct api_call *call, const struct sm_result *result,
                  result->index);
 }
 
+enum api_action acl_delete_propose(struct api_call *call, const struct acl_item *item)
+{
+    const enum sm_command_type type =
+        acl_is_basic(item) ? SM_COMMAND_ACL_DELETE : SM_COMMAND_ACL_REMOVE;
+
+    return propose(
+        call, &(struct sm_command){.type = type, .acl = {.table = item->table, .id = item->id}}, 0);
+}
+
 static enum api_action delete_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
@@ -165,22 +309,19 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
     if (!acl_named_get(call, call->access->root, response, &item)) {
         return API_RESPOND;
     }
-    if (rk_uuid_equal(&item.id, &acl_anonymous_id)) {
+    if (item.table == ACL_TOKENS && rk_uuid_equal(&item.id, &acl_anonymous_id)) {
         return answer_text(response, 500, "Delete operation not permitted on the anonymous token");
     }
-    if (rk_uuid_equal(&item.id, &acl_management_id)) {
+    if (item.table == ACL_POLICIES && rk_uuid_equal(&item.id, &acl_management_id)) {
         return answer_text(
             response, 500,
             "Delete operation not permitted on the builtin global-management policy");
     }
-    return propose(call,
-                   &(struct sm_command){.type = SM_COMMAND_ACL_DELETE,
-                                        .acl = {.table = item.table, .id = item.id}},
-                   0);
+    return acl_delete_propose(call, &item);
 }
 
-static void delete_finish(struct api_call *call, const struct sm_result *result,
-                          struct http_response *response)
+void acl_delete_finish(struct api_call *call, const struct sm_result *result,
+                       struct http_response *response)
 {
     struct rk_json json;
 
@@ -189,11 +330,11 @@ static void delete_finish(struct api_call *call, const struct sm_result *result,
 }
 
 #define PARAMETERS_WRITE (PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty))
-#define CHANGE(method_, path_, rest_, verb)                                                  \
+#define CHANGE(method_, path_, rest_, verb, more)                                            \
     {                                                                                        \
         .method = (method_), .path = (path_), .needs = NEEDS(ACL, WRITE), .is_of_acl = true, \
-        .rest = (rest_), .rest_is_name = true, .parameters = PARAMETERS_WRITE,               \
-        .begin = verb##_begin, .finish_write = verb##_finish                                 \
+        .rest = (rest_), .rest_is_name = true, .parameters = PARAMETERS_WRITE | (more),      \
+        .begin = verb##_begin, .finish_write = acl_##verb##_finish                           \
     }
 
 const struct api_route acl_routes[] = {
@@ -203,12 +344,15 @@ const struct api_route acl_routes[] = {
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE | PARAMETER(insecure_peers),
      .begin = bootstrap_begin,
-     .finish_write = set_finish},
-    CHANGE(HTTP_PUT, "/v1/acl/token", NULL, set),
-    CHANGE(HTTP_PUT, "/v1/acl/token/", "accessor", set),
-    CHANGE(HTTP_DELETE, "/v1/acl/token/", "accessor", delete),
-    CHANGE(HTTP_PUT, "/v1/acl/policy", NULL, set),
-    CHANGE(HTTP_PUT, "/v1/acl/policy/", "policy", set),
-    CHANGE(HTTP_DELETE, "/v1/acl/policy/", "policy", delete),
+     .finish_write = acl_put_finish},
+    CHANGE(HTTP_PUT, "/v1/acl/token", NULL, put, PARAMETER(keep_id)),
+    CHANGE(HTTP_PUT, "/v1/acl/token/", "accessor", put, 0),
+    CHANGE(HTTP_DELETE, "/v1/acl/token/", "accessor", delete, 0),
+    CHANGE(HTTP_PUT, "/v1/acl/policy", NULL, put, PARAMETER(keep_id)),
+    CHANGE(HTTP_PUT, "/v1/acl/policy/", "policy-id", put, 0),
+    CHANGE(HTTP_DELETE, "/v1/acl/policy/", "policy-id", delete, 0),
+    CHANGE(HTTP_PUT, "/v1/acl/role", NULL, put, PARAMETER(keep_id)),
+    CHANGE(HTTP_PUT, "/v1/acl/role/", "role-id", put, 0),
+    CHANGE(HTTP_DELETE, "/v1/acl/role/", "role-id", delete, 0),
     {.path = NULL},
 };

@@ -1,27 +1,45 @@
-/* Tokens and policies are read; and what Consul has below /v1/acl that is not here is refused. */
+/* Reads of tokens, policies and roles, and the rejection of Consul's other routes below /v1/acl. */
+#include <stdio.h>
+
+#include "acl/identity.h"
 #include "api/acl/api_acl.h"
 #include "api/answer.h"
 #include "api/answer_list.h"
+#include "api/catalog/catalog_render.h"
+#include "api/extra.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/heap.h"
 
 enum acl_table acl_table_of(const struct api_call *call)
 {
-    return strstr(call->route->path, "/polic") != NULL ? ACL_POLICIES : ACL_TOKENS;
+    static const struct {
+        const char *stem;
+        enum acl_table table;
+    } paths[] = {{"/polic", ACL_POLICIES},
+                 {"/role", ACL_ROLES},
+                 {"/auth-method", ACL_METHODS},
+                 {"/binding-rule", ACL_BINDING_RULES}};
+
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        if (strstr(call->route->path, paths[i].stem) != NULL) {
+            return paths[i].table;
+        }
+    }
+    return ACL_TOKENS;
 }
 
 void acl_say_missing(const struct api_call *call, struct http_response *response)
 {
-    answer_text(response, 404,
-                acl_table_of(call) == ACL_TOKENS
-                    ? "Requested token does not exist: " ACL_NOT_FOUND
-                    : "Requested policy does not exist: " ACL_NOT_FOUND);
+    answer_text_begin(response, 404);
+    rk_buf_append_text(&response->body, "Requested ");
+    rk_buf_append_text(&response->body, acl_table_name(acl_table_of(call)));
+    rk_buf_append_text(&response->body, " does not exist: " ACL_NOT_FOUND);
 }
 
-static bool is_alive(const struct acl_item *item)
+static bool is_alive(const struct omap_node *rows, const struct acl_item *item)
 {
-    return item->table == ACL_POLICIES || !acl_token_has_expired(item, rk_wall_ms());
+    return item->table != ACL_TOKENS || acl_token_is_valid(rows, item, rk_wall_ms());
 }
 
 bool acl_named_get(const struct api_call *call, const struct sm_root *root,
@@ -30,7 +48,8 @@ bool acl_named_get(const struct api_call *call, const struct sm_root *root,
     struct rk_uuid id;
 
     if (acl_id_parse(request_key(call), &id) &&
-        acl_get(root->registry.rows, acl_table_of(call), id, ret) && is_alive(ret)) {
+        acl_get(root->registry.rows, acl_table_of(call), id, ret) &&
+        is_alive(root->registry.rows, ret)) {
         return true;
     }
     acl_say_missing(call, response);
@@ -50,6 +69,8 @@ static void item_render(struct rk_json *json, const struct api_guard *guard,
     rk_json_object_begin(json);
     if (item->table == ACL_TOKENS) {
         acl_token_render(json, guard, rows, item, ACL_HIDDEN);
+    } else if (item->table == ACL_ROLES) {
+        acl_role_render(json, guard, rows, item);
     } else {
         acl_policy_render(json, item, with_rules);
     }
@@ -58,6 +79,52 @@ static void item_render(struct rk_json *json, const struct api_guard *guard,
 
 /* --- one --- */
 
+/* Renders the linked objects that are not in `seen` yet, and adds them to it. */
+static void linked_render(struct rk_json *json, const struct api_guard *guard,
+                          const struct omap_node *rows, enum acl_table table, struct rk_bytes links,
+                          struct rk_buf *seen)
+{
+    struct acl_item item;
+
+    while (seen->size < (size_t)ACL_RULE_SETS_MAX * RK_UUID_SIZE &&
+           acl_link_next(rows, table, &links, &item)) {
+        if (!acl_links_have(rk_buf_bytes(seen), &item.id)) {
+            rk_buf_append(seen, item.id.bytes, RK_UUID_SIZE);
+            item_render(json, guard, rows, &item, true);
+        }
+    }
+}
+
+static void expanded_render(struct rk_json *json, const struct api_guard *guard,
+                            const struct omap_node *rows, const struct node_view *node,
+                            const struct acl_item *token)
+{
+    struct rk_bytes roles = token->fields[ACL_TOKEN_ROLES];
+    struct acl_item role;
+    struct rk_buf seen;
+
+    rk_buf_init(&seen, (size_t)ACL_RULE_SETS_MAX * RK_UUID_SIZE);
+    rk_json_object_begin(json);
+    rk_json_name(json, "ExpandedRoles");
+    rk_json_array_begin(json);
+    linked_render(json, guard, rows, ACL_ROLES, roles, &seen);
+    rk_json_array_end(json);
+    rk_buf_reset(&seen);
+    rk_json_name(json, "ExpandedPolicies");
+    rk_json_array_begin(json);
+    linked_render(json, guard, rows, ACL_POLICIES, token->fields[ACL_POLICY_LINKS], &seen);
+    while (acl_link_next(rows, ACL_ROLES, &roles, &role)) {
+        linked_render(json, guard, rows, ACL_POLICIES, role.fields[ACL_POLICY_LINKS], &seen);
+    }
+    rk_json_array_end(json);
+    rk_buf_done(&seen);
+    rk_json_member_text(json, "AgentACLDefaultPolicy", guard->allows_by_default ? "allow" : "deny");
+    rk_json_member_text(json, "AgentACLDownPolicy", "deny");
+    rk_json_member_text(json, "ResolvedByAgent", node->node_name);
+    acl_token_render(json, guard, rows, token, ACL_HIDDEN);
+    acl_item_end(json, token->create_index, token->modify_index);
+}
+
 static void item_answer(const struct api_call *call, const struct sm_root *root,
                         const struct node_view *node, const struct acl_item *item,
                         struct http_response *response)
@@ -65,7 +132,11 @@ static void item_answer(const struct api_call *call, const struct sm_root *root,
     struct rk_json json;
 
     answer_json_begin(call, response, &json);
-    item_render(&json, call->access->guard, root->registry.rows, item, true);
+    if (call->parameters.expanded) {
+        expanded_render(&json, call->access->guard, root->registry.rows, node, item);
+    } else {
+        item_render(&json, call->access->guard, root->registry.rows, item, true);
+    }
     answer_read_headers(response, node, root->acl_index);
 }
 
@@ -88,7 +159,7 @@ static void by_name_finish(struct api_call *call, const struct sm_root *root,
     struct acl_item item;
 
     (void)ret_streams;
-    if (acl_find(root->registry.rows, ACL_POLICIES, request_key(call), &item)) {
+    if (acl_find(root->registry.rows, acl_table_of(call), request_key(call), &item)) {
         item_answer(call, root, node, &item, response);
     } else {
         acl_say_missing(call, response);
@@ -116,7 +187,45 @@ struct list {
     const struct api_guard *guard;
     const struct omap_node *rows;
     struct acl_item last;
+    /* The filters. Each is empty if the request does not have it. */
+    char policy[RK_UUID_TEXT_SIZE];
+    char role[RK_UUID_TEXT_SIZE];
+    char method[ACL_NAME_SIZE_MAX +
+                2]; /* one more than fits, so that a longer name matches nothing */
+    char service[ACL_IDENTITY_NAME_SIZE_MAX + 2];
 };
+
+static bool has_link(struct rk_bytes links, const char *wanted)
+{
+    struct rk_uuid id;
+
+    return *wanted == '\0' ||
+           (acl_id_parse(extra_bytes(wanted), &id) && acl_links_have(links, &id));
+}
+
+static bool has_service(struct rk_bytes identities, const char *wanted)
+{
+    struct acl_identity identity;
+    bool has = *wanted == '\0';
+
+    while (!has && acl_identity_next(&identities, &identity)) {
+        has = (identity.kind == ACL_SERVICE_IDENTITY || identity.kind == ACL_SERVICE_TEMPLATE) &&
+              catalog_bytes_compare(identity.name, extra_bytes(wanted)) == 0;
+    }
+    return has;
+}
+
+static bool is_wanted(const struct list *list)
+{
+    const struct rk_bytes *fields = list->last.fields;
+
+    return has_link(fields[ACL_POLICY_LINKS], list->policy) &&
+           has_link(fields[ACL_TOKEN_ROLES], list->role) &&
+           has_service(fields[ACL_IDENTITIES], list->service) &&
+           (*list->method == '\0' ||
+            catalog_bytes_compare(fields[ACL_TOKEN_METHOD], extra_bytes(list->method)) == 0) &&
+           is_alive(list->rows, &list->last);
+}
 
 static bool list_step(struct answer_list *base)
 {
@@ -126,7 +235,7 @@ static bool list_step(struct answer_list *base)
         rk_json_array_end(&base->json);
         return false;
     }
-    if (is_alive(&list->last)) {
+    if (is_wanted(list)) {
         item_render(&base->json, list->guard, list->rows, &list->last, false);
     }
     return true;
@@ -135,6 +244,34 @@ static bool list_step(struct answer_list *base)
 static void list_free(struct answer_list *base)
 {
     rk_heap_free(base);
+}
+
+static bool id_filter_check(const char *name, const char *value, struct http_response *response)
+{
+    struct rk_uuid id;
+
+    if (value == NULL || *value == '\0' || acl_id_parse(extra_bytes(value), &id)) {
+        return true;
+    }
+    answer_text_begin(response, 400);
+    rk_buf_append_text(&response->body, name);
+    rk_buf_append_text(&response->body, " must be an ID, not a name");
+    return false;
+}
+
+static enum api_action list_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
+{
+    (void)node;
+    return id_filter_check("?policy", call->parameters.policy, response) &&
+                   id_filter_check("?role", call->parameters.role, response)
+               ? API_READ
+               : API_RESPOND;
+}
+
+static void filter_copy(char *to, size_t size, const char *value)
+{
+    (void)snprintf(to, size, "%s", value != NULL ? value : "");
 }
 
 static void list_finish(struct api_call *call, const struct sm_root *root,
@@ -147,6 +284,10 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
                           .guard = call->access->guard,
                           .rows = root->registry.rows,
                           .last = {.table = acl_table_of(call)}};
+    filter_copy(list->policy, sizeof(list->policy), call->parameters.policy);
+    filter_copy(list->role, sizeof(list->role), call->parameters.role);
+    filter_copy(list->method, sizeof(list->method), call->parameters.auth_method);
+    filter_copy(list->service, sizeof(list->service), call->parameters.service_name);
     answer_list_begin(&list->base, call, response);
     rk_json_array_begin(&list->base.json);
     answer_list_finish(&list->base, response, ret_streams);
@@ -176,9 +317,10 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
 
     (void)node;
     if (legacy == NULL) {
-        return answer_text(response, 400,
-                           "Not supported: RaftKV has ACL tokens and policies, but no roles, auth "
-                           "methods, binding rules or agent tokens");
+        return answer_text(
+            response, 400,
+            "Not supported: RaftKV has no ACL replication, OIDC login, rule translation, "
+            "templated-policy endpoints or agent tokens");
     }
     answer_text_begin(response, 410);
     rk_buf_append_text(&response->body, "Endpoint ");
@@ -188,11 +330,17 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
 }
 
 #define PARAMETERS_AT_ONCE (PARAMETERS_READ & ~(PARAMETER(index) | PARAMETER(wait_ns)))
-#define READ(path_, rest_, finish)                                                         \
+#define READ(path_, rest_, finish, more)                                                   \
     {                                                                                      \
         .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true, \
-        .rest = (rest_), .rest_is_name = true, .parameters = PARAMETERS_AT_ONCE,           \
+        .rest = (rest_), .rest_is_name = true, .parameters = PARAMETERS_AT_ONCE | (more),  \
         .finish_read = (finish)                                                            \
+    }
+#define LIST(path_, filters)                                                               \
+    {                                                                                      \
+        .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true, \
+        .parameters = PARAMETERS_AT_ONCE | (filters), .begin = list_begin,                 \
+        .finish_read = list_finish                                                         \
     }
 #define OTHER(method_, path_)                                                            \
     {                                                                                    \
@@ -207,11 +355,15 @@ const struct api_route acl_read_routes[] = {
      .is_of_acl = true,
      .parameters = PARAMETERS_AT_ONCE,
      .finish_read = self_finish},
-    READ("/v1/acl/token/", "accessor", by_id_finish),
-    READ("/v1/acl/tokens", NULL, list_finish),
-    READ("/v1/acl/policy/name/", "policy-name", by_name_finish),
-    READ("/v1/acl/policy/", "policy", by_id_finish),
-    READ("/v1/acl/policies", NULL, list_finish),
+    READ("/v1/acl/token/", "accessor", by_id_finish, PARAMETER(expanded)),
+    LIST("/v1/acl/tokens",
+         PARAMETER(policy) | PARAMETER(role) | PARAMETER(auth_method) | PARAMETER(service_name)),
+    READ("/v1/acl/policy/name/", "policy-name", by_name_finish, 0),
+    READ("/v1/acl/policy/", "policy-id", by_id_finish, 0),
+    LIST("/v1/acl/policies", 0),
+    READ("/v1/acl/role/name/", "role-name", by_name_finish, 0),
+    READ("/v1/acl/role/", "role-id", by_id_finish, 0),
+    LIST("/v1/acl/roles", PARAMETER(policy)),
     OTHER(HTTP_GET, "/v1/acl/"),
     OTHER(HTTP_PUT, "/v1/acl/"),
     OTHER(HTTP_POST, "/v1/acl/"),

@@ -1,0 +1,266 @@
+/* The fields that grant permissions to a token or a role, from JSON and to JSON: acl_json.h. */
+#include "acl/identity.h"
+#include "api/acl/acl_json.h"
+#include "api/answer.h"
+#include "api/catalog/catalog_render.h"
+#include "api/extra.h"
+
+/* Parses one element of the array `member`. */
+typedef bool element_parser(struct acl_form *form, const struct rk_json_value *element);
+
+static const char service_template[] = "builtin/service";
+static const char node_template[] = "builtin/node";
+
+static bool array_take(struct acl_form *form, const char *member, element_parser *parse)
+{
+    const struct rk_json_value all = record_pick(&form->body, member, NULL);
+    struct rk_json_walk walk;
+    struct rk_json_value element;
+    bool is_good = true;
+
+    if (all.kind != RK_JSON_ARRAY) {
+        return all.kind == RK_JSON_NULL || record_fault(form->response, member, "must be an array");
+    }
+    rk_json_walk_begin(&walk, &all);
+    for (uint32_t count = 0; is_good && rk_json_walk_element(&walk, &element); count++) {
+        is_good = count < ACL_LINKS_MAX
+                      ? parse(form, &element)
+                      : record_fault(form->response, member, "must have at most 32 entries");
+    }
+    return is_good;
+}
+
+/* --- links to policies and roles --- */
+
+static bool link_take(struct acl_form *form, const struct rk_json_value *link, enum acl_table table,
+                      struct rk_buf *links)
+{
+    const struct omap_node *rows = form->call->access->root->registry.rows;
+    const struct rk_json_value id = record_pick(link, "ID", NULL);
+    const struct rk_json_value name = record_pick(link, "Name", NULL);
+    const bool is_by_name = acl_value_is_empty(&id);
+    char word[ACL_WORD_SIZE];
+    const struct rk_bytes text = extra_bytes(acl_word_of(is_by_name ? &name : &id, word));
+    struct acl_item item;
+
+    if (is_by_name ? acl_find(rows, table, text, &item)
+                   : acl_id_parse(text, &item.id) && acl_get(rows, table, item.id, &item)) {
+        if (!acl_links_have(rk_buf_bytes(links), &item.id)) {
+            rk_buf_append(links, item.id.bytes, RK_UUID_SIZE);
+        }
+        return true;
+    }
+    (void)acl_form_fault(form, "No such ACL ");
+    rk_buf_append_text(&form->response->body, acl_table_name(table));
+    rk_buf_append_text(&form->response->body, is_by_name ? " with name " : " with ID ");
+    answer_append_quoted(&form->response->body, word);
+    return false;
+}
+
+static bool policy_take(struct acl_form *form, const struct rk_json_value *link)
+{
+    return link_take(form, link, ACL_POLICIES, &form->fields[ACL_POLICY_LINKS]);
+}
+
+static bool role_take(struct acl_form *form, const struct rk_json_value *link)
+{
+    return link_take(form, link, ACL_ROLES, &form->fields[ACL_TOKEN_ROLES]);
+}
+
+/* --- identities --- */
+
+static bool identity_add(struct acl_form *form, enum acl_identity_kind kind,
+                         const struct rk_json_value *name, struct rk_bytes datacenters)
+{
+    const bool is_node = kind == ACL_NODE_IDENTITY || kind == ACL_NODE_TEMPLATE;
+    char word[ACL_WORD_SIZE];
+    const struct acl_identity identity = {
+        .kind = kind, .name = extra_bytes(acl_word_of(name, word)), .datacenters = datacenters};
+
+    if (!acl_identity_name_is_valid(identity.name)) {
+        (void)acl_form_fault(form, is_node ? "Node identity " : "Service identity ");
+        answer_append_quoted(&form->response->body, word);
+        rk_buf_append_text(&form->response->body,
+                           " has an invalid name. Only lowercase alphanumeric characters, '-' and "
+                           "'_' are allowed");
+        return false;
+    }
+    return acl_identity_add(&form->fields[ACL_IDENTITIES], &identity) ||
+           record_fault(form->response, "ServiceIdentities, NodeIdentities and TemplatedPolicies",
+                        "must have at most 32 entries in total");
+}
+
+static bool scoped_identity_add(struct acl_form *form, enum acl_identity_kind kind,
+                                const struct rk_json_value *name,
+                                const struct rk_json_value *object)
+{
+    struct rk_buf datacenters;
+
+    rk_buf_init(&datacenters, 2 * (size_t)ACL_DATACENTERS_SIZE_MAX);
+    const bool is_good = acl_form_datacenters(form, object, &datacenters) &&
+                         identity_add(form, kind, name, rk_buf_bytes(&datacenters));
+    rk_buf_done(&datacenters);
+    return is_good;
+}
+
+static bool service_take(struct acl_form *form, const struct rk_json_value *object)
+{
+    const struct rk_json_value name = record_pick(object, "ServiceName", NULL);
+
+    return scoped_identity_add(form, ACL_SERVICE_IDENTITY, &name, object);
+}
+
+static bool node_take(struct acl_form *form, const struct rk_json_value *object)
+{
+    const struct rk_json_value name = record_pick(object, "NodeName", NULL);
+    const struct rk_json_value datacenter = record_pick(object, "Datacenter", NULL);
+    char word[ACL_WORD_SIZE];
+    struct rk_buf datacenters;
+
+    if (*acl_word_of(&datacenter, word) == '\0') {
+        return acl_form_fault(form, "Node identity is missing the datacenter field");
+    }
+    rk_buf_init(&datacenters, ACL_DATACENTERS_SIZE_MAX);
+    rk_list_put(&datacenters, extra_bytes(word));
+    const bool is_good = identity_add(form, ACL_NODE_IDENTITY, &name, rk_buf_bytes(&datacenters));
+    rk_buf_done(&datacenters);
+    return is_good;
+}
+
+static bool template_take(struct acl_form *form, const struct rk_json_value *object)
+{
+    const struct rk_json_value template = record_pick(object, "TemplateName", NULL);
+    const struct rk_json_value variables = record_pick(object, "TemplateVariables", NULL);
+    const struct rk_json_value name = record_pick(&variables, "Name", NULL);
+    char word[ACL_WORD_SIZE];
+    const bool is_service = strcmp(acl_word_of(&template, word), service_template) == 0;
+
+    (void)record_pick(object, "TemplateID", NULL); /* Consul derives it from the name */
+    if (is_service || strcmp(word, node_template) == 0) {
+        return scoped_identity_add(form, is_service ? ACL_SERVICE_TEMPLATE : ACL_NODE_TEMPLATE,
+                                   &name, object);
+    }
+    (void)record_fault(form->response, "TemplatedPolicies",
+                       "supports only builtin/service and builtin/node, not ");
+    answer_append_quoted(&form->response->body, word);
+    return false;
+}
+
+void acl_form_compile_identities(struct acl_form *form)
+{
+    acl_identities_compile(rk_buf_bytes(&form->fields[ACL_IDENTITIES]),
+                           extra_bytes(form->call->options->datacenter),
+                           &form->fields[ACL_IDENTITY_RULES]);
+}
+
+bool acl_form_grants(struct acl_form *form)
+{
+    const bool is_good = array_take(form, "Policies", policy_take) &&
+                         (form->item.table != ACL_TOKENS || array_take(form, "Roles", role_take)) &&
+                         array_take(form, "ServiceIdentities", service_take) &&
+                         array_take(form, "NodeIdentities", node_take) &&
+                         array_take(form, "TemplatedPolicies", template_take);
+
+    acl_form_compile_identities(form);
+    return is_good;
+}
+
+/* --- rendering --- */
+
+/* Consul omits empty arrays, so an array begins with its first element. */
+static void element_begin(struct rk_json *json, const char *member, bool *is_open)
+{
+    if (!*is_open) {
+        rk_json_name(json, member);
+        rk_json_array_begin(json);
+        *is_open = true;
+    }
+    rk_json_object_begin(json);
+}
+
+static void link_render(struct rk_json *json, const struct rk_uuid *id, struct rk_bytes name)
+{
+    acl_id_render(json, "ID", id);
+    catalog_member_bytes(json, "Name", name);
+    rk_json_object_end(json);
+}
+
+static void links_render(struct rk_json *json, const struct omap_node *rows, enum acl_table table,
+                         struct rk_bytes links, bool is_open)
+{
+    struct acl_item item;
+
+    while (acl_link_next(rows, table, &links, &item)) {
+        element_begin(json, table == ACL_ROLES ? "Roles" : "Policies", &is_open);
+        link_render(json, &item.id, item.fields[ACL_HANDLE]);
+    }
+    if (is_open) {
+        rk_json_array_end(json);
+    }
+}
+
+static void identity_render(struct rk_json *json, struct acl_identity identity)
+{
+    struct rk_bytes datacenter;
+
+    if (identity.kind == ACL_SERVICE_IDENTITY) {
+        catalog_member_bytes(json, "ServiceName", identity.name);
+    } else if (identity.kind == ACL_NODE_IDENTITY) {
+        catalog_member_bytes(json, "NodeName", identity.name);
+        if (rk_list_next(&identity.datacenters, &datacenter)) {
+            catalog_member_bytes(json, "Datacenter", datacenter);
+        }
+    } else {
+        rk_json_member_text(json, "TemplateName",
+                            identity.kind == ACL_NODE_TEMPLATE ? node_template : service_template);
+        rk_json_name(json, "TemplateVariables");
+        rk_json_object_begin(json);
+        catalog_member_bytes(json, "Name", identity.name);
+        rk_json_object_end(json);
+    }
+    if (identity.datacenters.size > 0) {
+        rk_json_name(json, "Datacenters");
+        catalog_list_render(json, identity.datacenters);
+    }
+    rk_json_object_end(json);
+}
+
+static void identities_render(struct rk_json *json, const char *member, struct rk_bytes list,
+                              enum acl_identity_kind first, enum acl_identity_kind last)
+{
+    struct acl_identity identity;
+    bool is_open = false;
+
+    while (acl_identity_next(&list, &identity)) {
+        if (identity.kind >= first && identity.kind <= last) {
+            element_begin(json, member, &is_open);
+            identity_render(json, identity);
+        }
+    }
+    if (is_open) {
+        rk_json_array_end(json);
+    }
+}
+
+void acl_grants_render(struct rk_json *json, const struct omap_node *rows,
+                       const struct acl_item *item)
+{
+    const struct rk_bytes identities = item->fields[ACL_IDENTITIES];
+    const bool is_token = item->table == ACL_TOKENS;
+
+    if (is_token) { /* released versions send this array even if it is empty */
+        rk_json_name(json, "Policies");
+        rk_json_array_begin(json);
+    }
+    if (is_token && acl_mark_index(rows, ACL_BOOTSTRAPPED) == 0) {
+        rk_json_object_begin(json); /* the policy is stored together with the first token */
+        link_render(json, &acl_management_id, extra_bytes(ACL_MANAGEMENT_NAME));
+    }
+    links_render(json, rows, ACL_POLICIES, item->fields[ACL_POLICY_LINKS], is_token);
+    links_render(json, rows, ACL_ROLES, item->fields[ACL_TOKEN_ROLES], false);
+    identities_render(json, "ServiceIdentities", identities, ACL_SERVICE_IDENTITY,
+                      ACL_SERVICE_IDENTITY);
+    identities_render(json, "NodeIdentities", identities, ACL_NODE_IDENTITY, ACL_NODE_IDENTITY);
+    identities_render(json, "TemplatedPolicies", identities, ACL_SERVICE_TEMPLATE,
+                      ACL_NODE_TEMPLATE);
+}
