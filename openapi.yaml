@@ -4989,7 +4989,8 @@ components:
       in: query
       description: |
         For a prepared query under `/v1/query/`, lists the instances on this catalog node first. The other operations
-        ignore it and return a warning. In Consul, it sorts the results by their distance from the named node.
+        ignore it. They return a warning, except for `near=_agent` on `catalog/service`, which Nomad always sends. In
+        Consul, it sorts the results by their distance from the named node.
       schema:
         type: string
     node-meta:

@@ -100,6 +100,14 @@ static bool is_satisfied(const struct api_call *call, const struct http_field *f
     return strcmp(field->name, "dc") == 0 && strcmp(field->value, call->options->datacenter) == 0;
 }
 
+/* Only prepared queries order their results by `near`. Nomad always sends near=_agent when it looks for its servers,
+ * which its operator cannot change, and it works with any order. */
+static bool warns_about_near(const char *path, const char *near)
+{
+    return strncmp(path, "/v1/query", strlen("/v1/query")) != 0 &&
+           (strcmp(path, "/v1/catalog/service/") != 0 || strcmp(near, "_agent") != 0);
+}
+
 /* The parameters that the route declares, but that have no effect on this request. */
 static uint64_t ineffective_parameters(const struct api_call *call)
 {
@@ -114,8 +122,7 @@ static uint64_t ineffective_parameters(const struct api_call *call)
     }
     set |=
         given->keys || given->recurse ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after);
-    /* Only prepared queries order their results by `near`. */
-    if (given->near != NULL && strncmp(call->route->path, "/v1/query", strlen("/v1/query")) != 0) {
+    if (given->near != NULL && warns_about_near(call->route->path, given->near)) {
         set |= PARAMETER(near);
     }
     return set;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/heap.h"
 #include "tls/pem.h"
 
 /* The canonical form of a file, kept so that an unchanged bundle is not parsed for every request. */
@@ -15,7 +16,39 @@ struct pem_file {
     gnutls_datum_t canonical; /* empty: the parser rejected it */
 };
 
-/* GnuTLS skips OpenSSL's own format, and would drop such a CA from a mixed bundle. */
+/* GnuTLS skips OpenSSL's TRUSTED CERTIFICATE blocks, but libcurl may be able to use them. */
+static void append_trusted_blocks(const char *original, gnutls_datum_t *text)
+{
+    static const char first_line[] = "-----BEGIN TRUSTED CERTIFICATE-----";
+    static const char last_line[] = "\n-----END TRUSTED CERTIFICATE-----";
+    const char *begin = strstr(original, first_line);
+    const char *end = NULL;
+
+    for (; begin != NULL && (end = strstr(begin, last_line)) != NULL;
+         begin = strstr(end, first_line)) {
+        const size_t size = (size_t)(end - begin) + strlen(last_line);
+        text->data = rk_heap_realloc(text->data, text->size + size + 2);
+        memcpy(text->data + text->size, begin, size);
+        memcpy(text->data + text->size + size, "\n", 2);
+        text->size += (unsigned)size + 1;
+    }
+}
+
+static bool parse_cas(gnutls_datum_t *text)
+{
+    gnutls_datum_t original = tls_pem_copy(text->data, text->size);
+    struct tls_certs certs = {.at = NULL};
+    const bool is_parsed = tls_pem_parse_certs(text, &certs);
+
+    if (is_parsed) {
+        append_trusted_blocks((const char *)original.data, text);
+    }
+    tls_certs_done(&certs);
+    tls_pem_free(&original);
+    return is_parsed;
+}
+
+/* The order of a chain matters, so a chain with a block that GnuTLS skips is left to libcurl. */
 static bool parse_certs(gnutls_datum_t *text)
 {
     struct tls_certs certs = {.at = NULL};
@@ -78,7 +111,7 @@ static void file_set(CURL *easy, struct pem_file *file, const char *path)
 void transfer_tls_set(CURL *easy, const struct credentials *credentials)
 {
     static struct pem_file ca = {
-        .parse = parse_certs, .path_option = CURLOPT_CAINFO, .blob_option = CURLOPT_CAINFO_BLOB};
+        .parse = parse_cas, .path_option = CURLOPT_CAINFO, .blob_option = CURLOPT_CAINFO_BLOB};
     static struct pem_file cert = {
         .parse = parse_certs, .path_option = CURLOPT_SSLCERT, .blob_option = CURLOPT_SSLCERT_BLOB};
     static struct pem_file key = {

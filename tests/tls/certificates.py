@@ -237,6 +237,18 @@ def command_reads_the_pem_forms_of_the_daemon():
             command(RAFTKV, "tls", "renew", "--dir", form, "n1")
 
 
+def command_reads_every_ca_bundle_of_the_daemon():
+    own = Path("old/ca.pem").read_text()
+    other = Path("new/ca.pem").read_text()
+    trusted = other.replace(" CERTIFICATE", " TRUSTED CERTIFICATE")
+    with Node(client_tls="require", **FILES) as node:
+        for bundle in (own.replace("\n", "\r"), own.replace("\n", ""), other.rstrip() + own,
+                       trusted + FORMS["indented"](own), FORMS["indented"](trusted + own)):
+            Path("bundle.pem").write_text(bundle)
+            node.configure(tls_ca="bundle.pem")
+            command(RAFTKV, "reload", "--addr", f"{HOST}:{node.port}", "--ca", "bundle.pem")
+
+
 def describe(name, *options):
     return subprocess.run(["openssl", "x509", "-noout", "-in", name, *options], capture_output=True,
                           check=True, timeout=PATIENCE).stdout
@@ -269,4 +281,4 @@ run(expiry_is_the_earliest_in_the_chain, credentials_that_fail_a_handshake_are_r
     startup_fails_only_if_clients_cannot_connect_either,
     wrong_settings_are_named, client_port_has_its_own_certificate, checks_use_their_ca_and_certificate,
     peer_connections_do_not_parse_the_cas_again, command_reads_the_pem_forms_of_the_daemon,
-    intermediate_issues_and_renews_with_the_chain)
+    command_reads_every_ca_bundle_of_the_daemon, intermediate_issues_and_renews_with_the_chain)

@@ -134,6 +134,8 @@ static const struct {
      200, NULL},
     {"GET", "/v1/health/service/a?merge-central-config", "", 200,
      "\"merge-central-config\" is ignored"},
+    {"GET", "/v1/health/service/a?near=_agent", "", 200, "\"near\" is ignored"},
+    {"GET", "/v1/catalog/service/nomad?near=_agent&stale&tag=rpc&wait=2000ms", "", 200, NULL},
     {"GET", "/v1/catalog/node/a?node-meta=a:b", "", 200, "\"node-meta\" is ignored"},
 };
 
