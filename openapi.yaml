@@ -3403,6 +3403,35 @@ paths:
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
+  /v1/agent/monitor:
+    get:
+      tags: [status]
+      operationId: agentMonitor
+      summary: Stream this node's log
+      description: |
+        Sends the node's log lines as they are written, until the client disconnects. The stream contains no audit
+        records. It ends with the event `monitor_ended` when the node stops or the token loses `agent:read`.
+      parameters:
+        - $ref: "#/components/parameters/loglevel"
+        - $ref: "#/components/parameters/logjson"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: One log event per line.
+          content:
+            text/plain:
+              schema:
+                type: string
+        "400":
+          description: The log level is unknown.
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "429":
+          description: The node already has 16 monitors.
+        "500":
+          $ref: "#/components/responses/OtherDatacenter"
+
   /v1/agent/metrics:
     get:
       tags: [status]
@@ -4868,6 +4897,21 @@ components:
       in: query
       description: |
         RaftKV extension for migrations. Creates the object with the ID in the request body instead of a random ID.
+      schema:
+        type: boolean
+    loglevel:
+      name: loglevel
+      in: query
+      description: |
+        The lowest level to send: `trace`, `debug`, `info` (the default), `warn` or `error`, in any letter case.
+        `trace` is the same as `debug`. The node's `log-level` setting does not matter.
+      schema:
+        type: string
+    logjson:
+      name: logjson
+      in: query
+      description: Sends the log lines as JSON instead of logfmt.
+      allowEmptyValue: true
       schema:
         type: boolean
     keep-tokens:

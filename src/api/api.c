@@ -34,6 +34,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->token = NULL;
     call->events = NULL;
     call->is_backup = false;
+    call->is_monitor = false;
     call->body_usage = NULL;
     rk_buf_init(&call->warnings, WARNINGS_SIZE_MAX);
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);

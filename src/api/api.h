@@ -18,6 +18,7 @@
 #include "api/node_port.h"
 #include "api/parameters.h"
 #include "base/buf.h"
+#include "base/log.h"
 #include "base/net/http.h"
 #include "base/net/network.h"
 #include "statemachine/query.h"
@@ -80,8 +81,10 @@ struct api_call {
         *topic_key;    /* owned: the bytes of topic.key where the request has them not; else NULL */
     const char *token; /* Idempotency-Key of a write; NULL: none */
     struct admin_request *admin; /* API_ADMIN: owned; else NULL */
-    bool is_backup;            /* the body is a backup of the root, for the server to write; set by
+    bool is_backup;  /* the body is a backup of the root, for the server to write; set by
                                     api_finish_read() */
+    bool is_monitor; /* API_RESPOND: the server streams the log at monitor_level as the body */
+    enum rk_log_level monitor_level;
     struct api_events *events; /* owned; not NULL: the body goes on with these, for the server
                                     to render; made by api_finish_read() */
     void (*events_free)(struct api_events *events); /* set together with `events` */

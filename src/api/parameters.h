@@ -79,6 +79,8 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(for_ns, "for", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))    \
     ROW(note, "note", TEXT)                                         \
     ROW(check_notes, "check-notes", TEXT)                           \
+    ROW(loglevel, "loglevel", TEXT)                                 \
+    ROW(logjson, "logjson", FLAG)                                   \
     ROW(format, "format", TEXT)                                     \
     ROW(replace_existing_checks, "replace-existing-checks", SWITCH) \
     ROW(policy, "policy", TEXT)                                     \

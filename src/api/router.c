@@ -17,6 +17,7 @@ static const struct api_route *const tables[] = {
     agent_check_routes,
     agent_maintenance_routes,
     agent_health_routes,
+    agent_monitor_routes,
     catalog_routes,
     catalog_health_routes,
     agent_cluster_routes,

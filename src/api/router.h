@@ -63,6 +63,7 @@ extern const struct api_route agent_check_routes[];
 extern const struct api_route agent_cluster_routes[];
 extern const struct api_route agent_health_routes[];
 extern const struct api_route agent_maintenance_routes[];
+extern const struct api_route agent_monitor_routes[];
 extern const struct api_route agent_service_routes[];
 extern const struct api_route autopilot_routes[];
 extern const struct api_route catalog_routes[];

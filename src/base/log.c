@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/log_line.h"
 #include "base/log_queue.h"
+#include "base/log_tap.h"
 #include "base/thread.h"
 
 enum { LAST_WAIT_MS = 500 };
@@ -203,9 +204,14 @@ void rk_log_set_priorities(bool is_on)
     log_line_set_priorities(is_on);
 }
 
-bool rk_log_wants(enum rk_log_level level)
+static bool stderr_wants(enum rk_log_level level)
 {
     return (int)level >= atomic_load_explicit(&level_least, memory_order_relaxed);
+}
+
+bool rk_log_wants(enum rk_log_level level)
+{
+    return stderr_wants(level) || log_taps_want(level);
 }
 
 uint64_t rk_log_count(enum rk_log_level level)
@@ -223,13 +229,27 @@ uint64_t rk_log_lost_count(void)
     return atomic_load(&lost_total);
 }
 
-void rk_log_write(enum rk_log_level level, const char *subsystem, const char *event,
-                  const struct rk_log_field *fields)
+void rk_log_write_untapped(enum rk_log_level level, const char *subsystem, const char *event,
+                           const struct rk_log_field *fields)
 {
     const int errno_before = errno; /* the caller may be about to look at it */
     char line[LOG_LINE_SIZE_MAX];
 
     say(line, log_line_make(line, level, subsystem, event, fields), level == RK_LOG_ERROR);
     atomic_fetch_add(&made_counts[level], 1);
+    errno = errno_before;
+}
+
+void rk_log_write(enum rk_log_level level, const char *subsystem, const char *event,
+                  const struct rk_log_field *fields)
+{
+    const int errno_before = errno;
+
+    if (stderr_wants(level)) {
+        rk_log_write_untapped(level, subsystem, event, fields);
+    }
+    if (log_taps_want(level)) {
+        log_taps_write(level, subsystem, event, fields);
+    }
     errno = errno_before;
 }

@@ -46,7 +46,7 @@ struct rk_log_field {
 /* Set once at start, before other threads; level may change later (SIGHUP). */
 void rk_log_setup(enum rk_log_level level, enum rk_log_format format, const char *node_name);
 void rk_log_set_level(enum rk_log_level level);
-bool rk_log_wants(enum rk_log_level level);
+bool rk_log_wants(enum rk_log_level level); /* for standard error or a tap (log_tap.h) */
 
 /* Whether each line begins with its syslog priority, which systemd's journal takes off: <7> debug, <6> info,
  * <4> warn, <3> error and last words. Off by default; set before other threads. */
@@ -71,6 +71,9 @@ void rk_log_last_words(const char *text);
 /* `fields` ends with a field of kind RK_LOG_KIND_END; use the macro. */
 void rk_log_write(enum rk_log_level level, const char *subsystem, const char *event,
                   const struct rk_log_field *fields);
+/* Writes only to standard error, whatever the log level is. For audit records, which monitors must not see. */
+void rk_log_write_untapped(enum rk_log_level level, const char *subsystem, const char *event,
+                           const struct rk_log_field *fields);
 
 #define RK_END ((struct rk_log_field){.kind = RK_LOG_KIND_END})
 

@@ -27,6 +27,7 @@ struct line {
     char *text;
     size_t size;
     size_t prefix_size;
+    enum rk_log_format format;
     bool overflowed;
 };
 
@@ -112,7 +113,7 @@ static bool is_plain(const char *value)
 
 static void put_name(struct line *line, const char *name)
 {
-    const bool json = line_format == RK_LOG_JSON;
+    const bool json = line->format == RK_LOG_JSON;
     if (line->size > line->prefix_size) {
         put_text(line, json ? "," : " ");
     }
@@ -123,7 +124,7 @@ static void put_name(struct line *line, const char *name)
 
 static void put_value(struct line *line, const char *value)
 {
-    if (line_format == RK_LOG_LOGFMT && is_plain(value)) {
+    if (line->format == RK_LOG_LOGFMT && is_plain(value)) {
         put_text(line, value);
         return;
     }
@@ -193,28 +194,43 @@ void log_line_setup(enum rk_log_format format, const char *node_name)
     (void)snprintf(self, sizeof(self), "%s", node_name == NULL ? "" : node_name);
 }
 
+static size_t put_event(struct line *line, enum rk_log_level level, const char *subsystem,
+                        const char *event, const struct rk_log_field *fields)
+{
+    put_time(line);
+    put_text_field(line, "level", level_names[level]);
+    if (self[0] != '\0') {
+        put_text_field(line, "self", self);
+    }
+    put_text_field(line, "sub", subsystem);
+    put_text_field(line, "event", event);
+    for (; fields->kind != RK_LOG_KIND_END; fields++) {
+        put_field(line, fields);
+    }
+    if (line->format == RK_LOG_JSON) {
+        line->text[line->size++] = '}';
+    }
+    line->text[line->size++] = '\n';
+    return line->size;
+}
+
 size_t log_line_make(char *text, enum rk_log_level level, const char *subsystem, const char *event,
                      const struct rk_log_field *fields)
 {
-    struct line line = {.text = text};
+    struct line line = {.text = text, .format = line_format};
 
     RK_ASSERT(level <= RK_LOG_ERROR);
     put_priority(&line, level);
-    put_time(&line);
-    put_text_field(&line, "level", level_names[level]);
-    if (self[0] != '\0') {
-        put_text_field(&line, "self", self);
-    }
-    put_text_field(&line, "sub", subsystem);
-    put_text_field(&line, "event", event);
-    for (; fields->kind != RK_LOG_KIND_END; fields++) {
-        put_field(&line, fields);
-    }
-    if (line_format == RK_LOG_JSON) {
-        text[line.size++] = '}';
-    }
-    text[line.size++] = '\n';
-    return line.size;
+    return put_event(&line, level, subsystem, event, fields);
+}
+
+size_t log_line_make_as(char *text, enum rk_log_format format, enum rk_log_level level,
+                        const char *subsystem, const char *event, const struct rk_log_field *fields)
+{
+    struct line line = {.text = text, .format = format};
+
+    RK_ASSERT(level <= RK_LOG_ERROR);
+    return put_event(&line, level, subsystem, event, fields);
 }
 
 size_t log_line_plain(char *text, const char *words)

@@ -34,6 +34,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->give_up = NULL;
     call->completions_due = 0;
     call->is_streaming = false;
+    call->monitor = NULL;
     call->has_waited = false;
     call->is_fresh = false;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
@@ -400,9 +401,13 @@ static bool wait_again(struct call *call, struct http_exchange *exchange)
 static void on_hangup(void *context, struct http_exchange *exchange)
 {
     struct call *call = *http_exchange_user(exchange);
-    struct client_request *give_up = rk_heap_zalloc(1, sizeof(*give_up));
 
     (void)context;
+    if (call->monitor != NULL) {
+        gateway_monitor_hangup(call->monitor);
+        return;
+    }
+    struct client_request *give_up = rk_heap_zalloc(1, sizeof(*give_up));
     give_up->kind = CLIENT_GIVE_UP;
     give_up->given_up = &call->request;
     give_up->exchange = exchange;
@@ -475,6 +480,11 @@ static void begin(struct call *call, struct http_exchange *exchange,
     }
     if (call->api.warnings.size > 0) {
         gateway_warning_log(call);
+    }
+    if (call->api.is_monitor && !gateway_monitor_open(call, &response)) {
+        http_response_done(&response);
+        refuse(call, exchange, 429, "Too many log monitors: at most 16 per node");
+        return;
     }
     if (action == API_RESPOND) {
         respond(call, exchange, &response);

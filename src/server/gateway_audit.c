@@ -49,7 +49,7 @@ static void line_write(const struct gateway *gateway, const char *event,
     if (gateway->audit_file != NULL) {
         rk_log_file_write(gateway->audit_file, event, fields);
     } else {
-        rk_log_write(RK_LOG_INFO, "audit", event, fields);
+        rk_log_write_untapped(RK_LOG_INFO, "audit", event, fields);
     }
 }
 

@@ -13,6 +13,7 @@ enum { GATEWAY_WARNING_SLOTS = 32 };
 
 struct gateway_loop;
 struct held_stream;
+struct monitor;
 
 /* One request on its way. */
 struct call {
@@ -24,6 +25,7 @@ struct call {
     struct client_request *give_up; /* submitted, too: the client went while it waited */
     uint32_t completions_due;       /* of both */
     bool is_streaming;              /* the answer is a stream of events: gateway_events.c */
+    struct monitor *monitor;        /* the stream, if it is the log; owned by the response */
     bool has_waited;                /* since something was last sent */
     struct gateway_loop *loop;
     struct call *next; /* in the pool */
@@ -113,6 +115,11 @@ void gateway_held_limit_memory(struct gateway_loop *loop);
 
 /* gateway_events.c: the body of an answer whose call has events, as a stream. */
 struct http_stream *gateway_events_new(struct call *call);
+
+/* gateway_monitor.c: makes the log the body of `response`. Returns false if there are too many monitors. */
+bool gateway_monitor_open(struct call *call, struct http_response *response);
+void gateway_monitor_hangup(struct monitor *monitor);
+
 /* gateway_restore.c: a backup that comes in. */
 /* The sink for its body; NULL: the request is another one. `context` is the loop. */
 struct http_sink *gateway_restore_sink(void *context, const struct http_request *request);

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/log_tap.h"
 #include "base/thread.h"
 #include "dns/server.h"
 #include "http/self_test.h"
@@ -280,6 +281,7 @@ static void stop_all(struct lifecycle *life)
     if (life->node != NULL) {
         node_stop(life->node, NODE_STOP_MS);
     }
+    log_taps_stop();
     const uint64_t now_ms = rk_monotonic_ms();
     const uint32_t left_ms = now_ms < stop_by_ms ? (uint32_t)(stop_by_ms - now_ms) : 0;
     if (life->loops != NULL && http_loops_stop(life->loops, left_ms) != RK_OK) {
@@ -430,6 +432,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
         if (number < 0) {
             tls_report_expiry(tls_modes(life->options->tls), &next_warning_s);
             gateway_audit_tick(life->gateway);
+            log_taps_wake();
             poll_dns_token(life);
             give_memory_back(&burst);
             heap_trim_start(heap_trim_due(&trim, node_state_bytes(life->node)));
