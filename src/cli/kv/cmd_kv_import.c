@@ -3,11 +3,9 @@
  * again to no effect, so an import that broke off is gone on with by importing once more. */
 #include <string.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
 #include "base/text/json_usage.h"
-#include "base/text/parse.h"
 #include "cli/input.h"
+#include "cli/kv/kv_batch.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"
 #include "cli/progress.h"
@@ -16,26 +14,16 @@
 enum {
     STATUS_OK = 200,
     FILE_SIZE_MAX = 1 << 30,
-    CHUNK_OPS_MAX = 128,           /* what any server of this API takes at once */
-    CHUNK_BYTES_MAX = 768 * 1024,  /* of keys and values: a node's command has 1 MiB */
-    CHUNK_TEXT_SIZE_MAX = 6 << 20, /* of the request */
     EMPTIED_SHOWN_MAX = 10,
     KEY_SHOWN_SIZE_MAX = 200,
     WARNING_SIZE = 512,
-    OP_SIZE = 128, /* of an operation, beside key and value */
 };
-
-_Static_assert(CHUNK_OPS_MAX *(6 * RK_KEY_SIZE_MAX + OP_SIZE) + CHUNK_BYTES_MAX / 3 * 4 + 4096 <=
-                   CHUNK_TEXT_SIZE_MAX,
-               "keys of nothing but escapes, and values in base64, fit a request");
 
 struct importing {
     const struct cli *cli;
     struct kv_file file;
     struct progress progress;
-    struct rk_buf chunk; /* the request's body */
-    uint32_t chunk_ops;
-    uint32_t chunk_bytes;
+    struct kv_batch batch;
     uint64_t written; /* keys */
     uint64_t total;
     uint64_t slashes; /* keys that begin with one */
@@ -109,41 +97,17 @@ static enum cli_exit check(struct importing *importing, struct rk_bytes document
     return status == RK_OK ? CLI_DONE : bad_file(importing);
 }
 
-static uint32_t size_of(const struct kv_file_entry *entry)
-{
-    return entry->key_size + entry->value.size + OP_SIZE;
-}
-
-static void chunk_add(struct importing *importing, const struct kv_file_entry *entry)
-{
-    struct rk_buf *chunk = &importing->chunk;
-
-    rk_buf_append_text(chunk, importing->chunk_ops == 0 ? "[" : ",");
-    rk_buf_append_text(chunk, "{\"KV\":{\"Verb\":\"set\",");
-    rk_buf_append_text(chunk, entry->is_bytes ? "\"KeyBytes\":" : "\"Key\":");
-    rk_buf_append(chunk, entry->key.data, entry->key.size);
-    rk_buf_append_text(chunk, ",\"Flags\":");
-    rk_buf_append_u64(chunk, entry->flags);
-    rk_buf_append_text(chunk, ",\"Value\":\"");
-    rk_base64_encode(entry->value, chunk);
-    rk_buf_append_text(chunk, "\"}}");
-    RK_ASSERT(!chunk->overflowed);
-    importing->chunk_ops++;
-    importing->chunk_bytes += size_of(entry);
-}
-
-static enum cli_exit chunk_send(struct importing *importing)
+static enum cli_exit batch_send(struct importing *importing)
 {
     struct client_response response;
 
-    if (importing->chunk_ops == 0) {
+    if (importing->batch.ops_count == 0) {
         return CLI_DONE;
     }
-    rk_buf_append_byte(&importing->chunk, ']');
     client_response_init(&response);
     client_call(&(struct client_request){.method = "PUT",
                                          .url = "/v1/txn",
-                                         .body = rk_buf_bytes(&importing->chunk),
+                                         .body = kv_batch_finish(&importing->batch),
                                          .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
                 &response);
     enum cli_exit result = CLI_DONE;
@@ -152,17 +116,9 @@ static enum cli_exit chunk_send(struct importing *importing)
         result = cli_refused(importing->cli, "kv import", &response);
     }
     client_response_done(&response);
-    importing->written += result == CLI_DONE ? importing->chunk_ops : 0;
-    rk_buf_reset(&importing->chunk);
-    importing->chunk_ops = 0;
-    importing->chunk_bytes = 0;
+    importing->written += result == CLI_DONE ? importing->batch.ops_count : 0;
+    kv_batch_reset(&importing->batch);
     return result;
-}
-
-static bool is_full(const struct importing *importing, const struct kv_file_entry *next)
-{
-    return importing->chunk_ops == CHUNK_OPS_MAX ||
-           (importing->chunk_ops > 0 && importing->chunk_bytes + size_of(next) > CHUNK_BYTES_MAX);
 }
 
 static enum cli_exit write_all(struct importing *importing, struct rk_bytes document)
@@ -178,12 +134,12 @@ static enum cli_exit write_all(struct importing *importing, struct rk_bytes docu
         if (kv_file_next(&importing->file, &entry, &has) != RK_OK) {
             return bad_file(importing);
         }
-        if (!has || is_full(importing, &entry)) {
-            result = chunk_send(importing);
+        if (!has || kv_batch_is_full(&importing->batch, &entry)) {
+            result = batch_send(importing);
             progress_show(&importing->progress, importing->written);
         }
         if (has && result == CLI_DONE) {
-            chunk_add(importing, &entry);
+            kv_batch_add(&importing->batch, "set", &entry, 0);
         }
     }
     return result;
@@ -222,7 +178,7 @@ enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
     enum cli_exit result = CLI_USAGE;
 
     rk_buf_init(&document, FILE_SIZE_MAX);
-    rk_buf_init(&importing.chunk, CHUNK_TEXT_SIZE_MAX);
+    kv_batch_init(&importing.batch, KV_BATCH_OPS_PORTABLE);
     if (input_read(cli, "kv import", args->words_count > 2 ? args->words[2] : "-", &document) ==
         RK_OK) {
         result = import_run(&importing, rk_buf_bytes(&document));
@@ -230,7 +186,7 @@ enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
     if (result == CLI_DONE && args->json) {
         fprintf(cli->out, "{\"Keys\":%llu}\n", (unsigned long long)importing.written);
     }
-    rk_buf_done(&importing.chunk);
+    kv_batch_done(&importing.batch);
     rk_buf_done(&document);
     return result;
 }

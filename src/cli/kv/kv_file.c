@@ -235,19 +235,23 @@ static bool step(struct kv_split *split, uint8_t byte)
 
 bool kv_split_take(struct kv_split *split, struct rk_bytes bytes)
 {
+    uint32_t start = 0; /* of the current element's bytes in this piece */
+
     for (uint32_t i = 0; i < bytes.size; i++) {
-        const bool was_inside = split->depth > 1;
-        const bool is_end = step(split, bytes.data[i]);
-        if (was_inside || split->depth > 1) {
-            rk_buf_append_byte(&split->element, bytes.data[i]);
+        if (split->depth <= 1) {
+            start = i;
         }
-        if (is_end) {
+        if (step(split, bytes.data[i])) {
+            rk_buf_append(&split->element, bytes.data + start, i + 1 - start);
             if (split->element.overflowed ||
                 !split->on_element(split->context, rk_buf_bytes(&split->element))) {
                 return false;
             }
             rk_buf_reset(&split->element);
         }
+    }
+    if (split->depth > 1 && bytes.size > 0) {
+        rk_buf_append(&split->element, bytes.data + start, bytes.size - start);
     }
     return true;
 }

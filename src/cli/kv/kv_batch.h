@@ -1,0 +1,36 @@
+/* kv_batch.h -- collects key operations into the body of one PUT /v1/txn.
+ *
+ * Thread: the main one. Memory: rk_heap; kv_batch_done() frees.
+ */
+#ifndef RK_CLI_KV_KV_BATCH_H
+#define RK_CLI_KV_KV_BATCH_H
+
+#include "cli/kv/kv_file.h"
+
+enum {
+    KV_BATCH_OPS_PORTABLE = 128, /* every server of this API accepts this many operations */
+    KV_BATCH_OPS_MAX = 1024,     /* the default of max-txn-ops */
+};
+
+struct kv_batch {
+    struct rk_buf body;
+    uint32_t ops_max; /* at most KV_BATCH_OPS_MAX; may be changed while the batch is empty */
+    uint32_t ops_count;
+    uint32_t size; /* of the keys, the values and the overhead of each operation */
+};
+
+void kv_batch_init(struct kv_batch *batch, uint32_t ops_max);
+void kv_batch_done(struct kv_batch *batch);
+void kv_batch_reset(struct kv_batch *batch);
+
+/* Whether the batch must be sent and reset before `next` can be added. */
+bool kv_batch_is_full(const struct kv_batch *batch, const struct kv_file_entry *next);
+
+/* Adds an operation. `index` is the expected modify index of the verbs "cas" and "delete-cas". */
+void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file_entry *entry,
+                  uint64_t index);
+
+/* Completes a batch that is not empty, and returns the request body, which is valid until the reset. */
+struct rk_bytes kv_batch_finish(struct kv_batch *batch);
+
+#endif
