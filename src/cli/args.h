@@ -63,6 +63,15 @@ enum {
 #define ARGS_EXPIRES_IN     (UINT64_C(1) << 42)
 #define ARGS_INSECURE_PEERS (UINT64_C(1) << 43)
 #define ARGS_KEEP_TOKENS    (UINT64_C(1) << 50)
+/* The flags of `migrate consul`. */
+#define ARGS_FROM            (UINT64_C(1) << 54)
+#define ARGS_FROM_TOKEN_FILE (UINT64_C(1) << 55)
+#define ARGS_FROM_CA         (UINT64_C(1) << 56)
+#define ARGS_FROM_CERT       (UINT64_C(1) << 57)
+#define ARGS_FROM_KEY        (UINT64_C(1) << 58)
+#define ARGS_DRY_RUN         (UINT64_C(1) << 59)
+#define ARGS_OVERWRITE       (UINT64_C(1) << 60)
+#define ARGS_FOLLOW          (UINT64_C(1) << 61)
 /* No flag: marks a command that sends no token. Its output may be the file that is to hold one. */
 #define ARGS_NO_TOKEN (UINT64_C(1) << 62)
 /* No flag: marks a command that asks no node, and so needs no credentials. */
@@ -100,6 +109,11 @@ struct args {
     const char *id;                        /* of ARGS_ID */
     const char *node;                      /* of ARGS_NODE */
     const char *data_dir;                  /* of ARGS_DATA_DIR */
+    const char *from;                      /* of ARGS_FROM */
+    const char *from_token_file;           /* of ARGS_FROM_TOKEN_FILE */
+    const char *from_ca;                   /* of ARGS_FROM_CA */
+    const char *from_cert;                 /* of ARGS_FROM_CERT */
+    const char *from_key;                  /* of ARGS_FROM_KEY */
     const char *cluster_id;                /* of ARGS_CLUSTER_ID */
     struct args_list tag;                  /* of ARGS_TAG */
     struct args_list checks;               /* of ARGS_HEALTH_CHECK */

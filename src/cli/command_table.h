@@ -10,6 +10,8 @@
      ARGS_ID | ARGS_NODE)
 #define ARGS_OF_KEY_WATCH (ARGS_DEBOUNCE | ARGS_KILL_TIMEOUT | ARGS_TIMEOUT)
 
+#define ARGS_OF_SOURCE (ARGS_FROM_TOKEN_FILE | ARGS_FROM_CA | ARGS_FROM_CERT | ARGS_FROM_KEY)
+
 /* Used as the second word of a command whose name has three words. */
 #define WORDS(second, third) second, third
 
@@ -100,6 +102,10 @@
       "Replace member OLD with node NEW, and wait until NEW is a voter and OLD is removed.")       \
     X("member", "update", 2, 2, 0, cmd_member_update, "NODE_ID PEER_ADDR",                         \
       "Change the peer address of a member.")                                                      \
+    X("migrate", "consul", 0, 0,                                                                   \
+      ARGS_FROM | ARGS_OF_SOURCE | ARGS_DRY_RUN | ARGS_OVERWRITE | ARGS_FOLLOW,                    \
+      cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
+      "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
     X("recover", NULL, 0, 0, ARGS_DATA_DIR | ARGS_CLUSTER_ID | ARGS_OFFLINE, cmd_recover,          \
       "--data-dir DIR --cluster-id ID",                                                            \
       "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \

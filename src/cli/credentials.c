@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "cli/input.h"
+#include "cli/output.h"
 
 enum { TOKEN_FILE_SIZE_MAX = 4096, ROTATION_MS = 5000 };
 
@@ -47,7 +48,8 @@ static bool is_token(struct rk_bytes text)
     return text.size > 0 && text.size < CREDENTIALS_TOKEN_SIZE;
 }
 
-static bool token_take(struct cli *cli, const char *source, struct rk_bytes text)
+static bool token_take(const struct cli *cli, const char *source, struct rk_bytes text,
+                       struct credentials *own)
 {
     const struct rk_bytes token = input_trim(text);
 
@@ -56,12 +58,12 @@ static bool token_take(struct cli *cli, const char *source, struct rk_bytes text
                 source, token.size == 0 ? "empty" : "not a token");
         return false;
     }
-    memcpy(cli->credentials.token, token.data, token.size);
+    memcpy(own->token, token.data, token.size);
     return true;
 }
 
 /* The name of a file that is not there is not repeated: it may be the token, behind the wrong flag. */
-static bool token_read(struct cli *cli, struct setting path)
+static bool token_read(const struct cli *cli, struct setting path, struct credentials *own)
 {
     struct rk_buf text;
 
@@ -71,29 +73,27 @@ static bool token_read(struct cli *cli, struct setting path)
     }
     rk_buf_init(&text, TOKEN_FILE_SIZE_MAX);
     const bool is_taken = input_read_text(cli, path.source, path.value, &text) == RK_OK &&
-                          token_take(cli, path.source, rk_buf_bytes(&text));
+                          token_take(cli, path.source, rk_buf_bytes(&text), own);
     rk_buf_done(&text);
-    cli->credentials.token_file = strcmp(path.value, "-") != 0 ? path.value : NULL;
+    own->token_file = strcmp(path.value, "-") != 0 ? path.value : NULL;
     return is_taken;
 }
 
-/* A flag goes before both variables, and a token before a file. */
-static bool token_load(struct cli *cli, const struct args *args)
+static bool token_load(const struct cli *cli, struct setting token, struct setting file,
+                       bool want_file, struct credentials *own)
 {
-    const struct setting token = setting_find(args->token, "--token", "RAFTKV_TOKEN");
-    const struct setting file = setting_find(args->token_file, "--token-file", "RAFTKV_TOKEN_FILE");
-
-    if (args->token == NULL && (args->token_file != NULL || token.value == NULL)) {
-        return file.value == NULL || token_read(cli, file);
+    if (want_file) {
+        return file.value == NULL || token_read(cli, file, own);
     }
-    return token.value == NULL ||
-           token_take(cli, token.source,
-                      (struct rk_bytes){.data = (const uint8_t *)token.value,
-                                        .size = (uint32_t)strlen(token.value)});
+    return token.value == NULL || token_take(cli, token.source, output_text(token.value), own);
 }
 
 bool credentials_load(struct cli *cli, const struct args *args, bool want_token)
 {
+    const struct setting token = setting_find(args->token, "--token", "RAFTKV_TOKEN");
+    const struct setting file = setting_find(args->token_file, "--token-file", "RAFTKV_TOKEN_FILE");
+    /* A flag goes before both variables, and a token before a file. */
+    const bool want_file = args->token == NULL && (args->token_file != NULL || token.value == NULL);
     struct credentials *own = &cli->credentials;
 
     *own = (struct credentials){.ca = NULL};
@@ -106,7 +106,30 @@ bool credentials_load(struct cli *cli, const struct args *args, bool want_token)
         fputs("raftkv: a key needs its certificate: give --cert or RAFTKV_CERT\n", cli->err);
         return false;
     }
-    return !want_token || token_load(cli, args);
+    return !want_token || token_load(cli, token, file, want_file, own);
+}
+
+bool credentials_load_source(const struct cli *cli, const struct args *args,
+                             struct credentials *ret)
+{
+    const struct setting token = setting_find(NULL, NULL, "CONSUL_HTTP_TOKEN");
+    const struct setting file =
+        setting_find(args->from_token_file, "--from-token-file", "CONSUL_HTTP_TOKEN_FILE");
+
+    *ret = (struct credentials){.ca = NULL};
+    if (!path_take(cli, setting_find(args->from_ca, "--from-ca", "CONSUL_CACERT"), &ret->ca) ||
+        !path_take(cli, setting_find(args->from_cert, "--from-cert", "CONSUL_CLIENT_CERT"),
+                   &ret->cert) ||
+        !path_take(cli, setting_find(args->from_key, "--from-key", "CONSUL_CLIENT_KEY"),
+                   &ret->key)) {
+        return false;
+    }
+    if (ret->key != NULL && ret->cert == NULL) {
+        fputs("raftkv: a key needs its certificate: give --from-cert or CONSUL_CLIENT_CERT\n",
+              cli->err);
+        return false;
+    }
+    return token_load(cli, token, file, args->from_token_file != NULL || token.value == NULL, ret);
 }
 
 bool credentials_reload(struct credentials *credentials)

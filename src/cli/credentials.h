@@ -25,6 +25,10 @@ struct cli;
  * read, the token is none, or a key has no certificate; cli->err then says so, without the token. */
 bool credentials_load(struct cli *cli, const struct args *args, bool want_token);
 
+/* The same for the Consul that `raftkv migrate consul` reads: from the --from-* flags, else from CONSUL_*. */
+bool credentials_load_source(const struct cli *cli, const struct args *args,
+                             struct credentials *ret);
+
 /* Rereads the token file, and returns true if it holds a new token. The current token stays in use if the file is
  * missing or invalid, as it may be while it is replaced, or is not a regular file. */
 bool credentials_reload(struct credentials *credentials);

@@ -94,6 +94,7 @@ static const struct flag_type a_switch = {switch_store, ""};
 static const struct flag_type a_text = {text_store, ""};
 static const struct flag_type an_id = {name_store, "the id of an instance"};
 static const struct flag_type a_node = {name_store, "the name of a node"};
+static const struct flag_type a_source = {name_store, "a URL or a file"};
 static const struct flag_type a_directory = {name_store, "a directory"};
 static const struct flag_type a_variable = {variable_store, "the name of a variable"};
 static const struct flag_type a_cluster_id = {
@@ -187,6 +188,24 @@ static const struct args_flag_row flags[] = {
      "total wait is limited to ten times TIME."},
     {"kill-timeout", "TIME", ARGS_KILL_TIMEOUT, FIELD(a_time, kill_timeout_ms),
      "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s)."},
+    {"from", "SOURCE", ARGS_FROM, FIELD(a_source, from),
+     "URL of a Consul agent, or a file written by `consul snapshot save`."},
+    {"from-token-file", "FILE", ARGS_FROM_TOKEN_FILE, FIELD(a_text, from_token_file),
+     "File that contains a management token of the source (default: the token in "
+     "`CONSUL_HTTP_TOKEN`, otherwise `CONSUL_HTTP_TOKEN_FILE`)."},
+    {"from-ca", "FILE", ARGS_FROM_CA, FIELD(a_text, from_ca),
+     "CAs to trust for the source (default: `CONSUL_CACERT`)."},
+    {"from-cert", "FILE", ARGS_FROM_CERT, FIELD(a_text, from_cert),
+     "Client certificate to present to the source (default: `CONSUL_CLIENT_CERT`)."},
+    {"from-key", "FILE", ARGS_FROM_KEY, FIELD(a_text, from_key),
+     "Private key of that certificate (default: `CONSUL_CLIENT_KEY`)."},
+    {"dry-run", NULL, ARGS_DRY_RUN, BIT_ONLY, "Report what would be copied, and write nothing."},
+    {"overwrite", NULL, ARGS_OVERWRITE, BIT_ONLY,
+     "Replace data in the target that differs from the source. With `--follow`, this applies only "
+     "to the initial copy."},
+    {"follow", NULL, ARGS_FOLLOW, BIT_ONLY,
+     "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, make a "
+     "final pass and exit."},
     {"data-dir", "DIR", ARGS_DATA_DIR, FIELD(a_directory, data_dir),
      "Data directory of the stopped node."},
     {"cluster-id", "ID", ARGS_CLUSTER_ID, FIELD(a_cluster_id, cluster_id),

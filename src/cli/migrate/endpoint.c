@@ -1,0 +1,150 @@
+#include "cli/migrate/endpoint.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/text/parse.h"
+#include "cli/output.h"
+
+enum { ATTEMPTS_MAX = 4, RETRY_MS = 250, QUOTE_SIZE_MAX = 300 };
+
+void endpoint_init(struct endpoint *endpoint, bool is_source, struct report *report)
+{
+    *endpoint = (struct endpoint){.is_source = is_source, .report = report};
+    client_response_init(&endpoint->response);
+}
+
+void endpoint_done(struct endpoint *endpoint)
+{
+    client_response_done(&endpoint->response);
+}
+
+const char *endpoint_name(const struct endpoint *endpoint)
+{
+    return endpoint->is_source ? "source" : "target";
+}
+
+void endpoint_call(struct endpoint *endpoint, const struct client_request *request)
+{
+    RK_ASSERT(!endpoint->is_source || strcmp(request->method, "GET") == 0);
+    client_choose(&endpoint->nodes, &endpoint->credentials);
+    client_call(request, &endpoint->response);
+}
+
+void endpoint_stream(struct endpoint *endpoint, const struct client_stream *stream)
+{
+    client_choose(&endpoint->nodes, &endpoint->credentials);
+    client_stream(stream, &endpoint->response);
+}
+
+void endpoint_get_as(struct endpoint *endpoint, const char *token, const char *url)
+{
+    const struct credentials own = endpoint->credentials;
+
+    endpoint->credentials.token_file = NULL;
+    (void)snprintf(endpoint->credentials.token, sizeof(own.token), "%s", token);
+    endpoint_call(endpoint, &(struct client_request){
+                                .method = "GET", .url = url, .timeout_ms = CLIENT_CALL_TIMEOUT_MS});
+    endpoint->credentials = own;
+}
+
+static bool body_contains(const struct client_response *response, const char *text)
+{
+    return response->body.size > 0 &&
+           memmem(response->body.data, response->body.size, text, strlen(text)) != NULL;
+}
+
+bool endpoint_is_absent(const struct endpoint *endpoint)
+{
+    const struct client_response *response = &endpoint->response;
+
+    return response->status == HTTP_STATUS_NOT_FOUND ||
+           (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "ACL not found"));
+}
+
+bool endpoint_fail(struct endpoint *endpoint, const char *path)
+{
+    const struct client_response *response = &endpoint->response;
+    const struct rk_bytes body = rk_buf_bytes(&response->body);
+    const char *advice = response->advice;
+    char cause[QUOTE_SIZE_MAX];
+
+    if (endpoint->is_source && advice != NULL) { /* the client's advice names the target's flags */
+        advice = response->status == HTTP_STATUS_FORBIDDEN
+                     ? "give a management token with --from-token-file or CONSUL_HTTP_TOKEN"
+                     : "check the scheme of --from, and --from-ca, --from-cert and --from-key";
+    }
+    if (response->error[0] != '\0') {
+        (void)snprintf(cause, sizeof(cause), "%s", response->error);
+    } else {
+        (void)snprintf(cause, sizeof(cause), "%u %.*s", response->status, (int)body.size,
+                       body.size > 0 ? (const char *)body.data : "");
+    }
+    (void)report_error(endpoint->report, "%s %s%.*s: %s%s%s", endpoint_name(endpoint),
+                       response->node, (int)strcspn(path, "?"), path, cause,
+                       advice != NULL ? "; " : "", advice != NULL ? advice : "");
+    endpoint->report->is_error_transient =
+        client_may_pass(response) ||
+        (response->status == HTTP_STATUS_OK && *response->error != '\0');
+    return false;
+}
+
+bool endpoint_check_unfiltered(struct endpoint *endpoint, const char *path)
+{
+    const struct client_response *response = &endpoint->response;
+    const enum client_extent extent = response->readable.extent;
+
+    if (extent == CLIENT_READS_ALL ||
+        (extent == CLIENT_READS_UNKNOWN && response->omission == NULL)) {
+        return true;
+    }
+    return report_error(endpoint->report,
+                        "ACLs hide part of %.*s in the %s: give a management token with %s",
+                        (int)strcspn(path, "?"), path, endpoint_name(endpoint),
+                        endpoint->is_source ? "--from-token-file" : "--token-file");
+}
+
+static json_t *response_parse(struct endpoint *endpoint, const char *path)
+{
+    const struct rk_bytes body = rk_buf_bytes(&endpoint->response.body);
+
+    if (endpoint->response.status != HTTP_STATUS_OK) {
+        (void)endpoint_fail(endpoint, path);
+        return NULL;
+    }
+    if (!endpoint_check_unfiltered(endpoint, path)) {
+        return NULL;
+    }
+    json_t *json = json_loadb((const char *)body.data, body.size, JSON_DECODE_ANY, NULL);
+    if (json == NULL) {
+        (void)report_error(endpoint->report, "the %s's response to %s is not JSON",
+                           endpoint_name(endpoint), path);
+    }
+    return json;
+}
+
+json_t *endpoint_get(struct endpoint *endpoint, const char *path, const char *name)
+{
+    struct rk_buf url;
+    json_t *json = NULL;
+
+    rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
+    rk_buf_append_text(&url, path);
+    rk_percent_encode(output_text(name), "", &url);
+    rk_buf_append_byte(&url, '\0');
+    client_response_reset(&endpoint->response);
+    if (rk_buf_status(&url) == RK_OK) {
+        const struct client_request request = {
+            .method = "GET", .url = (const char *)url.data, .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
+        endpoint_call(endpoint, &request);
+        for (uint32_t i = 1; i < ATTEMPTS_MAX && client_may_pass(&endpoint->response); i++) {
+            client_pause(i * RETRY_MS);
+            endpoint_call(endpoint, &request);
+        }
+        json = response_parse(endpoint, request.url);
+    } else {
+        (void)report_error(endpoint->report, "a name under %s is too long", path);
+    }
+    rk_buf_done(&url);
+    return json;
+}

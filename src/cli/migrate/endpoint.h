@@ -1,0 +1,58 @@
+/* endpoint.h -- one side of a migration: its addresses and its credentials.
+ *
+ * Every request of a migration goes through this module. It sends each side only that side's credentials, and
+ * it asserts that the source receives only GET requests.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_MIGRATE_ENDPOINT_H
+#define RK_CLI_MIGRATE_ENDPOINT_H
+
+#include <jansson.h>
+
+#include "cli/migrate/report.h"
+
+enum {
+    HTTP_STATUS_OK = 200,
+    HTTP_STATUS_UNAUTHORIZED = 401, /* ACLs are disabled */
+    HTTP_STATUS_FORBIDDEN = 403,
+    HTTP_STATUS_NOT_FOUND = 404,
+    HTTP_STATUS_CONFLICT = 409,
+    HTTP_STATUS_TOO_LARGE = 413,
+};
+
+struct endpoint {
+    bool is_source;
+    struct nodes nodes;
+    struct credentials credentials;
+    struct report *report;           /* receives the errors */
+    struct client_response response; /* to the last request */
+};
+
+void endpoint_init(struct endpoint *endpoint, bool is_source, struct report *report);
+void endpoint_done(struct endpoint *endpoint);
+
+/* "source" or "target". */
+const char *endpoint_name(const struct endpoint *endpoint);
+
+/* These functions fill endpoint->response. */
+void endpoint_call(struct endpoint *endpoint, const struct client_request *request);
+void endpoint_stream(struct endpoint *endpoint, const struct client_stream *stream);
+/* Sends a GET with `token` instead of the endpoint's token. "" sends no token. */
+void endpoint_get_as(struct endpoint *endpoint, const char *token, const char *url);
+
+/* Sends a GET for `path` followed by the escaped `name`, and retries transient failures a few times.
+ * Returns the JSON, which the caller owns. NULL: the request failed or ACLs filtered the response, and the
+ * report has the error. */
+json_t *endpoint_get(struct endpoint *endpoint, const char *path, const char *name);
+
+/* Whether the last response is a 404, or Consul's 403 for an ACL object that does not exist. */
+bool endpoint_is_absent(const struct endpoint *endpoint);
+
+/* Returns false, with an error in the report, if ACLs may have filtered the last response. */
+bool endpoint_check_unfiltered(struct endpoint *endpoint, const char *path);
+
+/* Records the last response as the error of a request for `path`, and returns false. */
+bool endpoint_fail(struct endpoint *endpoint, const char *path);
+
+#endif

@@ -1,0 +1,121 @@
+#include "cli/migrate/inventory.h"
+
+#include <string.h>
+
+#include "base/text/parse.h"
+#include "cli/output.h"
+
+void inventory_init(struct inventory *inventory)
+{
+    *inventory = (struct inventory){.agents = json_object(), .others = json_object()};
+    for (uint32_t kind = 0; kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
+        inventory->objects[kind] = json_object();
+    }
+}
+
+void inventory_done(struct inventory *inventory)
+{
+    for (uint32_t kind = 0; kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
+        json_decref(inventory->objects[kind]);
+    }
+    json_decref(inventory->agents);
+    json_decref(inventory->others);
+}
+
+const char *member_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+const char *inventory_id_member(enum item_kind kind)
+{
+    return kind == ITEM_TOKEN         ? "AccessorID"
+           : kind == ITEM_AUTH_METHOD ? "Name"
+           : kind == ITEM_NODE        ? "Node"
+           : kind == ITEM_CHECK       ? "CheckID"
+                                      : "ID";
+}
+
+/* Initializes `id` with the object's ID, without a NUL. */
+static void id_make(enum item_kind kind, const json_t *object, struct rk_buf *id)
+{
+    rk_buf_init(id, CLIENT_BODY_SIZE_MAX);
+    if (kind == ITEM_SERVICE || kind == ITEM_CHECK) {
+        rk_percent_encode(output_text(member_text(object, "Node")), "", id);
+        rk_buf_append_byte(id, '/');
+    }
+    rk_buf_append_text(id, member_text(object, inventory_id_member(kind)));
+}
+
+json_t *inventory_find(const struct inventory *inventory, enum item_kind kind, const json_t *object)
+{
+    struct rk_buf id;
+
+    id_make(kind, object, &id);
+    rk_buf_append_byte(&id, '\0');
+    json_t *found = json_object_get(inventory->objects[kind], (const char *)id.data);
+    rk_buf_done(&id);
+    return found;
+}
+
+void inventory_count_others(struct inventory *inventory, const char *name, size_t count)
+{
+    const json_int_t before = json_integer_value(json_object_get(inventory->others, name));
+
+    if (count > 0) {
+        (void)json_object_set_new(inventory->others, name,
+                                  json_integer(before + (json_int_t)count));
+    }
+}
+
+static bool is_in_default(const json_t *object, const char *member)
+{
+    const char *name = member_text(object, member);
+
+    return *name == '\0' || strcmp(name, "default") == 0;
+}
+
+void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *object)
+{
+    struct rk_buf id;
+
+    if (*member_text(object, "PeerName") != '\0') {
+        inventory_count_others(inventory, "catalog entry of a peer", 1);
+        return;
+    }
+    if (!is_in_default(object, "Namespace") || !is_in_default(object, "Partition")) {
+        inventory_count_others(inventory, "object in another namespace or partition", 1);
+        return;
+    }
+    if (kind == ITEM_CHECK && strcmp(member_text(object, "CheckID"), "serfHealth") == 0) {
+        (void)json_object_set_new(inventory->agents, member_text(object, "Node"), json_true());
+    }
+    id_make(kind, object, &id);
+    if (id.size == 0) { /* a new legacy token has no accessor yet, but must be reported */
+        rk_buf_append_u64(&id, json_object_size(inventory->objects[kind]));
+    }
+    rk_buf_append_byte(&id, '\0');
+    (void)json_object_set(inventory->objects[kind], (const char *)id.data, object);
+    rk_buf_done(&id);
+}
+
+void inventory_report(struct report *report, enum item_kind kind, enum item_outcome outcome,
+                      const json_t *object, const char *reason)
+{
+    const bool has_name = kind == ITEM_POLICY || kind == ITEM_ROLE || kind == ITEM_QUERY;
+    const char *label = kind == ITEM_TOKEN ? member_text(object, "Description")
+                        : has_name         ? member_text(object, "Name")
+                                           : "";
+    struct rk_buf name;
+
+    id_make(kind, object, &name);
+    if (*label != '\0') {
+        rk_buf_append_text(&name, " (");
+        rk_buf_append_text(&name, label);
+        rk_buf_append_byte(&name, ')');
+    }
+    report_item(report, kind, outcome, rk_buf_bytes(&name), "%s", reason);
+    rk_buf_done(&name);
+}

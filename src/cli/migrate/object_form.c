@@ -1,0 +1,200 @@
+#include "cli/migrate/object_form.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+
+enum { MEMBERS_MAX = 12, UNCOMPARED_MAX = 3 };
+
+static const struct {
+    const char *compared[MEMBERS_MAX];
+    const char *uncompared[UNCOMPARED_MAX];
+} forms[ITEM_OBJECT_KINDS_COUNT] = {
+    [ITEM_POLICY] = {{"ID", "Name", "Description", "Rules", "Datacenters"}, {NULL}},
+    [ITEM_ROLE] = {{"ID", "Name", "Description", "Policies", "ServiceIdentities", "NodeIdentities",
+                    "TemplatedPolicies"},
+                   {NULL}},
+    [ITEM_AUTH_METHOD] = {{"Name", "Type", "DisplayName", "Description", "MaxTokenTTL",
+                           "TokenLocality", "Config"},
+                          {NULL}},
+    [ITEM_BINDING_RULE] = {{"ID", "Description", "AuthMethod", "Selector", "BindType", "BindName",
+                            "BindVars"},
+                           {NULL}},
+    [ITEM_TOKEN] = {{"AccessorID", "Description", "Policies", "Roles", "ServiceIdentities",
+                     "NodeIdentities", "TemplatedPolicies", "Local", "AuthMethod",
+                     "ExpirationTime"},
+                    {"SecretID", "CreateTime"}},
+    [ITEM_QUERY] = {{"ID", "Name", "Session", "Token", "Template", "Service", "DNS"}, {NULL}},
+    [ITEM_NODE] = {{"Node", "ID", "Address", "TaggedAddresses", "Meta"}, {NULL}},
+    [ITEM_SERVICE] = {{"Node", "ID", "Service", "Tags", "Address", "Port", "SocketPath",
+                       "TaggedAddresses", "Meta", "Weights", "EnableTagOverride"},
+                      {NULL}},
+    [ITEM_CHECK] = {{"Node", "CheckID", "Name", "Notes", "ServiceID", "Definition"},
+                    {"Status", "Output"}},
+};
+
+/* Seconds since 1970 of an RFC 3339 time; 0 if it is missing, invalid or earlier. */
+static int64_t time_parse(const char *text)
+{
+    struct tm parts = {.tm_year = 0};
+    struct tm zone = {.tm_year = 0};
+    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
+
+    if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &zone) == NULL) {
+        return 0;
+    }
+    const int64_t time_s = (int64_t)timegm(&parts) - zone.tm_gmtoff;
+    return time_s > 0 ? time_s : 0;
+}
+
+bool object_form_is_expired(const json_t *object)
+{
+    const int64_t end_s = time_parse(member_text(object, "ExpirationTime"));
+
+    return end_s > 0 && (uint64_t)end_s <= rk_wall_ms() / 1000;
+}
+
+/* Consul and RaftKV differ in which of Go's zero values they omit. */
+static bool is_empty(const json_t *value)
+{
+    const char *text = json_string_value(value);
+
+    if (text != NULL) {
+        return *text == '\0';
+    }
+    return !json_is_true(value) && json_number_value(value) == 0 && json_array_size(value) == 0 &&
+           json_object_size(value) == 0;
+}
+
+static bool is_zero_time(const char *name, const json_t *value)
+{
+    static const char *const durations[] = {"Interval", "Timeout", "MaxTokenTTL",
+                                            "DeregisterCriticalServiceAfter"};
+    const char *text = json_is_string(value) ? json_string_value(value) : "";
+
+    for (size_t i = 0; i < sizeof(durations) / sizeof(durations[0]); i++) {
+        if (strcmp(name, durations[i]) == 0) {
+            return strcmp(text, "0s") == 0;
+        }
+    }
+    return (strcmp(name, "CreateTime") == 0 || strcmp(name, "ExpirationTime") == 0) &&
+           strncmp(text, "0001-", 5) == 0;
+}
+
+/* In these maps the user chooses the names, and an empty value has a meaning. */
+static bool is_user_map(const char *name)
+{
+    return strstr(name, "Meta") != NULL || strcmp(name, "Header") == 0 ||
+           strcmp(name, "BoundClaims") == 0;
+}
+
+/* Removes the empty members at every level. The parsers of both sources limit the depth. */
+static void prune(json_t *value) /* NOLINT(misc-no-recursion) */
+{
+    const char *name = NULL;
+    json_t *member = NULL;
+    void *next = NULL;
+
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        prune(json_array_get(value, i));
+    }
+    json_object_foreach_safe(value, next, name, member)
+    {
+        if (!is_user_map(name)) {
+            prune(member);
+        }
+        if (is_empty(member) || is_zero_time(name, member)) {
+            (void)json_object_del(value, name);
+        }
+    }
+}
+
+/* Sorts the list `name` of `form` by a member of its entries. Links also lose their names. */
+static void list_sort(json_t *form, const char *name, const char *id_member)
+{
+    const json_t *list = json_object_get(form, name);
+    json_t *sorted = json_array();
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *entry = json_array_get(list, i);
+        size_t place = json_array_size(sorted);
+
+        while (place > 0 && strcmp(member_text(json_array_get(sorted, place - 1), id_member),
+                                   member_text(entry, id_member)) > 0) {
+            place--;
+        }
+        (void)json_object_del(entry, "Name");
+        (void)json_array_insert(sorted, place, entry);
+    }
+    (void)json_object_set_new(form, name, sorted);
+}
+
+static void members_copy(json_t *form, const json_t *object, const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        (void)json_object_set_new(form, *names, json_deep_copy(json_object_get(object, *names)));
+    }
+}
+
+/* RaftKV shows a node without tagged addresses as having its address as "lan" and "wan". */
+static void default_addresses_remove(json_t *node)
+{
+    const char *address = member_text(node, "Address");
+    json_t *defaults = json_pack("{ssss}", "lan", address, "wan", address);
+
+    if (json_equal(json_object_get(node, "TaggedAddresses"), defaults)) {
+        (void)json_object_del(node, "TaggedAddresses");
+    }
+    json_decref(defaults);
+}
+
+json_t *object_form_make(enum item_kind kind, const json_t *object)
+{
+    json_t *form = json_object();
+
+    members_copy(form, object, forms[kind].compared);
+    members_copy(form, object, forms[kind].uncompared);
+    list_sort(form, "Policies", "ID");
+    list_sort(form, "Roles", "ID");
+    list_sort(form, "ServiceIdentities", "ServiceName");
+    list_sort(form, "NodeIdentities", "NodeName");
+    if (kind == ITEM_TOKEN && strcmp(member_text(form, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0) {
+        (void)json_object_del(form, "SecretID");
+        (void)json_object_del(form, "CreateTime");
+    }
+    if (kind == ITEM_NODE) {
+        default_addresses_remove(form);
+    }
+    prune(form);
+    if (kind == ITEM_SERVICE && json_object_get(form, "Weights") == NULL) {
+        (void)json_object_set_new(form, "Weights", json_pack("{sisi}", "Passing", 1, "Warning", 1));
+    }
+    return form;
+}
+
+static bool member_is_equal(const char *name, const json_t *a, const json_t *b)
+{
+    const json_t *in_a = json_object_get(a, name);
+    const json_t *in_b = json_object_get(b, name);
+
+    if (strcmp(name, "ExpirationTime") == 0) { /* the zone and the precision may differ */
+        return time_parse(member_text(a, name)) == time_parse(member_text(b, name));
+    }
+    if (strcmp(name, "Token") == 0 && strcmp(member_text(b, name), HIDDEN_SECRET) == 0) {
+        return in_a != NULL; /* RaftKV shows only whether a prepared query has a token */
+    }
+    return in_a == in_b || json_equal(in_a, in_b);
+}
+
+const char *object_form_difference(enum item_kind kind, const json_t *form, const json_t *object)
+{
+    json_t *other = object_form_make(kind, object);
+    const char *const *name = forms[kind].compared;
+
+    while (*name != NULL && member_is_equal(*name, form, other)) {
+        name++;
+    }
+    json_decref(other);
+    return *name;
+}

@@ -1,0 +1,159 @@
+#include "cli/migrate/preflight.h"
+
+#include <string.h>
+
+#include "cli/migrate/inventory.h"
+#include "cli/reply.h"
+
+enum { CLUSTER_ID_SIZE = 64 };
+
+static const char status_path[] = "/v1/status/node";
+
+/* Returns false if the node does not respond. `ret` is empty if the node is not a RaftKV node. */
+static bool cluster_id_fetch(struct endpoint *endpoint, uint32_t node, char ret[CLUSTER_ID_SIZE])
+{
+    const struct nodes all = endpoint->nodes;
+
+    endpoint->nodes = (struct nodes){.count = 1};
+    memcpy(endpoint->nodes.urls[0], all.urls[node], NODES_URL_SIZE);
+    endpoint_get_as(endpoint, "", status_path);
+    json_t *status = reply_parse(&endpoint->response);
+    reply_take_text(status, "cluster_id", ret, CLUSTER_ID_SIZE);
+    json_decref(status);
+    const bool has_responded = endpoint->response.status == HTTP_STATUS_OK ||
+                               endpoint->response.status == HTTP_STATUS_NOT_FOUND ||
+                               endpoint->response.status == HTTP_STATUS_FORBIDDEN ||
+                               endpoint_fail(endpoint, status_path);
+    endpoint->nodes = all;
+    return has_responded;
+}
+
+static bool same_cluster_fail(struct report *report)
+{
+    return report_error(report, "the source and the target are the same cluster: --from names "
+                                "Consul, and --addr or RAFTKV_ADDR names RaftKV");
+}
+
+static bool target_identify(struct endpoint *target, char ret[CLUSTER_ID_SIZE])
+{
+    char id[CLUSTER_ID_SIZE];
+
+    ret[0] = '\0';
+    for (uint32_t i = 0; i < target->nodes.count; i++) {
+        if (!cluster_id_fetch(target, i, id)) {
+            continue;
+        }
+        if (id[0] == '\0') {
+            return report_error(target->report,
+                                "the target %s is not a member of a RaftKV cluster: name one with "
+                                "--addr or RAFTKV_ADDR",
+                                target->nodes.urls[i]);
+        }
+        if (ret[0] != '\0' && strcmp(ret, id) != 0) {
+            return report_error(target->report, "the target's addresses belong to two clusters");
+        }
+        memcpy(ret, id, CLUSTER_ID_SIZE);
+    }
+    return ret[0] != '\0';
+}
+
+bool preflight_check_clusters(struct endpoint *source, struct endpoint *target)
+{
+    char target_id[CLUSTER_ID_SIZE];
+    char source_id[CLUSTER_ID_SIZE];
+    bool has_source = source->nodes.count == 0;
+
+    for (uint32_t i = 0; i < source->nodes.count; i++) {
+        for (uint32_t j = 0; j < target->nodes.count; j++) {
+            if (strcmp(source->nodes.urls[i], target->nodes.urls[j]) == 0) {
+                return same_cluster_fail(target->report);
+            }
+        }
+    }
+    if (!target_identify(target, target_id)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < source->nodes.count; i++) {
+        has_source = cluster_id_fetch(source, i, source_id) || has_source;
+        if (strcmp(source_id, target_id) == 0) {
+            return same_cluster_fail(target->report);
+        }
+    }
+    return has_source;
+}
+
+/* Adds the policy links of the token's roles to `links`. */
+static bool role_links_collect(struct endpoint *source, const json_t *token, json_t *links)
+{
+    const json_t *roles = json_object_get(token, "Roles");
+
+    for (size_t i = 0; i < json_array_size(roles); i++) {
+        json_t *role =
+            endpoint_get(source, "/v1/acl/role/", member_text(json_array_get(roles, i), "ID"));
+        if (role == NULL) {
+            return false;
+        }
+        (void)json_array_extend(links, json_object_get(role, "Policies"));
+        json_decref(role);
+    }
+    return true;
+}
+
+static bool links_have_management(const json_t *links)
+{
+    for (size_t i = 0; i < json_array_size(links); i++) {
+        if (strcmp(member_text(json_array_get(links, i), "ID"), MANAGEMENT_POLICY_ID) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A deny rule takes precedence over global-management. Any mention of the word counts, to be safe. */
+static bool links_check_no_denial(struct endpoint *source, const json_t *links)
+{
+    bool is_good = true;
+
+    for (size_t i = 0; is_good && i < json_array_size(links); i++) {
+        const char *id = member_text(json_array_get(links, i), "ID");
+        if (strcmp(id, MANAGEMENT_POLICY_ID) == 0) {
+            continue;
+        }
+        json_t *policy = endpoint_get(source, "/v1/acl/policy/", id);
+        is_good = policy != NULL &&
+                  (strcasestr(member_text(policy, "Rules"), "deny") == NULL ||
+                   report_error(source->report,
+                                "the policy %s of the source's token may hide data with a deny "
+                                "rule: use a token that has only global-management",
+                                member_text(policy, "Name")));
+        json_decref(policy);
+    }
+    return is_good;
+}
+
+bool preflight_check_source_token(struct endpoint *source)
+{
+    json_t *token = endpoint_get(source, "/v1/acl/token/self", "");
+
+    if (token == NULL && source->response.status == HTTP_STATUS_UNAUTHORIZED) {
+        return true;
+    }
+    if (token == NULL && source->response.status != HTTP_STATUS_FORBIDDEN) {
+        return false;
+    }
+    json_t *links = json_array();
+    (void)json_array_extend(links, json_object_get(token, "Policies"));
+    bool is_good = role_links_collect(source, token, links);
+    if (is_good && !links_have_management(links)) {
+        is_good = report_error(source->report,
+                               "%s, so ACLs may hide data: give a token with the policy "
+                               "global-management in --from-token-file or CONSUL_HTTP_TOKEN",
+                               source->credentials.token[0] == '\0' ? "the source got no token"
+                               : token == NULL ? "the source does not know the token"
+                                               : "the source's token is not a management token");
+    }
+    is_good = is_good && links_check_no_denial(source, links);
+    json_decref(links);
+    json_decref(token);
+    return is_good;
+}

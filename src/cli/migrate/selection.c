@@ -1,0 +1,210 @@
+#include "cli/migrate/selection.h"
+
+#include <string.h>
+
+#include "cli/migrate/legacy_rules.h"
+#include "cli/migrate/object_form.h"
+#include "cli/output.h"
+
+struct selection {
+    struct report *report;
+    const struct inventory *source;
+    struct inventory *selected;
+};
+
+static bool has(const struct inventory *inventory, enum item_kind kind, const char *id)
+{
+    return json_object_get(inventory->objects[kind], id) != NULL;
+}
+
+static bool member_is(const json_t *object, const char *name, const char *text)
+{
+    return strcmp(member_text(object, name), text) == 0;
+}
+
+/* The report lists an agent's node, but not each of its services and checks. */
+static bool is_omitted_silently(const struct selection *selection, enum item_kind kind,
+                                const json_t *object)
+{
+    if (kind == ITEM_SERVICE || kind == ITEM_CHECK) {
+        return !has(selection->selected, ITEM_NODE, member_text(object, "Node"));
+    }
+    return kind == ITEM_POLICY && member_is(object, "ID", MANAGEMENT_POLICY_ID);
+}
+
+static bool has_selected_service(const struct selection *selection, const json_t *check)
+{
+    json_t *service = json_pack("{ssss}", "Node", member_text(check, "Node"), "ID",
+                                member_text(check, "ServiceID"));
+    const bool is_selected = inventory_find(selection->selected, ITEM_SERVICE, service) != NULL;
+
+    json_decref(service);
+    return is_selected;
+}
+
+/* Why the object is left out by design; NULL: it is not. */
+static const char *omission_reason(const struct selection *selection, enum item_kind kind,
+                                   const json_t *object)
+{
+    if (kind == ITEM_AUTH_METHOD && !member_is(object, "Type", "jwt")) {
+        return "RaftKV has only auth methods of type jwt";
+    }
+    if (kind == ITEM_BINDING_RULE &&
+        !has(selection->selected, ITEM_AUTH_METHOD, member_text(object, "AuthMethod"))) {
+        return "its auth method is left out";
+    }
+    if (kind == ITEM_TOKEN && object_form_is_expired(object)) {
+        return "it has expired";
+    }
+    if (kind == ITEM_QUERY && !member_is(object, "Session", "")) {
+        return "it belongs to a session, and sessions are not migrated";
+    }
+    if (kind == ITEM_NODE &&
+        json_object_get(selection->source->agents, member_text(object, "Node")) != NULL) {
+        return "it runs a Consul agent; register its services again from that host";
+    }
+    if (kind == ITEM_SERVICE && !member_is(object, "Kind", "")) {
+        return "it is a proxy or gateway, and RaftKV has no service mesh";
+    }
+    if (kind == ITEM_CHECK && !member_is(object, "ServiceID", "") &&
+        !has_selected_service(selection, object)) {
+        return "its service is left out";
+    }
+    return NULL;
+}
+
+/* Why the source does not reveal enough to copy the object; NULL: it does. */
+static const char *failure_reason(enum item_kind kind, const json_t *object)
+{
+    if (kind == ITEM_TOKEN && member_is(object, "AccessorID", "")) {
+        return "Consul has not yet given this legacy token an accessor; try again later";
+    }
+    if (kind == ITEM_TOKEN && !member_is(object, "AccessorID", ANONYMOUS_TOKEN_ID) &&
+        (member_is(object, "SecretID", "") || member_is(object, "SecretID", HIDDEN_SECRET))) {
+        return "the source hides its secret";
+    }
+    return kind == ITEM_QUERY && member_is(object, "Token", HIDDEN_SECRET)
+               ? "the source hides its token"
+               : NULL;
+}
+
+/* A snapshot keeps the links to deleted objects. They grant nothing, and the target would reject them. */
+static void dangling_links_remove(const struct selection *selection, json_t *links,
+                                  enum item_kind kind)
+{
+    for (size_t i = json_array_size(links); i > 0; i--) {
+        const char *id = member_text(json_array_get(links, i - 1), "ID");
+        if (!has(selection->source, kind, id)) {
+            (void)json_array_remove(links, i - 1);
+        }
+    }
+}
+
+static void policy_link(json_t *token, const char *id)
+{
+    if (!json_is_array(json_object_get(token, "Policies"))) {
+        (void)json_object_set_new(token, "Policies", json_array());
+    }
+    (void)json_array_append_new(json_object_get(token, "Policies"), json_pack("{ss}", "ID", id));
+}
+
+static void legacy_policy_add(const struct selection *selection, json_t *token)
+{
+    const char *accessor = member_text(token, "AccessorID");
+    struct rk_buf rules;
+
+    rk_buf_init(&rules, CLIENT_BODY_SIZE_MAX);
+    legacy_rules_translate(member_text(token, "Rules"), &rules);
+    json_t *policy =
+        json_pack("{ss ss+ ss ss%}", "ID", accessor, "Name", "legacy-", accessor, "Description",
+                  "Rules of a legacy token", "Rules", (const char *)rules.data, rules.size);
+    inventory_add(selection->selected, ITEM_POLICY, policy);
+    policy_link(token, accessor);
+    inventory_report(selection->report, ITEM_TOKEN, OUTCOME_NOTE, token,
+                     "its legacy rules become the policy legacy-ACCESSOR");
+    json_decref(policy);
+    rk_buf_done(&rules);
+}
+
+static void token_adapt(const struct selection *selection, json_t *token)
+{
+    if (member_is(token, "Type", "management")) {
+        if (json_array_size(json_object_get(token, "Policies")) == 0) {
+            policy_link(token, MANAGEMENT_POLICY_ID);
+        }
+    } else if (!member_is(token, "Rules", "")) {
+        legacy_policy_add(selection, token);
+    }
+    if (!member_is(token, "AuthMethod", "") &&
+        !has(selection->selected, ITEM_AUTH_METHOD, member_text(token, "AuthMethod"))) {
+        (void)json_object_del(token, "AuthMethod");
+        inventory_report(selection->report, ITEM_TOKEN, OUTCOME_NOTE, token,
+                         "its auth method is left out, so it becomes an ordinary token");
+    }
+}
+
+static void object_select(const struct selection *selection, enum item_kind kind,
+                          const json_t *object)
+{
+    if (is_omitted_silently(selection, kind, object)) {
+        return;
+    }
+    const char *omission = omission_reason(selection, kind, object);
+    const char *failure = failure_reason(kind, object);
+    if (omission != NULL || failure != NULL) {
+        inventory_report(selection->report, kind,
+                         omission != NULL ? OUTCOME_LEFT_OUT : OUTCOME_FAILED, object,
+                         omission != NULL ? omission : failure);
+        return;
+    }
+    json_t *copy = json_deep_copy(object);
+    dangling_links_remove(selection, json_object_get(copy, "Policies"), ITEM_POLICY);
+    dangling_links_remove(selection, json_object_get(copy, "Roles"), ITEM_ROLE);
+    if (kind == ITEM_TOKEN) {
+        token_adapt(selection, copy);
+    } else if (kind == ITEM_POLICY && member_is(copy, "Name", "builtin/global-read-only")) {
+        /* Consul reserves the slash for its built-in policies. */
+        (void)json_object_set_new(copy, "Name", json_string("builtin-global-read-only"));
+    }
+    json_t *form = object_form_make(kind, copy);
+    inventory_add(selection->selected, kind, form);
+    json_decref(form);
+    json_decref(copy);
+}
+
+static void datacenter_compare(struct report *report, const struct inventory *source,
+                               const char *datacenter)
+{
+    const json_t *node = json_object_iter_value(json_object_iter(source->objects[ITEM_NODE]));
+    const char *name = member_text(node, "Datacenter");
+
+    if (*name != '\0' && strcmp(name, datacenter) != 0) {
+        report_item(report, ITEM_OTHER, OUTCOME_NOTE, output_text("datacenter"),
+                    "the source is %s, but the target is %s; requests, DNS names, policies and "
+                    "identities that name %s will not work",
+                    name, datacenter, name);
+    }
+}
+
+void selection_make(struct report *report, const struct inventory *source, const char *datacenter,
+                    struct inventory *ret)
+{
+    const struct selection selection = {.report = report, .source = source, .selected = ret};
+    const char *name = NULL;
+    json_t *value = NULL;
+
+    datacenter_compare(report, source, datacenter);
+    for (enum item_kind kind = 0; kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
+        json_object_foreach(source->objects[kind], name, value)
+        {
+            object_select(&selection, kind, value);
+        }
+    }
+    json_object_foreach(source->others, name, value)
+    {
+        report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(name),
+                    "%lld in the source; %s", (long long)json_integer_value(value),
+                    strcmp(name, "session") == 0 ? "clients must create new sessions"
+                                                 : "RaftKV has no equivalent");
+    }
+}
