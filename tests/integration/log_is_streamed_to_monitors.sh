@@ -28,6 +28,7 @@ ends_with() {
     tail -n 1 "$WORK/$1" | grep -q "monitor_ended.*$2" || fail "$1 ends with: $(tail -n 1 "$WORK/$1")"
 }
 
+# shellcheck disable=SC2317 # called by wait_for
 has_free_slot() {
     http GET "$(url 1)/v1/agent/monitor" -H "X-Consul-Token: $ROOT" -m 1
     [ "$STATUS" = 200 ]
