@@ -927,7 +927,8 @@ paths:
 
         The response body is a gzip stream of RaftKV's [own format](docs/internals/on-disk-format.md), generated
         while it is sent. Use `raftkv snapshot verify` to check a downloaded backup. RaftKV detects and rejects a
-        truncated backup.
+        truncated backup. With the setting `backup-format = consul`, the node wraps the backup in the archive that
+        `consul snapshot save` requires.
 
         The client must read at least 1 MiB every 15 seconds. The node disconnects a client that misses this minimum
         twice in a row. The node aborts any download after one hour. Each HTTP thread sends at most 31 large
@@ -983,7 +984,8 @@ paths:
         - $ref: "#/components/parameters/keep-tokens"
       requestBody:
         description: |
-          A backup from `GET /v1/snapshot`, no larger than `max-restore-size`. Chunked encoding is accepted.
+          A backup from `GET /v1/snapshot` in either format, no larger than `max-restore-size`. Chunked encoding is
+          accepted. A snapshot of Consul itself is rejected; import it with `raftkv migrate consul`.
         required: true
         content:
           application/x-gzip:

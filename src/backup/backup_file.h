@@ -5,6 +5,8 @@
  * says where it comes from, as JSON; it has no chain and no place in a log, because what restores it
  * is another log, perhaps of another cluster.
  *
+ * A backup can also be wrapped in Consul's snapshot archive (backup_wrap.h). The reader accepts both.
+ *
  * Four checks: gzip's, one in each frame, the digest of the file, and the digest of the state that it
  * stands for. Nothing here is against an attacker: who can send a backup to a node can write every key.
  *
@@ -32,6 +34,7 @@ struct backup_about {
     char cluster_id[BACKUP_CLUSTER_SIZE]; /* "": none was known */
     char node[RK_NODE_NAME_SIZE_MAX + 1]; /* that wrote it */
     uint64_t made_ms;                     /* Unix time there */
+    bool is_wrapped;                      /* in Consul's archive */
 };
 
 /* --- writing --- */
@@ -54,8 +57,9 @@ bool backup_is_damaged(const struct backup_writer *writer);
 struct backup_reader;
 
 /* Where the packed bytes come from; see snap_read. `unpacked_max` bounds what they may come to.
- * *ret_why, of an error, is static text. Errors: RK_INVALID (no gzip, not a backup, or of another
- * version), RK_CORRUPT (damaged, cut off), RK_TOO_LARGE, those of `read`; *ret is then untouched. */
+ * *ret_why, of an error, is static text. Errors: RK_INVALID (no gzip, not a backup, a snapshot of
+ * Consul, or of another version), RK_CORRUPT (damaged, cut off), RK_TOO_LARGE, those of `read`;
+ * *ret is then untouched. */
 RK_MUST_USE enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max,
                                        struct backup_reader **ret, const char **ret_why);
 void backup_reader_free(struct backup_reader *reader); /* NULL is allowed */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
+#include "backup/backup_wrap.h"
 #include "backup/gzip_reader.h"
 #include "base/heap.h"
 #include "base/text/json_read.h"
@@ -14,6 +15,7 @@ static const char damaged[] = "checksum mismatch: the backup is corrupt or trunc
 
 struct backup_reader {
     struct gzip_reader gzip;
+    struct backup_unwrapper unwrapper; /* zeroed unless the backup is wrapped */
     struct snap_reader *file;
     struct backup_about about;
 };
@@ -25,7 +27,8 @@ static enum rk_status unpack(void *context, uint64_t offset, uint8_t *to, size_t
     struct backup_reader *reader = context;
 
     (void)offset;
-    return gzip_reader_read(&reader->gzip, to, size, ret_size);
+    return reader->unwrapper.archive != NULL ? backup_unwrap(&reader->unwrapper, to, size, ret_size)
+                                             : gzip_reader_read(&reader->gzip, to, size, ret_size);
 }
 
 /* An error of a lower layer takes precedence. */
@@ -92,6 +95,21 @@ static enum rk_status take_about(struct backup_about *about, const struct snap_h
     return status == RK_OK ? RK_OK : RK_INVALID;
 }
 
+/* Reads the file again from its start, as a Consul archive. */
+static enum rk_status open_wrapped(struct backup_reader *reader)
+{
+    const struct gzip_reader first = reader->gzip;
+
+    gzip_reader_done(&reader->gzip);
+    gzip_reader_init(&reader->gzip, first.read, first.context, first.unpacked_max);
+    const enum rk_status status = backup_unwrapper_open(&reader->unwrapper, &reader->gzip);
+    if (status == RK_NOT_FOUND) {
+        reader->gzip.why = no_backup;
+        return RK_INVALID;
+    }
+    return status == RK_OK ? snap_reader_open(unpack, reader, &reader->file) : status;
+}
+
 enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max,
                            struct backup_reader **ret, const char **ret_why)
 {
@@ -100,12 +118,13 @@ enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max
     gzip_reader_init(&reader->gzip, read, context, unpacked_max);
     enum rk_status status = snap_reader_open(unpack, reader, &reader->file);
     if (status == RK_CORRUPT && reader->gzip.why == NULL) {
-        status = RK_INVALID; /* it unpacks, to something else */
+        status = open_wrapped(reader); /* it unpacks, to something else */
     }
     if (status == RK_OK) {
         status = take_about(&reader->about, snap_reader_head(reader->file));
     }
     if (status == RK_OK) {
+        reader->about.is_wrapped = reader->unwrapper.archive != NULL;
         *ret = reader;
         return RK_OK;
     }
@@ -118,6 +137,7 @@ void backup_reader_free(struct backup_reader *reader)
 {
     if (reader != NULL) {
         snap_reader_free(reader->file);
+        backup_unwrapper_done(&reader->unwrapper);
         gzip_reader_done(&reader->gzip);
         rk_heap_free(reader);
     }

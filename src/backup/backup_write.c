@@ -1,5 +1,6 @@
 /* backup_write.c -- a root becomes a backup, record by record, as fast as somebody takes it. */
 #include "backup/backup_file.h"
+#include "backup/backup_wrap.h"
 #include "backup/gzip.h"
 #include "base/assert.h"
 #include "base/heap.h"
@@ -12,6 +13,7 @@ enum {
 };
 
 struct backup_writer {
+    struct backup_about about;
     struct sm_image_writer image;
     struct snap_sum sum;
     struct gzip_packer *packer;
@@ -19,6 +21,8 @@ struct backup_writer {
     struct rk_bytes rest; /* of it, not packed yet */
     bool has_end;         /* the last piece is made */
     bool is_over;
+    uint64_t state_size; /* of a wrapped backup's state.bin, as far as it is measured */
+    struct consul_archive_writer *archive; /* NULL until state.bin is measured */
 };
 
 static void append_about(const struct backup_about *about, struct rk_buf *buf)
@@ -33,15 +37,33 @@ static void append_about(const struct backup_about *about, struct rk_buf *buf)
     rk_json_object_end(&json);
 }
 
-static void begin(struct backup_writer *writer, const struct backup_about *about)
+static size_t piece_begin(struct backup_writer *writer)
+{
+    return writer->about.is_wrapped ? backup_wrap_begin(&writer->piece) : 0;
+}
+
+/* `offset` is the result of piece_begin(). */
+static void piece_end(struct backup_writer *writer, size_t offset)
+{
+    if (writer->about.is_wrapped) {
+        backup_wrap_end(&writer->piece, offset);
+    }
+}
+
+/* Starts a pass over the state, and appends the head to the piece. */
+static void begin(struct backup_writer *writer, struct sm_root root)
 {
     struct rk_buf text;
 
+    sm_image_writer_init(&writer->image, &root);
+    writer->has_end = false;
     rk_buf_init(&text, ABOUT_SIZE_MAX);
-    append_about(about, &text);
+    append_about(&writer->about, &text);
     RK_ASSERT(rk_buf_status(&text) == RK_OK);
-    const struct snap_head head = {.id = about->id, .config = rk_buf_bytes(&text)};
+    const struct snap_head head = {.id = writer->about.id, .config = rk_buf_bytes(&text)};
+    const size_t offset = piece_begin(writer);
     snap_file_begin(&head, &writer->sum, &writer->piece);
+    piece_end(writer, offset);
     rk_buf_done(&text);
     writer->rest = rk_buf_bytes(&writer->piece);
 }
@@ -51,16 +73,18 @@ struct backup_writer *backup_writer_new(const struct sm_root *root,
 {
     struct backup_writer *writer = rk_heap_zalloc(1, sizeof(*writer));
 
-    sm_image_writer_init(&writer->image, root);
+    writer->about = *about;
     writer->packer = gzip_packer_new();
     rk_buf_init(&writer->piece, PIECE_SIZE_MAX);
-    begin(writer, about);
+    begin(writer, *root);
+    writer->state_size = BACKUP_WRAP_HEADER_SIZE + writer->piece.size;
     return writer;
 }
 
 void backup_writer_free(struct backup_writer *writer)
 {
     if (writer != NULL) {
+        consul_archive_writer_free(writer->archive);
         gzip_packer_free(writer->packer);
         rk_buf_done(&writer->piece);
         rk_heap_free(writer);
@@ -73,6 +97,7 @@ static void make_piece(struct backup_writer *writer)
     uint8_t type = 0;
 
     rk_buf_reset(&writer->piece);
+    const size_t piece_offset = piece_begin(writer);
     const size_t offset = snap_frame_begin(&writer->piece);
     if (sm_image_write(&writer->image, &writer->piece, &type)) {
         snap_frame_end(&writer->piece, offset, type, &writer->sum);
@@ -81,8 +106,46 @@ static void make_piece(struct backup_writer *writer)
         snap_file_end(&writer->sum, &writer->piece);
         writer->has_end = true;
     }
+    piece_end(writer, piece_offset);
+    if (writer->archive != NULL) {
+        consul_archive_writer_add(writer->archive, rk_buf_bytes(&writer->piece));
+        if (writer->has_end) {
+            consul_archive_writer_end(writer->archive, &writer->piece);
+        }
+    }
     RK_ASSERT(rk_buf_status(&writer->piece) == RK_OK);
     writer->rest = rk_buf_bytes(&writer->piece);
+}
+
+/* Starts the second pass, which writes the same records into the archive. */
+static void begin_archive(struct backup_writer *writer)
+{
+    const struct consul_archive_meta meta = {.version = CONSUL_ARCHIVE_VERSION_RAFTKV,
+                                             .id = writer->about.id,
+                                             .made_ms = writer->about.made_ms,
+                                             .state_size = writer->state_size};
+
+    rk_buf_reset(&writer->piece);
+    writer->archive = consul_archive_writer_new(&meta, &writer->piece);
+    const size_t offset = writer->piece.size;
+    backup_wrap_header(meta.id.index, &writer->piece);
+    begin(writer, writer->image.root);
+    consul_archive_writer_add(writer->archive,
+                              (struct rk_bytes){.data = writer->piece.data + offset,
+                                                .size = (uint32_t)(writer->piece.size - offset)});
+}
+
+/* A tar header contains the size of the data that follows it, so a wrapped backup needs an extra pass
+ * over the state. That pass has nothing to compress, and each of its steps yields an empty deflate
+ * block. The output keeps the HTTP server calling, and shows the client that the node is working. */
+static void measure_piece(struct backup_writer *writer)
+{
+    make_piece(writer);
+    writer->state_size += writer->piece.size;
+    writer->rest.size = 0;
+    if (writer->has_end) {
+        begin_archive(writer);
+    }
 }
 
 bool backup_is_damaged(const struct backup_writer *writer)
@@ -99,7 +162,9 @@ size_t backup_write(struct backup_writer *writer, uint8_t *to, size_t size)
     if (writer->is_over) {
         return 0;
     }
-    if (writer->rest.size == 0 && !writer->has_end) {
+    if (writer->about.is_wrapped && writer->archive == NULL) {
+        measure_piece(writer);
+    } else if (writer->rest.size == 0 && !writer->has_end) {
         make_piece(writer);
     }
     written = gzip_pack(writer->packer, &writer->rest, writer->has_end ? GZIP_END : GZIP_MORE, to,

@@ -84,11 +84,6 @@ void consul_archive_reader_free(struct consul_archive_reader *reader)
     }
 }
 
-bool consul_archive_is_recognized(const struct consul_archive_reader *reader)
-{
-    return reader->has[META] || reader->has[STATE] || reader->has[SUMS];
-}
-
 uint64_t consul_archive_version(const struct consul_archive_reader *reader)
 {
     return reader->version;
@@ -96,7 +91,7 @@ uint64_t consul_archive_version(const struct consul_archive_reader *reader)
 
 static enum rk_status fail(struct consul_archive_reader *reader, const char *why)
 {
-    const bool is_archive = consul_archive_is_recognized(reader);
+    const bool is_archive = reader->has[META] || reader->has[STATE] || reader->has[SUMS];
 
     reader->file->why = is_archive ? why : "the file does not contain Consul's tar archive";
     return is_archive ? RK_CORRUPT : RK_INVALID;

@@ -31,9 +31,6 @@ void consul_archive_reader_free(struct consul_archive_reader *reader); /* NULL i
 RK_MUST_USE enum rk_status consul_archive_read(struct consul_archive_reader *reader, uint8_t *to,
                                                size_t size, size_t *ret_size);
 
-/* Returns whether the reader has found a file of a Consul archive. */
-bool consul_archive_is_recognized(const struct consul_archive_reader *reader);
-
 /* Returns the Version in meta.json, or 0 if the reader has not reached that file. */
 uint64_t consul_archive_version(const struct consul_archive_reader *reader);
 

@@ -47,6 +47,8 @@ struct options_peer {
     char address[OPTIONS_ADDRESS_SIZE];
 };
 
+enum options_backup_format { OPTIONS_BACKUP_RAFTKV, OPTIONS_BACKUP_CONSUL };
+
 struct options {
     char node_id[OPTIONS_NAME_SIZE];
     char data_dir[OPTIONS_PATH_SIZE];
@@ -79,7 +81,8 @@ struct options {
     uint32_t max_value_size;
     uint32_t max_request_size;
     uint32_t max_restore_size; /* bytes of a backup, unpacked */
-    uint64_t max_state_size;   /* this member's; the smallest of all voters is in force */
+    enum options_backup_format backup_format;
+    uint64_t max_state_size; /* this member's; the smallest of all voters is in force */
     uint32_t max_connections;
     uint32_t max_connections_per_client; /* 0: no limit */
     uint32_t max_requests_per_client;    /* a second; 0: no limit */

@@ -11,6 +11,8 @@ enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, DAY_MS = 24 * 60 * MINUTE_M
 
 _Static_assert(sizeof(enum rk_log_level) == sizeof(uint32_t), "a choice is stored as 32 bits");
 _Static_assert(sizeof(enum rk_log_format) == sizeof(uint32_t), "a choice is stored as 32 bits");
+_Static_assert(sizeof(enum options_backup_format) == sizeof(uint32_t),
+               "a choice is stored as 32 bits");
 
 #define AT(field)         .offset = offsetof(struct options, field)
 #define RANGE(min_, max_) .min = (min_), .max = (max_)
@@ -505,6 +507,14 @@ static const struct options_row rows[] = {
      AT(snapshot_rate),
      .help = "Maximum number of bytes per second at which the leader sends a snapshot to one "
              "follower."},
+    {.key = "backup-format",
+     .kind = OPTIONS_CHOICE,
+     .value = "raftkv",
+     .words = "raftkv|consul",
+     AT(backup_format),
+     .help = "Format of the backups that this node writes. `consul` wraps the backup in the "
+             "archive that `consul snapshot save` requires. A node restores both formats, "
+             "regardless of this setting."},
     {.section = "Process settings",
      .key = "http-threads",
      .kind = OPTIONS_COUNT,

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
-#include "backup/gzip.h"
 #include "base/assert.h"
 #include "base/buf.h"
 #include "fuzz/fuzz.h"
+#include "support/backup_bytes.h"
 
-enum { UNPACKED_MAX = 1 << 20, BLOCK_SIZE = 4096 };
+enum { UNPACKED_MAX = 1 << 20 };
 
 static enum rk_status read_bytes(void *context, uint64_t offset, uint8_t *to, size_t size,
                                  size_t *ret_size)
@@ -22,19 +22,6 @@ static enum rk_status read_bytes(void *context, uint64_t offset, uint8_t *to, si
         memcpy(to, from->data + offset, *ret_size);
     }
     return RK_OK;
-}
-
-static void pack(struct rk_bytes from, struct rk_buf *to)
-{
-    struct gzip_packer *packer = gzip_packer_new();
-    bool is_over = false;
-
-    while (!is_over) {
-        uint8_t block[BLOCK_SIZE];
-        const size_t size = gzip_pack(packer, &from, GZIP_END, block, sizeof(block), &is_over);
-        rk_buf_append(to, block, size);
-    }
-    gzip_packer_free(packer);
 }
 
 static void try(struct rk_bytes bytes)
@@ -61,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     rk_buf_init(&packed, SIZE_MAX);
-    pack(rest, &packed);
+    gzip_append(rest, &packed);
     try(rk_buf_bytes(&packed));
     rk_buf_done(&packed);
     return 0;

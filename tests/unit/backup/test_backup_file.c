@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
-#include "backup/gzip.h"
 #include "omap/omap.h"
+#include "support/backup_bytes.h"
 #include "support/quick.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -21,13 +21,21 @@ static const struct backup_about about = {
     .made_ms = 1700000000123,
 };
 
+static bool is_wrapped;
 static struct sm *sm;
 static struct rk_buf file;
 
 static void setup(void)
 {
+    is_wrapped = false;
     sm = sm_new();
     rk_buf_init(&file, FILE_SIZE_MAX);
+}
+
+static void setup_wrapped(void)
+{
+    setup();
+    is_wrapped = true;
 }
 
 static void teardown(void)
@@ -54,6 +62,7 @@ static void write_root(const struct sm_root *root, size_t block_size)
     size_t size = 0;
 
     of.id.index = root->last_applied;
+    of.is_wrapped = is_wrapped;
     struct backup_writer *writer = backup_writer_new(root, &of);
     for (size = backup_write(writer, block, block_size); size > 0;
          size = backup_write(writer, block, block_size)) {
@@ -105,16 +114,7 @@ static enum rk_status verify(struct backup_summary *ret, const char **why)
 /* Appends a member of gzip's that holds the bytes. */
 static void append_member(const void *data, size_t size)
 {
-    struct gzip_packer *packer = gzip_packer_new();
-    struct rk_bytes from = {.data = data, .size = (uint32_t)size};
-    bool is_over = false;
-
-    while (!is_over) {
-        uint8_t block[256];
-        const size_t came = gzip_pack(packer, &from, GZIP_END, block, sizeof(block), &is_over);
-        rk_buf_append(&file, block, came);
-    }
-    gzip_packer_free(packer);
+    gzip_append((struct rk_bytes){.data = data, .size = (uint32_t)size}, &file);
 }
 
 /* The bytes packed, in the place of a file. */
@@ -122,23 +122,6 @@ static void pack(const void *data, size_t size)
 {
     rk_buf_reset(&file);
     append_member(data, size);
-}
-
-/* What the file holds, unpacked. */
-static void unpack(struct rk_buf *ret)
-{
-    struct gzip_unpacker *unpacker = gzip_unpacker_new();
-    struct rk_bytes from = rk_buf_bytes(&file);
-    enum rk_status status = RK_OK;
-
-    while (status == RK_OK) {
-        uint8_t block[4096];
-        size_t came = 0;
-        status = gzip_unpack(unpacker, &from, block, sizeof(block), &came);
-        rk_buf_append(ret, block, came);
-    }
-    ck_assert_int_eq(status, RK_NOT_FOUND);
-    gzip_unpacker_free(unpacker);
 }
 
 START_TEST(summary_is_that_of_the_state_that_was_written)
@@ -156,6 +139,7 @@ START_TEST(summary_is_that_of_the_state_that_was_written)
     ck_assert_str_eq(summary.about.cluster_id, about.cluster_id);
     ck_assert_str_eq(summary.about.node, "n1");
     ck_assert_uint_eq(summary.about.made_ms, about.made_ms);
+    ck_assert(summary.about.is_wrapped == is_wrapped);
     ck_assert_uint_eq(summary.state_digest, sm_digest(&root));
     ck_assert_uint_eq(summary.packed_size, file.size);
     ck_assert_uint_gt(summary.unpacked_size, 3000 * 40);
@@ -243,7 +227,8 @@ START_TEST(every_byte_that_differs_is_noticed_or_means_nothing)
         }
         file.data[i] ^= 0x10;
     }
-    ck_assert_uint_lt(harmless, 16);
+    /* A changed distance within the zeros of a tar file decompresses to the same bytes. */
+    ck_assert_uint_lt(harmless, is_wrapped ? 64 : 16);
 }
 END_TEST
 
@@ -285,7 +270,7 @@ START_TEST(file_of_several_members_is_read)
     put_keys(3000, "value");
     (void)write_backup(BLOCK_SIZE);
     rk_buf_init(&bytes, FILE_SIZE_MAX);
-    unpack(&bytes);
+    gunzip_append(rk_buf_bytes(&file), &bytes);
     rk_buf_reset(&file);
     for (size_t i = 0; i < sizeof(cuts) / sizeof(cuts[0]); i++) {
         const size_t end = i + 1 < sizeof(cuts) / sizeof(cuts[0]) ? cuts[i + 1] : bytes.size;
@@ -468,9 +453,99 @@ START_TEST(each_call_gives_something_however_well_the_state_packs)
 }
 END_TEST
 
+START_TEST(snapshot_of_consul_is_refused_with_advice)
+{
+    struct backup_summary summary;
+    const char *why = NULL;
+
+    consul_data_load("consul.snap", &file);
+    ck_assert_int_eq(verify(&summary, &why), RK_INVALID);
+    ck_assert_ptr_nonnull(strstr(why, "raftkv migrate consul"));
+}
+END_TEST
+
+START_TEST(archive_has_the_structure_that_consul_requires)
+{
+    static const char meta[] =
+        "{\"Version\":1001,\"ID\":\"3-2-1700000000123\",\"Index\":2,\"Term\":3,\"Size\":";
+    static const char state[] = "\x81\xa9LastIndex\xcf\0\0\0\0\0\0\0\2\x7f\xdb\0\0\0\x89RKSN";
+    struct rk_buf tar;
+
+    put_keys(2, "value");
+    (void)write_backup(BLOCK_SIZE);
+    rk_buf_init(&tar, FILE_SIZE_MAX);
+    gunzip_append(rk_buf_bytes(&file), &tar);
+    ck_assert_str_eq((const char *)tar.data, "meta.json");
+    ck_assert_mem_eq(tar.data + 512, meta, sizeof(meta) - 1);
+    ck_assert_str_eq((const char *)tar.data + 1024, "state.bin");
+    ck_assert_mem_eq(tar.data + 1536, state, sizeof(state) - 1);
+    ck_assert_str_eq((const char *)tar.data + tar.size - 2048, "SHA256SUMS");
+    rk_buf_done(&tar);
+}
+END_TEST
+
+/* The backup's own checksums do not cover the rest of the archive. */
+START_TEST(checksums_of_the_archive_are_verified)
+{
+    struct backup_summary summary;
+    struct rk_buf tar;
+    const char *why = NULL;
+
+    put_keys(2, "value");
+    (void)write_backup(BLOCK_SIZE);
+    rk_buf_init(&tar, FILE_SIZE_MAX);
+    gunzip_append(rk_buf_bytes(&file), &tar);
+    tar.data[1536 + 19] ^= 1; /* LastIndex */
+    pack(tar.data, tar.size);
+    ck_assert_int_eq(verify(&summary, &why), RK_CORRUPT);
+    ck_assert_str_eq(why, "state.bin does not match its SHA-256 checksum");
+    rk_buf_done(&tar);
+}
+END_TEST
+
+START_TEST(measuring_takes_one_record_at_a_time)
+{
+    static char value[100 * 1024];
+    struct backup_about of = about;
+    uint8_t block[32];
+    uint32_t calls_count = 0;
+
+    memset(value, 'a', sizeof(value) - 1);
+    put_keys(10, value);
+    const struct sm_root root = sm_publish(sm);
+    of.is_wrapped = true;
+    struct backup_writer *writer = backup_writer_new(&root, &of);
+    while (backup_write(writer, block, sizeof(block)) <
+           sizeof(block)) { /* an empty deflate block */
+        calls_count++;
+    }
+    ck_assert_uint_gt(calls_count, 10);
+    backup_writer_free(writer);
+}
+END_TEST
+
+TEST_SUITE(backup_file_wrapped)
+{
+    tcase_add_checked_fixture(tcase, setup_wrapped, teardown);
+    tcase_add_test(tcase, summary_is_that_of_the_state_that_was_written);
+    tcase_add_test(tcase, archive_has_the_structure_that_consul_requires);
+    tcase_add_test(tcase, checksums_of_the_archive_are_verified);
+    tcase_add_test(tcase, measuring_takes_one_record_at_a_time);
+    tcase_add_test(tcase, a_byte_at_a_time_is_whole_too);
+    tcase_add_test(tcase, every_byte_that_differs_is_noticed_or_means_nothing);
+    tcase_add_test(tcase, cut_off_anywhere_it_is_refused);
+    tcase_add_test(tcase, what_follows_the_end_is_refused);
+    tcase_add_test(tcase, file_of_several_members_is_read);
+    tcase_add_test(tcase, two_backups_joined_are_none);
+    tcase_add_test(tcase, what_is_unpacked_is_not_held);
+    tcase_add_loop_test(tcase, state_that_cannot_be_is_refused, PART_NONE, PART_KEYS_THAT_END + 1);
+    tcase_add_test(tcase, what_unpacks_to_more_than_is_allowed_is_refused);
+}
+
 TEST_SUITE(backup_file)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, snapshot_of_consul_is_refused_with_advice);
     tcase_add_test(tcase, summary_is_that_of_the_state_that_was_written);
     tcase_add_test(tcase, what_is_whole_has_no_reason_against_it);
     tcase_add_test(tcase, memory_that_has_changed_is_noticed_while_it_is_written);

@@ -281,6 +281,16 @@ START_TEST(other_files_are_not_snapshots)
 }
 END_TEST
 
+START_TEST(wrapped_raftkv_backup_is_not_a_snapshot)
+{
+    rk_buf_reset(&file);
+    consul_data_load("raftkv.snap", &file);
+    ck_assert_int_eq(visit(NULL), RK_INVALID);
+    ck_assert_str_eq(message, "not a Consul snapshot: the file is a RaftKV backup; use `raftkv "
+                              "snapshot restore`");
+}
+END_TEST
+
 START_TEST(read_error_is_reported)
 {
     ck_assert_int_eq(consul_snapshot_verify(-1, &summary, message), RK_IO);
@@ -304,5 +314,6 @@ TEST_SUITE(consul_snapshot)
     tcase_add_test(tcase, size_in_an_extended_header_applies);
     tcase_add_loop_test(tcase, tar_header_holds_sizes_beyond_its_octal_digits, 0, 2);
     tcase_add_test(tcase, other_files_are_not_snapshots);
+    tcase_add_test(tcase, wrapped_raftkv_backup_is_not_a_snapshot);
     tcase_add_test(tcase, read_error_is_reported);
 }
