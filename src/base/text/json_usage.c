@@ -145,19 +145,45 @@ static bool is_zero(const struct rk_json_value *value)
     return false;
 }
 
+static bool is_one_of(struct rk_bytes name, const char *const *names)
+{
+    while (*names != NULL && !rk_json_name_is(name, *names)) {
+        names++;
+    }
+    return *names != NULL;
+}
+
 static bool is_harmless(struct rk_bytes name, const struct rk_json_value *value)
 {
-    static const char *const read_only[] = {"CreateIndex", "ModifyIndex", "LockIndex",  "RaftIndex",
-                                            "CreateTime",  "Hash",        "ContentHash"};
+    static const char *const read_only[] = {"CreateIndex", "ModifyIndex", "LockIndex",
+                                            "RaftIndex",   "CreateTime",  "Hash",
+                                            "ContentHash", NULL};
+    static const char *const scopes[] = {"Namespace", "Partition", NULL};
 
-    for (size_t i = 0; i < sizeof(read_only) / sizeof(read_only[0]); i++) {
-        if (rk_json_name_is(name, read_only[i])) {
-            return true;
-        }
-    }
-    return is_zero(value) ||
-           ((rk_json_name_is(name, "Namespace") || rk_json_name_is(name, "Partition")) &&
-            value->kind == RK_JSON_TEXT && rk_json_name_is(value->text, "default"));
+    return is_one_of(name, read_only) || is_zero(value) ||
+           (is_one_of(name, scopes) && value->kind == RK_JSON_TEXT &&
+            rk_json_name_is(value->text, "default"));
+}
+
+/* The server computes these fields of a catalog object. They are read-only in an object that was read from the server,
+ * but probably a mistake in one that a user wrote. */
+static bool is_derived(struct rk_bytes name)
+{
+    static const char *const derived[] = {"Datacenter", "ServiceName", "ServiceTags", "Type",
+                                          "Interval",   "Timeout",     NULL};
+
+    return is_one_of(name, derived);
+}
+
+static bool was_read_from_server(const struct rk_json_value *object)
+{
+    static const char *const names[] = {"CreateIndex", "ContentHash"};
+    const struct rk_json_value untracked = {.kind = object->kind, .text = object->text};
+    struct rk_json_value values[2];
+
+    rk_json_pick(&untracked, names, 2, values);
+    return (rk_json_is_given(&values[0]) && !is_zero(&values[0])) ||
+           (rk_json_is_given(&values[1]) && !is_zero(&values[1]));
 }
 
 struct search {
@@ -212,11 +238,18 @@ static bool search_in(const struct search *search, const struct rk_json_value *p
     struct rk_json_walk walk;
     struct rk_json_value child;
     bool continues = true;
+    bool knows_origin = false; /* found out at most once, to keep the time linear */
+    bool is_echo = false;
 
     rk_json_walk_begin(&walk, parent);
     for (; continues && next_child(&walk, parent, &place.name, &child); place.index++) {
         if (is_searched && marks_of(&child, 0) != MARK_USED) {
-            continues = is_harmless(place.name, &child) || report(search, &place, &child);
+            if (!knows_origin && is_derived(place.name)) {
+                is_echo = was_read_from_server(parent);
+                knows_origin = true;
+            }
+            continues = (is_echo && is_derived(place.name)) || is_harmless(place.name, &child) ||
+                        report(search, &place, &child);
         } else if (is_container(&child)) {
             continues = search_in(search, &child, &place);
         }

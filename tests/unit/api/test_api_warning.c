@@ -38,6 +38,11 @@ static const struct {
      "\"g\":{\"h\":{},\"i\":\"\"},\"CreateIndex\":7,\"Namespace\":\"default\"}",
      NULL},
     {"PUT", REGISTER, "{\"Name\":\"a\",\"Namespace\":\"team\"}", FIELD("Namespace")},
+    {"PUT", REGISTER, "{\"Name\":\"a\",\"Datacenter\":\"dc2\"}", FIELD("Datacenter")},
+    {"PUT", "/v1/catalog/register",
+     "{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"c\",\"ServiceName\":\"s\",\"Type\":"
+     "\"ttl\",\"CreateIndex\":7}}",
+     NULL},
     /* Parameters. */
     {"PUT", "/v1/kv/k?cass=0", "v", PARAM("cass")},
     {"GET", "/v1/kv/?keys&recures&recures", "", PARAM("recures")},
