@@ -37,3 +37,17 @@ uint32_t rk_utf8_size(const uint8_t *data, uint32_t size)
     }
     return wanted;
 }
+
+uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_max)
+{
+    if (size <= size_max) {
+        return size;
+    }
+    for (uint32_t back = 1; back <= 3 && back <= size_max; back++) {
+        const uint32_t at = size_max - back;
+        if (rk_utf8_size(data + at, size - at) > back) {
+            return at;
+        }
+    }
+    return size_max;
+}

@@ -9,4 +9,7 @@
  * U+10FFFF, or no byte at all). Thread: any. */
 uint32_t rk_utf8_size(const uint8_t *data, uint32_t size);
 
+/* The size of the longest prefix of `data` that has at most `size_max` bytes and does not split a character. */
+uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_max);
+
 #endif

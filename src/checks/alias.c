@@ -1,9 +1,11 @@
 /* alias.c -- see alias.h. */
 #include "checks/alias.h"
 
+#include "base/utf8.h"
 #include "checks/host.h"
 #include "checks/rules.h"
 #include "registry/maintenance.h"
+#include "registry/sidecar.h"
 
 struct aliased {
     const struct sm_root *root;
@@ -101,12 +103,8 @@ static bool exists(const struct aliased *aliased)
 static void say(struct rk_buf *output, const char *words, struct rk_bytes text)
 {
     rk_buf_append_text(output, words);
-    const size_t room = output->size_max - output->size;
-    size_t size = text.size < room ? text.size : room;
-    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    rk_buf_append(output, text.data, size);
+    const uint32_t room = (uint32_t)(output->size_max - output->size);
+    rk_buf_append(output, text.data, rk_utf8_prefix_size(text.data, text.size, room));
 }
 
 static void say_missing(const struct aliased *aliased, struct rk_buf *output)
@@ -131,6 +129,20 @@ static void say_worst(const struct aliased *aliased, struct rk_buf *output)
     }
 }
 
+/* Consul would assign a port and check that a proxy listens there. Without a port, nobody can reach the sidecar. */
+static bool is_of_sidecar_without_port(const struct sm_root *root,
+                                       const struct registry_item *alias)
+{
+    struct registry_item sidecar;
+
+    return registry_sidecar_find(&root->registry, alias->node,
+                                 registry_text(&alias->record, REGISTRY_CHECK_ALIAS_SERVICE),
+                                 &sidecar) &&
+           omap_bytes_compare(sidecar.id,
+                              registry_text(&alias->record, REGISTRY_CHECK_SERVICE_ID)) == 0 &&
+           registry_number(&sidecar.record, REGISTRY_SERVICE_PORT) == 0;
+}
+
 enum registry_status alias_judge(const struct sm_root *root, const struct registry_item *alias,
                                  struct rk_buf *output)
 {
@@ -145,6 +157,11 @@ enum registry_status alias_judge(const struct sm_root *root, const struct regist
 
     if (!exists(&aliased)) {
         say_missing(&aliased, output);
+        return REGISTRY_CRITICAL;
+    }
+    if (is_of_sidecar_without_port(root, alias)) {
+        rk_buf_append_text(
+            output, "The sidecar has no port. RaftKV assigns none, so set SidecarService.Port.");
         return REGISTRY_CRITICAL;
     }
     all_add(&aliased);

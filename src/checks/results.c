@@ -1,7 +1,10 @@
 /* results.c -- whether a result counts, and whether it is worth an entry in the log. */
 #include "base/log.h"
+#include "base/utf8.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
+
+#define NOT_RUN_TEXT "This check is not run: "
 
 enum { SHORTAGE_LOG_MS = 60000 };
 
@@ -84,6 +87,29 @@ static void host_take(struct runner *runner, struct job *job, const struct regis
     }
 }
 
+static void output_append(struct rk_buf *output, struct rk_bytes text)
+{
+    const uint32_t room = (uint32_t)(output->size_max - output->size);
+
+    rk_buf_append(output, text.data, rk_utf8_prefix_size(text.data, text.size, room));
+}
+
+/* Consul never runs the checks of catalog/register, and another program may be updating this one. It therefore
+ * keeps its status, and its output follows the reason. */
+static void not_run_take(struct runner *runner, struct job *job, const struct registry_item *check,
+                         struct rk_bytes reason)
+{
+    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
+
+    if (!registry_begins_with(output, REGISTRY_BYTES(NOT_RUN_TEXT))) {
+        output_append(&job->output, REGISTRY_BYTES(NOT_RUN_TEXT));
+        output_append(&job->output, reason);
+        output_append(&job->output, output.size > 0 ? REGISTRY_BYTES("\n") : output);
+    }
+    output_append(&job->output, output);
+    results_take(runner, job, check, registry_check_status(check), false);
+}
+
 static void run_take(struct runner *runner, struct job *job, const struct probe_result *result)
 {
     struct registry_item check;
@@ -94,6 +120,9 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
         runner_retry(runner, job);
     } else if (job->kind == CHECK_HOST) {
         host_take(runner, job, &check, result->connection);
+    } else if (result->connection == PROBE_FORBIDDEN &&
+               registry_number(&check.record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0) {
+        not_run_take(runner, job, &check, result->output);
     } else if (job->is_confirming && result->connection == PROBE_ANSWERED &&
                result->status == REGISTRY_CRITICAL) {
         /* The target may only have needed more than the shortened timeout. */

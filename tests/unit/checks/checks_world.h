@@ -74,6 +74,7 @@ struct world_check {
     uint32_t warning;
     uint32_t critical;
     bool is_of_node;
+    bool is_of_catalog; /* with the output "registered" */
     bool replaces_status;
     uint8_t tag; /* a field to have instead of TCP */
     struct rk_bytes text;

@@ -64,6 +64,10 @@ static void texts_set(struct registry_record *record, const struct world_check *
     if (!check->is_of_node) {
         record->fields[REGISTRY_CHECK_SERVICE_ID] = registration_text(id);
     }
+    if (check->is_of_catalog) {
+        record->fields[REGISTRY_CHECK_SHOWS_DEFINITION] = REGISTRY_BYTES("\1");
+        record->fields[REGISTRY_CHECK_OUTPUT] = REGISTRY_BYTES("registered");
+    }
     if (check->tag != 0) {
         record->fields[check->tag] = check->text;
     } else {

@@ -120,6 +120,21 @@ START_TEST(lost_report_is_made_again_from_a_new_run)
 }
 END_TEST
 
+START_TEST(catalog_check_with_a_forbidden_target_keeps_its_status)
+{
+    world_start(1);
+    world.targets[0] =
+        (struct world_target){.connection = PROBE_FORBIDDEN, .status = REGISTRY_CRITICAL};
+    world.targets[1] = world.targets[0];
+    REGISTER(0, .status = REGISTRY_PASSING, .is_of_catalog = true);
+    REGISTER(1, .status = REGISTRY_PASSING);
+    world_run(HOUR);
+    ck_assert_str_eq(shown("c0"), "passing: This check is not run: no connection\nregistered");
+    ck_assert_str_eq(shown("c1"), "critical: no connection");
+    ck_assert_uint_le(world.entries, 2);
+}
+END_TEST
+
 TEST_SUITE(checks_results)
 {
     world_fixture_add(tcase);
@@ -131,5 +146,6 @@ TEST_SUITE(checks_results)
     tcase_add_test(tcase, output_changes_once_at_once_and_then_every_five_minutes);
     tcase_add_test(tcase, changes_go_in_batches_and_peace_costs_no_entry);
     tcase_add_test(tcase, more_changes_than_fit_an_entry_take_several);
+    tcase_add_test(tcase, catalog_check_with_a_forbidden_target_keeps_its_status);
     tcase_add_test(tcase, lost_report_is_made_again_from_a_new_run);
 }
