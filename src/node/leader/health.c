@@ -209,6 +209,7 @@ void health_turn(struct node_health *health)
     if (context->now_ms < health_deadline_ms(health)) {
         return;
     }
+    health->feature_level = sm_feature_level(context->sm);
     struct scan scan = {
         .context = context, .resumed_ms = health->resumed_ms, .root = sm_view(context->sm)};
     scan_members(&scan);
@@ -221,6 +222,13 @@ void health_turn(struct node_health *health)
 
 uint64_t health_deadline_ms(const struct node_health *health)
 {
-    return context_may_propose(health->proposals->context, health->proposed) ? health->due_ms
-                                                                             : UINT64_MAX;
+    const struct node_context *context = health->proposals->context;
+
+    if (!context_may_propose(context, health->proposed)) {
+        return UINT64_MAX;
+    }
+    /* The first scan of a new cluster has to wait for the feature level. Repeating it at once puts the members
+     * into the catalog before the client writes that waited with it. */
+    return sm_feature_level(context->sm) != health->feature_level ? context->now_ms
+                                                                  : health->due_ms;
 }
