@@ -1327,17 +1327,19 @@ paths:
       summary: Register a catalog node, service instance or checks
       description: |
         Registers a catalog node and, optionally, one service instance and any number of health checks. The
-        registration is atomic and replaces existing entries with the same IDs. Unknown fields in the request body
-        are ignored.
+        registration is atomic and replaces existing entries with the same IDs.
 
         - The catalog node is described by `Node`, `Address`, `ID` (a UUID), `TaggedAddresses` and `NodeMeta`. With
-          `SkipNodeUpdate`, an existing catalog node is left unchanged.
+          `SkipNodeUpdate`, an existing catalog node is left unchanged, and a missing one is created.
+        - An `ID` identifies one catalog node. Registering the ID under a new name removes the old catalog node with
+          its instances, checks and sessions. The request fails if the name belongs to a catalog node with another ID
+          and a `serfHealth` check that is not critical.
         - The `Service` object describes a service instance. Its fields are `Service` (the service name), `ID` (by
           default the service name), `Address`, `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`,
-          `EnableTagOverride`, `Kind` and `SocketPath`.
+          `EnableTagOverride`, `Kind` and `SocketPath`. If `Weights.Passing` is 0, both weights are 1.
         - The `Check` object or the `Checks` array describes health checks. The fields of a check are `Name`,
           `CheckID` (by default the name), `Status` (by default `critical`), `Notes`, `Output`, `ServiceID` and
-          `Definition`. A check without `ServiceID` applies to the catalog node.
+          `Definition`. A check without `ServiceID` applies to the catalog node. `Output` is truncated to 4 KiB.
 
         If a check has a `Definition`, RaftKV runs the check, whereas Consul only stores it; see
         [Health checks](docs/guides/health-checks.md). A check without a `Definition` keeps the status that it was
@@ -1398,7 +1400,8 @@ paths:
       description: |
         With `Node` and `ServiceID`, the request removes a service instance and its checks. With `Node` and
         `CheckID`, the request removes one check. With `Node` alone, the request removes the catalog node and
-        everything that is registered on it. The response is `true` even if there was nothing to remove.
+        everything that is registered on it, and invalidates its sessions. A cluster member stays in the catalog and
+        keeps its sessions. The response is `true` even if there was nothing to remove.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -1493,7 +1496,7 @@ paths:
         Returns the instances, sorted by catalog node and then by instance ID. The array is empty if the service does
         not exist. If `tag` is repeated, an instance must have all of the given tags. `X-Consul-Index` changes when
         the service's instances, their checks or their catalog nodes change. Changes to other services do not affect
-        the index.
+        the index. If no service has exactly this name, RaftKV returns one whose name differs only in case.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -1538,7 +1541,9 @@ paths:
       tags: [catalog]
       operationId: catalogNode
       summary: Read a catalog node and its services
-      description: The response is `null` if the catalog node does not exist.
+      description: |
+        The response is `null` if the catalog node does not exist. If no catalog node has exactly this name, RaftKV
+        looks for the name in another case, and then for a node ID. A unique prefix of an ID needs eight characters.
       parameters:
         - $ref: "#/components/parameters/node-name"
         - $ref: "#/components/parameters/filter"
@@ -1670,7 +1675,8 @@ paths:
       summary: List checks by status
       description: |
         Returns the checks that have the given status, or all checks if `state` is `any`. If `state` is not a known
-        status, the response is an empty array.
+        status, the response is an empty array. The maintenance of a whole service appears as a critical check of each
+        of its instances.
       parameters:
         - $ref: "#/components/parameters/state"
         - $ref: "#/components/parameters/near"
@@ -1794,7 +1800,7 @@ paths:
         Returns each instance together with its own checks and the checks of its catalog node. The instances are
         sorted by catalog node and then by instance ID. A special rule applies to an instance that is registered on a
         cluster member and has its own check. In that instance's entry, the member's `serfHealth` check always
-        appears as passing.
+        appears as passing. If no service has exactly this name, RaftKV returns one whose name differs only in case.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -2598,7 +2604,8 @@ paths:
         **Sidecars.** `Connect.SidecarService` registers a second instance, `ID-sidecar-proxy`, with the kind
         `connect-proxy` and an alias check. The sidecar can have its own `Address`, `Port`, `Tags`, `Meta` and
         checks, and is deregistered together with the main instance. RaftKV has no service mesh, so the sidecar is
-        only a catalog entry. RaftKV does not assign it a port or store its `Proxy` field.
+        only a catalog entry. RaftKV does not assign it a port or store its `Proxy` field. A sidecar without a
+        port is critical.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/replace-existing-checks"
@@ -6040,7 +6047,7 @@ components:
       items:
         type: object
         required: [ID, Node, Address, Datacenter, TaggedAddresses, Meta, CreateIndex, ModifyIndex]
-      example: [{"ID": "5100649156495881", "Node": "n1", "Address": "10.0.0.1", "Datacenter": "dc1", "TaggedAddresses": {"lan": "10.0.0.1", "wan": "10.0.0.1"}, "Meta": {}, "CreateIndex": 3, "ModifyIndex": 3}]
+      example: [{"ID": "5100649156495881", "Node": "n1", "Address": "10.0.0.1", "Datacenter": "dc1", "TaggedAddresses": {"lan": "10.0.0.1", "wan": "10.0.0.1", "lan_ipv4": "10.0.0.1", "wan_ipv4": "10.0.0.1"}, "Meta": {}, "CreateIndex": 3, "ModifyIndex": 3}]
     CatalogServices:
       type: object
       example: {"consul": []}

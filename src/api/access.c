@@ -291,7 +291,8 @@ struct sm_topic access_topic(const struct api_access *access, enum sm_topic_kind
 {
     struct sm_topic topic = {.kind = kind, .key = key};
 
-    if (kind == SM_TOPIC_PREFIX && !shows_all(access, ACL_KEY, key)) {
+    if ((kind == SM_TOPIC_PREFIX && !shows_all(access, ACL_KEY, key)) ||
+        (kind == SM_TOPIC_SERVICE_LOOKUP && !shows_all(access, ACL_SERVICE, extra_bytes(NULL)))) {
         topic.reader = &access->token.rights;
     } else if (kind == SM_TOPIC_SERVICE && !access_shows(access, ACL_SERVICE, key)) {
         topic.key.size = 0;

@@ -237,8 +237,9 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     if (route->finish_read != NULL) {
         read_options_take(call, node);
         const struct rk_bytes nothing = {.data = NULL, .size = 0};
-        read_options_watch(call, route->topic,
-                           route->topic == SM_TOPIC_SERVICE ? request_key(call) : nothing);
+        const bool is_named =
+            route->topic == SM_TOPIC_SERVICE || route->topic == SM_TOPIC_SERVICE_LOOKUP;
+        read_options_watch(call, route->topic, is_named ? request_key(call) : nothing);
     }
     return handler_begin(call, node, response);
 }

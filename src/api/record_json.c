@@ -6,6 +6,7 @@
 #include "api/name.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
+#include "base/utf8.h"
 
 enum { NS_PER_S = 1000000000 };
 
@@ -153,6 +154,20 @@ static bool text_take(struct taking *taking, const struct rk_json_value *value)
                : record_taking_fault(taking, "must be a string within the length limit");
 }
 
+static bool output_take(struct taking *taking, const struct rk_json_value *value)
+{
+    struct rk_buf output;
+
+    /* An invalid byte becomes a replacement character of three bytes. */
+    rk_buf_init(&output, 3 * (size_t)value->text.size);
+    const bool is_text = record_text_read(value, &output);
+    rk_buf_append(&taking->text, output.data,
+                  rk_utf8_prefix_size(output.data, (uint32_t)output.size, REGISTRY_TEXT_SIZE_MAX));
+    rk_buf_done(&output);
+    return is_text ? record_text_put(taking)
+                   : record_taking_fault(taking, "must be a string without NUL characters");
+}
+
 static bool address_take(struct taking *taking, const struct rk_json_value *value)
 {
     if (!text_take(taking, value)) {
@@ -223,6 +238,8 @@ static bool value_take(struct taking *taking, const struct rk_json_value *value)
     switch (taking->member->type) {
     case RECORD_TEXT:
         return text_take(taking, value);
+    case RECORD_OUTPUT:
+        return output_take(taking, value);
     case RECORD_ADDRESS:
         return address_take(taking, value);
     case RECORD_NUMBER:

@@ -14,6 +14,7 @@
 
 enum record_type {
     RECORD_TEXT,
+    RECORD_OUTPUT,    /* a text that is truncated to REGISTRY_TEXT_SIZE_MAX */
     RECORD_ADDRESS,   /* a text, within what name.h says */
     RECORD_NUMBER,    /* not negative */
     RECORD_FLAG,      /* true or false */

@@ -36,6 +36,11 @@ void registry_host_check_remove(struct registry *registry, raft_index index, str
 /* check.c: the item counts (`by` 1), or no longer (-1), in registry_tally(). */
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by);
 
+/* names.c: adds a service's name, or a node's name and ID, to the indexes of names.h, or removes them. */
+void registry_names_set_service(struct registry *registry, struct rk_bytes name, bool is_present);
+void registry_names_set_node(struct registry *registry, const struct registry_item *node,
+                             bool is_present);
+
 /* endpoint.c: the index by address and port. */
 void registry_endpoint_add(struct registry *registry, const struct registry_item *item);
 void registry_endpoint_remove(struct registry *registry, const struct registry_item *item);

@@ -45,6 +45,9 @@ enum {
     REGISTRY_ORDER_CRITICAL = 'f',
     REGISTRY_ORDER_CHECKED = 'j',
     REGISTRY_ORDER_CHECK = 'k',
+    REGISTRY_ORDER_SERVICE_NAME = 'l', /* these three: names.c */
+    REGISTRY_ORDER_NODE_NAME = 'n',
+    REGISTRY_ORDER_NODE_ID = 'u',
     REGISTRY_ORDER_ENDPOINT = 'p',
     REGISTRY_ORDER_QUERY = 'q',
     REGISTRY_ORDER_TOUCHED = 'w', /* NODE: its services have the index of the entry under way */

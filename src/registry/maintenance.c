@@ -145,6 +145,25 @@ bool registry_maintenance_of(const struct registry_root *root, const struct regi
     return true;
 }
 
+bool registry_maintenance_next(const struct registry_root *root, struct rk_bytes after,
+                               struct rk_bytes *ret_service)
+{
+    struct registry_key key;
+    struct omap_entry row;
+    const struct omap_cut cut = {.key = row_key(&key, after), .side = OMAP_AFTER};
+    const struct omap_item *item = omap_first_after(root->rows, cut).item;
+
+    if (item == NULL) {
+        return false;
+    }
+    omap_item_read(item, &row);
+    if (*row.key.data != REGISTRY_ROW_MAINTENANCE) {
+        return false;
+    }
+    *ret_service = (struct rk_bytes){.data = row.key.data + 1, .size = row.key.size - 1};
+    return true;
+}
+
 static void touch(struct registry *registry, raft_index index, struct rk_bytes service)
 {
     registry_service_changed(registry, index, service);

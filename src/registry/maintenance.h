@@ -28,6 +28,10 @@ bool registry_maintain(struct registry *registry, raft_index index, uint64_t tim
 bool registry_maintenance_of(const struct registry_root *root, const struct registry_item *instance,
                              struct registry_item *ret);
 
+/* Finds the next service in maintenance, in the order of names. An empty `after` finds the first. */
+bool registry_maintenance_next(const struct registry_root *root, struct rk_bytes after,
+                               struct rk_bytes *ret_service);
+
 /* Cluster time at which the next maintenance ends; UINT64_MAX: none does. */
 uint64_t registry_maintenance_next_ms(const struct registry_root *root);
 /* Appends the items of one report (report.h) that ends what is over at `time_ms`. */

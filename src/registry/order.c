@@ -32,6 +32,9 @@ static void touch_service(struct registry *registry, raft_index index, struct rk
         service_key(&key, service);
         index_set(registry, index, &key);
     }
+    if (is_absent) {
+        registry_names_set_service(registry, service, true);
+    }
 }
 
 void registry_note_gone(struct registry *registry, raft_index index, uint8_t row)
@@ -63,7 +66,7 @@ static void order_of_check(struct registry_key *key, struct rk_bytes node, struc
     registry_key_add(key, id);
 }
 
-/* False: a node stands in no order but its own. */
+/* Returns false for a node, which is indexed by names.c. */
 static bool order_of(struct registry_key *key, const struct registry_item *item)
 {
     const struct registry_record *record = &item->record;
@@ -85,6 +88,7 @@ void registry_order_add(struct registry *registry, const struct registry_item *i
     struct registry_key key;
 
     if (!order_of(&key, item)) {
+        registry_names_set_node(registry, item, true);
         return;
     }
     entry.key = registry_key_bytes(&key);
@@ -100,6 +104,8 @@ void registry_order_remove(struct registry *registry, const struct registry_item
 
     if (order_of(&key, item)) {
         (void)omap_delete(&registry->orders, registry_key_bytes(&key));
+    } else {
+        registry_names_set_node(registry, item, false);
     }
 }
 
@@ -247,6 +253,7 @@ void registry_service_changed(struct registry *registry, raft_index index, struc
     }
     service_key(&key, service);
     (void)omap_delete(&registry->rows, registry_key_bytes(&key));
+    registry_names_set_service(registry, service, false);
     registry_note_gone(registry, index, REGISTRY_ROW_INDEX);
 }
 
@@ -255,11 +262,15 @@ void registry_service_changed(struct registry *registry, raft_index index, struc
 void registry_follow(struct registry *registry, const struct omap_entry *row)
 {
     struct registry_item item;
+    struct rk_bytes service;
 
     registry_end_add(registry, row);
     registry_extra_follow(registry, row);
     if (*row->key.data == ACL_ROW && row->modify_index > registry->acl_index) {
         registry->acl_index = row->modify_index;
+    }
+    if (registry_change_of(row, &service) == REGISTRY_ONE_SERVICE) {
+        registry_names_set_service(registry, service, true);
     }
     if (registry_item_read(row, &item)) {
         registry_order_add(registry, &item);

@@ -16,8 +16,11 @@ static void item_leave(struct registry *registry, raft_index index, const struct
                                                              : (uint8_t)REGISTRY_CHECK_SERVICE_ID;
     const struct rk_bytes before = registry_text(&old->record, tag);
 
-    if (old->record.kind == REGISTRY_NODE ||
-        bytes_equal(before, registry_text(&item->record, tag))) {
+    if (old->record.kind == REGISTRY_NODE) {
+        registry_order_remove(registry, old); /* its ID may change */
+        return;
+    }
+    if (bytes_equal(before, registry_text(&item->record, tag))) {
         return;
     }
     registry_order_remove(registry, old);

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/le.h"
+#include "registry/maintenance.h"
 
 enum { RECORD_VERSION = 1, PORT_UNIT_END = 100000 /* a port has up to five digits */ };
 
@@ -165,8 +166,15 @@ raft_index sm_nodes_index(const struct sm_root *root)
 
 raft_index sm_checks_index(const struct sm_root *root)
 {
-    return at_least_1(
-        greater(indexes(root).lock_index, registry_index(&root->registry, REGISTRY_CHECK)));
+    raft_index index =
+        greater(indexes(root).lock_index, registry_index(&root->registry, REGISTRY_CHECK));
+    struct rk_bytes service = {.data = NULL, .size = 0};
+
+    /* The maintenance of a service is listed as a check of each instance, including new ones. */
+    if (registry_maintenance_next(&root->registry, service, &service)) {
+        index = greater(index, registry_index(&root->registry, REGISTRY_SERVICE));
+    }
+    return at_least_1(index);
 }
 
 raft_index sm_catalog_index(const struct sm_root *root)

@@ -72,6 +72,9 @@
     X(SM_COMMAND_ACL_PURGE, 55, sm_kind_acl_purge)                           \
     X(SM_COMMAND_REGISTER_DISPLACING, 41, sm_kind_register_displacing)       \
     X(SM_COMMAND_DEREGISTER_IF, 42, sm_kind_deregister_if)                   \
+    X(SM_COMMAND_CATALOG_REGISTER, 62, sm_kind_catalog_register)             \
+    X(SM_COMMAND_CATALOG_DEREGISTER, 63, sm_kind_catalog_deregister)         \
+    X(SM_COMMAND_TXN_NODES, 64, sm_kind_txn_nodes)                           \
     X(SM_COMMAND_SESSION_CREATE_REMOTE, 43, sm_kind_session_create_remote)   \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
@@ -143,7 +146,7 @@ enum sm_kv_verb {
     SM_KV_DELETE_TREE = 12,
     SM_KV_DELETE_CAS = 13, /* a missing key is well */
 
-    /* Of a node, an instance or a check, in a TXN_REGISTRY alone: the key is its row's (registry/key.h),
+    /* Of a node, an instance or a check, in a TXN_REGISTRY or TXN_NODES: the key is its row's (registry/key.h),
      * the value its record. */
     SM_REGISTRY_GET = 14,
     SM_REGISTRY_SET = 15,
@@ -168,8 +171,9 @@ enum {
     SM_TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
 };
 struct sm_command_txn {
-    uint32_t count;      /* 0 .. RK_TXN_OPS_MAX; at most SM_TXN_TREES_MAX of trees */
-    struct rk_bytes ops; /* encoded, one behind the other; at most SM_TXN_SIZE_MAX */
+    uint32_t count;        /* 0 .. RK_TXN_OPS_MAX; at most SM_TXN_TREES_MAX of trees */
+    struct rk_bytes ops;   /* encoded, one behind the other; at most SM_TXN_SIZE_MAX */
+    bool identifies_nodes; /* set by decoding a TXN_NODES */
 };
 /* What an operation comes to, encoded: its key, its value, and 20 to 44 bytes. */
 uint32_t sm_kv_op_size(const struct sm_kv_op *op);
@@ -353,7 +357,8 @@ struct sm_command {
          * stand the service's ID, a 0, and the ID of the check that is of it. Done, with keeps_status:
          * nothing; or, where an instance that passes was at another address, its node, its ID, that
          * address and the new one, a 0 behind each. REGISTER_DISPLACING always has these four, possibly empty,
-         * and continues with the node and the ID of each displaced instance. */
+         * and continues with the node and the ID of each displaced instance. So does CATALOG_REGISTER, which is
+         * also refused with SM_KEY_EXISTS if the node's name is reserved (lookup.h). */
         struct registry_registration registration;
         struct sm_command_deregister deregister;
         struct sm_command_check check;

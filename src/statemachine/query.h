@@ -96,11 +96,12 @@ enum sm_topic_kind {
     SM_TOPIC_KEY,
     SM_TOPIC_PREFIX,
     SM_TOPIC_SESSIONS,
-    SM_TOPIC_NODES,   /* who there is, and where */
-    SM_TOPIC_CHECKS,  /* how they are */
-    SM_TOPIC_CATALOG, /* nodes, and the instances of services on them */
-    SM_TOPIC_SERVICE, /* of one service all that is shown with its instances */
-    SM_TOPIC_EVENTS,  /* these three: registry/extra.h */
+    SM_TOPIC_NODES,          /* who there is, and where */
+    SM_TOPIC_CHECKS,         /* how they are */
+    SM_TOPIC_CATALOG,        /* nodes, and the instances of services on them */
+    SM_TOPIC_SERVICE,        /* of one service all that is shown with its instances */
+    SM_TOPIC_SERVICE_LOOKUP, /* the same for the service that sm_lookup_service() finds */
+    SM_TOPIC_EVENTS,         /* these three: registry/extra.h */
     SM_TOPIC_COORDINATES,
     SM_TOPIC_QUERIES,
     SM_TOPIC_KINDS_COUNT
@@ -110,7 +111,7 @@ struct sm_topic {
     enum sm_topic_kind kind;
     struct rk_bytes key; /* borrowed: a key, a prefix, a service's name; of a table empty */
     const struct acl_rights
-        *reader; /* borrowed; of a prefix: only keys that it may read count. NULL: all */
+        *reader; /* borrowed; of a prefix or lookup: only what it may read counts. NULL: all */
 };
 
 /* Where a topic stands at a root: the index that a read of it has, and whether there is nothing

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "statemachine/command.h"
+#include "statemachine/lookup.h"
 #include "statemachine/result.h"
 #include "statemachine/tables.h"
 
@@ -153,9 +154,10 @@ static uint64_t instance_growth(const struct sm_root *root, struct rk_bytes node
 }
 
 /* A registration that leaves its node as it is, or only moves a host, is not charged for the node. */
-static uint64_t registration_growth(const struct sm_root *root,
-                                    const struct registry_registration *it)
+static uint64_t registration_growth(const struct sm_root *root, const struct sm_command *command)
 {
+    const struct sm_node_claim claim = sm_lookup_claim(root, command);
+    const struct registry_registration *it = &claim.registration;
     const struct rk_bytes none = {.data = NULL, .size = 0};
     const bool defines_node = registry_defines_node(&root->registry, it);
 
@@ -186,10 +188,12 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
         return op_growth(root, &command->op);
     case SM_COMMAND_TXN:
     case SM_COMMAND_TXN_REGISTRY:
+    case SM_COMMAND_TXN_NODES:
         return txn_sum(root, &command->txn, op_growth);
     case SM_COMMAND_REGISTER:
     case SM_COMMAND_REGISTER_DISPLACING:
-        return registration_growth(root, &command->registration);
+    case SM_COMMAND_CATALOG_REGISTER:
+        return registration_growth(root, command);
     case SM_COMMAND_MAINTENANCE:
         return command->maintenance.record.size > 0 ? new_row : 0;
     /* A rename counts, or a put of the old name behind it would pass as an overwrite. */
@@ -212,6 +216,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_SESSION_RENEW:
     case SM_COMMAND_DEREGISTER:
     case SM_COMMAND_DEREGISTER_IF:
+    case SM_COMMAND_CATALOG_DEREGISTER:
     case SM_COMMAND_CHECK_SET:
     case SM_COMMAND_CHECK_REPORT:
     case SM_COMMAND_TTL_CLOCK:
@@ -264,7 +269,8 @@ static uint64_t once_growth(const struct sm_root *root, const struct sm_command_
     }
     decode(once->command, &inner);
     uint64_t growth = command_growth(root, &inner, once->command.size);
-    if (inner.type == SM_COMMAND_TXN || inner.type == SM_COMMAND_TXN_REGISTRY) {
+    if (inner.type == SM_COMMAND_TXN || inner.type == SM_COMMAND_TXN_REGISTRY ||
+        inner.type == SM_COMMAND_TXN_NODES) {
         const uint64_t read = txn_sum(root, &inner.txn, read_size);
         growth += INDEXED * (read < SM_ONCE_BODY_SIZE_MAX ? read : SM_ONCE_BODY_SIZE_MAX);
     }

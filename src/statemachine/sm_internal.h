@@ -151,6 +151,8 @@ void sm_ties_add(struct sm *sm, const struct session_record *record, const struc
 void sm_ties_remove(struct sm *sm, const struct session_record *record, const struct rk_uuid *id);
 /* registry.on_check_lost: its sessions are to end, which they do at the end of the entry. */
 void sm_ties_lose(void *context, const struct registry_item *check);
+/* The same for the sessions of a deregistered node. A member stays in the catalog and keeps its sessions. */
+void sm_ties_lose_node(struct sm *sm, struct rk_bytes node);
 void sm_ties_end_lost(struct sm *sm, const struct sm_place *place);
 
 /* sm_restore.c: the whole state replaced. */

@@ -6,7 +6,8 @@
 _Static_assert((int)SESSION_HOST_SIZE_MAX == (int)REGISTRY_NAME_SIZE_MAX,
                "any host may have a session");
 
-/* Keys of sm->ties: the row of a check, 0, a session's id; or `lost` and a session's id. */
+/* Keys of sm->ties: the row of a check, 0, a session's id; the same with the row of a node; or `lost`
+ * and a session's id. */
 static const uint8_t lost = 0;
 
 static void ties_of(struct registry_key *key, struct rk_bytes node, struct rk_bytes check)
@@ -24,6 +25,20 @@ static struct rk_bytes tie_key(struct registry_key *key, const struct session_re
     return registry_key_bytes(key);
 }
 
+static void ties_of_node(struct registry_key *key, struct rk_bytes node)
+{
+    registry_key_of(key, REGISTRY_NODE, node, (struct rk_bytes){.size = 0});
+    registry_key_part(key);
+}
+
+static struct rk_bytes node_tie_key(struct registry_key *key, const struct session_record *record,
+                                    const struct rk_uuid *id)
+{
+    ties_of_node(key, record->node);
+    registry_key_add(key, (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE});
+    return registry_key_bytes(key);
+}
+
 bool sm_ties_has_member(const struct session_record *record)
 {
     return record->in_registry != (1U << record->checks_count) - 1;
@@ -35,6 +50,9 @@ void sm_ties_add(struct sm *sm, const struct session_record *record, const struc
 
     if (sm_ties_has_member(record)) {
         sm_catalog_tie(sm, record->node, id);
+    }
+    if (record->host.size > 0) { /* true for every session that was created on a registered node */
+        omap_put(&sm->ties, &(struct omap_entry){.key = node_tie_key(&key, record, id)});
     }
     for (uint32_t i = 0; i < record->checks_count; i++) {
         if (session_set_has(record->in_registry, i)) {
@@ -49,6 +67,9 @@ void sm_ties_remove(struct sm *sm, const struct session_record *record, const st
 
     if (sm_ties_has_member(record)) {
         sm_catalog_untie(sm, record->node, id);
+    }
+    if (record->host.size > 0) {
+        (void)omap_delete(&sm->ties, node_tie_key(&key, record, id));
     }
     for (uint32_t i = 0; i < record->checks_count; i++) {
         if (session_set_has(record->in_registry, i)) {
@@ -117,18 +138,35 @@ static bool take_first(struct sm *sm, struct rk_bytes prefix, struct rk_uuid *re
 }
 
 /* They end after the command: a transaction has checked all its locks before its first change. */
-void sm_ties_lose(void *context, const struct registry_item *check)
+static void lose(struct sm *sm, const struct registry_key *ties)
 {
-    struct sm *sm = context;
-    struct registry_key ties;
     struct registry_key key;
     struct rk_uuid id;
 
-    ties_of(&ties, check->node, check->id);
-    while (take_first(sm, registry_key_bytes(&ties), &id)) {
+    while (take_first(sm, registry_key_bytes(ties), &id)) {
         registry_key_begin(&key, lost);
         registry_key_add(&key, (struct rk_bytes){.data = id.bytes, .size = RK_UUID_SIZE});
         omap_put(&sm->ties, &(struct omap_entry){.key = registry_key_bytes(&key)});
+    }
+}
+
+void sm_ties_lose(void *context, const struct registry_item *check)
+{
+    struct registry_key ties;
+
+    ties_of(&ties, check->node, check->id);
+    lose(context, &ties);
+}
+
+void sm_ties_lose_node(struct sm *sm, struct rk_bytes node)
+{
+    const struct sm_root root = sm_view(sm);
+    struct registry_key ties;
+    struct sm_node member;
+
+    if (!sm_node_get(&root, node, &member)) {
+        ties_of_node(&ties, node);
+        lose(sm, &ties);
     }
 }
 

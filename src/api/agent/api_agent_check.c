@@ -10,9 +10,10 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
+#include "base/utf8.h"
 #include "registry/check.h"
 
-enum { BODY_SIZE_MAX = 64 * 1024, NAME_SIZE_MAX = 1024 };
+enum { BODY_SIZE_MAX = 512 * 1024, NAME_SIZE_MAX = 1024 };
 
 static bool body_take(const struct api_call *call, struct http_response *response,
                       struct rk_json_value *ret)
@@ -140,9 +141,7 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
     if (!host_find(call, node, response, &host) || !id_check(call, response)) {
         return API_RESPOND;
     }
-    if (output.size > REGISTRY_TEXT_SIZE_MAX) {
-        output.size = REGISTRY_TEXT_SIZE_MAX;
-    }
+    output.size = rk_utf8_prefix_size(output.data, output.size, REGISTRY_TEXT_SIZE_MAX);
     call->token = NULL; /* a heartbeat that is sent again is one more sign of life */
     const struct sm_command command = {
         .type = SM_COMMAND_CHECK_SET,

@@ -9,6 +9,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "registry/tags.h"
+#include "statemachine/lookup.h"
 
 /* -- nodes -- */
 
@@ -170,13 +171,7 @@ static void catalog_service_finish(struct api_call *call, const struct sm_root *
                                    const struct node_view *node, struct http_response *response,
                                    bool *ret_streams)
 {
-    struct catalog_list *list = catalog_list_new(call, root, response, instances_step);
-    const struct sm_topic topic = access_topic(call->access, SM_TOPIC_SERVICE, request_key(call));
-
-    catalog_instances_begin(&list->instances, &list->root, topic.key);
-    rk_json_array_begin(&list->list.json);
-    catalog_list_finish(list, call, node, sm_topic_state(root, &topic).index, response,
-                        ret_streams);
+    catalog_list_service(call, root, node, response, ret_streams, instances_step);
 }
 
 /* -- the services of a node -- */
@@ -257,10 +252,13 @@ static void node_finish(const struct api_call *call, const struct sm_root *root,
                         const struct node_view *node, struct http_response *response,
                         bool is_object, bool *ret_streams)
 {
+    struct rk_bytes name = sm_lookup_node(root, catalog_reader(call), request_key(call));
     struct catalog_node found;
 
-    if (!catalog_node_get(catalog_root(call, root), request_key(call), &found) ||
-        !access_shows(call->access, ACL_NODE, found.item.node)) {
+    if (name.size == 0) {
+        name = sm_lookup_node_id(root, catalog_reader(call), request_key(call));
+    }
+    if (!catalog_node_get(catalog_root(call, root), name, &found)) {
         nobody_render(call, response, is_object);
         catalog_headers(call, node, sm_catalog_index(root), response);
         return;
@@ -310,7 +308,7 @@ const struct api_route catalog_routes[] = {
      .parameters = PARAMETERS_CATALOG | PARAMETER(tag) | PARAMETER(near) | PARAMETER(node_meta) |
                    PARAMETER(filter),
      .filter = FILTER_SHAPE_INSTANCE,
-     .topic = SM_TOPIC_SERVICE,
+     .topic = SM_TOPIC_SERVICE_LOOKUP,
      .finish_read = catalog_service_finish},
     {.method = HTTP_GET,
      .path = "/v1/catalog/node/",

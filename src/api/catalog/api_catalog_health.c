@@ -8,6 +8,8 @@
 #include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "registry/maintenance.h"
+#include "statemachine/lookup.h"
 
 /* -- instances with their checks -- */
 
@@ -63,24 +65,11 @@ static bool service_checks_step(struct answer_list *base)
     return true;
 }
 
-static void service_finish(const struct api_call *call, const struct sm_root *root,
-                           const struct node_view *node, struct http_response *response,
-                           bool *ret_streams, bool (*step)(struct answer_list *list))
-{
-    struct catalog_list *list = catalog_list_new(call, root, response, step);
-    const struct sm_topic topic = access_topic(call->access, SM_TOPIC_SERVICE, request_key(call));
-
-    catalog_instances_begin(&list->instances, &list->root, topic.key);
-    rk_json_array_begin(&list->list.json);
-    catalog_list_finish(list, call, node, sm_topic_state(root, &topic).index, response,
-                        ret_streams);
-}
-
 static void health_service_finish(struct api_call *call, const struct sm_root *root,
                                   const struct node_view *node, struct http_response *response,
                                   bool *ret_streams)
 {
-    service_finish(call, root, node, response, ret_streams, instances_step);
+    catalog_list_service(call, root, node, response, ret_streams, instances_step);
     readable_header_service(call, response);
 }
 
@@ -88,7 +77,7 @@ static void health_checks_finish(struct api_call *call, const struct sm_root *ro
                                  const struct node_view *node, struct http_response *response,
                                  bool *ret_streams)
 {
-    service_finish(call, root, node, response, ret_streams, service_checks_step);
+    catalog_list_service(call, root, node, response, ret_streams, service_checks_step);
 }
 
 /* -- the checks of a node, and those in a state -- */
@@ -118,7 +107,28 @@ static void check_render(struct catalog_list *list, const struct registry_item *
     }
 }
 
-/* The members' own first, then what is registered. */
+/* The maintenance of a service is one row, which is listed as a check of each instance. */
+static bool maintenance_step(struct catalog_list *list)
+{
+    const struct registry_root *registry = &list->root.registry;
+    struct registry_item instance;
+    struct registry_item check;
+
+    if (registry_walk_next(&list->walk, &instance)) {
+        if (registry_maintenance_of(registry, &instance, &check)) {
+            check_render(list, &check);
+        }
+        return true;
+    }
+    if (list->is_of_node || !registry_maintenance_next(registry, list->service, &list->service)) {
+        rk_json_array_end(&list->list.json);
+        return false;
+    }
+    registry_walk_service(&list->walk, registry, list->service);
+    return true;
+}
+
+/* Lists the members' checks, then the registered ones, then the maintenance of services. */
 static bool checks_step(struct answer_list *base)
 {
     struct catalog_list *list = (struct catalog_list *)base;
@@ -135,11 +145,17 @@ static bool checks_step(struct answer_list *base)
         }
         return true;
     }
-    if (!registry_walk_next(&list->walk, &check)) {
-        rk_json_array_end(&base->json);
-        return false;
+    if (list->lists_maintenance) {
+        return maintenance_step(list);
     }
-    check_render(list, &check);
+    if (registry_walk_next(&list->walk, &check)) {
+        check_render(list, &check);
+        return true;
+    }
+    list->lists_maintenance = true;
+    if (list->is_of_node) {
+        registry_walk_all(&list->walk, &list->root.registry, REGISTRY_SERVICE, list->after);
+    }
     return true;
 }
 
@@ -153,7 +169,12 @@ static void health_node_finish(struct api_call *call, const struct sm_root *root
 
     rk_json_array_begin(&list->list.json);
     list->has_members = false;
-    if (catalog_node_get(&list->root, request_key(call), &found)) {
+    list->is_of_node = true;
+    list->lists_maintenance = true; /* ends the list of an unknown node at once */
+    if (catalog_node_get(&list->root, sm_lookup_node(root, catalog_reader(call), request_key(call)),
+                         &found)) {
+        list->lists_maintenance = false;
+        list->after = found.item.node;
         registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, found.item.node);
         if (found.is_member) {
             catalog_member_check(&found.member, &own);
@@ -220,7 +241,7 @@ const struct api_route catalog_health_routes[] = {
      .parameters = PARAMETERS_CATALOG | PARAMETER(tag) | PARAMETER(passing) | PARAMETER(near) |
                    PARAMETER(node_meta) | PARAMETER(filter),
      .filter = FILTER_SHAPE_HEALTH,
-     .topic = SM_TOPIC_SERVICE,
+     .topic = SM_TOPIC_SERVICE_LOOKUP,
      .finish_read = health_service_finish},
     {.method = HTTP_GET,
      .path = "/v1/health/checks/",
@@ -230,7 +251,7 @@ const struct api_route catalog_health_routes[] = {
      .rest_missing = "Missing service name",
      .parameters = PARAMETERS_CATALOG | PARAMETER(near) | PARAMETER(node_meta) | PARAMETER(filter),
      .filter = FILTER_SHAPE_CHECK,
-     .topic = SM_TOPIC_SERVICE,
+     .topic = SM_TOPIC_SERVICE_LOOKUP,
      .finish_read = health_checks_finish},
     {.path = NULL},
 };

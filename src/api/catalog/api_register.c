@@ -8,6 +8,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
+#include "base/text/json_usage.h"
 
 enum { BODY_SIZE_MAX = 512 * 1024, NAME_SIZE_MAX = 1024 };
 
@@ -172,7 +173,11 @@ static enum api_action register_begin(struct api_call *call, const struct node_v
     }
     const struct rk_json_value skip = record_pick(&body, "SkipNodeUpdate", NULL);
     const struct registry_registration options = {.has_node = !is_true(&skip)};
+    if (skip.kind != RK_JSON_NULL && skip.kind != RK_JSON_BOOL) {
+        rk_json_mark_ignored(&skip);
+    }
     registration_init(&registration, response);
+    registration.is_of_catalog = true;
     registration_set_caller(&registration, call, node);
     if (node_take(&registration, &body, !options.has_node) && service_take(&registration, &body) &&
         checks_take(&registration, &body)) {
@@ -248,6 +253,10 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
     if (node_name_take(&body, &name, response) &&
         target_take(&body, &command.deregister, &id, response)) {
         command.deregister.node = rk_buf_bytes(&name);
+        /* In the remaining case both types do the same, and the older one needs no higher feature level. */
+        if (command.deregister.kind == REGISTRY_NODE || call->access != NULL) {
+            command.type = SM_COMMAND_CATALOG_DEREGISTER;
+        }
         action = propose(call, &command, name.size + id.size);
     }
     rk_buf_done(&name);

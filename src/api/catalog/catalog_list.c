@@ -7,6 +7,7 @@
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "statemachine/lookup.h"
 
 void catalog_list_free(struct answer_list *base)
 {
@@ -75,6 +76,26 @@ void catalog_list_finish(struct catalog_list *list, const struct api_call *call,
 }
 
 /* --- the filter --- */
+
+const struct acl_rights *catalog_reader(const struct api_call *call)
+{
+    return call->access != NULL ? &call->access->token.rights : NULL;
+}
+
+void catalog_list_service(const struct api_call *call, const struct sm_root *root,
+                          const struct node_view *node, struct http_response *response,
+                          bool *ret_streams, bool (*step)(struct answer_list *list))
+{
+    struct catalog_list *list = catalog_list_new(call, root, response, step);
+    const struct rk_bytes name = request_key(call);
+
+    catalog_instances_begin(&list->instances, &list->root,
+                            sm_lookup_service(root, catalog_reader(call), name));
+    rk_json_array_begin(&list->list.json);
+    catalog_list_finish(list, call, node,
+                        access_index(call->access, root, SM_TOPIC_SERVICE_LOOKUP, name), response,
+                        ret_streams);
+}
 
 void catalog_item_begin(struct catalog_list *list)
 {

@@ -33,6 +33,10 @@ struct catalog_list {
     struct catalog_instances instances;
     struct registry_walk walk;
 
+    /* Of checks: after them, `walk` visits the instances whose service may be in maintenance. */
+    bool lists_maintenance;
+    bool is_of_node; /* else of all nodes, and `service` is the one being visited */
+
     /* Of catalog/services: the tags of a service, instance by instance. */
     bool is_gathering;
     bool is_wanted; /* one of its instances is */
@@ -59,6 +63,13 @@ void catalog_list_finish(struct catalog_list *list, const struct api_call *call,
                          struct http_response *response, bool *ret_streams);
 void catalog_headers(const struct api_call *call, const struct node_view *node, raft_index index,
                      struct http_response *response);
+
+/* The rights by which statemachine/lookup.h searches for the caller. */
+const struct acl_rights *catalog_reader(const struct api_call *call);
+/* Responds with an array that `step` fills from the instances of the service that the request names. */
+void catalog_list_service(const struct api_call *call, const struct sm_root *root,
+                          const struct node_view *node, struct http_response *response,
+                          bool *ret_streams, bool (*step)(struct answer_list *list));
 
 /* Around the rendering of one item, its name included: it is taken back if the filter does not take it. */
 void catalog_item_begin(struct catalog_list *list);

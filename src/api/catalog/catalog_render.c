@@ -2,6 +2,7 @@
 
 #include "api/catalog/catalog_checks.h"
 #include "base/le.h"
+#include "base/net/network.h"
 
 const char *catalog_status_text(uint64_t status)
 {
@@ -63,8 +64,10 @@ static void indexes_render(struct rk_json *json, const struct registry_item *ite
 
 /* Where the node is, as both the node and an instance on it say it. */
 static void place_render(struct rk_json *json, const char *datacenter,
-                         const struct registry_item *node)
+                         const struct catalog_node *place)
 {
+    const struct registry_item *node = &place->item;
+    uint8_t ip[RK_IP_SIZE];
     const struct rk_bytes address = registry_text(&node->record, REGISTRY_NODE_ADDRESS);
     const struct rk_bytes tagged = registry_text(&node->record, REGISTRY_NODE_TAGGED_ADDRESSES);
 
@@ -80,6 +83,13 @@ static void place_render(struct rk_json *json, const char *datacenter,
     rk_json_object_begin(json);
     catalog_member_bytes(json, "lan", address);
     catalog_member_bytes(json, "wan", address);
+    /* Consul adds these for nodes that run an agent. */
+    if ((place->is_member || registry_number(&node->record, REGISTRY_NODE_IS_HOST) != 0) &&
+        address.size > 0 && rk_ip_parse((const char *)address.data, address.size, ip)) {
+        const bool is_v6 = memchr(address.data, ':', address.size) != NULL;
+        catalog_member_bytes(json, is_v6 ? "lan_ipv6" : "lan_ipv4", address);
+        catalog_member_bytes(json, is_v6 ? "wan_ipv6" : "wan_ipv4", address);
+    }
     rk_json_object_end(json);
 }
 
@@ -87,7 +97,7 @@ void catalog_node_render(struct rk_json *json, const char *datacenter,
                          const struct catalog_node *node)
 {
     rk_json_object_begin(json);
-    place_render(json, datacenter, &node->item);
+    place_render(json, datacenter, node);
     catalog_map_render(json, "Meta", registry_text(&node->item.record, REGISTRY_NODE_META));
     indexes_render(json, &node->item);
     rk_json_object_end(json);
@@ -185,7 +195,7 @@ void catalog_instance_render(struct rk_json *json, const char *datacenter,
     const struct registry_record *record = &service->record;
 
     rk_json_object_begin(json);
-    place_render(json, datacenter, &instance->node.item);
+    place_render(json, datacenter, &instance->node);
     catalog_map_render(json, "NodeMeta",
                        registry_text(&instance->node.item.record, REGISTRY_NODE_META));
     catalog_member_bytes(json, "ServiceKind", registry_text(record, REGISTRY_SERVICE_KIND));

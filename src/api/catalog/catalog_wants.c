@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "api/catalog/catalog_checks.h"
-#include "base/ascii.h"
+#include "registry/names.h"
 
 /* All values of a parameter that may be given more than once. */
 static void values_take(const struct api_call *call, enum api_parameter parameter,
@@ -33,23 +33,12 @@ void catalog_wants_done(struct catalog_wants *wants)
     rk_buf_done(&wants->node_meta);
 }
 
-static bool is_same_tag(struct rk_bytes a, struct rk_bytes b)
-{
-    uint32_t i = 0;
-
-    while (i < a.size && a.size == b.size &&
-           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
-        i++;
-    }
-    return a.size == b.size && i == a.size;
-}
-
 bool catalog_has_tag(struct rk_bytes tags, struct rk_bytes wanted)
 {
     struct rk_bytes tag;
 
     while (rk_list_next(&tags, &tag)) {
-        if (is_same_tag(tag, wanted)) {
+        if (registry_equal_in_any_case(tag, wanted)) {
             return true;
         }
     }

@@ -7,6 +7,7 @@
 #include "api/propose.h"
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/text/json_usage.h"
 #include "registry/check.h"
 
 enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512 };
@@ -29,7 +30,7 @@ static const struct record_member service_members[] = {
 static const struct record_member check_members[] = {
     {REGISTRY_CHECK_STATUS, RECORD_STATUS, "Status", NULL, NULL},
     {REGISTRY_CHECK_NOTES, RECORD_TEXT, "Notes", NULL, NULL},
-    {REGISTRY_CHECK_OUTPUT, RECORD_TEXT, "Output", NULL, NULL},
+    {REGISTRY_CHECK_OUTPUT, RECORD_OUTPUT, "Output", NULL, NULL},
 };
 
 static const struct record_member definition_members[] = {
@@ -171,7 +172,20 @@ static bool is_no_address(struct rk_bytes address)
     return false;
 }
 
-static bool service_check(const struct registration *registration)
+/* Consul's catalog replaces invalid weights with the defaults. Its Go client sends 0 and 0 if none are set. */
+static void weights_reset(struct registration *registration, struct registry_record *service)
+{
+    struct rk_buf record;
+
+    service->fields[REGISTRY_SERVICE_WEIGHT_PASSING] = (struct rk_bytes){.data = NULL};
+    service->fields[REGISTRY_SERVICE_WEIGHT_WARNING] = (struct rk_bytes){.data = NULL};
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    registry_record_write(service, &record);
+    rk_buf_done(&registration->service_record);
+    registration->service_record = record;
+}
+
+static bool service_check(struct registration *registration)
 {
     const struct rk_bytes bytes = rk_buf_bytes(&registration->service_record);
     struct registry_record record;
@@ -187,10 +201,14 @@ static bool service_check(const struct registration *registration)
         answer_text(registration->response, 400, "Invalid service address");
         return false;
     }
-    if (registry_number(&record, REGISTRY_SERVICE_WEIGHT_PASSING) == 0) {
+    if (registry_number(&record, REGISTRY_SERVICE_WEIGHT_PASSING) > 0) {
+        return true;
+    }
+    if (!registration->is_of_catalog) {
         answer_text(registration->response, 400, "Invalid Weights: Passing must be greater than 0");
         return false;
     }
+    weights_reset(registration, &record);
     return true;
 }
 
@@ -291,10 +309,22 @@ bool registration_parse_check(struct registration *registration, const struct rk
     struct http_response *response = registration->response;
 
     rk_buf_reset(writer.buf);
-    return check_id_take(registration, check, with) &&
-           check_write(check, with, &writer, response) &&
-           (registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret) ||
-            record_fault(response, "Check", "is too long"));
+    if (!check_id_take(registration, check, with) || !check_write(check, with, &writer, response)) {
+        return false;
+    }
+    if (!registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret)) {
+        return record_fault(response, "Check", "is too long");
+    }
+    /* OutputMaxSize limits only the output of probes, and cannot raise the general limit. */
+    const uint64_t output_size_max = registry_number(ret, REGISTRY_CHECK_OUTPUT_SIZE_MAX);
+    if (output_size_max > REGISTRY_TEXT_SIZE_MAX ||
+        (output_size_max > 0 && output_size_max < REGISTRY_TEXT_SIZE_MAX &&
+         !registry_check_connects(ret))) {
+        const struct rk_json_value field =
+            record_pick(with->definition, "OutputMaxSize", "output_max_size");
+        rk_json_mark_ignored(&field);
+    }
+    return true;
 }
 
 bool registration_take_check(struct registration *registration, const struct rk_json_value *check,
@@ -311,6 +341,14 @@ bool registration_take_check(struct registration *registration, const struct rk_
 
 /* --- the command --- */
 
+static bool has_node_id(const struct registration *registration)
+{
+    struct registry_record node;
+
+    return registry_record_read(REGISTRY_NODE, rk_buf_bytes(&registration->node_record), &node) &&
+           registry_text(&node, REGISTRY_NODE_ID).size > 0;
+}
+
 enum api_action registration_propose(struct api_call *call, const struct registration *registration,
                                      const struct registry_registration *options)
 {
@@ -323,7 +361,9 @@ enum api_action registration_propose(struct api_call *call, const struct registr
     if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
         return answer_text(registration->response, 413, "Request body too large");
     }
-    if (registration->service_id.size > 0) {
+    if (registration->is_of_catalog && (!options->has_node || has_node_id(registration))) {
+        command.type = SM_COMMAND_CATALOG_REGISTER;
+    } else if (registration->service_id.size > 0) {
         command.type = SM_COMMAND_REGISTER_DISPLACING;
     }
     command.registration.node = rk_buf_bytes(&registration->node);
@@ -388,6 +428,8 @@ void registration_refused(const struct sm_result *result, struct http_response *
         service_unknown(result, response);
     } else if (result->reason == SM_NODE_UNKNOWN) {
         answer_text(response, 500, "Missing node registration");
+    } else if (result->reason == SM_KEY_EXISTS) {
+        answer_text(response, 500, REGISTRATION_NAME_RESERVED);
     } else {
         RK_ASSERT(result->reason == SM_TOO_MANY_SERVICES);
         answer_text(response, 429, "Too many services or checks");

@@ -12,6 +12,10 @@
 #include "api/record_json.h"
 #include "statemachine/command.h"
 
+#define REGISTRATION_NAME_RESERVED                                                        \
+    "Error while renaming Node ID: Node name is reserved by node with another ID, whose " \
+    "serfHealth check is not critical"
+
 struct registration {
     struct http_response *response;
     struct rk_buf node; /* its name */
@@ -21,6 +25,8 @@ struct registration {
     struct rk_buf checks;
     struct rk_buf check_id; /* these two: the check that was parsed last */
     struct rk_buf check_record;
+    bool
+        is_of_catalog; /* from catalog/register or a transaction, and not from the agent's routes */
     const struct api_options *options; /* these two: registration_set_caller() */
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };

@@ -35,6 +35,7 @@ struct txn_reading {
     uint32_t emptied_count; /* operations with lacks_value */
     uint32_t first_emptied;
     bool has_registered; /* an operation on a node, a service or a check */
+    bool has_nodes;
 };
 
 static enum api_action too_many(struct http_response *response, const char *what, uint64_t count,
@@ -79,6 +80,7 @@ static void op_take(struct txn_reading *reading, const struct txn_op *op)
         reading->first_emptied = reading->count - 1;
     }
     reading->has_registered |= op->kind != NULL;
+    reading->has_nodes |= op->kind != NULL && *op->op.key.data == REGISTRY_ROW_NODE;
     reading->trees += is_tree(op->op.verb) ? 1 : 0;
     reading->is_read_only = reading->is_read_only && sm_kv_verb_reads(op->op.verb);
     reading->size += sm_kv_op_size(&op->op);
@@ -168,7 +170,9 @@ static void trees_note(struct api_access *access, struct rk_bytes ops)
 static enum api_action command_make(struct api_call *call, const struct txn_reading *reading)
 {
     const struct sm_command command = {
-        .type = reading->has_registered ? SM_COMMAND_TXN_REGISTRY : SM_COMMAND_TXN,
+        .type = reading->has_nodes        ? SM_COMMAND_TXN_NODES
+                : reading->has_registered ? SM_COMMAND_TXN_REGISTRY
+                                          : SM_COMMAND_TXN,
         .txn = {.count = reading->count, .ops = rk_buf_bytes(&reading->ops)},
     };
 

@@ -98,6 +98,7 @@ static bool record_make(enum registry_kind kind, const struct rk_json_value *obj
     bool is_good = false;
 
     registration_init(&registration, response);
+    registration.is_of_catalog = true;
     memcpy(registration.origin, parser->origin, sizeof(registration.origin));
     if (kind == REGISTRY_NODE) {
         is_good = registration_take_node(&registration, object, false);
@@ -181,6 +182,11 @@ bool txn_registered_take(const char *kind_name, const struct rk_json_value *oper
         return false;
     }
     verb_find(ret);
+    /* The state machine looks a node up by ID if no node has that name. */
+    if (kind == REGISTRY_NODE && ret->op.verb == SM_REGISTRY_GET && node.size == 0 &&
+        !text_take(&object, "ID", texts, &node, response)) {
+        return false;
+    }
     if (ret->op.verb == SM_KV_SET) {
         return true;
     }
@@ -222,6 +228,8 @@ void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
         rk_buf_append_text(what, sets(op->op.verb) ? "failed to set " : "failed to delete ");
         name_append(what, op);
         rk_buf_append_text(what, ", index is stale");
+    } else if (error->reason == SM_KEY_EXISTS) {
+        rk_buf_append_text(what, REGISTRATION_NAME_RESERVED);
     } else if (error->reason == SM_TOO_MANY_SERVICES) {
         rk_buf_append_text(what, "Too many services or checks");
     } else if (error->reason == SM_RESULT_TOO_LARGE) {

@@ -161,8 +161,9 @@ static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
     const uint8_t type = *bytes.data;
 
     if ((type != SM_COMMAND_CHECK_SET && type != SM_COMMAND_REGISTER &&
-         type != SM_COMMAND_REGISTER_DISPLACING && type != SM_COMMAND_TTL_CLOCK &&
-         type != SM_COMMAND_RESTORE_END && type != SM_COMMAND_ONCE) ||
+         type != SM_COMMAND_REGISTER_DISPLACING && type != SM_COMMAND_CATALOG_REGISTER &&
+         type != SM_COMMAND_TTL_CLOCK && type != SM_COMMAND_RESTORE_END &&
+         type != SM_COMMAND_ONCE) ||
         sm_command_decode(bytes, ret) != RK_OK) {
         return false;
     }
@@ -181,7 +182,8 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
     if (decoded.type == SM_COMMAND_CHECK_SET) {
         restart_applied(expiry, decoded.check.node, decoded.check.id, false);
     } else if (decoded.type == SM_COMMAND_REGISTER ||
-               decoded.type == SM_COMMAND_REGISTER_DISPLACING) {
+               decoded.type == SM_COMMAND_REGISTER_DISPLACING ||
+               decoded.type == SM_COMMAND_CATALOG_REGISTER) {
         registration_applied(expiry, &decoded.registration);
     } else if (decoded.type == SM_COMMAND_TTL_CLOCK) {
         check_silence_elapsed(&expiry->silence, decoded.ttl_clock_ms);

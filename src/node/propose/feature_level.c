@@ -114,6 +114,7 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
                                                   command.size, cluster_level)) {
         frame->size -= RK_FRAME_CHECK_SIZE;
         rk_frame_end(frame, 0);
+        feature_fall_back(context, peers, frame); /* the older type may have a fallback too */
     }
 }
 

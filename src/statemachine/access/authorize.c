@@ -58,12 +58,15 @@ static bool authorize_op(const struct sm_authorizer *auth, const struct sm_kv_op
                              sm_kv_verb_reads(op->verb) ? ACL_READ : ACL_WRITE);
 }
 
-static bool authorize_txn(const struct sm_authorizer *auth, struct rk_bytes ops)
+static bool authorize_txn(const struct sm_authorizer *auth, const struct sm_command_txn *txn)
 {
+    struct rk_bytes ops = txn->ops;
     struct sm_kv_op op;
 
     while (sm_kv_op_next(&ops, &op)) {
-        if (!authorize_op(auth, &op)) {
+        const bool may_use_id = txn->identifies_nodes && op.verb >= SM_REGISTRY_GET &&
+                                *op.key.data == REGISTRY_ROW_NODE;
+        if (!(may_use_id ? sm_authorize_node_op(auth, &op) : authorize_op(auth, &op))) {
             return false;
         }
     }
@@ -152,7 +155,8 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
         return authorize_op(auth, &command->op);
     case SM_COMMAND_TXN:
     case SM_COMMAND_TXN_REGISTRY:
-        return authorize_txn(auth, command->txn.ops);
+    case SM_COMMAND_TXN_NODES:
+        return authorize_txn(auth, &command->txn);
     case SM_COMMAND_SESSION_CREATE:
     case SM_COMMAND_SESSION_CREATE_TIED:
     case SM_COMMAND_SESSION_CREATE_REMOTE:
@@ -162,10 +166,14 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
         return authorize_session(auth, &command->session.id);
     case SM_COMMAND_REGISTER:
     case SM_COMMAND_REGISTER_DISPLACING:
-        return sm_authorize_registration(auth, &command->registration);
+    case SM_COMMAND_CATALOG_REGISTER:
+        return sm_authorize_registration(auth, command);
     case SM_COMMAND_DEREGISTER:
     case SM_COMMAND_DEREGISTER_IF:
         return sm_authorize_deregistration(auth, &command->deregister);
+    case SM_COMMAND_CATALOG_DEREGISTER:
+        return acl_allows(auth->rights, ACL_NODE, command->deregister.node, ACL_WRITE) ||
+               sm_authorize_deregistration(auth, &command->deregister);
     case SM_COMMAND_CHECK_SET:
         return sm_authorize_registered(auth, REGISTRY_CHECK, command->check.node,
                                        command->check.id);

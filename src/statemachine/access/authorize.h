@@ -39,12 +39,13 @@ bool sm_authorize_next_key(const struct acl_rights *rights, struct sm_kv_cursor 
                            struct sm_kv_entry *ret);
 
 /* authorize_registry.c: the parts of sm_authorize_command() for catalog nodes, service instances and checks. */
-bool sm_authorize_registration(const struct sm_authorizer *auth,
-                               const struct registry_registration *it);
+bool sm_authorize_registration(const struct sm_authorizer *auth, const struct sm_command *command);
 bool sm_authorize_registered(const struct sm_authorizer *auth, enum registry_kind kind,
                              struct rk_bytes node, struct rk_bytes id);
 bool sm_authorize_deregistration(const struct sm_authorizer *auth,
                                  const struct sm_command_deregister *it);
 bool sm_authorize_registry_op(const struct sm_authorizer *auth, const struct sm_kv_op *op);
+/* For an operation on a node in a transaction in which IDs identify nodes. */
+bool sm_authorize_node_op(const struct sm_authorizer *auth, const struct sm_kv_op *op);
 
 #endif

@@ -7,6 +7,7 @@
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/catalog.h"
+#include "statemachine/lookup.h"
 
 static bool authorize_service(const struct sm_authorizer *auth, struct rk_bytes asked,
                               const struct registry_record *service, enum acl_level level)
@@ -179,11 +180,19 @@ static bool makes_denied_node(const struct sm_authorizer *auth, struct rk_bytes 
            !registry_get(&auth->root->registry, REGISTRY_NODE, node, REGISTRY_BYTES(""), &item);
 }
 
+/* A rename removes the node that had the ID. A denial names the ID if the token may not read that node. */
+static bool authorize_holder(const struct sm_authorizer *auth, struct rk_bytes holder,
+                             struct rk_bytes id)
+{
+    return holder.size == 0 || sm_authorize_found(auth, ACL_NODE, holder, id, ACL_WRITE);
+}
+
 /* Changing a node requires write access to it, because its address is also that of every service on it that
  * has none of its own. */
-bool sm_authorize_registration(const struct sm_authorizer *auth,
-                               const struct registry_registration *it)
+bool sm_authorize_registration(const struct sm_authorizer *auth, const struct sm_command *command)
 {
+    const struct sm_node_claim claim = sm_lookup_claim(auth->root, command);
+    const struct registry_registration *it = &claim.registration;
     struct registry_registration placed = *it;
     struct sm_authorizer whole = *auth;
     struct sm_node member;
@@ -197,7 +206,9 @@ bool sm_authorize_registration(const struct sm_authorizer *auth,
                             makes_denied_node(auth, it->node);
     return authorize_parts(&whole, *it) &&
            (it->sidecar.id.size == 0 || authorize_parts(&whole, registry_sidecar_of(it))) &&
-           (!is_of_node || sm_authorize_name(auth, ACL_NODE, it->node, ACL_WRITE));
+           (!is_of_node || sm_authorize_name(auth, ACL_NODE, it->node, ACL_WRITE)) &&
+           authorize_holder(auth, claim.renamed,
+                            sm_lookup_claimed_id(auth->root, it->node, it->node_record));
 }
 
 bool sm_authorize_deregistration(const struct sm_authorizer *auth,
@@ -242,4 +253,22 @@ bool sm_authorize_registry_op(const struct sm_authorizer *auth, const struct sm_
         return authorize_put(auth, kind, node, id, op->value);
     }
     return sm_authorize_registered(auth, kind, node, id);
+}
+
+/* If an earlier operation gave the ID to another node, that operation required write access to the node. */
+bool sm_authorize_node_op(const struct sm_authorizer *auth, const struct sm_kv_op *op)
+{
+    const struct rk_bytes node = {.data = op->key.data + 1, .size = op->key.size - 1};
+
+    if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
+        const struct rk_bytes id = sm_lookup_claimed_id(auth->root, node, op->value);
+        return sm_authorize_registry_op(auth, op) &&
+               authorize_holder(auth, sm_lookup_id_holder(auth->root, id), id);
+    }
+    const struct rk_bytes holder = sm_lookup_id_holder(auth->root, node);
+    if (op->verb != SM_REGISTRY_GET || holder.size == 0) {
+        return sm_authorize_registry_op(auth, op);
+    }
+    return sm_authorize_found(auth, ACL_NODE, holder, node, ACL_READ) &&
+           authorize_stored(auth, REGISTRY_NODE, node, REGISTRY_BYTES(""), ACL_READ);
 }

@@ -123,6 +123,7 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
         break;
     case SM_COMMAND_TXN:
     case SM_COMMAND_TXN_REGISTRY:
+    case SM_COMMAND_TXN_NODES:
         txn_add(texts, it->txn.ops);
         break;
     case SM_COMMAND_SESSION_CREATE:
@@ -136,10 +137,12 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
         break;
     case SM_COMMAND_REGISTER:
     case SM_COMMAND_REGISTER_DISPLACING:
+    case SM_COMMAND_CATALOG_REGISTER:
         registration_add(texts, it->registration);
         break;
     case SM_COMMAND_DEREGISTER:
     case SM_COMMAND_DEREGISTER_IF:
+    case SM_COMMAND_CATALOG_DEREGISTER:
         add(texts, it->deregister.kind == REGISTRY_CHECK ? "deregister-check" : "deregister",
             it->deregister.id, it->deregister.node);
         break;

@@ -140,7 +140,8 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     sm->caller = rights;
     sm_apply_command(sm, place, &inner, ret);
     sm->caller = NULL;
-    if (judged->type == SM_COMMAND_TXN || judged->type == SM_COMMAND_TXN_REGISTRY) {
+    if (judged->type == SM_COMMAND_TXN || judged->type == SM_COMMAND_TXN_REGISTRY ||
+        judged->type == SM_COMMAND_TXN_NODES) {
         sm_authorize_result(rights, ret);
     }
 }

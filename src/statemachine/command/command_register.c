@@ -10,12 +10,14 @@
  *      then check, its record, ...
  *
  * register-displacing has the layout of register. deregister-if has that of deregister, followed by the notes.
+ * catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each of these is u32 size and its bytes. Records: src/registry/record.h.
  */
 #include "registry/sidecar.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command/displace.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/lookup.h"
 #include "statemachine/sm_internal.h"
 
 enum {
@@ -218,6 +220,26 @@ static void register_displacing_apply(struct sm *sm, const struct sm_place *plac
     }
 }
 
+/* As in Consul, a renamed node starts afresh: the instances, checks and sessions of its old name are removed. */
+static void catalog_register_apply(struct sm *sm, const struct sm_place *place,
+                                   const struct sm_command *command, struct sm_result *ret)
+{
+    const struct sm_root root = sm_view(sm);
+    const struct sm_node_claim claim = sm_lookup_claim(&root, command);
+    const struct sm_command resolved = {.type = command->type, .registration = claim.registration};
+
+    if (claim.is_reserved) {
+        ret->reason = SM_KEY_EXISTS;
+        return;
+    }
+    register_displacing_apply(sm, place, &resolved, ret);
+    if (ret->reason == SM_DONE && claim.renamed.size > 0) {
+        (void)registry_deregister(&sm->registry, place->index, REGISTRY_NODE, claim.renamed,
+                                  (struct rk_bytes){.size = 0});
+        sm_ties_lose_node(sm, claim.renamed);
+    }
+}
+
 static void register_show(const struct sm_command *command, struct rk_json *json)
 {
     struct rk_bytes rest = command->registration.checks;
@@ -334,6 +356,15 @@ static void deregister_if_apply(struct sm *sm, const struct sm_place *place,
     }
 }
 
+static void catalog_deregister_apply(struct sm *sm, const struct sm_place *place,
+                                     const struct sm_command *command, struct sm_result *ret)
+{
+    deregister_apply(sm, place, command, ret);
+    if (ret->reason == SM_DONE && command->deregister.kind == REGISTRY_NODE) {
+        sm_ties_lose_node(sm, command->deregister.node);
+    }
+}
+
 static void deregister_show(const struct sm_command *command, struct rk_json *json)
 {
     static const char *const names[REGISTRY_KINDS_COUNT] = {
@@ -389,5 +420,31 @@ const struct sm_command_kind sm_kind_deregister_if = {
     .encode = deregister_encode,
     .decode = deregister_decode,
     .apply = deregister_if_apply,
+    .show = deregister_show,
+};
+/* Node IDs identify nodes, and a missing node is created even without the option HAS_NODE. */
+const struct sm_command_kind sm_kind_catalog_register = {
+    .name = "catalog-register",
+    .feature_level = 6,
+    .fallback = SM_COMMAND_REGISTER_DISPLACING,
+    .options = REGISTER_OPTIONS,
+    .may_be_once = true,
+    .cause = SM_CAUSE_CHECK,
+    .encode = register_encode,
+    .decode = register_decode,
+    .apply = catalog_register_apply,
+    .show = register_show,
+};
+/* The sessions of a node end with it, and write access to the node authorizes any deregistration on it. */
+const struct sm_command_kind sm_kind_catalog_deregister = {
+    .name = "catalog-deregister",
+    .feature_level = 6,
+    .fallback = SM_COMMAND_DEREGISTER,
+    .options = MUST_EXIST,
+    .may_be_once = true,
+    .cause = SM_CAUSE_CHECK,
+    .encode = deregister_encode,
+    .decode = deregister_decode,
+    .apply = catalog_deregister_apply,
     .show = deregister_show,
 };

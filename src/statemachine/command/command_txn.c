@@ -3,6 +3,7 @@
  *    4 u32 count
  *    8 the operations: kv_op.c
  */
+#include "base/heap.h"
 #include "statemachine/command/txn_check.h"
 #include "statemachine/command/txn_registry.h"
 #include "statemachine/command_kind.h"
@@ -37,7 +38,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         if (sm_kv_op_decode(&rest, &op) != RK_OK) {
             return RK_CORRUPT;
         }
-        if (op.verb >= SM_REGISTRY_GET && type != SM_COMMAND_TXN_REGISTRY) {
+        if (op.verb >= SM_REGISTRY_GET && type == SM_COMMAND_TXN) {
             return RK_CORRUPT;
         }
         trees += sm_kv_op_is_tree(op.verb) ? 1 : 0;
@@ -46,7 +47,8 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         return RK_CORRUPT;
     }
     *ret = (struct sm_command){.type = type};
-    ret->txn = (struct sm_command_txn){.count = count, .ops = ops};
+    ret->txn = (struct sm_command_txn){
+        .count = count, .ops = ops, .identifies_nodes = type == SM_COMMAND_TXN_NODES};
     return RK_OK;
 }
 
@@ -146,23 +148,39 @@ static void op_do(struct sm *sm, const struct sm_place *place, const struct sm_k
     RK_ASSERT(result.reason == SM_DONE);
 }
 
+/* Returns zeroed room for the `holders` of sm_txn_check(), or NULL if the transaction needs none. */
+static struct rk_bytes *holders_new(const struct sm_command_txn *txn)
+{
+    return txn->identifies_nodes && txn->count > 0
+               ? rk_heap_zalloc(txn->count, sizeof(struct rk_bytes))
+               : NULL;
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
     const struct sm_command_txn *txn = &command->txn;
+    struct rk_bytes *holders = holders_new(txn);
     struct sm_root root = sm_view(sm);
     struct rk_bytes rest = txn->ops;
+    struct registry_key key;
     struct sm_kv_op op;
 
-    if (!sm_txn_check(&root, sm, place, txn, &ret->body)) {
+    if (!sm_txn_check(&root, sm, place, txn, holders, &ret->body)) {
         ret->reason = SM_ROLLED_BACK;
+        rk_heap_free(holders);
         return;
     }
-    while (sm_kv_op_next(&rest, &op)) {
+    for (uint32_t i = 0; sm_kv_op_next(&rest, &op); i++) {
+        if (holders != NULL) {
+            sm_txn_registry_redirect(&op, holders[i], &key);
+            sm_txn_registry_retire(sm, place->index, &op, holders[i]);
+        }
         op_do(sm, place, &op);
         root = sm_view(sm);
         op_yield(&root, &op, &ret->body);
     }
+    rk_heap_free(holders);
     RK_ASSERT(!ret->body.overflowed);
 }
 
@@ -170,18 +188,25 @@ void sm_txn_read(const struct sm_root *root, const struct sm_command_txn *txn,
                  struct sm_result *ret)
 {
     const struct sm_place place = {.index = root->last_applied, .time_ms = root->time_ms};
+    struct rk_bytes *holders = holders_new(txn);
     struct rk_bytes rest = txn->ops;
+    struct registry_key key;
     struct sm_kv_op op;
 
-    if (!sm_txn_check(root, NULL, &place, txn, &ret->body)) {
+    if (!sm_txn_check(root, NULL, &place, txn, holders, &ret->body)) {
         ret->reason = SM_ROLLED_BACK;
         ret->accepted = false;
+        rk_heap_free(holders);
         return;
     }
-    while (sm_kv_op_next(&rest, &op)) {
+    for (uint32_t i = 0; sm_kv_op_next(&rest, &op); i++) {
         RK_ASSERT(sm_kv_verb_reads(op.verb));
+        if (holders != NULL) {
+            sm_txn_registry_redirect(&op, holders[i], &key);
+        }
         op_yield(root, &op, &ret->body);
     }
+    rk_heap_free(holders);
     RK_ASSERT(!ret->body.overflowed);
 }
 
@@ -200,11 +225,13 @@ static void show(const struct sm_command *command, struct rk_json *json)
     rk_json_array_end(json);
 }
 
-#define TXN(name_, level)                                                                      \
-    {                                                                                          \
-        .name = (name_), .feature_level = (level), .may_be_once = true, .cause = SM_CAUSE_TXN, \
-        .encode = encode, .decode = decode, .apply = apply, .show = show                       \
+#define TXN(name_, level, older)                                                                \
+    {                                                                                           \
+        .name = (name_), .feature_level = (level), .fallback = (older), .may_be_once = true,    \
+        .cause = SM_CAUSE_TXN, .encode = encode, .decode = decode, .apply = apply, .show = show \
     }
-const struct sm_command_kind sm_kind_txn = TXN("txn", 1);
+const struct sm_command_kind sm_kind_txn = TXN("txn", 1, 0);
 /* With operations on nodes, services and checks too. */
-const struct sm_command_kind sm_kind_txn_registry = TXN("txn-registry", 4);
+const struct sm_command_kind sm_kind_txn_registry = TXN("txn-registry", 4, 0);
+/* Also, node IDs identify nodes, and the sessions of a deleted node end. */
+const struct sm_command_kind sm_kind_txn_nodes = TXN("txn-nodes", 6, SM_COMMAND_TXN_REGISTRY);

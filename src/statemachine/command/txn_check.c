@@ -268,21 +268,27 @@ static enum sm_reason op_check_cost(struct check *check, const struct sm_kv_op *
 }
 
 bool sm_txn_check(const struct sm_root *root, struct sm *sm, const struct sm_place *place,
-                  const struct sm_command_txn *txn, struct rk_buf *errors)
+                  const struct sm_command_txn *txn, struct rk_bytes *holders, struct rk_buf *errors)
 {
     struct check check = {.root = root, .sm = sm, .place = place};
     struct rk_bytes rest = txn->ops;
+    struct registry_key key;
     struct sm_kv_op op;
     bool is_good = true;
 
     check.cost_max = sm != NULL ? sm->answer_cost_max : SM_TXN_COST_MAX;
     omap_heap_init(&check.heap, 1);
     omap_init(&check.overlay, &check.heap);
-    check.registry = (struct txn_registry){.root = root, .index = place->index};
+    check.registry = (struct txn_registry){
+        .root = root, .index = place->index, .identifies_nodes = holders != NULL};
     omap_init(&check.registry.overlay, &check.heap);
     check.deleted = rk_heap_zalloc(SM_TXN_TREES_MAX, sizeof(check.deleted[0]));
     for (uint32_t i = 0; sm_kv_op_next(&rest, &op); i++) {
         struct sm_txn_error error = {.op = i};
+        if (holders != NULL) {
+            holders[i] = sm_txn_registry_holder(&check.registry, &op);
+            sm_txn_registry_redirect(&op, holders[i], &key);
+        }
         error.reason = op_check_cost(&check, &op, &error);
         if (error.reason != SM_DONE) {
             sm_txn_error_append(&error, errors);

@@ -3,8 +3,11 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "registry/check.h"
+#include "registry/names.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command/txn_check.h"
+#include "statemachine/lookup.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
@@ -156,6 +159,106 @@ static void cut(struct txn_registry *registry, struct rk_bytes key)
     overlay_set(registry, key, &gone);
 }
 
+/* --- node IDs --- */
+
+static bool is_node_op(const struct sm_kv_op *op)
+{
+    return op->verb >= SM_REGISTRY_GET && *op->key.data == REGISTRY_ROW_NODE;
+}
+
+static bool sets(const struct sm_kv_op *op)
+{
+    return op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS;
+}
+
+static struct rk_bytes id_of(const struct txn_registry *registry, struct rk_bytes node)
+{
+    struct registry_key key;
+    const struct row_state state = state_at(registry, REGISTRY_NODE, node, nothing, &key);
+
+    return state.exists ? sm_lookup_claimed_id(registry->root, node, state.value) : nothing;
+}
+
+/* Under this key, the overlay has the name of the node that the transaction last gave the ID to. */
+static struct rk_bytes id_key(struct registry_key *key, struct rk_bytes id)
+{
+    registry_key_begin(key, REGISTRY_ORDER_NODE_ID);
+    registry_key_add_folded(key, id);
+    return registry_key_bytes(key);
+}
+
+struct rk_bytes sm_txn_registry_holder(const struct txn_registry *registry,
+                                       const struct sm_kv_op *op)
+{
+    struct registry_key key;
+    struct row_state given;
+
+    if (!is_node_op(op)) {
+        return nothing;
+    }
+    const struct rk_bytes node = row_of(op->key).node;
+    const bool gets_missing = op->verb == SM_REGISTRY_GET && !state_of(registry, op->key).exists;
+    const struct rk_bytes id = sets(op) ? sm_lookup_claimed_id(registry->root, node, op->value)
+                               : gets_missing ? node
+                                              : nothing;
+    if (id.size == 0 || registry_equal_in_any_case(id, id_of(registry, node))) {
+        return nothing;
+    }
+    const struct rk_bytes holder = overlay_get(registry, id_key(&key, id), &given)
+                                       ? given.value
+                                       : sm_lookup_id_holder(registry->root, id);
+    return holder.size > 0 && registry_equal_in_any_case(id, id_of(registry, holder)) ? holder
+                                                                                      : nothing;
+}
+
+void sm_txn_registry_redirect(struct sm_kv_op *op, struct rk_bytes holder,
+                              struct registry_key *room)
+{
+    if (op->verb == SM_REGISTRY_GET && holder.size > 0) {
+        registry_key_of(room, REGISTRY_NODE, holder, nothing);
+        op->key = registry_key_bytes(room);
+    }
+}
+
+void sm_txn_registry_retire(struct sm *sm, raft_index index, const struct sm_kv_op *op,
+                            struct rk_bytes holder)
+{
+    if (!is_node_op(op) || op->verb == SM_REGISTRY_GET) {
+        return;
+    }
+    if (!sets(op)) {
+        sm_ties_lose_node(sm, row_of(op->key).node);
+    } else if (holder.size > 0) {
+        (void)registry_deregister(&sm->registry, index, REGISTRY_NODE, holder, nothing);
+        sm_ties_lose_node(sm, holder);
+    }
+}
+
+/* Returns false if the name that the operation sets is reserved by another node. */
+static bool id_claim(struct txn_registry *registry, const struct sm_kv_op *op)
+{
+    const struct rk_bytes node = row_of(op->key).node;
+    const struct rk_bytes id = sm_lookup_claimed_id(registry->root, node, op->value);
+    const struct rk_bytes stored_id = id_of(registry, node);
+    struct registry_key key;
+
+    if (id.size == 0 || registry_equal_in_any_case(id, stored_id)) {
+        return true;
+    }
+    const struct rk_bytes holder = sm_txn_registry_holder(registry, op);
+    const struct row_state serf_health =
+        state_at(registry, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), &key);
+    if (sm_lookup_name_is_reserved(stored_id, serf_health.value, holder.size > 0)) {
+        return false;
+    }
+    if (holder.size > 0) {
+        registry_key_of(&key, REGISTRY_NODE, holder, nothing);
+        cut(registry, registry_key_bytes(&key));
+    }
+    overlay_set(registry, id_key(&key, id), &(struct row_state){.value = node});
+    return true;
+}
+
 /* --- what is set --- */
 
 /* One more belongs to `holder`, which has so many in the state. */
@@ -243,6 +346,8 @@ static enum sm_reason set_check(struct txn_registry *registry, const struct sm_k
         if (reason != SM_DONE) {
             return reason;
         }
+    } else if (registry->identifies_nodes && !id_claim(registry, op)) {
+        return SM_KEY_EXISTS;
     }
     const bool is_same = before->exists && omap_bytes_compare(before->value, op->value) == 0;
     after.exists = true;
@@ -264,7 +369,7 @@ enum sm_reason sm_txn_registry_check(struct txn_registry *registry, const struct
         (op->verb == SM_REGISTRY_CAS && (op->index == 0 ? state.exists : !is_as_seen))) {
         return SM_STALE_INDEX;
     }
-    if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
+    if (sets(op)) {
         return set_check(registry, op, &state);
     }
     cut(registry, op->key);
@@ -303,7 +408,7 @@ void sm_txn_registry_do(struct sm *sm, raft_index index, const struct sm_kv_op *
 {
     const struct row row = row_of(op->key);
 
-    if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
+    if (sets(op)) {
         set(sm, index, &row, op->value);
     } else if (op->verb != SM_REGISTRY_GET) {
         (void)registry_deregister(&sm->registry, index, row.kind, row.node, row.id);

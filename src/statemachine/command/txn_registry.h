@@ -11,9 +11,21 @@
 struct txn_registry {
     const struct sm_root *root;
     raft_index index;
+    bool identifies_nodes;
     struct omap overlay; /* a row's key: its struct row_state */
     uint32_t new_count[REGISTRY_KINDS_COUNT];
 };
+
+/* Returns the node that a node operation refers to by ID: the one that a get returns instead of a missing name, or
+ * the one that a set renames. Returns an empty name for all other operations. */
+struct rk_bytes sm_txn_registry_holder(const struct txn_registry *registry,
+                                       const struct sm_kv_op *op);
+/* Points a get at its holder, if it has one. The new key is stored in `room`. */
+void sm_txn_registry_redirect(struct sm_kv_op *op, struct rk_bytes holder,
+                              struct registry_key *room);
+/* Removes the node that a checked operation renames, and ends the sessions of a renamed or deleted node. */
+void sm_txn_registry_retire(struct sm *sm, raft_index index, const struct sm_kv_op *op,
+                            struct rk_bytes holder);
 
 /* What the operation would find. SM_DONE: it can be done, and counts as done from here on. */
 enum sm_reason sm_txn_registry_check(struct txn_registry *registry, const struct sm_kv_op *op);

@@ -1,6 +1,7 @@
 #include <stddef.h>
 
 #include "base/assert.h"
+#include "statemachine/lookup.h"
 #include "statemachine/query.h"
 #include "statemachine/readable.h"
 #include "statemachine/tombstones.h"
@@ -57,6 +58,22 @@ static raft_index table_index(const struct sm_root *root, enum sm_topic_kind kin
     return kind == SM_TOPIC_CATALOG ? sm_catalog_index(root) : sm_session_index(root);
 }
 
+/* The match changes when a better one is removed, so the index of an inexact match includes that of the last
+ * removal. The service without a name never exists and has that index. */
+static struct sm_topic_state lookup_state(const struct sm_root *root, const struct sm_topic *topic)
+{
+    const struct rk_bytes found = sm_lookup_service(root, topic->reader, topic->key);
+    struct sm_topic_state state = {.index = 0};
+    bool is_absent = false;
+
+    state.index = sm_service_index(root, found, &state.is_absent);
+    if (omap_bytes_compare(found, topic->key) != 0) {
+        const raft_index removed = sm_service_index(root, (struct rk_bytes){.size = 0}, &is_absent);
+        state.index = removed > state.index ? removed : state.index;
+    }
+    return state;
+}
+
 struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm_topic *topic)
 {
     struct sm_topic_state state = {.index = 0};
@@ -64,6 +81,9 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
     if (topic->kind == SM_TOPIC_SERVICE) {
         state.index = sm_service_index(root, topic->key, &state.is_absent);
         return state;
+    }
+    if (topic->kind == SM_TOPIC_SERVICE_LOOKUP) {
+        return lookup_state(root, topic);
     }
     if (topic->kind == SM_TOPIC_KEY) {
         return (struct sm_topic_state){

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "omap/omap.h"
+#include "registry/names.h"
 #include "statemachine/watch/watch_tree.h"
 
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
@@ -96,20 +97,46 @@ void sm_watch_set_free(struct sm_watch_set *set)
     }
 }
 
-static struct sm_watch_group *group_new(struct sm_watch_set *set, const struct sm_topic *topic)
+/* The key of a group ends with the topic's key. For a lookup it begins with the name in lower case, so that a change
+ * finds the groups of all spellings. No service can have an illegal name, so those share one group. */
+static struct rk_bytes group_key(struct sm_topic *topic, struct registry_key *room)
 {
-    struct sm_watch_group *group = rk_heap_zalloc(1, sizeof(*group) + topic->key.size);
-
-    if (topic->key.size > 0) {
-        rk_bytes_copy(group->key, topic->key);
+    if (topic->kind != SM_TOPIC_SERVICE_LOOKUP) {
+        return topic->key;
     }
-    group->leaf.key = (struct rk_bytes){.data = group->key, .size = topic->key.size};
-    group->topic = (struct sm_topic){.kind = topic->kind, .key = group->leaf.key};
+    topic->key.size = registry_name_is_legal(topic->key) ? topic->key.size : 0;
+    room->size = 0;
+    registry_key_add_folded(room, topic->key);
+    registry_key_add(room, topic->key);
+    return registry_key_bytes(room);
+}
+
+static struct sm_watch_group *group_new(struct sm_watch_set *set, const struct sm_topic *topic,
+                                        struct rk_bytes key)
+{
+    struct sm_watch_group *group = rk_heap_zalloc(1, sizeof(*group) + key.size);
+
+    if (key.size > 0) {
+        rk_bytes_copy(group->key, key);
+    }
+    group->leaf.key = (struct rk_bytes){.data = group->key, .size = key.size};
+    group->topic = (struct sm_topic){
+        .kind = topic->kind,
+        .key = {.data = group->key + key.size - topic->key.size, .size = topic->key.size}};
     ring_init(&group->waiting);
     ring_init(&group->touched);
     watch_tree_add(&set->trees[topic->kind], &group->leaf);
     set->groups_count++;
     return group;
+}
+
+static struct sm_watch_group *group_of(struct sm_watch_set *set, struct sm_topic topic)
+{
+    struct registry_key room;
+    const struct rk_bytes key = group_key(&topic, &room);
+    struct watch_leaf *leaf = watch_tree_find(&set->trees[topic.kind], key);
+
+    return leaf != NULL ? (struct sm_watch_group *)(void *)leaf : group_new(set, &topic, key);
 }
 
 /* A group that is due stays until its turn: the list of those is singly linked. */
@@ -245,10 +272,24 @@ static void touch_catalog(struct sm_watch_set *set)
 static void touch_service(struct sm_watch_set *set, struct rk_bytes service)
 {
     struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_SERVICE], service);
+    struct registry_key folded;
 
     if (leaf != NULL) {
         touch(set, leaf);
     }
+    folded.size = 0;
+    registry_key_add_folded(&folded, service);
+    const struct rk_bytes prefix = registry_key_bytes(&folded);
+    for (leaf = watch_tree_below(&set->trees[SM_TOPIC_SERVICE_LOOKUP], prefix);
+         leaf != NULL && watch_key_begins(leaf->key, prefix); leaf = leaf->next) {
+        touch(set, leaf);
+    }
+}
+
+static void touch_services(struct sm_watch_set *set)
+{
+    touch_kind(set, SM_TOPIC_SERVICE);
+    touch_kind(set, SM_TOPIC_SERVICE_LOOKUP);
 }
 
 /* A service that went has no index of its own any more. */
@@ -263,7 +304,7 @@ static void visit_registered(void *context, const struct omap_item *item)
         touch_service(context, service);
         break;
     case REGISTRY_SERVICE_WENT:
-        touch_kind(context, SM_TOPIC_SERVICE);
+        touch_services(context);
         break;
     case REGISTRY_NO_SERVICE:
         break;
@@ -279,7 +320,7 @@ static void touch_registry(struct sm_watch_set *set, const struct sm_root *root,
     touch_kind(set, SM_TOPIC_EVENTS);
     touch_kind(set, SM_TOPIC_QUERIES);
     if (!omap_visit_changes(root->registry.rows, &changes)) {
-        touch_kind(set, SM_TOPIC_SERVICE);
+        touch_services(set);
     }
 }
 
@@ -316,13 +357,18 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
 
 /* --- watchers --- */
 
+static bool relies_on_tombstones(const struct sm_watcher *watcher)
+{
+    return watcher->reader != NULL && watcher->group->topic.kind == SM_TOPIC_PREFIX;
+}
+
 /* What is not there in a state that the watcher's index is ahead of may have been there when it was given
  * that index. A watcher with a reader relies on tombstones for that: a hidden write must not wake it. */
 static bool is_absent_to(const struct sm_watch_set *set, const struct sm_watcher *watcher,
                          const struct sm_topic_state *state)
 {
     return state->is_absent &&
-           (set->root.last_applied >= watcher->after || watcher->reader != NULL);
+           (set->root.last_applied >= watcher->after || relies_on_tombstones(watcher));
 }
 
 /* The reader's rules were lent from an earlier root, so they are looked up again. Adds the work to *cost. */
@@ -333,7 +379,7 @@ static struct sm_topic_state state_for_reader(const struct sm_watch_set *set, st
 
     (void)acl_rights_of(set->root.registry.rows, reader->accessor, reader->allows_by_default,
                         &rights);
-    for (uint32_t i = 0; i < rights.count; i++) {
+    for (uint32_t i = 0; topic.kind == SM_TOPIC_PREFIX && i < rights.count; i++) {
         *cost += RULE_COST * acl_rules_count(rights.rules[i]);
     }
     topic.reader = &rights;
@@ -352,11 +398,7 @@ bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_i
     if (state.index > after) {
         return false;
     }
-    struct watch_leaf *leaf = watch_tree_find(&set->trees[topic->kind], topic->key);
-    struct sm_watch_group *group = (struct sm_watch_group *)(void *)leaf;
-    if (group == NULL) {
-        group = group_new(set, topic);
-    }
+    struct sm_watch_group *group = group_of(set, *topic);
     *watcher = (struct sm_watcher){.group = group, .after = after, .reader = topic->reader};
     watcher->was_absent = is_absent_to(set, watcher, &state);
     ring_push(&group->waiting, watcher);
@@ -397,9 +439,9 @@ static void due_pop(struct sm_watch_set *set)
 static bool is_woken(const struct sm_watch_set *set, struct sm_watcher *watcher,
                      const struct sm_topic_state *state)
 {
-    const bool is_absent_still = watcher->was_absent && state->is_absent &&
-                                 set->root.restored_index <= watcher->after &&
-                                 (watcher->reader == NULL || set->unseen_floor <= watcher->after);
+    const bool is_absent_still =
+        watcher->was_absent && state->is_absent && set->root.restored_index <= watcher->after &&
+        (!relies_on_tombstones(watcher) || set->unseen_floor <= watcher->after);
 
     watcher->was_absent = is_absent_to(set, watcher, state);
     return state->index > watcher->after && !is_absent_still;

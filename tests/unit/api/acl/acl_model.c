@@ -23,6 +23,7 @@ static const struct api_options options = {.key_size_max = 512,
 static char latest_request[TEXT_SIZE];
 static struct ref_need needs[NEEDS_MAX];
 static uint32_t needs_count;
+static struct ref_need alternative; /* name NULL: none */
 
 static struct items {
     uint32_t count;
@@ -233,6 +234,11 @@ void need(enum ref_resource resource, enum ref_level level, enum ref_scope scope
     needs[needs_count++] = (struct ref_need){resource, level, scope, name};
 }
 
+void need_or(enum ref_resource resource, enum ref_level level, const char *name)
+{
+    alternative = (struct ref_need){resource, level, REF_NAME, name};
+}
+
 bool may_read(uint32_t token, enum ref_resource resource, const char *name)
 {
     return ref_allows(&model.acls, token, (struct ref_need){resource, REF_READ, REF_NAME, name});
@@ -242,6 +248,9 @@ static bool needs_are_met(uint32_t token)
 {
     bool are_met = ref_token_is_valid(&model.acls, token);
 
+    if (alternative.name != NULL && ref_allows(&model.acls, token, alternative)) {
+        return are_met;
+    }
     for (uint32_t i = 0; i < needs_count; i++) {
         are_met = are_met && ref_allows(&model.acls, token, needs[i]);
     }
@@ -276,6 +285,7 @@ bool request(uint32_t token, const char *line, const char *body)
     exchange_finish(&exchange);
     exchange_end(&exchange);
     needs_count = 0;
+    alternative.name = NULL;
     require((model.status != 403) == is_allowed, "the reference %s the request",
             is_allowed ? "allows" : "denies");
     return is_allowed;

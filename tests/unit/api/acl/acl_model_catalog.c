@@ -81,6 +81,7 @@ static bool deregister_instance(uint32_t token, const char *node, uint32_t insta
         return request_ok(token,
                           text("PUT /v1/agent/service/deregister/i%u?node=%s", instance, node), "");
     default:
+        need_or(REF_NODE, REF_WRITE, node);
         return request_ok(token, "PUT /v1/catalog/deregister",
                           text("{\"Node\":\"%s\",\"ServiceID\":\"i%u\"}", node, instance));
     }

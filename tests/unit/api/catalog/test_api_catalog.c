@@ -69,7 +69,8 @@ START_TEST(node_has_all_members_of_the_contract)
     set("n1", SM_CHECK_PASSING, "[::1]:8300");
     (void)snprintf(expected, sizeof(expected),
                    "[{\"ID\":\"7\",\"Node\":\"n1\",\"Address\":\"::1\",\"Datacenter\":\"dc1\","
-                   "\"TaggedAddresses\":{\"lan\":\"::1\",\"wan\":\"::1\"},\"Meta\":{},"
+                   "\"TaggedAddresses\":{\"lan\":\"::1\",\"wan\":\"::1\",\"lan_ipv6\":\"::1\","
+                   "\"wan_ipv6\":\"::1\"},\"Meta\":{},"
                    "\"CreateIndex\":%llu,\"ModifyIndex\":%llu}]",
                    (unsigned long long)harness.index, (unsigned long long)harness.index);
     expect("GET", "/v1/catalog/nodes", "", 200, expected);
@@ -268,8 +269,8 @@ START_TEST(reads_wait_for_their_own_part)
         {"/v1/event/list?index=9", SM_TOPIC_EVENTS},
         {"/v1/catalog/services?index=9", SM_TOPIC_CATALOG},
         {"/v1/catalog/node/n1?index=9", SM_TOPIC_CATALOG},
-        {"/v1/catalog/service/consul?index=9", SM_TOPIC_SERVICE},
-        {"/v1/health/service/consul?index=9", SM_TOPIC_SERVICE},
+        {"/v1/catalog/service/consul?index=9", SM_TOPIC_SERVICE_LOOKUP},
+        {"/v1/health/service/consul?index=9", SM_TOPIC_SERVICE_LOOKUP},
         {"/v1/health/node/n1?index=9", SM_TOPIC_CHECKS},
         {"/v1/health/state/any?index=9", SM_TOPIC_CHECKS},
     };

@@ -235,7 +235,6 @@ START_TEST(what_is_missing_or_wrong_is_said_and_nothing_is_registered)
     refused("{\"Address\":\"h\"}", 500, "Must provide node");
     refused("{\"Node\":\"n\",\"Address\":\"h\",\"ID\":\"x\"}", 500, "Bad node ID: x");
     refused("{\"Node\":\"n\"}", 500, "Must provide address if SkipNodeUpdate is not set");
-    refused("{\"Node\":\"n\",\"SkipNodeUpdate\":true}", 500, "Missing node registration");
     refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"ID\":\"x\"}}", 500,
             "Must provide service name (Service.Service) when service ID is provided");
     refused("{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"x\",\"Address\":\"::\"}}",
@@ -401,6 +400,50 @@ START_TEST(address_is_that_of_a_host_alone)
 }
 END_TEST
 
+START_TEST(zero_weights_mean_one)
+{
+    catalog("register", "{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"a\","
+                        "\"Weights\":{\"Passing\":0,\"Warning\":0}}}");
+    ck_assert(shows("/v1/catalog/service/a", "\"ServiceWeights\":{\"Passing\":1,\"Warning\":1}"));
+}
+END_TEST
+
+/* The limit of 4096 bytes falls into the two bytes of the last character. */
+START_TEST(long_output_is_truncated_between_characters)
+{
+    static const struct {
+        const char *target;
+        const char *before;
+        const char *after;
+    } writes[] = {
+        {"/v1/catalog/register", "{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"c\",",
+         "}}"},
+        {"/v1/txn", "[{\"Check\":{\"Verb\":\"set\",\"Check\":{\"Node\":\"n\",\"Name\":\"c\",",
+         "}}}]"},
+        {"/v1/agent/check/update/c?node=n", "{\"Status\":\"passing\",", "}"},
+    };
+    static char body[100000];
+    char kept[4200];
+
+    expect("PUT", "/v1/agent/check/register?node=n", "{\"Name\":\"c\",\"TTL\":\"1h\"}", 200, "");
+    (void)snprintf(body, sizeof(body), "%s\"Output\":\"%04095d\xc3\xa9%090000d\"%s",
+                   writes[_i].before, 1, 2, writes[_i].after);
+    ck_assert_uint_eq(put(writes[_i].target, body)->status, 200);
+    (void)snprintf(kept, sizeof(kept), "\"Output\":\"%04095d\",", 1);
+    ck_assert(shows("/v1/health/node/n", kept));
+}
+END_TEST
+
+START_TEST(fields_without_effect_cause_a_warning)
+{
+    catalog("register", "{\"Node\":\"n\",\"Address\":\"h\",\"SkipNodeUpdate\":\"true\"}");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"SkipNodeUpdate\" is ignored");
+    expect("PUT", "/v1/agent/check/register", "{\"Name\":\"c\",\"TTL\":\"1h\",\"OutputMaxSize\":9}",
+           200, "");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"OutputMaxSize\" is ignored");
+}
+END_TEST
+
 TEST_SUITE(api_register)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -420,4 +463,7 @@ TEST_SUITE(api_register)
     tcase_add_test(tcase, turn_looks_at_so_many_instances_only_for_the_tags_of_a_service);
     tcase_add_test(tcase, names_are_text_without_control_characters);
     tcase_add_test(tcase, address_is_that_of_a_host_alone);
+    tcase_add_test(tcase, zero_weights_mean_one);
+    tcase_add_loop_test(tcase, long_output_is_truncated_between_characters, 0, 3);
+    tcase_add_test(tcase, fields_without_effect_cause_a_warning);
 }

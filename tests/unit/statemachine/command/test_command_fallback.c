@@ -1,4 +1,4 @@
-/* The registry's commands of feature level 5: their encoding, and the fallback to older types. */
+/* The registry's commands of feature levels 5 and 6: their encoding, and the fallback to older types. */
 #include <stdio.h>
 
 #include "statemachine/feature.h"
@@ -76,6 +76,27 @@ START_TEST(commands_of_level_5_are_encoded_as_in_version_1)
 }
 END_TEST
 
+START_TEST(commands_of_level_6_are_encoded_like_their_fallbacks)
+{
+    struct sm_command command = register_command("n1", "a", "web");
+
+    command.type = SM_COMMAND_CATALOG_REGISTER;
+    check_golden(&command, "3e010300020000006e31040000000101006801000000610b000000"
+                           "010300776562030200020101000000630c000000010100630201000105010061");
+    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 6);
+    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
+    ck_assert_uint_eq(buf.data[0], SM_COMMAND_REGISTER_DISPLACING);
+    command = deregister_command("n1", "a");
+    command.type = SM_COMMAND_CATALOG_DEREGISTER;
+    check_golden(&command, "3f01010001000000020000006e31010000006100000000");
+    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
+    ck_assert_uint_eq(buf.data[0], SM_COMMAND_DEREGISTER);
+    check_golden(&(struct sm_command){.type = SM_COMMAND_TXN_NODES}, "4001000000000000");
+    ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
+    ck_assert_uint_eq(buf.data[0], SM_COMMAND_TXN_REGISTRY);
+}
+END_TEST
+
 START_TEST(wrapped_registration_is_downgraded_for_older_members)
 {
     struct sm_command command = register_command("n1", "a", "web");
@@ -101,5 +122,6 @@ TEST_SUITE(command_fallback)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, commands_of_level_5_are_encoded_as_in_version_1);
+    tcase_add_test(tcase, commands_of_level_6_are_encoded_like_their_fallbacks);
     tcase_add_test(tcase, wrapped_registration_is_downgraded_for_older_members);
 }
