@@ -340,19 +340,33 @@ static json_t *convert(const msgpack_object *value, const struct rule *rules)
 }
 /* NOLINTEND(misc-no-recursion) */
 
-/* `id_name` is a string member that every object of this kind has. */
-static json_t *object_convert(const msgpack_object *map, const struct rule *rules,
-                              const char *id_name)
+static const struct {
+    const struct rule *rules;
+    const char *id_name; /* a string member that every object of the kind has */
+} kinds[CONSUL_OBJECT_KINDS_COUNT] = {
+    [CONSUL_NODE] = {node, "Node"},
+    [CONSUL_SERVICE] = {service, "Service"},
+    [CONSUL_CHECK] = {check, "CheckID"},
+    [CONSUL_SESSION] = {session, "ID"},
+    [CONSUL_QUERY] = {plain, "ID"},
+    [CONSUL_TOKEN] = {acl, "SecretID"},
+    [CONSUL_POLICY] = {policy, "ID"},
+    [CONSUL_ROLE] = {acl, "ID"},
+    [CONSUL_BINDING_RULE] = {binding_rule, "ID"},
+    [CONSUL_AUTH_METHOD] = {auth_method, "Name"},
+};
+
+static json_t *object_convert(const msgpack_object *map, enum consul_object_kind kind)
 {
-    const msgpack_object *id = map != NULL ? consul_record_member(map, id_name) : NULL;
+    const msgpack_object *id = map != NULL ? consul_record_member(map, kinds[kind].id_name) : NULL;
     struct rk_bytes bytes;
 
-    return id != NULL && bytes_of(id, &bytes) ? convert(map, rules) : NULL;
+    return id != NULL && bytes_of(id, &bytes) ? convert(map, kinds[kind].rules) : NULL;
 }
 
 static json_t *node_convert(const msgpack_object *registration)
 {
-    json_t *object = object_convert(registration, node, "Node");
+    json_t *object = object_convert(registration, CONSUL_NODE);
     json_t *meta = json_object_get(object, "NodeMeta");
 
     if (meta != NULL) {
@@ -366,7 +380,7 @@ static json_t *instance_convert(const msgpack_object *registration)
 {
     json_t *host = node_convert(registration);
     json_t *instance =
-        object_convert(consul_record_member(registration, "Service"), service, "Service");
+        object_convert(consul_record_member(registration, "Service"), CONSUL_SERVICE);
     json_t *both = json_pack("{s:O,s:O}", "Node", host, "Service", instance);
 
     json_decref(host);
@@ -376,20 +390,6 @@ static json_t *instance_convert(const msgpack_object *registration)
 
 json_t *consul_record_object(const msgpack_object *record, enum consul_object_kind kind)
 {
-    static const struct {
-        const struct rule *rules;
-        const char *id_name;
-    } kinds[CONSUL_OBJECT_KINDS_COUNT] = {
-        [CONSUL_CHECK] = {check, "CheckID"},
-        [CONSUL_SESSION] = {session, "ID"},
-        [CONSUL_QUERY] = {plain, "ID"},
-        [CONSUL_TOKEN] = {acl, "SecretID"},
-        [CONSUL_POLICY] = {policy, "ID"},
-        [CONSUL_ROLE] = {acl, "ID"},
-        [CONSUL_BINDING_RULE] = {binding_rule, "ID"},
-        [CONSUL_AUTH_METHOD] = {auth_method, "Name"},
-    };
-
     if (kind == CONSUL_NODE) {
         return node_convert(record);
     }
@@ -397,5 +397,5 @@ json_t *consul_record_object(const msgpack_object *record, enum consul_object_ki
         return instance_convert(record);
     }
     return object_convert(kind == CONSUL_CHECK ? consul_record_member(record, "Check") : record,
-                          kinds[kind].rules, kinds[kind].id_name);
+                          kind);
 }
