@@ -2,6 +2,9 @@
 #ifndef RK_DNS_ADDRESS_H
 #define RK_DNS_ADDRESS_H
 
+#include <sys/socket.h>
+
+#include "dns/catalog.h"
 #include "dns/message.h"
 
 struct dns_address {
@@ -10,10 +13,16 @@ struct dns_address {
 };
 
 struct dns_address dns_address_parse(struct rk_bytes text);
+/* Returns the address for records of `type`, DNS_A or DNS_AAAA: the tagged address if it has that type, and
+ * otherwise `primary`. */
+struct dns_address dns_address_choose(const struct dns_address *primary, struct dns_tagged tagged,
+                                      enum dns_type type);
 /* The data of its A or AAAA record, lent from `address`. */
 struct rk_bytes dns_address_data(const struct dns_address *address);
 /* Appends <hex>.addr.DATACENTER.consul., the name that resolves to this IP address. */
 void dns_address_put_name(const struct dns_address *address, const char *datacenter,
                           struct dns_data *data);
+/* Converts the address of a socket to the form of base/net/network.h. Other families give zeros. */
+void dns_address_of_peer(const struct sockaddr_storage *peer, uint8_t ret[RK_IP_SIZE]);
 
 #endif

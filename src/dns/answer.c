@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "dns/message.h"
 
-enum { CLASS_IN = 1, EDNS_SIZE = 11, RECORD_SIZE = 10, POINTER_MAX = 0x3fff };
+enum { EDNS_SIZE = 11, POINTER_MAX = 0x3fff };
 
 static void put_u16(uint8_t *at, uint32_t value)
 {
@@ -37,27 +37,15 @@ void dns_data_u32(struct dns_data *data, uint32_t value)
     dns_data_u16(data, (uint16_t)value);
 }
 
-static void put_sized(struct dns_data *data, struct rk_bytes text)
-{
-    const uint8_t size = (uint8_t)text.size;
-
-    dns_data_bytes(data, (struct rk_bytes){.data = &size, .size = 1});
-    dns_data_bytes(data, text);
-}
-
-void dns_data_text(struct dns_data *data, struct rk_bytes text)
-{
-    text.size = text.size > UINT8_MAX ? UINT8_MAX : text.size;
-    put_sized(data, text);
-}
-
 void dns_data_label(struct dns_data *data, struct rk_bytes label)
 {
     if (label.size == 0 || label.size > DNS_LABEL_SIZE_MAX) {
         data->is_bad = true;
         return;
     }
-    put_sized(data, label);
+    const uint8_t size = (uint8_t)label.size;
+    dns_data_bytes(data, (struct rk_bytes){.data = &size, .size = 1});
+    dns_data_bytes(data, label);
 }
 
 void dns_data_name(struct dns_data *data, struct rk_bytes name)
@@ -83,11 +71,15 @@ void dns_answer_begin(struct dns_answer *answer, const struct dns_query *query, 
 {
     RK_ASSERT(size_max >= DNS_HEADER_SIZE + query->question.size + EDNS_SIZE);
     *answer = (struct dns_answer){
-        .query = query,
         .data = memory,
         .size = DNS_HEADER_SIZE + query->question.size,
+        .records_offset = DNS_HEADER_SIZE + query->question.size,
         .size_max = size_max - (query->has_edns ? EDNS_SIZE : 0),
+        .has_edns = query->has_edns,
     };
+    put_u16(memory, query->id);
+    memory[2] = (uint8_t)(0x80U | (uint32_t)query->opcode << 3 | (query->wants_recursion ? 1U : 0));
+    put_u16(memory + 4, query->question.size > 0);
     rk_bytes_copy(memory + DNS_HEADER_SIZE, query->question);
 }
 
@@ -100,18 +92,20 @@ bool dns_answer_add_bytes(struct dns_answer *answer, enum dns_section section,
     for (uint32_t later = section + 1; later < DNS_SECTIONS; later++) {
         RK_ASSERT(answer->counts[later] == 0);
     }
-    if (answer->is_cut || answer->size + owner.size + RECORD_SIZE + data.size > answer->size_max) {
-        answer->is_cut = true;
+    if (answer->is_full ||
+        answer->size + owner.size + DNS_RECORD_HEADER_SIZE + data.size > answer->size_max) {
+        answer->is_full = true;
+        answer->is_cut |= section != DNS_ADDITIONAL;
         return false;
     }
     rk_bytes_copy(answer->data + answer->size, owner);
     put_u16(at, type);
-    put_u16(at + 2, CLASS_IN);
+    put_u16(at + 2, DNS_CLASS_IN);
     put_u16(at + 4, ttl_s >> 16);
     put_u16(at + 6, ttl_s);
     put_u16(at + 8, data.size);
-    rk_bytes_copy(at + RECORD_SIZE, data);
-    answer->size += owner.size + RECORD_SIZE + data.size;
+    rk_bytes_copy(at + DNS_RECORD_HEADER_SIZE, data);
+    answer->size += owner.size + DNS_RECORD_HEADER_SIZE + data.size;
     answer->counts[section]++;
     return true;
 }
@@ -122,6 +116,22 @@ bool dns_answer_add(struct dns_answer *answer, enum dns_section section, struct 
     const struct rk_bytes bytes = {.data = data->bytes, .size = data->size};
 
     return !data->is_bad && dns_answer_add_bytes(answer, section, owner, type, ttl_s, bytes);
+}
+
+void dns_answer_set_ttl(struct dns_answer *answer, uint32_t data_offset, uint32_t ttl_s)
+{
+    uint8_t *header = answer->data + data_offset - DNS_RECORD_HEADER_SIZE;
+
+    put_u16(header + 4, ttl_s >> 16);
+    put_u16(header + 6, ttl_s);
+}
+
+void dns_answer_clear(struct dns_answer *answer)
+{
+    answer->size = answer->records_offset;
+    answer->is_full = false;
+    answer->is_cut = false;
+    memset(answer->counts, 0, sizeof(answer->counts));
 }
 
 /* The root's name, and what an answer can be said to have no room for: its own size is kept free. */
@@ -139,16 +149,13 @@ static void put_edns(struct dns_answer *answer, enum dns_code code)
 
 uint32_t dns_answer_end(struct dns_answer *answer, enum dns_code code)
 {
-    const struct dns_query *query = answer->query;
     const bool is_ours = code == DNS_NO_ERROR || code == DNS_NO_NAME;
 
-    if (query->has_edns) {
+    if (answer->has_edns) {
         put_edns(answer, code);
     }
-    put_u16(answer->data, query->id);
-    put_u16(answer->data + 2, 0x8000U | (is_ours ? 0x0400U : 0) | (answer->is_cut ? 0x0200U : 0) |
-                                  (query->wants_recursion ? 0x0100U : 0) | (code & 0x0f));
-    put_u16(answer->data + 4, query->question.size > 0);
+    answer->data[2] |= (is_ours ? 0x04U : 0) | (answer->is_cut ? 0x02U : 0);
+    answer->data[3] = code & 0x0f;
     put_u16(answer->data + 6, answer->counts[DNS_ANSWERS]);
     put_u16(answer->data + 8, answer->counts[DNS_AUTHORITY]);
     put_u16(answer->data + 10, answer->counts[DNS_ADDITIONAL]);

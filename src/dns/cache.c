@@ -13,6 +13,7 @@ enum {
 struct filling {
     struct dns_cache *cache;
     const char *datacenter;
+    struct dns_endpoints endpoints;
 };
 
 void dns_cache_clear(struct dns_cache *cache)
@@ -44,16 +45,22 @@ static struct rk_bytes keep(struct dns_cache *cache, struct rk_bytes bytes)
 static struct dns_endpoint encode(const struct filling *filling,
                                   const struct dns_instance *instance)
 {
-    struct dns_endpoint endpoint = {.address = dns_address_parse(instance->address)};
+    const struct dns_address address = dns_address_parse(instance->address);
+    struct dns_endpoint endpoint = {
+        .addresses = {
+            [DNS_USE_SRV] = address,
+            [DNS_USE_A] = dns_address_choose(&address, instance->tagged, DNS_A),
+            [DNS_USE_AAAA] = dns_address_choose(&address, instance->tagged, DNS_AAAA),
+        }};
     struct dns_data data = {.size = 0};
 
     dns_data_u16(&data, instance->priority);
     dns_data_u16(&data, instance->weight);
     dns_data_u16(&data, instance->port);
-    if (endpoint.address.type == DNS_CNAME) {
+    if (address.type == DNS_CNAME) {
         dns_data_name(&data, instance->address);
     } else {
-        dns_address_put_name(&endpoint.address, filling->datacenter, &data);
+        dns_address_put_name(&address, filling->datacenter, &data);
     }
     if (!data.is_bad) {
         endpoint.srv =
@@ -64,27 +71,35 @@ static struct dns_endpoint encode(const struct filling *filling,
 
 static void take(void *of, const struct dns_instance *instance)
 {
-    const struct filling *filling = of;
-    struct dns_cache *cache = filling->cache;
+    struct filling *filling = of;
+    struct dns_endpoints *endpoints = &filling->endpoints;
+    uint32_t place = endpoints->count++;
 
-    RK_ASSERT(cache->endpoints_count < DNS_CACHE_ENDPOINTS);
-    cache->endpoints[cache->endpoints_count++] = encode(filling, instance);
+    RK_ASSERT(filling->cache->endpoints_count < DNS_CACHE_ENDPOINTS);
+    filling->cache->endpoints_count++;
+    if (instance->is_preferred) {
+        endpoints->all[place] = endpoints->all[endpoints->preferred_count];
+        place = endpoints->preferred_count++;
+    }
+    endpoints->all[place] = encode(filling, instance);
 }
 
 static struct dns_cache_entry fill(struct dns_cache *cache, const struct dns_catalog *catalog,
-                                   struct rk_bytes service, struct rk_bytes tag)
+                                   struct dns_cache_key key, const uint8_t *client)
 {
     struct filling filling = {.cache = cache, .datacenter = catalog->datacenter};
 
     make_room(cache);
-    const uint32_t first = cache->endpoints_count;
-    catalog->instances(catalog->context, service, tag, take, &filling);
+    filling.endpoints.all = &cache->endpoints[cache->endpoints_count];
+    if (key.definition_index == 0) {
+        catalog->instances(catalog->context, key.name, key.variant, take, &filling);
+    } else {
+        catalog->prepared_instances(catalog->context, client, take, &filling);
+    }
+    key.name = keep(cache, key.name);
+    key.variant = keep(cache, key.variant);
     return (struct dns_cache_entry){
-        .generation = cache->generation,
-        .service = keep(cache, service),
-        .tag = keep(cache, tag),
-        .endpoints = {.all = &cache->endpoints[first], .count = cache->endpoints_count - first},
-    };
+        .generation = cache->generation, .key = key, .endpoints = filling.endpoints};
 }
 
 static bool is_same(struct rk_bytes a, struct rk_bytes b)
@@ -92,20 +107,47 @@ static bool is_same(struct rk_bytes a, struct rk_bytes b)
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
+static struct dns_endpoints get(struct dns_cache *cache, const struct dns_catalog *catalog,
+                                struct dns_cache_key key, const uint8_t *client)
+{
+    /* A prepared query often has the name of its service, and the two must not evict each other. */
+    const uint32_t name_hash = rk_crc32c(key.definition_index != 0, key.name.data, key.name.size);
+    const uint32_t hash = rk_crc32c(name_hash, key.variant.data, key.variant.size);
+    struct dns_cache_entry *entry = &cache->entries[hash % DNS_CACHE_ENTRIES];
+
+    if (entry->generation != cache->generation || entry->key.service_index != key.service_index ||
+        entry->key.definition_index != key.definition_index ||
+        !is_same(entry->key.name, key.name) || !is_same(entry->key.variant, key.variant)) {
+        *entry = fill(cache, catalog, key, client);
+    }
+    return entry->endpoints;
+}
+
 struct dns_endpoints dns_cache_get(struct dns_cache *cache, const struct dns_catalog *catalog,
                                    struct rk_bytes service, struct rk_bytes tag)
 {
-    const uint64_t index = catalog->service_index(catalog->context, service);
-    const uint32_t hash = rk_crc32c(rk_crc32c(0, service.data, service.size), tag.data, tag.size);
-    struct dns_cache_entry *entry = &cache->entries[hash % DNS_CACHE_ENTRIES];
+    const struct dns_cache_key key = {.name = service,
+                                      .variant = tag,
+                                      .service_index =
+                                          catalog->service_index(catalog->context, service)};
 
-    if (index == 0) {
+    if (key.service_index == 0) {
         return (struct dns_endpoints){.all = NULL, .count = 0};
     }
-    if (entry->generation != cache->generation || entry->index != index ||
-        !is_same(entry->service, service) || !is_same(entry->tag, tag)) {
-        *entry = fill(cache, catalog, service, tag);
-        entry->index = index;
-    }
-    return entry->endpoints;
+    return get(cache, catalog, key, NULL);
+}
+
+struct dns_endpoints dns_cache_get_prepared(struct dns_cache *cache,
+                                            const struct dns_catalog *catalog, struct rk_bytes name,
+                                            const struct dns_prepared *prepared,
+                                            const uint8_t client[RK_IP_SIZE])
+{
+    const struct dns_cache_key key = {
+        .name = name,
+        .variant = {.data = client, .size = prepared->depends_on_client ? RK_IP_SIZE : 0},
+        .service_index = prepared->service_index,
+        .definition_index = prepared->definition_index,
+    };
+
+    return get(cache, catalog, key, client);
 }

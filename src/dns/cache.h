@@ -18,21 +18,29 @@ enum {
     DNS_CACHE_SIZE = 4 << 20,
 };
 
+enum dns_use { DNS_USE_SRV, DNS_USE_A, DNS_USE_AAAA, DNS_USES };
+
 struct dns_endpoint {
-    struct dns_address address;
+    struct dns_address addresses[DNS_USES]; /* SRV records use the primary address */
     struct rk_bytes srv; /* the data of its SRV record; empty: its address is no legal name */
 };
 
 struct dns_endpoints {
     struct dns_endpoint *all;
     uint32_t count;
+    uint32_t preferred_count; /* these come first */
+};
+
+struct dns_cache_key {
+    struct rk_bytes name;    /* of the service or the prepared query */
+    struct rk_bytes variant; /* the tag of a service; the client, if a query depends on it */
+    uint64_t service_index;
+    uint64_t definition_index; /* 0 for a service */
 };
 
 struct dns_cache_entry {
     uint64_t generation;
-    uint64_t index;
-    struct rk_bytes service;
-    struct rk_bytes tag;
+    struct dns_cache_key key;
     struct dns_endpoints endpoints;
 };
 
@@ -46,9 +54,14 @@ struct dns_cache {
 };
 
 /* What catalog->instances() would give now; the catalog is held, and both names have at most
- * DNS_NAME_SIZE_MAX bytes. Lent until the next call. The caller may reorder them. */
+ * DNS_NAME_SIZE_MAX bytes. Lent until the next call. The caller may reorder the preferred ones, and the others. */
 struct dns_endpoints dns_cache_get(struct dns_cache *cache, const struct dns_catalog *catalog,
                                    struct rk_bytes service, struct rk_bytes tag);
+/* The same for catalog->prepared_instances(). */
+struct dns_endpoints dns_cache_get_prepared(struct dns_cache *cache,
+                                            const struct dns_catalog *catalog, struct rk_bytes name,
+                                            const struct dns_prepared *prepared,
+                                            const uint8_t client[RK_IP_SIZE]);
 /* Forgets everything, in constant time. */
 void dns_cache_clear(struct dns_cache *cache);
 

@@ -9,21 +9,52 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
+#include "base/net/network.h"
+#include "dns/message.h"
 
 /* Walking so many takes some milliseconds, in which nobody else is answered. Those beyond have no names. */
 enum { DNS_SERVICE_INSTANCES_MAX = 1 << 13 };
 
+/* The tagged addresses lan_ipv4 and lan_ipv6, which take precedence in A and AAAA records. Either may be empty. */
+struct dns_tagged {
+    struct rk_bytes ipv4;
+    struct rk_bytes ipv6;
+};
+
 struct dns_instance {
     struct rk_bytes address; /* IPv4, IPv6, or a name */
+    struct dns_tagged tagged;
     uint16_t port;
     uint16_t priority;
     uint16_t weight;
+    bool is_preferred; /* by the Near field of a prepared query */
 };
 
 struct dns_node {
     struct rk_bytes name;
     struct rk_bytes address;
+    struct dns_tagged tagged;
     struct rk_bytes meta; /* a list of keys and values: next_text() takes them off */
+};
+
+/* The result of a reverse lookup. */
+struct dns_owner {
+    enum {
+        DNS_OWNER_NONE,
+        DNS_OWNER_UNKNOWN, /* the index of addresses is still being built */
+        DNS_OWNER_NODE,
+        DNS_OWNER_SERVICE,
+    } kind;
+    struct rk_bytes name;
+};
+
+/* A prepared query that was found for a name. */
+struct dns_prepared {
+    uint64_t definition_index; /* changes with the definition; never 0 */
+    uint64_t service_index;    /* changes with anything else that affects its instances */
+    bool depends_on_client;
+    bool has_ttl;
+    uint32_t ttl_s;
 };
 
 struct dns_catalog {
@@ -38,10 +69,20 @@ struct dns_catalog {
      * DNS_SERVICE_INSTANCES_MAX. */
     void (*instances)(void *context, struct rk_bytes service, struct rk_bytes tag,
                       void (*take)(void *of, const struct dns_instance *instance), void *of);
+    /* Finds a prepared query by name or ID. Returns DNS_NO_ERROR, DNS_NO_NAME or DNS_FAILED. */
+    enum dns_code (*prepared)(void *context, struct rk_bytes name, struct dns_prepared *ret);
+    /* Like instances(), for the query that prepared() has just found. */
+    void (*prepared_instances)(void *context, const uint8_t client[RK_IP_SIZE],
+                               void (*take)(void *of, const struct dns_instance *instance),
+                               void *of);
     /* False: there is no such node. */
     bool (*node)(void *context, struct rk_bytes name, struct dns_node *ret);
-    /* The node with that address, as a text. */
-    bool (*node_at)(void *context, struct rk_bytes address, struct dns_node *ret);
+    /* The next healthy cluster member in the order of names; `after` empty: the first. False: there is none. */
+    bool (*member_after)(void *context, struct rk_bytes after, struct dns_node *ret);
+    /* A node with this IP address, or else a service with an instance that was registered with it. */
+    struct dns_owner (*owner_of)(void *context, struct rk_bytes address);
+    /* Does a slice of background work; the catalog is not held. Returns true if more is left. May be NULL. */
+    bool (*maintain)(void *context);
     bool (*next_text)(struct rk_bytes *list, struct rk_bytes *ret);
 };
 

@@ -1,6 +1,7 @@
 #include "dns/datagrams.h"
 
-#include "base/assert.h"
+#include "base/clock.h"
+#include "dns/recursor.h"
 
 /* Only a socket that listens on every address has to be told which one was asked. */
 static bool destinations_ask(int socket)
@@ -58,13 +59,48 @@ bool dns_datagrams_init(struct dns_datagrams *all, int socket, struct dns_resolv
     return destinations_ask(socket);
 }
 
-/* Answers go out in the order in which the questions came, less those that get none. */
+static void deliver(struct dns_client *client, struct rk_bytes response)
+{
+    struct dns_datagrams *all = client->transport;
+    struct iovec part = {.iov_base = all->answers[0], .iov_len = response.size};
+    const struct msghdr message = {.msg_name = &client->peer,
+                                   .msg_namelen = client->peer_size,
+                                   .msg_iov = &part,
+                                   .msg_iovlen = 1,
+                                   .msg_control = client->control_size > 0 ? client->control : NULL,
+                                   .msg_controllen = client->control_size};
+
+    rk_bytes_copy(part.iov_base, response);
+    (void)sendmsg(all->socket, &message, MSG_DONTWAIT);
+}
+
+/* Returns true if the recursor will complete and send this response. */
+static bool defer(struct dns_datagrams *all, const struct msghdr *response)
+{
+    const struct dns_resolver *resolver = all->resolver;
+
+    if (resolver->unresolved.type == 0 || resolver->recursor == NULL) {
+        return false;
+    }
+    struct dns_client client = {.deliver = deliver,
+                                .transport = all,
+                                .peer_size = response->msg_namelen,
+                                .control_size = response->msg_controllen};
+    memcpy(&client.peer, response->msg_name, client.peer_size);
+    rk_bytes_copy(client.control, (struct rk_bytes){.data = response->msg_control,
+                                                    .size = (uint32_t)client.control_size});
+    return dns_recursor_start(resolver->recursor, &resolver->unresolved, &client,
+                              rk_monotonic_ms());
+}
+
+/* Answers go out in the order in which the questions came, less those that get none or a later one. */
 static uint32_t answer_all(struct dns_datagrams *all, uint32_t count)
 {
     uint32_t answers = 0;
 
     for (uint32_t i = 0; i < count; i++) {
         const struct rk_bytes question = {.data = all->questions[i], .size = all->in[i].msg_len};
+        dns_address_of_peer(&all->peers[i], all->resolver->client);
         const uint32_t size = dns_resolve(all->resolver, question, true, all->answers[answers]);
         if (size > 0) {
             all->out_parts[answers] =
@@ -75,13 +111,21 @@ static uint32_t answer_all(struct dns_datagrams *all, uint32_t count)
                                 .msg_iov = &all->out_parts[answers],
                                 .msg_iovlen = 1};
             source_set(&all->out[answers].msg_hdr, &all->in[i].msg_hdr);
-            answers++;
+            answers += !defer(all, &all->out[answers].msg_hdr);
         }
     }
     return answers;
 }
 
-/* Who hears nothing asks again: what the socket does not take is dropped, as the network would. */
+/* sendmmsg() stops at the first message that it cannot send. That message is dropped, and its client retries. */
+static void send_all(struct dns_datagrams *all, uint32_t count)
+{
+    for (uint32_t done = 0; done < count;) {
+        const int sent = sendmmsg(all->socket, all->out + done, count - done, MSG_DONTWAIT);
+        done += sent > 0 ? (uint32_t)sent : 1;
+    }
+}
+
 bool dns_datagrams_run(struct dns_datagrams *all)
 {
     const struct dns_catalog *catalog = all->resolver->catalog;
@@ -97,9 +141,6 @@ bool dns_datagrams_run(struct dns_datagrams *all)
     all->resolver->is_ready = catalog->hold(catalog->context);
     const uint32_t answers = answer_all(all, (uint32_t)got);
     catalog->release(catalog->context);
-    if (answers > 0) {
-        const int sent = sendmmsg(all->socket, all->out, answers, MSG_DONTWAIT);
-        RK_MAYBE(sent < (int)answers);
-    }
+    send_all(all, answers);
     return got == DNS_BATCH;
 }

@@ -16,6 +16,8 @@ enum {
     DNS_LABEL_SIZE_MAX = 63,
     DNS_NAME_SIZE_MAX = 255, /* as it goes over the wire */
     DNS_LABELS_MAX = 127,
+    DNS_RECORD_HEADER_SIZE = 10, /* type, class, TTL and data size */
+    DNS_CLASS_IN = 1,
     DNS_UDP_SIZE = 512,      /* of who says nothing else */
     DNS_UDP_SIZE_MAX = 4096, /* of answers, whatever is offered */
     DNS_MESSAGE_SIZE_MAX = 65535,
@@ -31,6 +33,7 @@ enum dns_type {
     DNS_AAAA = 28,
     DNS_SRV = 33,
     DNS_OPT = 41,
+    DNS_AXFR = 252,
     DNS_ANY = 255,
 };
 
@@ -44,13 +47,22 @@ enum dns_code {
     DNS_BAD_VERSION = 16,
 };
 
+/* The labels of a name, without the root. */
+struct dns_labels {
+    struct rk_bytes items[DNS_LABELS_MAX];
+    uint32_t count;
+};
+
+/* Splits an uncompressed name in wire format. The labels point into it. Returns false if it is malformed. */
+bool dns_labels_read(struct rk_bytes name, struct dns_labels *ret);
+
 struct dns_query {
     uint16_t id;
+    uint8_t opcode;
     bool wants_recursion;
     enum dns_code fault; /* what it is to be answered with; DNS_NO_ERROR: it can be looked up */
     struct rk_bytes question; /* as it stands: an answer repeats it */
-    struct rk_bytes labels[DNS_LABELS_MAX];
-    uint32_t labels_count;
+    struct dns_labels labels;
     uint16_t type;
     bool has_edns;
     uint16_t udp_size; /* that its sender can take */
@@ -61,13 +73,16 @@ bool dns_query_read(struct rk_bytes message, struct dns_query *ret);
 
 enum dns_section { DNS_ANSWERS, DNS_AUTHORITY, DNS_ADDITIONAL, DNS_SECTIONS };
 
+/* A response that is being written. It does not refer to its query, so it can be completed later. */
 struct dns_answer {
-    const struct dns_query *query;
     uint8_t *data;
     uint32_t size;
+    uint32_t records_offset;
     uint32_t size_max; /* less what the end needs */
     uint16_t counts[DNS_SECTIONS];
-    bool is_cut;
+    bool has_edns;
+    bool is_full; /* a record did not fit */
+    bool is_cut;  /* that record was not just an additional one (RFC 2181 9) */
 };
 
 /* What a record says, name by name and number by number. */
@@ -80,7 +95,6 @@ void dns_data_u16(struct dns_data *data, uint16_t value);
 void dns_data_u32(struct dns_data *data, uint32_t value);
 void dns_data_bytes(struct dns_data *data, struct rk_bytes bytes);
 void dns_data_label(struct dns_data *data, struct rk_bytes label);
-void dns_data_text(struct dns_data *data, struct rk_bytes text); /* of a TXT: cut at 255 bytes */
 /* Labels with dots between them; a dot at the end is none. Then the root. */
 void dns_data_name(struct dns_data *data, struct rk_bytes name);
 
@@ -88,13 +102,17 @@ void dns_data_name(struct dns_data *data, struct rk_bytes name);
 void dns_answer_begin(struct dns_answer *answer, const struct dns_query *query, uint8_t *memory,
                       uint32_t size_max);
 /* A record of a section, which may not come before an earlier one (asserted). `owner` is a name as it goes over
- * the wire, or dns_name_at(). False: there is no room, and the answer says that it was cut. */
+ * the wire, or dns_name_at(). False: there is no room. */
 bool dns_answer_add(struct dns_answer *answer, enum dns_section section, struct rk_bytes owner,
                     enum dns_type type, uint32_t ttl_s, const struct dns_data *data);
 /* The same with data that is encoded already. */
 bool dns_answer_add_bytes(struct dns_answer *answer, enum dns_section section,
                           struct rk_bytes owner, enum dns_type type, uint32_t ttl_s,
                           struct rk_bytes data);
+/* Changes the TTL of the record whose data begins at this offset. */
+void dns_answer_set_ttl(struct dns_answer *answer, uint32_t data_offset, uint32_t ttl_s);
+/* Removes all records. */
+void dns_answer_clear(struct dns_answer *answer);
 /* Returns the whole size. */
 uint32_t dns_answer_end(struct dns_answer *answer, enum dns_code code);
 

@@ -5,9 +5,9 @@
 #include <strings.h>
 
 #include "base/ascii.h"
-#include "dns/spelling.h"
 
 static const char domain[] = "consul";
+static const char members_service[] = "consul";
 
 static bool label_is(struct rk_bytes label, const char *word)
 {
@@ -32,6 +32,7 @@ static void join(char *ret, const struct rk_bytes *labels, uint32_t count)
 static enum dns_name_kind kind_of(struct rk_bytes label)
 {
     return label_is(label, "service") ? DNS_NAME_SERVICE
+           : label_is(label, "query") ? DNS_NAME_QUERY
            : label_is(label, "node")  ? DNS_NAME_NODE
            : label_is(label, "addr")  ? DNS_NAME_ADDRESS
                                       : DNS_NAME_UNKNOWN;
@@ -52,6 +53,18 @@ static void read_service(struct dns_name *name, const struct rk_bytes *labels, u
     if (!label_is(labels[1], "_tcp") && !label_is(labels[1], "_udp")) {
         join(name->tag, &labels[1], 1);
         memmove(name->tag, name->tag + 1, strlen(name->tag));
+    }
+}
+
+/* A query's name may contain dots. The protocol of the RFC 2782 form has no meaning. */
+static void read_query(struct dns_name *name, const struct rk_bytes *labels, uint32_t count)
+{
+    const bool is_underscored =
+        count >= 2 && labels[0].data[0] == '_' && labels[count - 1].data[0] == '_';
+
+    join(name->name, labels, is_underscored ? count - 1 : count);
+    if (is_underscored) {
+        memmove(name->name, name->name + 1, strlen(name->name));
     }
 }
 
@@ -102,26 +115,60 @@ static void read_address(struct dns_name *name, const struct rk_bytes *labels, u
     }
 }
 
+/* Returns how many of the last labels name this datacenter. A keyword is never a datacenter. */
+static uint32_t count_datacenter_labels(const struct rk_bytes *labels, uint32_t count,
+                                        const char *datacenter)
+{
+    if (count >= 2 && label_is(labels[count - 1], "dc") &&
+        label_is(labels[count - 2], datacenter)) {
+        return 2;
+    }
+    return kind_of(labels[count - 1]) == DNS_NAME_UNKNOWN &&
+           label_is(labels[count - 1], datacenter);
+}
+
+/* _NAME._TAG without the keyword `service`. */
+static void read_short_form(struct dns_name *name, const struct rk_bytes *labels, uint32_t count)
+{
+    if (count > 2 || labels[0].data[0] != '_' || labels[count - 1].data[0] != '_') {
+        name->kind = DNS_NAME_UNKNOWN;
+    } else if (count == 1) {
+        name->kind = DNS_NAME_EMPTY;
+    } else {
+        name->kind = DNS_NAME_SERVICE;
+        read_service(name, labels, count);
+    }
+}
+
 /* What stands before the domain. */
 static void read_own(struct dns_name *name, const struct rk_bytes *labels, uint32_t count,
                      const char *datacenter)
 {
-    if (count == 1 && (label_is(labels[0], datacenter) || label_is(labels[0], "ns"))) {
+    if (count == 0) {
+        name->kind = DNS_NAME_APEX;
+        return;
+    }
+    if (count == 1 && label_is(labels[0], "ns")) {
+        /* The SOA record names this server, so it gets the addresses of the members. */
+        name->kind = DNS_NAME_SERVICE;
+        memcpy(name->name, members_service, sizeof(members_service));
+        return;
+    }
+    const bool is_datacenters_parent = count == 1 && label_is(labels[0], "dc");
+    count -= count_datacenter_labels(labels, count, datacenter);
+    if (count == 0 || is_datacenters_parent) {
         name->kind = DNS_NAME_EMPTY;
         return;
     }
-    name->kind = count == 0 ? DNS_NAME_APEX : kind_of(labels[count - 1]);
-    if (name->kind == DNS_NAME_UNKNOWN && count > 1 && label_is(labels[count - 1], datacenter)) {
-        count--;
-        name->kind = kind_of(labels[count - 1]);
-    }
-    if (name->kind == DNS_NAME_APEX || name->kind == DNS_NAME_UNKNOWN) {
-        return;
-    }
-    if (--count == 0) {
+    name->kind = kind_of(labels[count - 1]);
+    if (name->kind == DNS_NAME_UNKNOWN) {
+        read_short_form(name, labels, count);
+    } else if (--count == 0) {
         name->kind = DNS_NAME_EMPTY;
     } else if (name->kind == DNS_NAME_SERVICE) {
         read_service(name, labels, count);
+    } else if (name->kind == DNS_NAME_QUERY) {
+        read_query(name, labels, count);
     } else if (name->kind == DNS_NAME_NODE) {
         join(name->name, labels, count);
     } else {
@@ -159,13 +206,14 @@ static void read_reverse_6(struct dns_name *name, const struct rk_bytes *labels)
     }
 }
 
-void dns_name_read(const struct dns_query *query, const char *datacenter, struct dns_name *ret)
+void dns_name_read(const struct dns_labels *name, const char *datacenter, struct dns_name *ret)
 {
-    const struct rk_bytes *labels = query->labels;
-    const uint32_t count = query->labels_count;
+    const struct rk_bytes *labels = name->items;
+    const uint32_t count = name->count;
 
     *ret = (struct dns_name){.kind = DNS_NAME_FOREIGN};
     if (count > 0 && label_is(labels[count - 1], domain)) {
+        ret->is_in_zone = true;
         read_own(ret, labels, count - 1, datacenter);
     } else if (count == 6 && label_is(labels[4], "in-addr") && label_is(labels[5], "arpa")) {
         read_reverse_4(ret, labels);

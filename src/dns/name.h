@@ -8,8 +8,9 @@ enum dns_name_kind {
     DNS_NAME_FOREIGN, /* not under .consul, nor of an address backwards */
     DNS_NAME_UNKNOWN, /* under .consul, and nothing has it */
     DNS_NAME_APEX,    /* consul. */
-    DNS_NAME_EMPTY, /* exists without records: DC.consul, service|node|addr[.DC].consul, ns.consul */
-    DNS_NAME_SERVICE, /* [TAG.]NAME.service[.DC].consul, _NAME._TAG.service... (_tcp and _udp: no tag) */
+    DNS_NAME_EMPTY,   /* exists only as a parent of other names, such as service.consul */
+    DNS_NAME_SERVICE, /* [TAG.]NAME.service[.DC].consul, _NAME._TAG[.service][.DC].consul (_tcp, _udp: no tag) */
+    DNS_NAME_QUERY,   /* NAME.query[.DC].consul, _NAME._PROTOCOL.query[.DC].consul */
     DNS_NAME_NODE,    /* NAME.node[.DC].consul */
     DNS_NAME_ADDRESS, /* HEX.addr[.DC].consul: 8 or 32 digits */
     DNS_NAME_REVERSE, /* in-addr.arpa, ip6.arpa */
@@ -17,11 +18,12 @@ enum dns_name_kind {
 
 struct dns_name {
     enum dns_name_kind kind;
-    char name[DNS_NAME_SIZE_MAX + 1]; /* of the service or node, or the address as a text */
+    bool is_in_zone;                  /* under .consul */
+    char name[DNS_NAME_SIZE_MAX + 1]; /* of the service, query or node, or the address as a text */
     char tag[DNS_NAME_SIZE_MAX + 1];  /* "": any */
 };
 
-/* Name and tag come out in lower case. */
-void dns_name_read(const struct dns_query *query, const char *datacenter, struct dns_name *ret);
+/* Name and tag come out in lower case. The datacenter DC may also be written DC.dc. */
+void dns_name_read(const struct dns_labels *name, const char *datacenter, struct dns_name *ret);
 
 #endif

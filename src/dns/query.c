@@ -2,10 +2,8 @@
 #include "dns/message.h"
 
 enum {
-    CLASS_IN = 1,
     CLASS_ANY = 255,
     RECORDS_MAX = 16, /* of a question's: one at most has a meaning */
-    RECORD_SIZE_MIN = 10,
 };
 
 struct reader {
@@ -53,18 +51,27 @@ static struct rk_bytes take_label(struct reader *reader)
     return label;
 }
 
-static void take_name(struct reader *reader, struct dns_query *query)
+static void take_name(struct reader *reader, struct dns_labels *labels)
 {
     const uint8_t *begin = reader->rest.data;
 
     for (struct rk_bytes label = take_label(reader); label.size > 0; label = take_label(reader)) {
-        if (query->labels_count == DNS_LABELS_MAX) {
+        if (labels->count == DNS_LABELS_MAX) {
             reader->is_bad = true;
             return;
         }
-        query->labels[query->labels_count++] = label;
+        labels->items[labels->count++] = label;
     }
     reader->is_bad |= reader->rest.data - begin > DNS_NAME_SIZE_MAX;
+}
+
+bool dns_labels_read(struct rk_bytes name, struct dns_labels *ret)
+{
+    struct reader reader = {.rest = name};
+
+    ret->count = 0;
+    take_name(&reader, ret);
+    return !reader.is_bad;
 }
 
 /* Of any record: with pointers. */
@@ -106,7 +113,7 @@ static void take_records(struct reader *reader, struct dns_query *query, uint32_
         if (take_u16(reader) == DNS_OPT) {
             take_edns(reader, query);
         } else {
-            skip(reader, RECORD_SIZE_MIN - 4);
+            skip(reader, DNS_RECORD_HEADER_SIZE - 4);
         }
         skip(reader, take_u16(reader));
     }
@@ -116,17 +123,19 @@ static void read_question(struct reader *reader, struct dns_query *query)
 {
     const uint8_t *begin = reader->rest.data;
 
-    take_name(reader, query);
+    take_name(reader, &query->labels);
     query->type = take_u16(reader);
     const uint16_t class = take_u16(reader);
     if (reader->is_bad) {
-        query->labels_count = 0;
+        query->labels.count = 0;
         return;
     }
     query->question =
         (struct rk_bytes){.data = begin, .size = (uint32_t)(reader->rest.data - begin)};
-    if (class != CLASS_IN && class != CLASS_ANY) {
+    if (class != DNS_CLASS_IN && class != CLASS_ANY) {
         query->fault = DNS_REFUSED;
+    } else if (query->type == DNS_AXFR) {
+        query->fault = DNS_NOT_IMPLEMENTED;
     }
 }
 
@@ -143,7 +152,8 @@ bool dns_query_read(struct rk_bytes message, struct dns_query *ret)
         return false;
     }
     ret->wants_recursion = (flags & 0x0100) != 0;
-    if ((flags & 0x7800) != 0) {
+    ret->opcode = flags >> 11 & 0x0f;
+    if (ret->opcode != 0) {
         ret->fault = DNS_NOT_IMPLEMENTED;
         return true;
     }

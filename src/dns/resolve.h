@@ -9,13 +9,30 @@
 #include "dns/cache.h"
 #include "dns/message.h"
 
-enum { DNS_INSTANCES_MAX = 1024 }; /* in one answer, drawn by lot from more */
+enum {
+    DNS_INSTANCES_MAX = 1024, /* in one answer, drawn by lot from more */
+    DNS_ALIASES_MAX = 8,      /* CNAME records in one chain */
+};
+
+/* A response that ends in a CNAME record whose target is outside the zone, and that lacks the target's addresses. */
+struct dns_unresolved {
+    uint16_t type;            /* DNS_A or DNS_AAAA; 0: the response is complete */
+    uint32_t ttl_s;           /* for the CNAME record, once the addresses are known */
+    uint32_t target_offset;   /* the target is the end of the response's records */
+    struct dns_answer answer; /* before dns_answer_end() */
+};
+
+struct dns_recursor;
 
 struct dns_resolver {
     const struct dns_catalog *catalog;
     struct rk_prng prng; /* the order of instances */
     uint32_t ttl_s;
     bool is_ready; /* else names of ours get DNS_FAILED: who asks goes on to another server */
+    uint8_t client[RK_IP_SIZE];       /* the sender of the next query */
+    struct dns_unresolved unresolved; /* of the last dns_resolve() */
+    struct dns_recursor
+        *recursor; /* for the transports, which complete such responses; may be NULL */
     struct dns_cache cache;
 };
 

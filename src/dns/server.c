@@ -11,8 +11,10 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "base/thread.h"
 #include "dns/datagrams.h"
+#include "dns/recursor.h"
 #include "dns/streams.h"
 #include "http/listener.h"
 
@@ -20,10 +22,12 @@ enum {
     EVENTS = 64,
     BATCHES_MAX = 16, /* before TCP has its turn */
     CACHE_AGE_MAX_MS = 1000,
+    MAINTENANCE_INTERVAL_MS = 1000,
     TAG_STOP = 0,
     TAG_UDP = 1,
     TAG_LISTENER = 2,
-    TAG_STREAMS = 3,
+    TAG_RECURSIONS = 3,
+    TAG_STREAMS = TAG_RECURSIONS + DNS_RECURSIONS_MAX,
 };
 
 struct dns_server {
@@ -33,6 +37,7 @@ struct dns_server {
     int epoll;
     pthread_t thread;
     uint64_t cache_cleared_ms;
+    uint64_t maintenance_ms; /* when it is due next; UINT64_MAX: never */
     struct dns_resolver resolver;
     struct dns_streams streams;
     struct dns_datagrams datagrams;
@@ -51,9 +56,13 @@ static void accept_all(struct dns_server *server, uint64_t now_ms)
 
 static int wait_ms(const struct dns_server *server)
 {
-    const uint64_t deadline_ms = dns_streams_deadline_ms(&server->streams);
+    uint64_t deadline_ms =
+        rk_min_u64(dns_streams_deadline_ms(&server->streams), server->maintenance_ms);
     const uint64_t now_ms = rk_monotonic_ms();
 
+    if (server->resolver.recursor != NULL) {
+        deadline_ms = rk_min_u64(deadline_ms, dns_recursor_deadline_ms(server->resolver.recursor));
+    }
     return deadline_ms == UINT64_MAX ? -1 : deadline_ms <= now_ms ? 0 : (int)(deadline_ms - now_ms);
 }
 
@@ -68,6 +77,8 @@ static bool event_run(struct dns_server *server, uint32_t tag, uint64_t now_ms)
         accept_all(server, now_ms);
     } else if (tag >= TAG_STREAMS) {
         dns_streams_run(&server->streams, tag - TAG_STREAMS, now_ms);
+    } else if (tag >= TAG_RECURSIONS) {
+        dns_recursor_run(server->resolver.recursor, tag - TAG_RECURSIONS, now_ms);
     }
     return tag != TAG_STOP;
 }
@@ -78,6 +89,16 @@ static void cache_expire(struct dns_server *server, uint64_t now_ms)
     if (now_ms - server->cache_cleared_ms >= CACHE_AGE_MAX_MS) {
         dns_cache_clear(&server->resolver.cache);
         server->cache_cleared_ms = now_ms;
+    }
+}
+
+static void maintain(struct dns_server *server, uint64_t now_ms)
+{
+    const struct dns_catalog *catalog = server->resolver.catalog;
+
+    if (now_ms >= server->maintenance_ms) {
+        const bool has_more = catalog->maintain(catalog->context);
+        server->maintenance_ms = has_more ? now_ms : now_ms + MAINTENANCE_INTERVAL_MS;
     }
 }
 
@@ -95,6 +116,10 @@ static void *run(void *context)
             is_running = event_run(server, events[i].data.u32, now_ms) && is_running;
         }
         dns_streams_expire(&server->streams, now_ms);
+        if (server->resolver.recursor != NULL) {
+            dns_recursor_expire(server->resolver.recursor, now_ms);
+        }
+        maintain(server, now_ms);
     }
     return NULL;
 }
@@ -129,6 +154,7 @@ static int udp_open(const struct http_listener *listener)
 
 static void server_free(struct dns_server *server)
 {
+    dns_recursor_free(server->resolver.recursor);
     dns_streams_close(&server->streams);
     http_listener_close(server->listener);
     for (uint32_t i = 0; i < 3; i++) {
@@ -168,12 +194,17 @@ enum rk_status dns_server_start(const struct dns_server_options *options, struct
     server->resolver.catalog = options->catalog;
     server->resolver.ttl_s = options->ttl_s;
     rk_prng_seed(&server->resolver.prng, rk_random_u64());
+    server->maintenance_ms = options->catalog->maintain != NULL ? 0 : UINT64_MAX;
     server->epoll = -1;
     server->stop = -1;
     server->udp = -1;
     dns_streams_init(&server->streams, -1, &server->resolver);
     enum rk_status status = sockets_open(server, options->address, error);
     server->streams.epoll = server->epoll;
+    if (options->recursors.count > 0) {
+        server->resolver.recursor =
+            dns_recursor_new(&options->recursors, server->epoll, TAG_RECURSIONS);
+    }
     if (status == RK_OK) {
         status = rk_thread_start(&server->thread, "dns", run, server);
         if (status != RK_OK) {

@@ -5,6 +5,7 @@
 #ifndef RK_DNS_SERVER_H
 #define RK_DNS_SERVER_H
 
+#include "base/net/network.h"
 #include "base/status.h"
 #include "dns/catalog.h"
 
@@ -13,7 +14,8 @@ struct dns_server;
 struct dns_server_options {
     const char *address; /* host:port; port 0: any */
     const struct dns_catalog *catalog;
-    uint32_t ttl_s; /* of all records */
+    uint32_t ttl_s;               /* of all records, unless a prepared query has its own */
+    struct rk_ip_ports recursors; /* for host names in the catalog; may be empty */
 };
 
 /* Answers from then on. Errors: RK_INVALID, RK_IO, RK_BUSY; `error`, HTTP_LISTENER_ERROR_SIZE bytes, says why. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/heap.h"
+#include "dns/recursor.h"
 
 enum {
     LENGTH_SIZE = 2,
@@ -66,8 +67,12 @@ static bool watch(const struct dns_streams *streams, const struct dns_stream *st
 void dns_streams_add(struct dns_streams *streams, int socket, uint32_t tag, uint64_t now_ms)
 {
     struct dns_stream *stream = place_find(streams);
+    struct sockaddr_storage peer = {.ss_family = AF_UNSPEC};
+    socklen_t peer_size = sizeof(peer);
 
     stream_close(stream);
+    (void)getpeername(socket, (struct sockaddr *)&peer, &peer_size);
+    dns_address_of_peer(&peer, stream->client);
     stream->socket = socket;
     stream->tag = tag + (uint32_t)(stream - streams->items);
     stream->deadline_ms = now_ms + DNS_STREAM_TIMEOUT_MS;
@@ -106,30 +111,71 @@ static bool has_question(const struct dns_stream *stream)
     return stream->in_size >= LENGTH_SIZE && stream->in_size >= LENGTH_SIZE + question_size(stream);
 }
 
+static void frame(struct dns_stream *stream, uint32_t size)
+{
+    stream->out[0] = (uint8_t)(size >> 8);
+    stream->out[1] = (uint8_t)size;
+    stream->out_size = LENGTH_SIZE + size;
+}
+
+/* The connection may have been closed in the meantime, and another one may have its place. */
+static void deliver(struct dns_client *client, struct rk_bytes response)
+{
+    struct dns_streams *streams = client->transport;
+
+    for (uint32_t i = 0; i < DNS_STREAMS_MAX; i++) {
+        struct dns_stream *stream = &streams->items[i];
+        if (stream->recursion != client->connection) {
+            continue;
+        }
+        stream->recursion = 0;
+        rk_bytes_copy(stream->out + LENGTH_SIZE, response);
+        frame(stream, response.size);
+        if (!watch(streams, stream, EPOLL_CTL_MOD)) {
+            stream_close(stream);
+        }
+    }
+}
+
+/* Lets the recursor complete the response, if it needs that. */
+static void defer(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
+{
+    const struct dns_resolver *resolver = streams->resolver;
+
+    if (resolver->unresolved.type == 0 || resolver->recursor == NULL) {
+        return;
+    }
+    const struct dns_client client = {
+        .deliver = deliver, .transport = streams, .connection = ++streams->recursions_count};
+    if (dns_recursor_start(resolver->recursor, &resolver->unresolved, &client, now_ms)) {
+        stream->recursion = client.connection;
+    }
+}
+
 /* False: what came is no question. */
-static bool answer(struct dns_streams *streams, struct dns_stream *stream)
+static bool answer(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
 {
     const uint32_t size = question_size(stream);
     const struct rk_bytes question = {.data = stream->in + LENGTH_SIZE, .size = size};
 
     stream->out = rk_heap_alloc(LENGTH_SIZE + DNS_MESSAGE_SIZE_MAX);
     const struct dns_catalog *catalog = streams->resolver->catalog;
+    memcpy(streams->resolver->client, stream->client, RK_IP_SIZE);
     streams->resolver->is_ready = catalog->hold(catalog->context);
     const uint32_t out_size =
         dns_resolve(streams->resolver, question, false, stream->out + LENGTH_SIZE);
     catalog->release(catalog->context);
-    stream->out[0] = (uint8_t)(out_size >> 8);
-    stream->out[1] = (uint8_t)out_size;
-    stream->out_size = LENGTH_SIZE + out_size;
+    frame(stream, out_size);
+    defer(streams, stream, now_ms);
     stream->in_size -= LENGTH_SIZE + size;
     memmove(stream->in, stream->in + LENGTH_SIZE + size, stream->in_size);
     return out_size > 0;
 }
 
-/* Nothing is read while an answer waits to be taken. False: the connection is over. */
+/* Nothing is read while an answer waits for the recursor or the peer. False: the connection is over. */
 static bool stream_run(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
 {
-    for (uint32_t step = 0; flush(stream); step++) {
+    for (uint32_t step = 0; stream->recursion == 0 && flush(stream); step++) {
         if (stream->out != NULL) {
             return true;
         }
@@ -138,7 +184,7 @@ static bool stream_run(struct dns_streams *streams, struct dns_stream *stream, u
         }
         if (has_question(stream)) {
             stream->deadline_ms = now_ms + DNS_STREAM_TIMEOUT_MS;
-            if (!answer(streams, stream)) {
+            if (!answer(streams, stream, now_ms)) {
                 return false;
             }
             continue;
@@ -153,7 +199,7 @@ static bool stream_run(struct dns_streams *streams, struct dns_stream *stream, u
         }
         stream->in_size += (uint32_t)got;
     }
-    return false;
+    return stream->recursion != 0;
 }
 
 void dns_streams_run(struct dns_streams *streams, uint32_t number, uint64_t now_ms)

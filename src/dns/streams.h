@@ -15,6 +15,8 @@ struct dns_stream {
     int socket;   /* -1: free */
     uint32_t tag; /* by which epoll tells of it */
     uint64_t deadline_ms;
+    uint64_t recursion; /* identifies the response that the recursor is completing; 0: none */
+    uint8_t client[RK_IP_SIZE];
     uint32_t in_size;
     uint8_t in[2 + DNS_QUESTION_SIZE_MAX];
     uint8_t *out; /* what the socket has not taken yet; NULL: nothing */
@@ -25,6 +27,7 @@ struct dns_stream {
 struct dns_streams {
     int epoll; /* the server's */
     struct dns_resolver *resolver;
+    uint64_t recursions_count;
     struct dns_stream items[DNS_STREAMS_MAX];
 };
 

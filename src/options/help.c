@@ -27,6 +27,7 @@ static const struct {
     [OPTIONS_ADDRESS] = {"HOST:PORT", NULL},
     [OPTIONS_CLUSTER] = {"NAME=HOST:PORT,...", NULL},
     [OPTIONS_NETWORKS] = {"NETWORK,...", NULL},
+    [OPTIONS_DNS_SERVERS] = {"IP[:PORT],...", NULL},
     [OPTIONS_ORIGINS] = {"ORIGIN,...", NULL},
     [OPTIONS_HOSTS] = {"HOST,...", NULL},
     [OPTIONS_DURATION] = {"DURATION", time_units},

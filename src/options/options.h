@@ -62,6 +62,7 @@ struct options {
     char dns_listen[OPTIONS_ADDRESS_SIZE];                    /* "": no DNS */
     uint32_t dns_ttl_ms;
     bool dns_only_passing;
+    struct rk_ip_ports dns_recursors;
     char datacenter[OPTIONS_NAME_SIZE];
     struct rk_networks trusted_proxies;
     char allowed_origins[OPTIONS_LIST_SIZE]; /* lists for rk_setting_list_next() */

@@ -196,6 +196,16 @@ static const struct options_row rows[] = {
      AT(dns_only_passing),
      .help = "If `yes`, DNS answers omit service instances in the `warning` state. Instances in "
              "the `critical` state are always omitted."},
+    {.key = "dns-recursors",
+     .kind = OPTIONS_DNS_SERVERS,
+     .value = "",
+     .derived = "not set",
+     .example = "10.0.0.2,10.0.0.3:5353",
+     AT(dns_recursors),
+     .help = "Up to 8 recursive DNS servers that resolve the host names of service instances and "
+             "catalog nodes. Without this setting, the response for such an instance has only a "
+             "CNAME record, which dnsmasq and glibc do not follow. The node still refuses queries "
+             "for other domains."},
     {.key = "check-targets",
      .kind = OPTIONS_NETWORKS,
      .value = "",

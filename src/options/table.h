@@ -8,16 +8,17 @@
 #include "options/options.h"
 
 enum options_kind {
-    OPTIONS_NAME,     /* 1 to 64 of [A-Za-z0-9._-] */
-    OPTIONS_PATH,     /* a file name */
-    OPTIONS_SECRET,   /* as a name; no message shows it */
-    OPTIONS_ADDRESS,  /* host:port */
-    OPTIONS_CLUSTER,  /* name=host:port, comma between */
-    OPTIONS_NETWORKS, /* addresses and networks, comma between */
-    OPTIONS_ORIGINS,  /* comma-separated scheme://host[:port] */
-    OPTIONS_HOSTS,    /* comma-separated host names */
-    OPTIONS_DURATION, /* whole milliseconds */
-    OPTIONS_TIME,     /* the same, shown as seconds or minutes: long spans */
+    OPTIONS_NAME,        /* 1 to 64 of [A-Za-z0-9._-] */
+    OPTIONS_PATH,        /* a file name */
+    OPTIONS_SECRET,      /* as a name; no message shows it */
+    OPTIONS_ADDRESS,     /* host:port */
+    OPTIONS_CLUSTER,     /* name=host:port, comma between */
+    OPTIONS_NETWORKS,    /* addresses and networks, comma between */
+    OPTIONS_DNS_SERVERS, /* comma-separated IP addresses, each with an optional port */
+    OPTIONS_ORIGINS,     /* comma-separated scheme://host[:port] */
+    OPTIONS_HOSTS,       /* comma-separated host names */
+    OPTIONS_DURATION,    /* whole milliseconds */
+    OPTIONS_TIME,        /* the same, shown as seconds or minutes: long spans */
     OPTIONS_COUNT,
     OPTIONS_SIZE, /* bytes */
     OPTIONS_PERCENT,

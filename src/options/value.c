@@ -214,6 +214,39 @@ static enum rk_status set_networks(const struct options_row *row, const char *te
     return RK_OK;
 }
 
+/* An IPv6 address needs brackets only if it has a port. */
+static bool dns_server_parse(struct rk_bytes text, struct rk_ip_port *ret)
+{
+    enum { DNS_PORT = 53 };
+    struct rk_authority authority;
+
+    ret->port = DNS_PORT;
+    if (rk_ip_parse((const char *)text.data, text.size, ret->address)) {
+        return true;
+    }
+    if (!rk_authority_parse(text, &authority)) {
+        return false;
+    }
+    ret->port = authority.port != 0 ? authority.port : DNS_PORT;
+    return rk_ip_parse((const char *)authority.host.data, authority.host.size, ret->address);
+}
+
+static enum rk_status set_dns_servers(const struct options_row *row, const char *text,
+                                      struct options *options)
+{
+    struct rk_ip_ports servers = {.count = 0};
+    struct rk_bytes item;
+
+    for (const char *rest = text; rk_setting_list_next(&rest, &item); servers.count++) {
+        if (servers.count == RK_IP_PORTS_MAX ||
+            !dns_server_parse(item, &servers.items[servers.count])) {
+            return RK_INVALID;
+        }
+    }
+    memcpy((char *)options + row->offset, &servers, sizeof(servers));
+    return RK_OK;
+}
+
 static enum rk_status set_origins_or_hosts(const struct options_row *row, const char *text,
                                            struct options *options)
 {
@@ -298,6 +331,7 @@ static enum rk_status number_parse(const struct options_row *row, const char *te
     case OPTIONS_ADDRESS:
     case OPTIONS_CLUSTER:
     case OPTIONS_NETWORKS:
+    case OPTIONS_DNS_SERVERS:
     case OPTIONS_ORIGINS:
     case OPTIONS_HOSTS:
         break;
@@ -372,6 +406,11 @@ static void say_allowed(const struct options_row *row, const char *text, char *w
                  "not a list of networks; allowed: up to %d such as 10.0.0.1,10.1.0.0/16,fd00::/8",
                  (int)RK_NETWORKS_MAX);
         break;
+    case OPTIONS_DNS_SERVERS:
+        snprintf(why, why_size,
+                 "not a list of IP addresses; allowed: up to %d such as 10.0.0.2,[fd00::2]:5353",
+                 (int)RK_IP_PORTS_MAX);
+        break;
     case OPTIONS_ORIGINS:
         snprintf(why, why_size,
                  "not a list of origins; allowed: up to %d bytes such as "
@@ -416,6 +455,8 @@ enum rk_status options_row_set(const struct options_row *row, const char *text,
     }
     if (row->kind == OPTIONS_NETWORKS) {
         status = set_networks(row, value, options);
+    } else if (row->kind == OPTIONS_DNS_SERVERS) {
+        status = set_dns_servers(row, value, options);
     } else if (row->kind == OPTIONS_ORIGINS || row->kind == OPTIONS_HOSTS) {
         status = set_origins_or_hosts(row, value, options);
     } else if (row->kind == OPTIONS_NAME || row->kind == OPTIONS_PATH ||

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/resource.h>
 
+#include "dns/recursor.h"
 #include "dns/streams.h"
 #include "http/overflow.h"
 #include "http/shards.h"
@@ -24,7 +25,9 @@ enum {
 
 static uint64_t own_count(const struct options *options)
 {
-    const uint64_t dns = options->dns_listen[0] != '\0' ? DNS_STREAMS_MAX + PER_LOOP_COUNT : 0;
+    const uint64_t recursions = options->dns_recursors.count > 0 ? DNS_RECURSIONS_MAX : 0;
+    const uint64_t dns =
+        options->dns_listen[0] != '\0' ? DNS_STREAMS_MAX + PER_LOOP_COUNT + recursions : 0;
 
     return OWN_COUNT + CHECKER_COUNT + HTTP_OVERFLOW_SIZE +
            (uint64_t)options->http_threads * PER_LOOP_COUNT + dns;

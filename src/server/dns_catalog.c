@@ -1,21 +1,23 @@
 #include "server/dns_catalog.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/access.h"
 #include "api/catalog/catalog_checks.h"
+#include "api/catalog/query_resolve.h"
 #include "base/ascii.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/net/network.h"
 #include "base/text/parse.h"
 #include "dns/spelling.h"
 #include "options/dns_token.h"
+#include "server/dns_addresses.h"
 #include "server/gateway.h"
 
 enum {
-    /* Some milliseconds, in which nobody else is answered. */
-    SCANNED_MAX = 1 << 14, /* nodes that are looked at for an address */
     PRIORITY = 1,
     TOKEN_LOG_INTERVAL_MS = 60000,
     GENERATION_SHIFT = 48, /* above any log index, multiplied by DNS_SPELLINGS_MAX */
@@ -35,6 +37,9 @@ struct dns_source {
     struct api_access *access;  /* `token`, or NULL if ACLs are not enforced at the held root */
     const struct sm_root *root; /* while it is held */
     struct catalog_node found;  /* lent until the next one */
+    struct query query;         /* the last prepared query, while has_query is set */
+    bool has_query;
+    struct dns_addresses *addresses; /* owned */
     const struct options *options;
     char secret[OPTIONS_NAME_SIZE]; /* of the DNS token; "": anonymous */
     uint32_t secret_generation;
@@ -78,10 +83,19 @@ static bool hold(void *context)
     return has_caught_up && (source->access == NULL || follow_token(source));
 }
 
+static void close_query(struct dns_source *source)
+{
+    if (source->has_query) {
+        query_close(&source->query);
+        source->has_query = false;
+    }
+}
+
 static void release(void *context)
 {
     struct dns_source *source = context;
 
+    close_query(source);
     root_release(source->board, source->slot);
     source->root = NULL;
 }
@@ -130,20 +144,76 @@ static uint16_t priority_of(const struct registry_record *service)
     return (uint16_t)number;
 }
 
-static struct dns_instance instance_of(const struct catalog_instance *instance, uint64_t status)
+static struct rk_bytes map_value(struct rk_bytes map, struct rk_bytes key)
+{
+    struct rk_bytes value;
+
+    return registry_map_get(map, key, &value) ? value : TEXT("");
+}
+
+static struct dns_tagged node_tagged(const struct registry_record *node)
+{
+    const struct rk_bytes map = registry_text(node, REGISTRY_NODE_TAGGED_ADDRESSES);
+
+    return (struct dns_tagged){.ipv4 = map_value(map, TEXT("lan_ipv4")),
+                               .ipv6 = map_value(map, TEXT("lan_ipv6"))};
+}
+
+/* A service stores each tagged address after its port. */
+static struct rk_bytes service_tagged(const struct registry_record *service, struct rk_bytes key,
+                                      struct rk_bytes fallback)
+{
+    const struct rk_bytes value =
+        map_value(registry_text(service, REGISTRY_SERVICE_TAGGED_ADDRESSES), key);
+    const uint32_t port_size = sizeof(uint16_t);
+
+    if (value.size <= port_size) {
+        return fallback;
+    }
+    return (struct rk_bytes){.data = value.data + port_size, .size = value.size - port_size};
+}
+
+/* Whether the instance's address is the DNS name of its own service. */
+static bool is_own_name(const struct dns_source *source, const struct registry_record *service)
+{
+    const struct rk_bytes name = registry_text(service, REGISTRY_SERVICE_NAME);
+    struct rk_bytes address = registry_text(service, REGISTRY_SERVICE_ADDRESS);
+    char suffix[sizeof(".service..consul") + OPTIONS_NAME_SIZE];
+
+    if (address.size <= name.size ||
+        !is_same((struct rk_bytes){.data = address.data, .size = name.size}, name)) {
+        return false;
+    }
+    address.size -= name.size + (address.data[address.size - 1] == '.');
+    address.data += name.size;
+    const int size =
+        snprintf(suffix, sizeof(suffix), ".service.%s.consul", source->catalog.datacenter);
+    return is_same(address, TEXT(".service.consul")) ||
+           is_same(address, (struct rk_bytes){.data = (uint8_t *)suffix, .size = (uint32_t)size});
+}
+
+/* An instance that advertises its service's name would be an alias of itself, so it gets its node's address. */
+static struct dns_instance instance_of(const struct dns_source *source,
+                                       const struct catalog_instance *instance, uint64_t status)
 {
     const struct registry_record *service = &instance->service.record;
-    const struct rk_bytes own = registry_text(service, REGISTRY_SERVICE_ADDRESS);
+    const struct registry_record *node = &instance->node.item.record;
     const uint8_t weight = status == REGISTRY_PASSING ? REGISTRY_SERVICE_WEIGHT_PASSING
                                                       : REGISTRY_SERVICE_WEIGHT_WARNING;
-
-    return (struct dns_instance){
-        .address =
-            own.size > 0 ? own : registry_text(&instance->node.item.record, REGISTRY_NODE_ADDRESS),
+    struct dns_instance found = {
+        .address = registry_text(service, REGISTRY_SERVICE_ADDRESS),
         .port = (uint16_t)registry_number(service, REGISTRY_SERVICE_PORT),
         .priority = priority_of(service),
         .weight = (uint16_t)registry_number(service, weight),
     };
+
+    if (found.address.size == 0 || is_own_name(source, service)) {
+        found.address = registry_text(node, REGISTRY_NODE_ADDRESS);
+        found.tagged = node_tagged(node);
+    }
+    found.tagged.ipv4 = service_tagged(service, TEXT("lan_ipv4"), found.tagged.ipv4);
+    found.tagged.ipv6 = service_tagged(service, TEXT("lan_ipv6"), found.tagged.ipv6);
+    return found;
 }
 
 static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes service)
@@ -200,7 +270,7 @@ static void instance_offer(const struct dns_source *source, const struct catalog
 
     if (is_healthy && access_shows(source->access, ACL_NODE, instance->service.node) &&
         access_shows_service(source->access, &instance->service)) {
-        const struct dns_instance found = instance_of(instance, status);
+        const struct dns_instance found = instance_of(source, instance, status);
         search->take(search->of, &found);
         search->taken++;
     }
@@ -234,6 +304,64 @@ static void instances(void *context, struct rk_bytes service, struct rk_bytes ta
     }
 }
 
+/* ---- prepared queries ---- */
+
+static enum dns_code prepared(void *context, struct rk_bytes name, struct dns_prepared *ret)
+{
+    struct dns_source *source = context;
+    const struct query *query = &source->query;
+    bool is_absent = false;
+
+    close_query(source);
+    source->has_query = true;
+    const enum query_outcome outcome =
+        query_open(&source->query, source->root, source->access, name);
+    if (outcome != QUERY_FOUND) {
+        return outcome == QUERY_MISSING ? DNS_NO_NAME : DNS_FAILED;
+    }
+    const raft_index index = sm_service_index(source->root, query_service(query), &is_absent);
+    const raft_index acl_index = source->root->acl_index;
+    *ret = (struct dns_prepared){
+        .definition_index = query->definition.modify_index,
+        .service_index = ((uint64_t)source->secret_generation << GENERATION_SHIFT) +
+                         (index > acl_index ? index : acl_index),
+        .depends_on_client =
+            is_same(registry_text(&query->definition.record, REGISTRY_QUERY_NEAR), TEXT("_ip")),
+    };
+    ret->has_ttl = query_dns_ttl(query, &ret->ttl_s);
+    return DNS_NO_ERROR;
+}
+
+/* The query's own OnlyPassing applies instead of dns-only-passing, as in Consul. */
+static void prepared_instances(void *context, const uint8_t client[RK_IP_SIZE],
+                               void (*take)(void *of, const struct dns_instance *instance),
+                               void *of)
+{
+    const struct dns_source *source = context;
+    const char *node = source->options->node_id;
+    char address[RK_IP_TEXT_SIZE];
+    struct catalog_instances walk;
+    struct catalog_instance instance;
+
+    rk_ip_write(client, address);
+    const struct query_client sender = {
+        .node = {.data = (const uint8_t *)node, .size = (uint32_t)strlen(node)},
+        .address = {.data = (const uint8_t *)address, .size = (uint32_t)strlen(address)},
+    };
+    catalog_instances_begin(&walk, source->root, query_service(&source->query));
+    for (uint32_t walked = 0, taken = 0; taken < DNS_SERVICE_INSTANCES_MAX && walked < WALKED_MAX &&
+                                         catalog_instances_next(&walk, source->root, &instance);
+         walked++) {
+        if (query_selects(&source->query, source->root, &instance)) {
+            struct dns_instance found =
+                instance_of(source, &instance, catalog_instance_status(source->root, &instance));
+            found.is_preferred = query_prefers(&source->query, &sender, &instance);
+            take(of, &found);
+            taken++;
+        }
+    }
+}
+
 /* ---- nodes ---- */
 
 static void node_show(const struct dns_source *source, struct dns_node *ret)
@@ -243,6 +371,7 @@ static void node_show(const struct dns_source *source, struct dns_node *ret)
     *ret = (struct dns_node){
         .name = item->node,
         .address = registry_text(&item->record, REGISTRY_NODE_ADDRESS),
+        .tagged = node_tagged(&item->record),
         .meta = registry_text(&item->record, REGISTRY_NODE_META),
     };
 }
@@ -281,24 +410,85 @@ static bool node_named(void *context, struct rk_bytes name, struct dns_node *ret
     return true;
 }
 
-/* A host that was never named has its address as its name. */
-static bool node_at(void *context, struct rk_bytes address, struct dns_node *ret)
+static bool member_after(void *context, struct rk_bytes after, struct dns_node *ret)
 {
-    struct dns_source *source = context;
-    struct rk_bytes after = {.data = NULL, .size = 0};
+    const struct dns_source *source = context;
+    struct sm_node member;
 
-    if (node_find(context, address, ret)) {
-        return true;
+    if (!access_shows(source->access, ACL_SERVICE, TEXT(SM_SERVICE_OF_MEMBERS))) {
+        return false;
     }
-    for (uint32_t i = 0; i < SCANNED_MAX && catalog_node_next(source->root, after, &source->found);
-         i++) {
-        node_show(source, ret);
-        if (is_same(ret->address, address) && access_shows(source->access, ACL_NODE, ret->name)) {
+    for (; sm_node_next(source->root, after, &member); after = member.name) {
+        if (member.status == SM_CHECK_PASSING && node_find(context, member.name, ret)) {
             return true;
         }
-        after = ret->name;
     }
     return false;
+}
+
+/* ---- reverse lookups ---- */
+
+static bool member_at(const struct dns_source *source, const uint8_t address[RK_IP_SIZE],
+                      struct rk_bytes *ret)
+{
+    struct sm_node member;
+    uint8_t other[RK_IP_SIZE];
+    uint16_t port = 0;
+
+    for (*ret = TEXT(""); sm_node_next(source->root, *ret, &member);) {
+        const struct rk_bytes host = sm_node_host(&member, &port);
+        *ret = member.name;
+        if (rk_ip_parse((const char *)host.data, host.size, other) &&
+            memcmp(other, address, RK_IP_SIZE) == 0 &&
+            access_shows(source->access, ACL_NODE, member.name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_visible(void *context, const struct registry_item *item)
+{
+    const struct dns_source *source = context;
+
+    return access_shows(source->access, ACL_NODE, item->node) &&
+           (item->record.kind == REGISTRY_NODE || access_shows_service(source->access, item));
+}
+
+static struct dns_owner owner_of(void *context, struct rk_bytes text)
+{
+    const struct dns_source *source = context;
+    struct dns_owner owner = {.kind = DNS_OWNER_NODE};
+    uint8_t address[RK_IP_SIZE];
+    struct registry_item item;
+
+    if (!rk_ip_parse((const char *)text.data, text.size, address)) {
+        return (struct dns_owner){.kind = DNS_OWNER_NONE};
+    }
+    if (member_at(source, address, &owner.name)) {
+        return owner;
+    }
+    const enum rk_status status =
+        dns_addresses_find(source->addresses, source->root, address, is_visible, context, &item);
+    if (status != RK_OK) {
+        owner.kind = status == RK_BUSY ? DNS_OWNER_UNKNOWN : DNS_OWNER_NONE;
+    } else if (item.record.kind == REGISTRY_NODE) {
+        owner.name = item.node;
+    } else {
+        owner.kind = DNS_OWNER_SERVICE;
+        owner.name = registry_text(&item.record, REGISTRY_SERVICE_NAME);
+    }
+    return owner;
+}
+
+static bool maintain(void *context)
+{
+    const struct dns_source *source = context;
+    const bool has_more =
+        dns_addresses_maintain(source->addresses, root_acquire(source->board, source->slot));
+
+    root_release(source->board, source->slot);
+    return has_more;
 }
 
 /* ---- the whole ---- */
@@ -323,10 +513,15 @@ struct dns_source *dns_source_new(const struct options *options, const struct no
                     .release = release,
                     .service_index = service_index,
                     .instances = instances,
+                    .prepared = prepared,
+                    .prepared_instances = prepared_instances,
                     .node = node_named,
-                    .node_at = node_at,
+                    .member_after = member_after,
+                    .owner_of = owner_of,
+                    .maintain = maintain,
                     .next_text = rk_list_next},
         .node = node,
+        .addresses = dns_addresses_new(),
         .options = options,
         .board = board,
         .slot = slot,
@@ -339,7 +534,11 @@ struct dns_source *dns_source_new(const struct options *options, const struct no
 
 void dns_source_free(struct dns_source *source)
 {
-    if (source != NULL && source->token != NULL) {
+    if (source == NULL) {
+        return;
+    }
+    dns_addresses_free(source->addresses);
+    if (source->token != NULL) {
         rk_heap_free(source->token->guard);
         rk_heap_free(source->token);
     }

@@ -202,6 +202,7 @@ static enum rk_status open_dns(struct lifecycle *life)
         .address = options->dns_listen,
         .catalog = dns_source_catalog(life->dns_source),
         .ttl_s = options->dns_ttl_ms / 1000,
+        .recursors = options->dns_recursors,
     };
     return dns_server_start(&dns, &life->dns, life->message);
 }

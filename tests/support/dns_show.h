@@ -71,7 +71,10 @@ static void shown_data(FILE *file, const uint8_t *data, uint32_t size, uint32_t 
                       shown_u16(data + at + 4));
         (void)shown_name(file, data, size, at + 6);
     } else if (type == DNS_TXT) {
-        (void)fprintf(file, "%.*s", data[at], (const char *)data + at + 1);
+        for (const uint32_t end = at + shown_u16(data + at - 2); at < end; at += data[at] + 1U) {
+            (void)fprintf(file, "%.*s%s", data[at], (const char *)data + at + 1,
+                          at + data[at] + 1U < end ? "|" : "");
+        }
     } else if (type != DNS_OPT) {
         (void)shown_name(file, data, size, at);
     }
@@ -101,6 +104,7 @@ static void show(const uint8_t *data, uint32_t size, struct shown *ret)
     ck_assert(file != NULL && nowhere != NULL);
     ck_assert_uint_ge(size, DNS_HEADER_SIZE);
     ck_assert((data[2] & 0x80) != 0);
+    ret->text[0] = '\0';
     ret->code = data[3] & 15;
     ret->is_cut = (data[2] & 2) != 0;
     ret->is_ours = (data[2] & 4) != 0;

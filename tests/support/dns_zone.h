@@ -22,13 +22,26 @@ static bool zone_is(struct rk_bytes bytes, const char *text)
 }
 
 /* web: 10.0.0.1:80 (tag v1) and [fd00::1]:81 (v2); alias: a name; both: an address and a name; many: 10.1.x.y;
- * twins: two ports of one address. */
+ * twins: two ports of one address; dual: a tagged IPv6 address; hopN: N aliases before n1; loop: its own alias. */
 static void zone_instances(void *context, struct rk_bytes service, struct rk_bytes tag,
                            void (*take)(void *of, const struct dns_instance *instance), void *of)
 {
     static char addresses[2048][24];
 
     (void)context;
+    if (service.size == 4 && memcmp(service.data, "hop", 3) == 0) {
+        char next[] = "hop0.service.consul";
+        next[3] = (char)(service.data[3] - 1);
+        take(of, &(struct dns_instance){.address =
+                                            zone_text(next[3] == '0' ? "n1.node.consul" : next)});
+    }
+    if (zone_is(service, "loop")) {
+        take(of, &(struct dns_instance){.address = zone_text("loop.service.consul")});
+    }
+    if (zone_is(service, "dual")) {
+        take(of, &(struct dns_instance){.address = zone_text("10.0.0.4"),
+                                        .tagged = {.ipv6 = zone_text("fd00::4")}});
+    }
     if (zone_is(service, "web") && (tag.size == 0 || zone_is(tag, "v1"))) {
         take(of, &(struct dns_instance){
                      .address = zone_text("10.0.0.1"), .port = 80, .priority = 1, .weight = 5});
@@ -58,20 +71,60 @@ static uint64_t zone_service_index(void *context, struct rk_bytes service)
     return zone_is(service, "many") ? zone_many : 1;
 }
 
+/* n3 is n1 with metadata. */
 static bool zone_node(void *context, struct rk_bytes name, struct dns_node *ret)
 {
     (void)context;
-    *ret = (struct dns_node){
-        .name = zone_text("n1"), .address = zone_text("10.0.0.9"), .meta = zone_text("os=linux")};
-    return zone_is(name, "n1");
+    *ret = (struct dns_node){.name = zone_text("n1"),
+                             .address = zone_text("10.0.0.9"),
+                             .meta = zone_text(zone_is(name, "n3") ? "os=linux" : "")};
+    return zone_is(name, "n1") || zone_is(name, "n3");
 }
 
-static bool zone_node_at(void *context, struct rk_bytes address, struct dns_node *ret)
+/* `web` and `a.b` have the instances 10.2.0.0 to 10.2.0.3, and prefer the one that ends like the client. */
+static enum dns_code zone_prepared(void *context, struct rk_bytes name, struct dns_prepared *ret)
 {
-    return zone_node(context,
-                     zone_is(address, "10.0.0.9") || zone_is(address, "fd00::9") ? zone_text("n1")
-                                                                                 : address,
-                     ret);
+    (void)context;
+    *ret = (struct dns_prepared){.definition_index = 1,
+                                 .service_index = 1,
+                                 .depends_on_client = true,
+                                 .has_ttl = zone_is(name, "web"),
+                                 .ttl_s = 77};
+    if (zone_is(name, "broken")) {
+        return DNS_FAILED;
+    }
+    return zone_is(name, "web") || zone_is(name, "a.b") ? DNS_NO_ERROR : DNS_NO_NAME;
+}
+
+static void zone_prepared_instances(void *context, const uint8_t client[RK_IP_SIZE],
+                                    void (*take)(void *of, const struct dns_instance *instance),
+                                    void *of)
+{
+    char address[] = "10.2.0.0";
+
+    (void)context;
+    for (uint8_t i = 0; i < 4; i++) {
+        address[7] = (char)('0' + i);
+        take(of, &(struct dns_instance){.address = zone_text(address),
+                                        .is_preferred = client[RK_IP_SIZE - 1] == i});
+    }
+}
+
+static bool zone_member_after(void *context, struct rk_bytes after, struct dns_node *ret)
+{
+    return after.size == 0 && zone_node(context, zone_text("n1"), ret);
+}
+
+static struct dns_owner zone_owner_of(void *context, struct rk_bytes address)
+{
+    (void)context;
+    if (zone_is(address, "10.0.0.9") || zone_is(address, "fd00::9")) {
+        return (struct dns_owner){.kind = DNS_OWNER_NODE, .name = zone_text("n1")};
+    }
+    if (zone_is(address, "10.0.0.1")) {
+        return (struct dns_owner){.kind = DNS_OWNER_SERVICE, .name = zone_text("web")};
+    }
+    return (struct dns_owner){.kind = DNS_OWNER_NONE};
 }
 
 /* "key=value", once. */
@@ -109,8 +162,11 @@ static const struct dns_catalog zone = {
     .release = zone_release,
     .service_index = zone_service_index,
     .instances = zone_instances,
+    .prepared = zone_prepared,
+    .prepared_instances = zone_prepared_instances,
     .node = zone_node,
-    .node_at = zone_node_at,
+    .member_after = zone_member_after,
+    .owner_of = zone_owner_of,
     .next_text = zone_next_text,
 };
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { RK_IP_SIZE = 16, RK_IP_TEXT_SIZE = 46, RK_NETWORKS_MAX = 32 };
+enum { RK_IP_SIZE = 16, RK_IP_TEXT_SIZE = 46, RK_NETWORKS_MAX = 32, RK_IP_PORTS_MAX = 8 };
 
 struct rk_networks {
     uint32_t count;
@@ -18,6 +18,14 @@ struct rk_networks {
         uint8_t address[RK_IP_SIZE];
         uint8_t bits; /* that an address of it has in common with this one */
     } network[RK_NETWORKS_MAX];
+};
+
+struct rk_ip_ports {
+    uint32_t count;
+    struct rk_ip_port {
+        uint8_t address[RK_IP_SIZE];
+        uint16_t port;
+    } items[RK_IP_PORTS_MAX];
 };
 
 /* An address of `size` bytes. False: it is none; ret is then undefined. */

@@ -36,6 +36,20 @@ static const struct {
     {"v1._web.service.consul", DNS_NAME_SERVICE, "_web", "v1"},
     {"_a._b._c.service.consul", DNS_NAME_SERVICE, "_c", "_a._b"},
     {"Host.Example.node.dc1.consul", DNS_NAME_NODE, "host.example", ""},
+    {"web.service.dc1.dc.consul", DNS_NAME_SERVICE, "web", ""},
+    {"web.service.dc2.dc.consul", DNS_NAME_UNKNOWN, NULL, ""},
+    {"dc1.dc.consul", DNS_NAME_EMPTY, NULL, ""},
+    {"dc.consul", DNS_NAME_EMPTY, NULL, ""},
+    {"ns.consul", DNS_NAME_SERVICE, "consul", ""},
+    {"_web._tcp.consul", DNS_NAME_SERVICE, "web", ""},
+    {"_web._v1.dc1.consul", DNS_NAME_SERVICE, "web", "v1"},
+    {"_tcp.consul", DNS_NAME_EMPTY, NULL, ""},
+    {"web._tcp.consul", DNS_NAME_UNKNOWN, NULL, ""},
+    {"_a._b._c.consul", DNS_NAME_UNKNOWN, NULL, ""},
+    {"A.b.query.dc1.consul", DNS_NAME_QUERY, "a.b", ""},
+    {"_a.b._any.query.consul", DNS_NAME_QUERY, "a.b", ""},
+    {"_a.b.query.consul", DNS_NAME_QUERY, "_a.b", ""},
+    {"query.consul", DNS_NAME_EMPTY, NULL, ""},
     {"09afAF90.addr.consul", DNS_NAME_ADDRESS, "9.175.175.144", ""},
     {"fd003333222211110123456789abcdef.addr.consul", DNS_NAME_ADDRESS,
      "fd00:3333:2222:1111:123:4567:89ab:cdef", ""},
@@ -63,7 +77,7 @@ static struct dns_name parse(const char *text, const char *datacenter)
 
     ck_assert(dns_query_read((struct rk_bytes){.data = message, .size = size}, &query));
     memset(&name, 'x', sizeof(name));
-    dns_name_read(&query, datacenter, &name);
+    dns_name_read(&query.labels, datacenter, &name);
     return name;
 }
 

@@ -20,6 +20,14 @@ static bool node_find(void *context, struct rk_bytes name, struct dns_node *ret)
     return true;
 }
 
+static struct dns_owner owner_of(void *context, struct rk_bytes address)
+{
+    (void)context;
+    return (struct dns_owner){.kind =
+                                  zone_is(address, "10.0.0.9") ? DNS_OWNER_NODE : DNS_OWNER_UNKNOWN,
+                              .name = node.name};
+}
+
 static void instances(void *context, struct rk_bytes service, struct rk_bytes tag,
                       void (*take)(void *of, const struct dns_instance *instance), void *of)
 {
@@ -35,7 +43,7 @@ static void setup(void)
 {
     catalog = zone;
     catalog.node = node_find;
-    catalog.node_at = node_find;
+    catalog.owner_of = owner_of;
     catalog.instances = instances;
     resolver.catalog = &catalog;
     resolver.is_ready = true;
@@ -69,6 +77,7 @@ static const struct {
     {{"a00:1::", "10.0.0.1"}, DNS_A, "answer s.service.consul A 10.0.0.1\n"},
     {{"10.0.0.1"},
      DNS_ANY,
+     "answer s.service.consul A 10.0.0.1\n"
      "answer s.service.consul SRV 0 0 80 0a000001.addr.dc1.consul\n"
      "additional 0a000001.addr.dc1.consul A 10.0.0.1\n"},
 };
@@ -102,9 +111,37 @@ START_TEST(node_with_a_host_name_is_an_alias)
 }
 END_TEST
 
-START_TEST(metadata_longer_than_255_bytes_is_omitted)
+START_TEST(alias_stands_alone)
 {
-    uint8_t meta[256];
+    node.address = zone_text("host.example");
+    node.meta = zone_text("a=b");
+    ck_assert_str_eq(query("n.node.consul", DNS_TXT), "answer n.node.consul TXT a=b\n");
+    ck_assert_str_eq(query("n.node.consul", DNS_ANY), "answer n.node.consul CNAME host.example\n");
+}
+END_TEST
+
+START_TEST(tagged_addresses_take_precedence_if_they_are_valid)
+{
+    node.tagged = (struct dns_tagged){.ipv4 = zone_text("fd00::4"), .ipv6 = zone_text("fd00::6")};
+    ck_assert_str_eq(query("n.node.consul", DNS_ANY),
+                     "answer n.node.consul A 10.0.0.9\nanswer n.node.consul AAAA fd00::6\n");
+    node.tagged.ipv4 = zone_text("10.0.0.4");
+    ck_assert_str_eq(query("n.node.consul", DNS_A), "answer n.node.consul A 10.0.0.4\n");
+}
+END_TEST
+
+START_TEST(metadata_is_quoted_unless_its_key_says_otherwise)
+{
+    node.meta = zone_text("a=b`c");
+    ck_assert_str_eq(query("n.node.consul", DNS_TXT), "answer n.node.consul TXT a=b``c\n");
+    node.meta = zone_text("RFC1035-a=b`c");
+    ck_assert_str_eq(query("n.node.consul", DNS_TXT), "answer n.node.consul TXT b`c\n");
+}
+END_TEST
+
+START_TEST(long_metadata_is_split_into_strings)
+{
+    uint8_t meta[4096];
 
     memset(meta, 'v', sizeof(meta));
     meta[1] = '=';
@@ -112,6 +149,8 @@ START_TEST(metadata_longer_than_255_bytes_is_omitted)
     ck_assert_uint_eq(strlen(query("n.node.consul", DNS_TXT)),
                       strlen("answer n.node.consul TXT \n") + 255);
     node.meta.size = 256;
+    ck_assert_str_eq(strchr(query("n.node.consul", DNS_TXT), '|'), "|v\n");
+    node.meta.size = sizeof(meta);
     ck_assert_str_eq(query("n.node.consul", DNS_TXT), NO_DATA);
     node.meta.size = 1; /* a key without a value */
     ck_assert_str_eq(query("n.node.consul", DNS_TXT), NO_DATA);
@@ -136,8 +175,10 @@ START_TEST(reverse_name_has_only_a_pointer_record)
 {
     ck_assert_str_eq(query("9.0.0.10.in-addr.arpa", DNS_PTR),
                      "answer 9.0.0.10.in-addr.arpa PTR a.b.node.dc1.consul\n");
-    ck_assert_str_eq(query("9.0.0.10.in-addr.arpa", DNS_A), NO_DATA);
+    ck_assert_str_eq(query("9.0.0.10.in-addr.arpa", DNS_A), "");
     ck_assert_int_eq(shown.code, DNS_NO_ERROR);
+    (void)query("8.0.0.10.in-addr.arpa", DNS_PTR);
+    ck_assert_int_eq(shown.code, DNS_FAILED); /* the index is incomplete */
 }
 END_TEST
 
@@ -156,7 +197,10 @@ TEST_SUITE(dns_records)
                         sizeof(services) / sizeof(services[0]));
     tcase_add_test(tcase, only_an_untagged_name_with_an_underscore_exists_without_instances);
     tcase_add_test(tcase, node_with_a_host_name_is_an_alias);
-    tcase_add_test(tcase, metadata_longer_than_255_bytes_is_omitted);
+    tcase_add_test(tcase, alias_stands_alone);
+    tcase_add_test(tcase, tagged_addresses_take_precedence_if_they_are_valid);
+    tcase_add_test(tcase, metadata_is_quoted_unless_its_key_says_otherwise);
+    tcase_add_test(tcase, long_metadata_is_split_into_strings);
     tcase_add_test(tcase, truncated_response_does_not_claim_that_there_is_no_data);
     tcase_add_test(tcase, reverse_name_has_only_a_pointer_record);
     tcase_add_test(tcase, foreign_name_is_refused_before_the_catalog_is_ready);

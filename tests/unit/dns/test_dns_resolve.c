@@ -56,14 +56,32 @@ static const struct {
     {"alias.service.consul", DNS_A, "answer alias.service.consul CNAME db.example.com\n"},
     {"both.service.consul", DNS_A, "answer both.service.consul A 10.0.0.2\n"},
     {"n1.node.consul", DNS_A, "answer n1.node.consul A 10.0.0.9\n"},
-    {"N1.node.dc1.consul", DNS_TXT, "answer N1.node.dc1.consul TXT os=linux\n"},
+    {"N3.node.dc1.consul", DNS_TXT, "answer N3.node.dc1.consul TXT os=linux\n"},
+    {"n3.node.consul", DNS_A,
+     "answer n3.node.consul A 10.0.0.9\nadditional n3.node.consul TXT os=linux\n"},
+    {"dual.service.consul", DNS_A, "answer dual.service.consul A 10.0.0.4\n"},
+    {"dual.service.consul", DNS_AAAA, "answer dual.service.consul AAAA fd00::4\n"},
+    {"hop2.service.consul", DNS_A,
+     "answer hop2.service.consul CNAME hop1.service.consul\n"
+     "answer hop1.service.consul CNAME n1.node.consul\n"
+     "answer n1.node.consul A 10.0.0.9\n"},
+    {"hop2.service.consul", DNS_CNAME, "answer hop2.service.consul CNAME hop1.service.consul\n"},
+    {"hop2.service.consul", DNS_SRV,
+     "answer hop2.service.consul SRV 0 0 0 hop1.service.consul\n"
+     "additional hop1.service.consul CNAME n1.node.consul\n"
+     "additional n1.node.consul A 10.0.0.9\n"},
+    {"loop.service.consul", DNS_SRV, "answer loop.service.consul SRV 0 0 0 loop.service.consul\n"},
+    {"1.0.0.10.in-addr.arpa", DNS_PTR, "answer 1.0.0.10.in-addr.arpa PTR web.service.dc1.consul\n"},
     {"0A000001.addr.dc1.consul", DNS_A, "answer 0A000001.addr.dc1.consul A 10.0.0.1\n"},
     {"9.0.0.10.in-addr.arpa", DNS_PTR, "answer 9.0.0.10.in-addr.arpa PTR n1.node.dc1.consul\n"},
     {"9.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa", DNS_PTR,
      "answer 9.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa PTR "
      "n1.node.dc1.consul\n"},
-    {"consul", DNS_NS, "answer consul NS ns.consul\n"},
-    {"consul", DNS_SOA, "answer consul SOA ns.consul\n"},
+    {"consul", DNS_NS,
+     "answer consul NS n1.node.dc1.consul\nadditional n1.node.dc1.consul A 10.0.0.9\n"},
+    {"consul", DNS_SOA,
+     "answer consul SOA ns.consul\nauthority consul NS n1.node.dc1.consul\n"
+     "additional n1.node.dc1.consul A 10.0.0.9\n"},
 };
 
 START_TEST(name_is_found)
@@ -79,7 +97,7 @@ static const char *const unknown[] = {"nobody.service.consul",  "v3.web.service.
                                       "web.service.dc2.consul", "web.consul",
                                       "service.dc2.consul",     "n2.node.consul",
                                       "0a0000.addr.dc1.consul", "xx000001.addr.consul",
-                                      "8.0.0.10.in-addr.arpa",  "9.0.0.300.in-addr.arpa"};
+                                      "none.query.consul"};
 
 START_TEST(unknown_name_does_not_exist)
 {
@@ -95,6 +113,66 @@ START_TEST(name_without_such_a_record_exists)
     ck_assert_int_eq(shown.code, DNS_NO_ERROR);
     ck_assert_str_eq(ask("n1.node.consul", DNS_SRV), "authority consul SOA ns.consul\n");
     ck_assert_int_eq(shown.code, DNS_NO_ERROR);
+}
+END_TEST
+
+START_TEST(unknown_reverse_name_has_no_soa_of_our_zone)
+{
+    ck_assert_str_eq(ask("8.0.0.10.in-addr.arpa", DNS_PTR), "");
+    ck_assert_int_eq(shown.code, DNS_NO_NAME);
+    ck_assert_str_eq(ask("9.0.0.300.in-addr.arpa", DNS_PTR), "");
+    ck_assert_int_eq(shown.code, DNS_NO_NAME);
+}
+END_TEST
+
+START_TEST(chain_of_aliases_is_limited)
+{
+    (void)ask("hop8.service.consul", DNS_A);
+    ck_assert_uint_eq(shown.counts[DNS_ANSWERS], DNS_ALIASES_MAX + 1);
+    ck_assert_str_eq(ask("hop9.service.consul", DNS_A), "");
+    ck_assert_int_eq(shown.code, DNS_FAILED);
+    ck_assert_str_eq(ask("loop.service.consul", DNS_A), "");
+    ck_assert_int_eq(shown.code, DNS_FAILED);
+}
+END_TEST
+
+START_TEST(missing_additional_records_do_not_truncate)
+{
+    zone_many = 9;
+    (void)ask("many.service.consul", DNS_SRV);
+    ck_assert_uint_eq(shown.counts[DNS_ANSWERS], 9);
+    ck_assert_uint_lt(shown.counts[DNS_ADDITIONAL], 9);
+    ck_assert(!shown.is_cut);
+}
+END_TEST
+
+/* The last record is an A record. */
+static uint8_t last_ttl_s(void)
+{
+    return answer[answer_size - 7];
+}
+
+START_TEST(prepared_query_may_have_its_own_ttl)
+{
+    resolver.ttl_s = 5;
+    (void)ask("_web._tcp.query.consul", DNS_SRV);
+    ck_assert_uint_eq(shown.counts[DNS_ANSWERS], 4);
+    ck_assert_uint_eq(last_ttl_s(), 77);
+    (void)ask("a.b.query.consul", DNS_A);
+    ck_assert_uint_eq(last_ttl_s(), 5);
+    ck_assert_str_eq(ask("broken.query.consul", DNS_A), "");
+    ck_assert_int_eq(shown.code, DNS_FAILED);
+}
+END_TEST
+
+START_TEST(preferred_instance_of_each_client_comes_first)
+{
+    for (uint8_t i = 0; i < 32; i++) {
+        resolver.client[RK_IP_SIZE - 1] = i % 4;
+        (void)ask("web.query.consul", DNS_A);
+        ck_assert_uint_eq(shown.counts[DNS_ANSWERS], 4);
+        ck_assert_int_eq(shown.text[strcspn(shown.text, "\n") - 1], '0' + i % 4);
+    }
 }
 END_TEST
 
@@ -189,7 +267,7 @@ END_TEST
 
 static const char *const parents[] = {
     "service.consul",         "DC1.consul",  "service.dc1.consul", "_tcp.service.consul",
-    "_v2.service.dc1.consul", "node.consul", "addr.dc1.consul",    "ns.consul"};
+    "_v2.service.dc1.consul", "node.consul", "addr.dc1.consul",    "_tcp.query.consul"};
 
 START_TEST(parent_of_names_exists)
 {
@@ -242,6 +320,11 @@ TEST_SUITE(dns_resolve)
     tcase_add_loop_test(tcase, unknown_name_does_not_exist, 0,
                         sizeof(unknown) / sizeof(unknown[0]));
     tcase_add_test(tcase, name_without_such_a_record_exists);
+    tcase_add_test(tcase, unknown_reverse_name_has_no_soa_of_our_zone);
+    tcase_add_test(tcase, chain_of_aliases_is_limited);
+    tcase_add_test(tcase, missing_additional_records_do_not_truncate);
+    tcase_add_test(tcase, prepared_query_may_have_its_own_ttl);
+    tcase_add_test(tcase, preferred_instance_of_each_client_comes_first);
     tcase_add_test(tcase, names_of_others_are_refused);
     tcase_add_test(tcase, node_that_has_not_caught_up_says_that_it_failed);
     tcase_add_test(tcase, answer_that_is_cut_says_so);

@@ -16,6 +16,8 @@
 #define A_RECORD  "\xc0\x0c" "\0\1" IN TTL "\0\4" "\x0a\0\0\x09"
 #define SOA       APEX "\0\6" IN TTL "\0\x32" "\2ns" APEX "\x0ahostmaster" APEX \
                   "\0\0\0\1" "\0\0\x0e\x10" "\0\0\2\x58" "\0\1\x51\x80" "\0\0\0\0"
+#define NS_AND_GLUE "\xc0\x0c" "\0\2" IN TTL "\0\x14" "\2n1\4node\3dc1" APEX \
+                    "\xc0\x68" "\0\1" IN TTL "\0\4" "\x0a\0\0\x09"
 #define OPT(size, code, version) "\0" "\0\x29" size code version "\0\0" "\0\0"
 #define CLIENT_OPT OPT("\4\0", "\0", "\0")
 #define SERVER_OPT OPT("\x10\0", "\0", "\0")
@@ -33,14 +35,14 @@ static const struct {
     /* The low bits of the flags have no meaning in a query. */
     {BYTES(HEADER("\6\xff", "\0", "\0", "\0") NODE_A),
      BYTES(HEADER("\x84\0", "\1", "\0", "\0") NODE_A A_RECORD)},
-    {BYTES(QUERY("\0") APEX "\0\6" IN), BYTES(HEADER("\x84\0", "\1", "\0", "\0") APEX "\0\6" IN SOA)},
+    {BYTES(QUERY("\0") APEX "\0\6" IN),
+     BYTES(HEADER("\x84\0", "\1", "\1", "\1") APEX "\0\6" IN SOA NS_AND_GLUE)},
     {BYTES(QUERY("\0") APEX "\0\xff" IN),
-     BYTES(HEADER("\x84\0", "\2", "\0", "\0") APEX "\0\xff" IN SOA
-           "\xc0\x0c" "\0\2" IN TTL "\0\x0b" "\2ns" APEX)},
+     BYTES(HEADER("\x84\0", "\2", "\0", "\1") APEX "\0\xff" IN SOA NS_AND_GLUE)},
     {BYTES(QUERY("\0") "\1x" APEX "\0\1" IN),
      BYTES(HEADER("\x84\3", "\0", "\1", "\0") "\1x" APEX "\0\1" IN SOA)},
-    {BYTES(QUERY("\0") "\2n1\4node" APEX "\0\xff" IN),
-     BYTES(HEADER("\x84\0", "\2", "\0", "\0") "\2n1\4node" APEX "\0\xff" IN A_RECORD
+    {BYTES(QUERY("\0") "\2n3\4node" APEX "\0\xff" IN),
+     BYTES(HEADER("\x84\0", "\2", "\0", "\0") "\2n3\4node" APEX "\0\xff" IN A_RECORD
            "\xc0\x0c" "\0\x10" IN TTL "\0\x09" "\x08os=linux")},
     {BYTES(QUERY("\0") "\5alias\7service" APEX "\0\5" IN),
      BYTES(HEADER("\x84\0", "\1", "\0", "\0") "\5alias\7service" APEX "\0\5" IN
@@ -62,7 +64,8 @@ static const struct {
      BYTES(HEADER("\x84\0", "\1", "\0", "\1") NODE_A A_RECORD SERVER_OPT)},
     /* Invalid questions are not repeated. */
     {BYTES(QUERY("\0") "\2n1\4no"), BYTES("\x12\x34\x80\1\0\0\0\0\0\0\0\0")},
-    {BYTES(HEADER("\x08\0", "\0", "\0", "\0") NODE_A), BYTES("\x12\x34\x80\4\0\0\0\0\0\0\0\0")},
+    /* The opcode is copied. */
+    {BYTES(HEADER("\x08\0", "\0", "\0", "\0") NODE_A), BYTES("\x12\x34\x88\4\0\0\0\0\0\0\0\0")},
 };
 /* clang-format on */
 
@@ -102,7 +105,7 @@ static enum dns_code fault_of(const uint8_t *bytes, uint32_t size)
 
     ck_assert(dns_query_read((struct rk_bytes){.data = copy, .size = size}, &query));
     rk_heap_free(copy);
-    ck_assert(query.question.size > 0 || query.labels_count == 0);
+    ck_assert(query.question.size > 0 || query.labels.count == 0);
     return query.fault;
 }
 
@@ -144,6 +147,13 @@ static const struct {
     {126, 1, 1, true}, {127, 1, 1, false}, {300, 1, 1, false},
 };
 
+/* Unlike dns_data_label(), it accepts any size. */
+static void put_label(struct dns_data *data, uint32_t size)
+{
+    dns_data_bytes(data, (struct rk_bytes){.data = &(uint8_t){(uint8_t)size}, .size = 1});
+    dns_data_bytes(data, filler_of(size));
+}
+
 START_TEST(query_names_and_labels_are_limited)
 {
     static const struct rk_bytes header = BYTES(QUERY("\0"));
@@ -152,9 +162,9 @@ START_TEST(query_names_and_labels_are_limited)
 
     dns_data_bytes(&query, header);
     for (uint32_t i = 0; i < names[_i].count; i++) {
-        dns_data_text(&query, filler_of(names[_i].size));
+        put_label(&query, names[_i].size);
     }
-    dns_data_text(&query, filler_of(names[_i].last_size));
+    put_label(&query, names[_i].last_size);
     dns_data_bytes(&query, end);
     ck_assert_int_eq(fault_of(query.bytes, query.size),
                      names[_i].is_valid ? DNS_NO_ERROR : DNS_BAD_FORMAT);
@@ -180,8 +190,7 @@ START_TEST(record_data_is_limited)
 {
     struct dns_data data = {.size = 0};
 
-    dns_data_text(&data, filler_of(256));
-    ck_assert(data.size == 256 && data.bytes[0] == 255);
+    put_label(&data, 255);
     dns_data_bytes(&data, filler_of((uint32_t)sizeof(data.bytes) - data.size));
     ck_assert(!data.is_bad);
     dns_data_bytes(&data, filler_of(1));

@@ -1,4 +1,4 @@
-/* Settings for access control: allowed-origins, allowed-hosts and dns-token-file. */
+/* Settings for access control: allowed-origins, allowed-hosts, dns-recursors and dns-token-file. */
 #include <string.h>
 
 #include "options/options.h"
@@ -39,6 +39,19 @@ START_TEST(allowed_origins_and_hosts_are_validated)
 }
 END_TEST
 
+START_TEST(dns_recursors_are_ip_addresses_with_optional_ports)
+{
+    const struct rk_ip_port *servers = options.dns_recursors.items;
+
+    ck_assert_int_eq(check("--dns-recursors", "127.0.0.2, ::1,[::1]:54,127.0.0.3:55"), RK_OK);
+    ck_assert_uint_eq(options.dns_recursors.count, 4);
+    ck_assert(servers[0].port == 53 && servers[1].port == 53 && servers[2].port == 54);
+    ck_assert(servers[3].port == 55 && servers[3].address[RK_IP_SIZE - 1] == 3);
+    expect_refusal("--dns-recursors", "ns.test", "not a list of IP addresses");
+    expect_refusal("--dns-recursors", "::1,::1,::1,::1,::1,::1,::1,::1,::1", "up to 8");
+}
+END_TEST
+
 START_TEST(dns_token_file_must_hold_one_secret)
 {
     static const char *const contents[] = {"\xef\xbb\xbf s3cret\r\n", "", "\n", "s3cret s3cret\n",
@@ -69,6 +82,7 @@ END_TEST
 
 TEST_SUITE(options_access)
 {
+    tcase_add_test(tcase, dns_recursors_are_ip_addresses_with_optional_ports);
     tcase_add_test(tcase, allowed_origins_and_hosts_are_validated);
     tcase_add_loop_test(tcase, dns_token_file_must_hold_one_secret, 0, 5);
     tcase_add_test(tcase, dns_token_file_must_be_a_file_and_the_only_source);
