@@ -30,6 +30,7 @@ include src/storage/module.am
 include src/backup/module.am
 include src/network/module.am
 include src/api/module.am
+include src/auth/module.am
 include src/ui/module.am
 include src/http/module.am
 include src/dns/module.am

@@ -1,0 +1,290 @@
+#include "auth/config.h"
+
+#include <curl/curl.h>
+
+#include "auth/jose.h"
+#include "auth/key.h"
+#include "base/heap.h"
+#include "base/text/parse.h"
+
+enum { URL_SIZE_MAX = 2048, LEEWAY_DEFAULT_S = 150, CLOCK_SKEW_DEFAULT_S = 60 };
+
+static const char *const names[AUTH_SETTINGS_COUNT] = {
+    [AUTH_PUBLIC_KEYS] = "JWTValidationPubKeys",
+    [AUTH_ALGORITHMS] = "JWTSupportedAlgs",
+    [AUTH_AUDIENCES] = "BoundAudiences",
+    [AUTH_JWKS_URL] = "JWKSURL",
+    [AUTH_JWKS_CA] = "JWKSCACert",
+    [AUTH_ISSUER] = "BoundIssuer",
+    [AUTH_MAPPINGS] = "ClaimMappings",
+    [AUTH_LIST_MAPPINGS] = "ListClaimMappings",
+    [AUTH_EXPIRATION_LEEWAY] = "ExpirationLeeway",
+    [AUTH_NOT_BEFORE_LEEWAY] = "NotBeforeLeeway",
+    [AUTH_CLOCK_SKEW_LEEWAY] = "ClockSkewLeeway",
+};
+
+static bool fail(struct rk_buf *why, enum auth_setting setting, const char *problem)
+{
+    rk_buf_append_text(why, names[setting]);
+    rk_buf_append_text(why, problem);
+    return false;
+}
+
+static bool is_empty(const struct rk_json_value *value)
+{
+    struct jose_list list = jose_list_of(value);
+    struct rk_json_value first;
+
+    return !jose_list_next(&list, &first) || jose_string_is(value, "");
+}
+
+static bool settings_pick(const struct rk_json_value *object, struct auth_config *config,
+                          struct rk_buf *why)
+{
+    struct rk_json_walk walk;
+    struct rk_bytes name;
+    struct rk_json_value value;
+
+    rk_json_walk_begin(&walk, object);
+    while (rk_json_walk_member(&walk, &name, &value)) {
+        uint32_t i = 0;
+        while (i < AUTH_SETTINGS_COUNT && !rk_json_name_is(name, names[i])) {
+            i++;
+        }
+        if (is_empty(&value)) {
+            continue;
+        }
+        if (i == AUTH_SETTINGS_COUNT) {
+            rk_buf_append_text(why, "the Config field ");
+            rk_buf_append(why, name.data, name.size);
+            rk_buf_append_text(why, " is not supported");
+            return false;
+        }
+        config->settings[i] = value;
+    }
+    return true;
+}
+
+static bool is_string_list(const struct rk_json_value *value, uint32_t count_max)
+{
+    struct jose_list list = jose_list_of(value);
+    struct rk_json_value element;
+
+    for (uint32_t count = 0; jose_list_next(&list, &element); count++) {
+        if (element.kind != RK_JSON_TEXT || count == count_max) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_string_map(const struct rk_json_value *value)
+{
+    struct rk_json_walk walk;
+    struct rk_bytes name;
+    struct rk_json_value member;
+
+    if (value->kind != RK_JSON_OBJECT) {
+        return value->kind == RK_JSON_NULL;
+    }
+    rk_json_walk_begin(&walk, value);
+    for (uint32_t count = 0; rk_json_walk_member(&walk, &name, &member); count++) {
+        if (member.kind != RK_JSON_TEXT || count == AUTH_LIST_SIZE_MAX) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool types_check(const struct rk_json_value *settings, struct rk_buf *why)
+{
+    if (!is_string_list(&settings[AUTH_PUBLIC_KEYS], AUTH_STATIC_KEYS_MAX)) {
+        return fail(why, AUTH_PUBLIC_KEYS, " must be a list of at most 16 strings");
+    }
+    for (enum auth_setting i = AUTH_ALGORITHMS; i <= AUTH_AUDIENCES; i++) {
+        if (!is_string_list(&settings[i], AUTH_LIST_SIZE_MAX)) {
+            return fail(why, i, " must be a list of at most 64 strings");
+        }
+    }
+    for (enum auth_setting i = AUTH_JWKS_URL; i <= AUTH_ISSUER; i++) {
+        if (settings[i].kind != RK_JSON_NULL && settings[i].kind != RK_JSON_TEXT) {
+            return fail(why, i, " must be a string");
+        }
+    }
+    for (enum auth_setting i = AUTH_MAPPINGS; i <= AUTH_LIST_MAPPINGS; i++) {
+        if (!is_string_map(&settings[i])) {
+            return fail(why, i, " must be an object with at most 64 strings");
+        }
+    }
+    return true;
+}
+
+static bool algorithms_read(struct auth_config *config, struct rk_buf *why)
+{
+    struct jose_list list = jose_list_of(&config->settings[AUTH_ALGORITHMS]);
+    struct rk_json_value name;
+
+    while (jose_list_next(&list, &name)) {
+        const uint32_t position = auth_algorithm_find(&name);
+        if (position == AUTH_ALGORITHMS_COUNT) {
+            (void)fail(why, AUTH_ALGORITHMS, " contains the unsupported algorithm ");
+            rk_buf_append(why, name.text.data, name.text.size);
+            return false;
+        }
+        config->algorithms |= 1U << position;
+    }
+    if (config->algorithms == 0) {
+        config->algorithms = 1U << AUTH_RS256;
+    }
+    return true;
+}
+
+/* As in Consul, a number is in nanoseconds, zero selects the default, and a negative value means no leeway. */
+static bool leeway_read(const struct auth_config *config, enum auth_setting setting, int64_t *ret_s,
+                        struct rk_buf *why)
+{
+    const struct rk_json_value *value = &config->settings[setting];
+    char text[64] = "";
+    int64_t ns = 0;
+
+    if (value->kind == RK_JSON_TEXT && value->text.size < sizeof(text)) {
+        memcpy(text, value->text.data + 1, value->text.size - 2);
+    }
+    if (value->kind != RK_JSON_NULL && !jose_integer_read(value, &ns) &&
+        rk_parse_duration(text, &ns) != RK_OK) {
+        return fail(why, setting, " must be a duration such as \"30s\"");
+    }
+    if (ns != 0) {
+        *ret_s = ns < 0 ? 0 : ns / 1000000000;
+    }
+    return true;
+}
+
+bool auth_config_read(const struct rk_json_value *object, struct auth_config *ret,
+                      struct rk_buf *why)
+{
+    *ret = (struct auth_config){.expiration_leeway_s = LEEWAY_DEFAULT_S,
+                                .not_before_leeway_s = LEEWAY_DEFAULT_S,
+                                .clock_skew_leeway_s = CLOCK_SKEW_DEFAULT_S};
+    if (object->kind != RK_JSON_OBJECT) {
+        rk_buf_append_text(why, "Config must be an object");
+        return false;
+    }
+    if (!settings_pick(object, ret, why) || !types_check(ret->settings, why)) {
+        return false;
+    }
+    if ((ret->settings[AUTH_PUBLIC_KEYS].kind == RK_JSON_NULL) ==
+        (ret->settings[AUTH_JWKS_URL].kind == RK_JSON_NULL)) {
+        rk_buf_append_text(why, "exactly one of JWTValidationPubKeys and JWKSURL must be set");
+        return false;
+    }
+    return algorithms_read(ret, why) &&
+           leeway_read(ret, AUTH_EXPIRATION_LEEWAY, &ret->expiration_leeway_s, why) &&
+           leeway_read(ret, AUTH_NOT_BEFORE_LEEWAY, &ret->not_before_leeway_s, why) &&
+           leeway_read(ret, AUTH_CLOCK_SKEW_LEEWAY, &ret->clock_skew_leeway_s, why);
+}
+
+static const char *key_problem(const struct rk_json_value *pem, uint32_t algorithms)
+{
+    gnutls_pubkey_t key = auth_key_from_pem(pem);
+    bool fits = false;
+
+    if (key == NULL) {
+        return "] is not a public key or certificate in PEM format";
+    }
+    for (uint32_t i = 0; i < AUTH_ALGORITHMS_COUNT; i++) {
+        fits |= (algorithms & 1U << i) != 0 && auth_key_fits(key, &auth_algorithms[i]);
+    }
+    gnutls_pubkey_deinit(key);
+    return fits ? NULL
+                : "] matches no algorithm in JWTSupportedAlgs (the default is RS256, and RSA keys "
+                  "need 2048 to 8192 bits)";
+}
+
+static bool keys_check(const struct auth_config *config, struct rk_buf *why)
+{
+    struct jose_list list = jose_list_of(&config->settings[AUTH_PUBLIC_KEYS]);
+    struct rk_json_value pem;
+
+    for (uint32_t i = 0; jose_list_next(&list, &pem); i++) {
+        const char *problem = key_problem(&pem, config->algorithms);
+        if (problem != NULL) {
+            (void)fail(why, AUTH_PUBLIC_KEYS, "[");
+            rk_buf_append_u64(why, i);
+            rk_buf_append_text(why, problem);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_http_url(const struct rk_json_value *value)
+{
+    CURLU *url = curl_url();
+    char *scheme = NULL;
+    struct rk_buf text;
+
+    if (url == NULL) {
+        rk_heap_exhausted("curl_url");
+    }
+    rk_buf_init(&text, URL_SIZE_MAX + 1);
+    jose_string_append(value, &text);
+    rk_buf_append_byte(&text, '\0');
+    const bool is_http =
+        !text.overflowed && strlen((const char *)text.data) + 1 == text.size &&
+        curl_url_set(url, CURLUPART_URL, (const char *)text.data, 0) == CURLUE_OK &&
+        curl_url_get(url, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+        (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0);
+    curl_free(scheme);
+    curl_url_cleanup(url);
+    rk_buf_done(&text);
+    return is_http;
+}
+
+static bool jwks_check(const struct rk_json_value *settings, struct rk_buf *why)
+{
+    const bool has_url = settings[AUTH_JWKS_URL].kind != RK_JSON_NULL;
+
+    if (has_url && !is_http_url(&settings[AUTH_JWKS_URL])) {
+        return fail(why, AUTH_JWKS_URL, " must be an http or https URL of at most 2048 bytes");
+    }
+    if (settings[AUTH_JWKS_CA].kind == RK_JSON_NULL) {
+        return true;
+    }
+    if (!has_url) {
+        return fail(why, AUTH_JWKS_CA, " requires JWKSURL");
+    }
+    return auth_certificates_are_valid(&settings[AUTH_JWKS_CA]) ||
+           fail(why, AUTH_JWKS_CA, " is not a certificate in PEM format");
+}
+
+static bool mappings_check(const struct auth_config *config, enum auth_setting setting,
+                           struct rk_buf *why)
+{
+    struct rk_json_walk walk;
+    struct rk_bytes claim;
+    struct rk_json_value target;
+    struct rk_json_value other;
+
+    if (config->settings[setting].kind == RK_JSON_NULL) {
+        return true;
+    }
+    rk_json_walk_begin(&walk, &config->settings[setting]);
+    while (rk_json_walk_member(&walk, &claim, &target)) {
+        for (struct rk_json_walk rest = walk; rk_json_walk_member(&rest, &claim, &other);) {
+            if (jose_strings_equal(&target, &other)) {
+                (void)fail(why, setting, " contains multiple mappings for key ");
+                rk_buf_append(why, target.text.data, target.text.size);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+bool auth_config_check(const struct auth_config *config, struct rk_buf *why)
+{
+    return keys_check(config, why) && jwks_check(config->settings, why) &&
+           mappings_check(config, AUTH_MAPPINGS, why) &&
+           mappings_check(config, AUTH_LIST_MAPPINGS, why);
+}

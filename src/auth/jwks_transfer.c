@@ -1,0 +1,82 @@
+#include "auth/jwks_transfer.h"
+
+#include <stdio.h>
+
+#include "auth/jwt.h"
+#include "base/heap.h"
+#include "tls/client.h"
+
+enum { REDIRECTS_MAX = 3 };
+
+static size_t on_body(char *data, size_t size, size_t count, void *context)
+{
+    struct rk_buf *body = context;
+
+    rk_buf_append(body, data, size * count);
+    return body->overflowed ? 0 : size * count;
+}
+
+static bool trust_set(CURL *easy, struct rk_bytes ca_pem)
+{
+    if (ca_pem.size == 0) {
+        return true;
+    }
+    const struct tls_bundle bundle = {.pem = {rk_heap_alloc(ca_pem.size), ca_pem.size}};
+    rk_bytes_copy(bundle.pem.data, ca_pem);
+    const CURLcode result = tls_client_trust(easy, &bundle);
+    rk_heap_free(bundle.pem.data);
+    return result == CURLE_OK;
+}
+
+bool jwks_transfer_begin(struct jwks_transfer *transfer, CURLM *multi, const char *url,
+                         struct rk_bytes ca_pem, uint32_t timeout_ms)
+{
+    CURL *easy = curl_easy_init();
+
+    if (easy == NULL) {
+        rk_heap_exhausted("curl_easy_init");
+    }
+    transfer->easy = easy;
+    rk_buf_init(&transfer->body, JWKS_SIZE_MAX);
+    /* A redirect must not lead from https to http. */
+    const bool is_plain = curl_strnequal(url, "http:", 5) != 0;
+    return curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, is_plain ? "http,https" : "https") ==
+               CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+           /* Otherwise, ending a transfer waits for a name lookup that hangs. */
+           curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_USERAGENT, "raftkv") == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_WRITEDATA, &transfer->body) == CURLE_OK &&
+           trust_set(easy, ca_pem) && curl_multi_add_handle(multi, easy) == CURLM_OK;
+}
+
+bool jwks_transfer_end(struct jwks_transfer *transfer, CURLM *multi, CURLcode result, char *error,
+                       size_t error_size)
+{
+    long status = 0;
+    const char *problem = NULL;
+
+    (void)curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_multi_remove_handle(multi, transfer->easy);
+    curl_easy_cleanup(transfer->easy);
+    transfer->easy = NULL;
+    /* Anonymous callers see the error, so it names neither the URL nor anything from the response body. */
+    if (transfer->body.overflowed) {
+        problem = "the response is larger than 128 KiB";
+    } else if (result != CURLE_OK) {
+        problem = curl_easy_strerror(result);
+    } else if (status != 200) {
+        (void)snprintf(error, error_size, "HTTP status %ld", status);
+        return false;
+    } else {
+        problem = jwks_problem(rk_buf_bytes(&transfer->body));
+    }
+    (void)snprintf(error, error_size, "%s", problem != NULL ? problem : "");
+    return problem == NULL;
+}
