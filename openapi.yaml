@@ -4539,6 +4539,441 @@ paths:
         "500":
           $ref: "#/components/responses/ReadFailed"
 
+  /v1/acl/auth-method:
+    put:
+      tags: [acl]
+      operationId: aclAuthMethodCreate
+      summary: Create an auth method
+      description: Replaces the auth method if one with this name exists.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AuthMethod"
+      responses:
+        "200":
+          description: The new auth method.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AuthMethod"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/auth-method/{method-name}:
+    get:
+      tags: [acl]
+      operationId: aclAuthMethodRead
+      summary: Read an auth method
+      parameters:
+        - $ref: "#/components/parameters/method-name"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: The auth method.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AuthMethod"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [acl]
+      operationId: aclAuthMethodUpdate
+      summary: Update an auth method
+      parameters:
+        - $ref: "#/components/parameters/method-name"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AuthMethod"
+      responses:
+        "200":
+          description: The updated auth method.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AuthMethod"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+    delete:
+      tags: [acl]
+      operationId: aclAuthMethodDelete
+      summary: Delete an auth method
+      description: Also deletes the binding rules of the auth method and the tokens that it created.
+      parameters:
+        - $ref: "#/components/parameters/method-name"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      responses:
+        "200":
+          description: The auth method was deleted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/auth-methods:
+    get:
+      tags: [acl]
+      operationId: aclAuthMethodList
+      summary: List auth methods
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: All auth methods, without their `Config`.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AuthMethod"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/acl/binding-rule:
+    put:
+      tags: [acl]
+      operationId: aclBindingRuleCreate
+      summary: Create a binding rule
+      parameters:
+        - $ref: "#/components/parameters/keep-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/BindingRule"
+      responses:
+        "200":
+          description: The new binding rule.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BindingRule"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/binding-rule/{rule-id}:
+    get:
+      tags: [acl]
+      operationId: aclBindingRuleRead
+      summary: Read a binding rule
+      parameters:
+        - $ref: "#/components/parameters/rule-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: The binding rule.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BindingRule"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [acl]
+      operationId: aclBindingRuleUpdate
+      summary: Update a binding rule
+      parameters:
+        - $ref: "#/components/parameters/rule-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/BindingRule"
+      responses:
+        "200":
+          description: The updated binding rule.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BindingRule"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+    delete:
+      tags: [acl]
+      operationId: aclBindingRuleDelete
+      summary: Delete a binding rule
+      parameters:
+        - $ref: "#/components/parameters/rule-id"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      responses:
+        "200":
+          description: The binding rule was deleted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/AclMissing"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/binding-rules:
+    get:
+      tags: [acl]
+      operationId: aclBindingRuleList
+      summary: List binding rules
+      parameters:
+        - $ref: "#/components/parameters/authmethod"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: All binding rules.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/BindingRule"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/acl/login:
+    post:
+      tags: [acl]
+      operationId: aclLogin
+      summary: Exchange a JWT for an ACL token
+      description: |
+        Verifies the JWT with an auth method, and creates a token with the permissions that the matching binding
+        rules grant. The request needs no ACL token.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [AuthMethod, BearerToken]
+              properties:
+                AuthMethod:
+                  type: string
+                BearerToken:
+                  type: string
+                  description: The JWT, of at most 32768 bytes.
+                Meta:
+                  type: object
+                  description: Strings to include in the token's description, at most 999 bytes as JSON.
+      responses:
+        "200":
+          description: The new token, including its secret.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Token"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          description: The auth method does not exist, the JWT is invalid, or the binding rules grant nothing.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+              example: "Permission denied: the JWT has expired"
+        "500":
+          description: The key set could not be fetched, or the write failed.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+              example: "Cannot fetch the keys from the auth method's JWKSURL: HTTP status 404"
+
+  /v1/acl/logout:
+    post:
+      tags: [acl]
+      operationId: aclLogout
+      summary: Delete the request's own ACL token
+      description: The token must have been created by a login.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      responses:
+        "200":
+          description: The token was deleted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
   /v1/acl/token/self:
     get:
       tags: [acl]
@@ -4848,6 +5283,20 @@ components:
       in: path
       required: true
       description: The ID of the ACL policy.
+      schema:
+        type: string
+    method-name:
+      name: method-name
+      in: path
+      required: true
+      description: The name of the auth method.
+      schema:
+        type: string
+    rule-id:
+      name: rule-id
+      in: path
+      required: true
+      description: The ID of the binding rule.
       schema:
         type: string
     role-id:
@@ -5965,6 +6414,57 @@ components:
           type: string
         Hash:
           type: string
+        CreateIndex:
+          type: integer
+        ModifyIndex:
+          type: integer
+    AuthMethod:
+      type: object
+      properties:
+        Name:
+          type: string
+        Type:
+          type: string
+          description: Must be `jwt`.
+        DisplayName:
+          type: string
+        Description:
+          type: string
+        MaxTokenTTL:
+          type: string
+          description: The lifetime of the tokens that logins create, such as `1h`. By default, they do not expire.
+        TokenLocality:
+          type: string
+          description: Either `local` (the default) or `global`. It only determines the `Local` field of the tokens.
+        Config:
+          type: object
+          description: |
+            Has either `JWTValidationPubKeys`, or `JWKSURL` and an optional `JWKSCACert`. The other fields are
+            `JWTSupportedAlgs`, `BoundIssuer`, `BoundAudiences`, `ClaimMappings`, `ListClaimMappings`,
+            `ClockSkewLeeway`, `ExpirationLeeway` and `NotBeforeLeeway`. Any other field is rejected.
+        CreateIndex:
+          type: integer
+        ModifyIndex:
+          type: integer
+    BindingRule:
+      type: object
+      properties:
+        ID:
+          type: string
+        Description:
+          type: string
+        AuthMethod:
+          type: string
+          description: The name of the auth method. It cannot be changed.
+        Selector:
+          type: string
+          description: A filter expression over `value.NAME` and `list.NAME`. An empty selector matches every login.
+        BindType:
+          type: string
+          description: One of `service`, `node`, `role` and `policy`.
+        BindName:
+          type: string
+          description: The name of the identity, role or policy. It may contain `${value.NAME}`.
         CreateIndex:
           type: integer
         ModifyIndex:

@@ -24,10 +24,13 @@ struct api_token {
     struct acl_rights rights; /* last: its end is mostly unused, and not copied */
 };
 
-/* Zeroed, but for its first two members. */
+struct jwks_cache; /* auth/jwks_cache.h */
+
+/* Zeroed, but for its first three members. */
 struct api_guard {
     void (*sha256)(struct rk_bytes bytes, uint8_t digest[ACL_DIGEST_SIZE]);
     bool allows_by_default;
+    struct jwks_cache *jwks; /* borrowed; needed only for logins */
     struct api_known_token { /* saves hashing and looking up for each request */
         char secret[RK_UUID_TEXT_SIZE];
         struct api_token token;
@@ -39,11 +42,14 @@ struct api_access {
     struct api_guard *guard;
     const struct sm_root *root; /* held until that returns */
     bool is_fresh;              /* it has all that was committed before the request came */
+    bool has_fetched_jwks;      /* the request has begun again because of jwks_source */
 
     const char *secret; /* lent from the request; NULL: anonymous */
     bool is_filtered;   /* the rules may hide a part of what was requested */
     struct rk_buf why;  /* not empty: refused, whatever the handler answers */
     void *prepared;     /* owned: what a handler keeps for its answer; NULL: nothing */
+    /* If not empty, wants_refresh asks the server to fetch this key set instead of a fresh root. */
+    struct rk_buf jwks_source;
     struct api_token token;
 };
 

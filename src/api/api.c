@@ -10,6 +10,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
+#include "auth/jwks_cache.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "statemachine/command.h"
@@ -320,6 +321,7 @@ static void access_init(struct api_access *access)
     access->prepared = NULL;
     access->token.exists = false;
     rk_buf_init(&access->why, 2 * RK_TARGET_SIZE_MAX);
+    rk_buf_init(&access->jwks_source, JWKS_SOURCE_SIZE_MAX);
 }
 
 static enum api_action refresh(struct api_call *call)
@@ -571,6 +573,7 @@ void api_end(struct api_call *call)
 {
     if (call->access != NULL) {
         rk_buf_done(&call->access->why);
+        rk_buf_done(&call->access->jwks_source);
         rk_heap_free(call->access->prepared);
     }
     rk_heap_free(call->admin);

@@ -37,6 +37,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->monitor = NULL;
     call->has_waited = false;
     call->is_fresh = false;
+    call->has_fetched_jwks = false;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
     call->loop = loop;
     return call;
@@ -453,7 +454,9 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
         restore(call, exchange);
         return;
     case API_READ:
-        if (call->api.topic.kind != SM_TOPIC_NONE) {
+        if (call->api.access != NULL && call->access->jwks_source.size > 0) {
+            gateway_acl_fetch_jwks(call);
+        } else if (call->api.topic.kind != SM_TOPIC_NONE) {
             submit_wait(call, exchange);
         } else {
             submit(call, exchange, CLIENT_READ);
@@ -584,11 +587,15 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     gateway->board = board;
     gateway->api_options = node_api_options(node);
     gateway->memory_share = gateway_held_memory_share(options);
+    gateway->jwks = jwks_cache_new(&jwks_default_timing);
     gateway->loops_count = options->http_threads;
     gateway->loops = rk_heap_zalloc(gateway->loops_count, sizeof(*gateway->loops));
     for (uint32_t i = 0; i < gateway->loops_count; i++) {
         gateway->loops[i].gateway = gateway;
         gateway->loops[i].guard = gateway_guard_new(options);
+        if (gateway->loops[i].guard != NULL) {
+            gateway->loops[i].guard->jwks = gateway->jwks;
+        }
         gateway->loops[i].denies_by_default =
             options->acl == OPTIONS_ACL_ON && !options->acl_default_allow;
         gateway->loops[i].meter = rk_meter_of(node_meters(node), RK_METER_HTTP, i);
@@ -623,6 +630,7 @@ void gateway_free(struct gateway *gateway)
     }
     gateway_audit_tick(gateway);
     rk_log_file_close(gateway->audit_file);
+    jwks_cache_free(gateway->jwks);
     rk_heap_free(gateway->loops);
     rk_heap_free(gateway);
 }

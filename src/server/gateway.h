@@ -28,6 +28,9 @@ void gateway_free(struct gateway *gateway); /* after the loops; NULL is allowed 
 RK_MUST_USE enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret,
                                         char *error);
 
+/* Fails the logins that wait for a key set. Must be called before the loops stop. */
+void gateway_stop_logins(struct gateway *gateway);
+
 /* Once a second: the audit log says how many refusals it left out, and takes more. Thread: any. */
 void gateway_audit_tick(struct gateway *gateway);
 /* After the audit log was rotated. Thread: any. */

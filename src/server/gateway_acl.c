@@ -40,6 +40,7 @@ static struct api_access *access_of(struct call *call, const struct sm_root *roo
     call->access->guard = call->loop->guard;
     call->access->root = root;
     call->access->is_fresh = call->is_fresh;
+    call->access->has_fetched_jwks = call->has_fetched_jwks;
     return call->access;
 }
 
@@ -90,6 +91,31 @@ bool gateway_acl_adopt(struct call *call, const struct sm_root *root)
     api_authorize_late(&call->api, access_of(call, root), &call->loop->view);
     call->access->root = NULL;
     return true;
+}
+
+static void on_jwks_fetched(void *context)
+{
+    struct client_request *request = context;
+
+    http_server_complete(request->server, request->exchange, request);
+}
+
+void gateway_acl_fetch_jwks(struct call *call)
+{
+    call->request.kind = CLIENT_READ;
+    call->has_fetched_jwks = true;
+    call->completions_due++;
+    http_exchange_suspend(call->request.exchange);
+    if (!jwks_cache_fetch(call->loop->gateway->jwks, rk_buf_bytes(&call->access->jwks_source),
+                          on_jwks_fetched, &call->request)) {
+        call->request.status = RK_BUSY;
+        on_jwks_fetched(&call->request);
+    }
+}
+
+void gateway_stop_logins(struct gateway *gateway)
+{
+    jwks_cache_stop(gateway->jwks);
 }
 
 void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response)

@@ -3,6 +3,7 @@
 #define RK_SERVER_GATEWAY_INTERNAL_H
 
 #include "api/access.h"
+#include "auth/jwks_cache.h"
 #include "base/prng.h"
 #include "node/common/client_request.h"
 #include "server/gateway.h"
@@ -22,6 +23,7 @@ struct call {
     struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* it has begun again, after api.wants_refresh */
+    bool has_fetched_jwks;          /* see gateway_acl_fetch_jwks() */
     struct client_request *give_up; /* submitted, too: the client went while it waited */
     uint32_t completions_due;       /* of both */
     bool is_streaming;              /* the answer is a stream of events: gateway_events.c */
@@ -70,6 +72,7 @@ struct gateway {
     _Atomic uint32_t uploads_count;        /* backups that come in: each is a file, too */
     _Atomic size_t streams_memory;         /* bytes that streams of events hold between slices */
     uint64_t memory_share;                 /* bytes; see gateway_held_memory_share() */
+    struct jwks_cache *jwks;               /* owned */
     bool is_audited;
     struct rk_log_file *audit_file;  /* owned; NULL: the lines go to the log */
     _Atomic uint64_t refusals_count; /* both since gateway_audit_tick() */
@@ -100,6 +103,8 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
 /* With acl = auto, authorizes a read that began before this node knew of tokens, if `root` has some. Returns
  * whether it did. */
 bool gateway_acl_adopt(struct call *call, const struct sm_root *root);
+/* Suspends a login until the key set in access->jwks_source has been fetched. The call then begins again. */
+void gateway_acl_fetch_jwks(struct call *call);
 /* Sets X-Consul-Default-Acl-Policy in a finished response. */
 void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response);
 /* Whether a request of which only the head has come would be refused at the root of this moment. */

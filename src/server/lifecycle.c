@@ -278,6 +278,7 @@ static void stop_all(struct lifecycle *life)
     dns_server_stop(life->dns);
     if (life->loops != NULL) {
         http_loops_drain(life->loops);
+        gateway_stop_logins(life->gateway);
     }
     if (life->node != NULL) {
         node_stop(life->node, NODE_STOP_MS);

@@ -9,7 +9,7 @@ import sys
 from asker import NAMED, ROOT, Token, ask, bootstrap, done, wait_for
 
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
-        r"|\w+ /v1/(acl/|acl/bootstrap|agent/token/)")
+        r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
 # Said a second time, so that a slip in the route table shows.
 FIXED = {r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy).*": "acl:write",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",

@@ -1,0 +1,167 @@
+/* An auth method from JSON and to JSON: acl_auth.h. */
+#include "api/acl/acl_auth.h"
+#include "api/answer.h"
+#include "api/catalog/catalog_render.h"
+#include "api/extra.h"
+#include "auth/jose.h"
+#include "base/le.h"
+#include "base/text/parse.h"
+
+enum { NS_PER_MS = 1000000, TTL_MS_MIN = 1000, WHY_SIZE_MAX = 1024 };
+
+static bool invalid(struct acl_form *form, const char *text)
+{
+    (void)acl_form_fault(form, "Invalid Auth Method: ");
+    rk_buf_append_text(&form->response->body, text);
+    return false;
+}
+
+bool acl_form_unsupported_check(struct acl_form *form, const char *member)
+{
+    const struct rk_json_value value = record_pick(&form->body, member, NULL);
+
+    if (acl_value_is_empty(&value)) {
+        return true;
+    }
+    (void)acl_form_fault(form, member);
+    rk_buf_append_text(&form->response->body, " is not supported");
+    return false;
+}
+
+static bool name_take(struct acl_form *form)
+{
+    const struct rk_bytes in_path = request_key(form->call);
+    struct rk_buf *name = &form->fields[ACL_HANDLE];
+
+    if (!acl_form_text(form, "Name", ACL_HANDLE, ACL_NAME_SIZE_MAX)) {
+        return false;
+    }
+    if (name->size == 0) {
+        rk_buf_append(name, in_path.data, in_path.size);
+    } else if (in_path.size > 0 && catalog_bytes_compare(in_path, rk_buf_bytes(name)) != 0) {
+        answer_text(form->response, 400, "Auth method Name in URL and payload do not match");
+        return false;
+    }
+    if (name->size == 0) {
+        return invalid(form, "no Name is set");
+    }
+    if (name->size > ACL_NAME_SIZE_MAX || !acl_name_is_valid(rk_buf_bytes(name))) {
+        return invalid(form, "invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
+    }
+    if (!acl_find(form->call->access->root->registry.rows, ACL_METHODS, rk_buf_bytes(name),
+                  &form->item)) {
+        form->item = (struct acl_item){.table = ACL_METHODS, .id = acl_id_draw()};
+    }
+    return true;
+}
+
+static bool type_take(struct acl_form *form)
+{
+    const struct rk_json_value type = record_pick(&form->body, "Type", NULL);
+    char word[ACL_WORD_SIZE];
+
+    rk_buf_append_text(&form->fields[ACL_METHOD_TYPE], "jwt");
+    if (jose_string_is(&type, "jwt") ||
+        (form->item.create_index > 0 && acl_value_is_empty(&type))) {
+        return true;
+    }
+    (void)invalid(form, "Type must be \"jwt\"; the type ");
+    answer_append_quoted(&form->response->body, acl_word_of(&type, word));
+    rk_buf_append_text(&form->response->body, " is not supported");
+    return false;
+}
+
+static bool ttl_take(struct acl_form *form)
+{
+    const struct rk_json_value ttl = record_pick(&form->body, "MaxTokenTTL", NULL);
+    char word[ACL_WORD_SIZE];
+    int64_t ns = 0;
+
+    const bool is_duration = acl_value_is_empty(&ttl) || rk_json_read_i64(&ttl, &ns) == RK_OK ||
+                             rk_parse_duration(acl_word_of(&ttl, word), &ns) == RK_OK;
+    if (!is_duration || (ns != 0 && ns / NS_PER_MS < TTL_MS_MIN)) {
+        return invalid(form, "MaxTokenTTL must be 0 or a duration of at least 1s, such as \"1h\"");
+    }
+    rk_le_put_u64(rk_buf_extend(&form->fields[ACL_METHOD_MAX_TTL], sizeof(uint64_t)),
+                  (uint64_t)ns / NS_PER_MS);
+    return true;
+}
+
+static bool locality_take(struct acl_form *form)
+{
+    const struct rk_json_value locality = record_pick(&form->body, "TokenLocality", NULL);
+
+    jose_string_append(&locality, &form->fields[ACL_METHOD_LOCALITY]);
+    return acl_value_is_empty(&locality) || jose_string_is(&locality, "local") ||
+           jose_string_is(&locality, "global") ||
+           invalid(form, "TokenLocality should be one of 'local' or 'global'");
+}
+
+static bool config_take(struct acl_form *form)
+{
+    const struct rk_json_value object = record_pick(&form->body, "Config", NULL);
+    struct auth_config config;
+    struct rk_buf why;
+
+    if (object.text.size > ACL_FIELD_SIZE_MAX) {
+        return invalid(form, "Config is larger than 65535 bytes");
+    }
+    rk_buf_append(&form->fields[ACL_METHOD_CONFIG], object.text.data, object.text.size);
+    rk_buf_init(&why, WHY_SIZE_MAX);
+    const bool is_valid =
+        auth_config_read(&object, &config, &why) && auth_config_check(&config, &why);
+    if (!is_valid) {
+        (void)invalid(form, "");
+        rk_buf_append(&form->response->body, why.data, why.size);
+    }
+    rk_buf_done(&why);
+    return is_valid;
+}
+
+bool acl_form_method(struct acl_form *form)
+{
+    return name_take(form) && type_take(form) &&
+           acl_form_text(form, "Description", ACL_DESCRIPTION, ACL_DESCRIPTION_SIZE_MAX) &&
+           acl_form_text(form, "DisplayName", ACL_METHOD_DISPLAY_NAME, ACL_DESCRIPTION_SIZE_MAX) &&
+           acl_form_unsupported_check(form, "NamespaceRules") &&
+           acl_form_unsupported_check(form, "TokenNameFormat") && ttl_take(form) &&
+           locality_take(form) && config_take(form);
+}
+
+bool acl_method_config(const struct acl_item *method, struct auth_config *ret, struct rk_buf *why)
+{
+    struct rk_json_value object = {.kind = RK_JSON_NULL};
+
+    (void)jose_object_read(method->fields[ACL_METHOD_CONFIG], &object);
+    return auth_config_read(&object, ret, why);
+}
+
+static void optional_render(struct rk_json *json, const char *member, struct rk_bytes text)
+{
+    if (text.size > 0) {
+        catalog_member_bytes(json, member, text);
+    }
+}
+
+void acl_method_render(struct rk_json *json, const struct acl_item *method, bool with_config)
+{
+    const uint64_t ttl_ms = acl_token_ms(method, ACL_METHOD_MAX_TTL);
+    struct rk_json_value config;
+    struct rk_buf ttl;
+
+    catalog_member_bytes(json, "Name", method->fields[ACL_HANDLE]);
+    catalog_member_bytes(json, "Type", method->fields[ACL_METHOD_TYPE]);
+    optional_render(json, "DisplayName", method->fields[ACL_METHOD_DISPLAY_NAME]);
+    optional_render(json, "Description", method->fields[ACL_DESCRIPTION]);
+    rk_buf_init(&ttl, 64);
+    if (ttl_ms > 0) {
+        rk_duration_append(ttl_ms, &ttl);
+    }
+    optional_render(json, "MaxTokenTTL", rk_buf_bytes(&ttl));
+    rk_buf_done(&ttl);
+    optional_render(json, "TokenLocality", method->fields[ACL_METHOD_LOCALITY]);
+    if (with_config && jose_object_read(method->fields[ACL_METHOD_CONFIG], &config)) {
+        rk_json_name(json, "Config");
+        rk_json_number(json, config.text); /* copies any well-formed value */
+    }
+}

@@ -1,0 +1,275 @@
+/* POST /v1/acl/login. The node that receives the request verifies the JWT and applies the binding rules. Only the
+ * resulting token is replicated, and the state machine checks that the auth method still exists. */
+#include "acl/identity.h"
+#include "api/acl/acl_auth.h"
+#include "api/answer.h"
+#include "api/catalog/catalog_render.h"
+#include "api/extra.h"
+#include "auth/binding.h"
+#include "auth/identity.h"
+#include "auth/jwks_cache.h"
+#include "auth/jwt.h"
+#include "base/clock.h"
+
+enum { WHY_SIZE_MAX = 2048 };
+
+static const char no_method[] = ACL_NOT_FOUND ": the auth method does not exist";
+static const char bad_signature[] = "no key of the auth method verifies the JWT's signature";
+
+/* A step of a login returns false after it has set `why`, set the response, or requested a key set. */
+struct login {
+    struct acl_form form; /* collects the fields of the token */
+    struct acl_item method;
+    struct auth_config config;
+    struct rk_buf bearer;
+    struct rk_buf identity;
+    struct rk_buf why; /* not empty: the login is denied */
+};
+
+static bool deny(struct login *login, const char *why)
+{
+    rk_buf_append_text(&login->why, why);
+    return false;
+}
+
+/* --- the request --- */
+
+static bool meta_render(struct rk_json *json, const struct rk_json_value *meta)
+{
+    struct rk_json_walk walk;
+    struct rk_json_value name = {.kind = RK_JSON_TEXT};
+    struct rk_json_value value;
+    struct rk_buf text;
+    bool is_valid = true;
+
+    rk_buf_init(&text, meta->text.size);
+    rk_json_object_begin(json);
+    rk_json_walk_begin(&walk, meta);
+    while (is_valid && rk_json_walk_member(&walk, &name.text, &value)) {
+        rk_buf_reset(&text);
+        is_valid = rk_json_read_text(&name, &text) == RK_OK;
+        rk_json_name_bytes(json, rk_buf_bytes(&text));
+        rk_buf_reset(&text);
+        is_valid = is_valid && rk_json_read_text(&value, &text) == RK_OK &&
+                   json->buf->size < ACL_DESCRIPTION_SIZE_MAX;
+        (void)rk_json_bytes(json, rk_buf_bytes(&text));
+    }
+    rk_json_object_end(json);
+    rk_buf_done(&text);
+    return is_valid;
+}
+
+static bool description_take(struct acl_form *form)
+{
+    const struct rk_json_value meta = record_pick(&form->body, "Meta", NULL);
+    struct rk_buf *description = &form->fields[ACL_DESCRIPTION];
+    struct rk_json json;
+
+    rk_buf_append_text(description, "token created via login");
+    if (meta.kind == RK_JSON_NULL) {
+        return true;
+    }
+    const size_t plain_size = description->size;
+    rk_buf_append_text(description, ": ");
+    rk_json_init(&json, description, false);
+    if (meta.kind != RK_JSON_OBJECT || !meta_render(&json, &meta) || description->overflowed ||
+        description->size > ACL_DESCRIPTION_SIZE_MAX) {
+        return record_fault(form->response, "Meta",
+                            "must be an object of strings, of at most 999 bytes");
+    }
+    if (description->size == plain_size + strlen(": {}")) {
+        description->size = plain_size;
+    }
+    return true;
+}
+
+static bool request_take(struct login *login)
+{
+    struct acl_form *form = &login->form;
+    char word[ACL_WORD_SIZE];
+
+    if (!acl_form_body(form) || !description_take(form)) {
+        return false;
+    }
+    const struct rk_json_value bearer = record_pick(&form->body, "BearerToken", NULL);
+    const struct rk_json_value name = record_pick(&form->body, "AuthMethod", NULL);
+    if (!record_text_take(&bearer, "BearerToken", &login->bearer, form->response)) {
+        return false;
+    }
+    if (!acl_find(form->call->access->root->registry.rows, ACL_METHODS,
+                  extra_bytes(acl_word_of(&name, word)), &login->method)) {
+        answer_text(form->response, 403, no_method);
+        return false;
+    }
+    return acl_method_config(&login->method, &login->config, &login->why);
+}
+
+/* --- the JWT --- */
+
+/* The issuer may have added a key, so a login that no cached key verifies waits for one fetch. */
+static bool jwks_verify(struct login *login, const struct jwt *jwt)
+{
+    struct api_access *access = login->form.call->access;
+    char error[JWKS_ERROR_SIZE];
+    struct rk_buf jwks;
+
+    rk_buf_init(&jwks, JWKS_SIZE_MAX);
+    jwks_source_write(&login->config, &access->jwks_source);
+    jwks_cache_get(access->guard->jwks, rk_buf_bytes(&access->jwks_source), &jwks, error);
+    const bool has_keys = jwks.size > 0;
+    const bool is_valid = has_keys && jwt_verify_jwks(jwt, rk_buf_bytes(&jwks));
+    rk_buf_done(&jwks);
+    if (!is_valid && !access->has_fetched_jwks) {
+        login->form.call->wants_refresh = true;
+        return false;
+    }
+    rk_buf_reset(&access->jwks_source);
+    if (is_valid || (has_keys && error[0] == '\0')) {
+        return is_valid || deny(login, bad_signature);
+    }
+    (void)acl_form_fault(&login->form, "Cannot fetch the keys from the auth method's JWKSURL: ");
+    rk_buf_append_text(&login->form.response->body,
+                       error[0] != '\0' ? error : "the auth method has changed; retry");
+    return false;
+}
+
+static bool signature_verify(struct login *login, const struct jwt *jwt)
+{
+    if (login->config.settings[AUTH_JWKS_URL].kind != RK_JSON_NULL) {
+        return jwks_verify(login, jwt);
+    }
+    return jwt_verify_static(jwt, &login->config) || deny(login, bad_signature);
+}
+
+static bool passes(struct login *login, const char *problem)
+{
+    return problem == NULL || deny(login, problem);
+}
+
+/* The signature comes first, so that a forged JWT reveals nothing about the issuer or the audiences. */
+static bool identity_verify(struct login *login)
+{
+    const struct auth_config *config = &login->config;
+    struct jwt jwt;
+
+    const bool is_verified =
+        passes(login, jwt_parse(rk_buf_bytes(&login->bearer), config, &jwt)) &&
+        signature_verify(login, &jwt) &&
+        passes(login, jwt_claims_problem(&jwt, config, (int64_t)(rk_wall_ms() / 1000))) &&
+        auth_identity_write(config, &jwt.claims, &login->identity, &login->why);
+    jwt_done(&jwt);
+    return is_verified;
+}
+
+/* --- the binding rules --- */
+
+/* As in Consul, a role or policy that does not exist is skipped. */
+static void link_bind(struct acl_form *form, enum acl_table table, struct rk_bytes name)
+{
+    struct rk_buf *links = &form->fields[table == ACL_ROLES ? ACL_TOKEN_ROLES : ACL_POLICY_LINKS];
+    struct acl_item item;
+
+    if (acl_find(form->call->access->root->registry.rows, table, name, &item) &&
+        !acl_links_have(rk_buf_bytes(links), &item.id)) {
+        rk_buf_append(links, item.id.bytes, RK_UUID_SIZE);
+    }
+}
+
+static bool identity_bind(struct acl_form *form, enum acl_identity_kind kind, struct rk_bytes name)
+{
+    struct rk_buf datacenters;
+
+    rk_buf_init(&datacenters, ACL_DATACENTERS_SIZE_MAX);
+    if (kind == ACL_NODE_IDENTITY) {
+        rk_list_put(&datacenters, extra_bytes(form->call->options->datacenter));
+    }
+    const struct acl_identity identity = {kind, name, rk_buf_bytes(&datacenters)};
+    const bool is_added = acl_identity_add(&form->fields[ACL_IDENTITIES], &identity);
+    rk_buf_done(&datacenters);
+    return is_added || acl_form_fault(form, "A token can have at most 32 identities");
+}
+
+static bool rule_apply(struct login *login, const struct acl_item *rule)
+{
+    const enum acl_bind_type type = acl_bind_type_of(rule);
+    char id[RK_UUID_TEXT_SIZE];
+    struct rk_buf name;
+
+    rk_buf_init(&name, ACL_ROLE_NAME_SIZE_MAX);
+    bool is_applied = acl_bind_name_write(rule, &login->config, rk_buf_bytes(&login->identity),
+                                          &name, &login->why);
+    if (!is_applied) {
+        rk_uuid_format(&rule->id, id);
+        rk_buf_append_text(&login->why, ", in the bind name of the binding rule ");
+        rk_buf_append_text(&login->why, id);
+    } else if (type == ACL_BIND_ROLE || type == ACL_BIND_POLICY) {
+        link_bind(&login->form, type == ACL_BIND_ROLE ? ACL_ROLES : ACL_POLICIES,
+                  rk_buf_bytes(&name));
+    } else if (type != ACL_BIND_UNKNOWN) {
+        is_applied = identity_bind(&login->form,
+                                   type == ACL_BIND_NODE ? ACL_NODE_IDENTITY : ACL_SERVICE_IDENTITY,
+                                   rk_buf_bytes(&name));
+    }
+    rk_buf_done(&name);
+    return is_applied;
+}
+
+static bool rules_apply(struct login *login)
+{
+    const struct omap_node *rows = login->form.call->access->root->registry.rows;
+    const struct rk_buf *fields = login->form.fields;
+    struct acl_item rule = {.table = ACL_BINDING_RULES};
+
+    while (acl_next(rows, ACL_BINDING_RULES, rule.id, &rule)) {
+        if (catalog_bytes_compare(rule.fields[ACL_BINDING_METHOD],
+                                  login->method.fields[ACL_HANDLE]) == 0 &&
+            auth_selector_matches(rule.fields[ACL_BINDING_SELECTOR],
+                                  rk_buf_bytes(&login->identity)) &&
+            !rule_apply(login, &rule)) {
+            return false;
+        }
+    }
+    return fields[ACL_POLICY_LINKS].size > 0 || fields[ACL_TOKEN_ROLES].size > 0 ||
+           fields[ACL_IDENTITIES].size > 0 ||
+           deny(login, "no binding rule grants this JWT an identity, a role or a policy");
+}
+
+enum api_action acl_login_begin(struct api_call *call, const struct node_view *node,
+                                struct http_response *response)
+{
+    struct login login;
+    const struct rk_buf *fields = login.form.fields;
+    enum api_action action = API_RESPOND;
+
+    (void)node;
+    acl_form_init(&login.form, call, ACL_TOKENS, response);
+    rk_buf_init(&login.bearer, RK_REQUEST_SIZE_MAX);
+    rk_buf_init(&login.identity, AUTH_IDENTITY_SIZE_MAX);
+    rk_buf_init(&login.why, WHY_SIZE_MAX);
+    if (request_take(&login) && identity_verify(&login) && rules_apply(&login)) {
+        const struct acl_login token = {&login.method, rk_buf_bytes(&fields[ACL_DESCRIPTION]),
+                                        rk_buf_bytes(&fields[ACL_POLICY_LINKS]),
+                                        rk_buf_bytes(&fields[ACL_TOKEN_ROLES]),
+                                        rk_buf_bytes(&fields[ACL_IDENTITIES])};
+        action = acl_login_propose(call, &token, response);
+    } else if (login.why.size > 0) {
+        answer_text_begin(response, 403);
+        rk_buf_append_text(&response->body, "Permission denied: ");
+        rk_buf_append(&response->body, login.why.data, login.why.size);
+    }
+    acl_form_done(&login.form);
+    rk_buf_done(&login.bearer);
+    rk_buf_done(&login.identity);
+    rk_buf_done(&login.why);
+    return action;
+}
+
+void acl_login_finish(struct api_call *call, const struct sm_result *result,
+                      struct http_response *response)
+{
+    if (result->reason == SM_KEY_MISSING) {
+        answer_text(response, 403, no_method);
+    } else {
+        acl_put_finish(call, result, response);
+    }
+}
