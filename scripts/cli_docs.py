@@ -92,7 +92,7 @@ def client_blocks() -> dict[str, str]:
               "raftkv global flags": table("Flag", sections["Global flags"]),
               "raftkv exit status": table("Status", sections["Exit status"])}
     for synopsis, summary in sections["Commands"]:
-        name = re.split(r" (?![a-z]+(?: [^|]|$))", synopsis)[0]  # the words before the operands
+        name = re.split(r" (?![a-z][a-z-]*(?: [^|]|$))", synopsis)[0]  # the words before the operands
         flags = read_help("./raftkv", "help", *name.split()[1:])[1].get("Flags")
         blocks[name] = (f"### {name}\n\n```text\n{synopsis}\n```\n\n{' '.join(summary)}\n"
                         + ("\n" + table("Flag", flags) if flags else ""))

@@ -63,6 +63,9 @@ enum {
 #define ARGS_EXPIRES_IN     (UINT64_C(1) << 42)
 #define ARGS_INSECURE_PEERS (UINT64_C(1) << 43)
 #define ARGS_KEEP_TOKENS    (UINT64_C(1) << 50)
+#define ARGS_MAX_TOKEN_TTL  (UINT64_C(1) << 51)
+#define ARGS_SELECTOR       (UINT64_C(1) << 52)
+#define ARGS_META           (UINT64_C(1) << 53)
 /* The flags of `migrate consul`. */
 #define ARGS_FROM            (UINT64_C(1) << 54)
 #define ARGS_FROM_TOKEN_FILE (UINT64_C(1) << 55)
@@ -124,6 +127,9 @@ struct args {
     int signal;                            /* of ARGS_SIGNAL */
     const char *dir;                       /* of ARGS_DIR */
     uint64_t days;                         /* of ARGS_DAYS */
+    const char *max_token_ttl;             /* of ARGS_MAX_TOKEN_TTL */
+    const char *selector;                  /* of ARGS_SELECTOR */
+    struct args_list meta;                 /* of ARGS_META */
     struct args_list policies;             /* of ARGS_POLICY */
     const char *description;               /* of ARGS_DESCRIPTION */
     uint64_t expires_in_ms;                /* of ARGS_EXPIRES_IN */

@@ -18,6 +18,31 @@
 /* X(first word, second word or NULL, minimum operands, maximum operands, accepted flags, function,
  * synopsis, summary). */
 #define COMMANDS(X)                                                                                \
+    X("acl", WORDS("auth-method", "create"), 2, 2, ARGS_DESCRIPTION | ARGS_MAX_TOKEN_TTL,          \
+      cmd_acl_auth_method_create, "NAME {FILE | -} [--description TEXT] [--max-token-ttl TIME]",   \
+      "Create a JWT auth method from a JSON configuration file.")                                  \
+    X("acl", WORDS("auth-method", "delete"), 1, 1, 0, cmd_acl_auth_method_delete, "NAME",          \
+      "Delete an auth method, its binding rules and the tokens that it created.")                  \
+    X("acl", WORDS("auth-method", "list"), 0, 0, 0, cmd_acl_auth_method_list, "",                  \
+      "List all auth methods.")                                                                    \
+    X("acl", WORDS("auth-method", "read"), 1, 1, 0, cmd_acl_auth_method_read, "NAME",              \
+      "Print the configuration of an auth method.")                                                \
+    X("acl", WORDS("auth-method", "update"), 1, 2, ARGS_DESCRIPTION | ARGS_MAX_TOKEN_TTL,          \
+      cmd_acl_auth_method_update, "NAME [FILE | -] [--description TEXT] [--max-token-ttl TIME]",   \
+      "Replace the configuration, description or token lifetime of an auth method.")               \
+    X("acl", WORDS("binding-rule", "create"), 3, 3, ARGS_DESCRIPTION | ARGS_SELECTOR,              \
+      cmd_acl_binding_rule_create,                                                                 \
+      "METHOD TYPE NAME [--selector EXPRESSION] [--description TEXT]",                             \
+      "Create a binding rule and print its ID. TYPE is service, node, role or policy.")            \
+    X("acl", WORDS("binding-rule", "delete"), 1, 1, 0, cmd_acl_binding_rule_delete, "ID",          \
+      "Delete a binding rule.")                                                                    \
+    X("acl", WORDS("binding-rule", "list"), 0, 1, 0, cmd_acl_binding_rule_list, "[METHOD]",        \
+      "List all binding rules, or those of one auth method.")                                      \
+    X("acl", WORDS("binding-rule", "read"), 1, 1, 0, cmd_acl_binding_rule_read, "ID",              \
+      "Show a binding rule.")                                                                      \
+    X("acl", WORDS("binding-rule", "update"), 1, 3, ARGS_DESCRIPTION | ARGS_SELECTOR,              \
+      cmd_acl_binding_rule_update, "ID [TYPE NAME] [--selector EXPRESSION] [--description TEXT]",  \
+      "Change a binding rule. Existing tokens keep their permissions.")                            \
     X("acl", "bootstrap", 0, 0, ARGS_NO_TOKEN | ARGS_INSECURE_PEERS, cmd_acl_bootstrap,            \
       "[--insecure-peers]",                                                                        \
       "Create the first ACL token, which has full privileges, and print its secret.")              \
@@ -86,6 +111,11 @@
       "NAME [--try | --wait TIME] [--ttl TIME] [--fence-env VARIABLE] -- COMMAND [ARGUMENT]...",   \
       "Run a command while holding a distributed lock, and stop the command if the lock is "       \
       "lost.")                                                                                     \
+    X("login", NULL, 2, 2, ARGS_NO_TOKEN | ARGS_META, cmd_login,                                   \
+      "METHOD {FILE | -} [--meta KEY=VALUE]...",                                                   \
+      "Exchange the JWT in a file for an ACL token, and print the token's secret.")                \
+    X("logout", NULL, 0, 0, 0, cmd_logout, "",                                                     \
+      "Delete your own ACL token, which a login must have created.")                               \
     X("member", "add", 2, 2, ARGS_LEARNER | ARGS_TIMEOUT, cmd_member_add,                          \
       "NODE_ID PEER_ADDR [--learner] [--timeout TIME]",                                            \
       "Add a node to the cluster and wait until it has caught up and become a voter.")             \

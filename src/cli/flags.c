@@ -227,6 +227,13 @@ static const struct args_flag_row flags[] = {
      "Free-form description of the token or policy."},
     {"expires-in", "TIME", ARGS_EXPIRES_IN, FIELD(a_time, expires_in_ms),
      "Make the token expire after TIME, such as 8h (default: never)."},
+    {"max-token-ttl", "TIME", ARGS_MAX_TOKEN_TTL, FIELD(a_description, max_token_ttl),
+     "Lifetime of the tokens that logins create, such as 1h. With 0, the default, they do not "
+     "expire."},
+    {"selector", "EXPRESSION", ARGS_SELECTOR, FIELD(a_description, selector),
+     "Apply the rule only to logins whose attributes match EXPRESSION (default: all logins)."},
+    {"meta", "KEY=VALUE", ARGS_META, FIELD(a_list, meta),
+     "Metadata to include in the token's description. May be repeated."},
     {"insecure-peers", NULL, ARGS_INSECURE_PEERS, BIT_ONLY,
      "Allow the bootstrap without `peer-tls = require`. Anyone who can reach a peer port can "
      "then bypass ACLs."},

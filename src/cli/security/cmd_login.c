@@ -1,0 +1,91 @@
+/* raftkv login, raftkv logout. */
+#include <string.h>
+
+#include "cli/input.h"
+#include "cli/reply.h"
+#include "cli/security/acl_call.h"
+
+enum { JWT_FILE_SIZE_MAX = 64 * 1024 };
+
+/* Returns NULL if a pair is not KEY=VALUE in UTF-8. */
+static json_t *meta_make(const struct args_list *pairs)
+{
+    json_t *meta = json_object();
+
+    for (uint32_t i = 0; i < pairs->count; i++) {
+        const char *pair = pairs->values[i];
+        const size_t size = strcspn(pair, "=");
+        char key[256];
+        if (size == 0 || size >= sizeof(key) || pair[size] != '=') {
+            json_decref(meta);
+            return NULL;
+        }
+        (void)snprintf(key, size + 1, "%s", pair);
+        if (json_object_set_new(meta, key, json_string(pair + size + 1)) != 0) {
+            json_decref(meta);
+            return NULL;
+        }
+    }
+    return meta;
+}
+
+static json_t *request_make(const struct cli *cli, const struct args *args, struct rk_bytes jwt)
+{
+    if (jwt.size == 0) {
+        fputs("raftkv: login: the JWT is empty\n", cli->err);
+        return NULL;
+    }
+    json_t *meta = meta_make(&args->meta);
+    if (meta == NULL) {
+        fputs("raftkv: login: --meta takes KEY=VALUE, in UTF-8\n", cli->err);
+        return NULL;
+    }
+    json_t *request =
+        json_pack("{sososs#}", "Meta", meta, "AuthMethod", json_string(args->words[1]),
+                  "BearerToken", (const char *)jwt.data, (int)jwt.size);
+    if (request == NULL) {
+        fputs("raftkv: login: the name of the auth method is not UTF-8\n", cli->err);
+    }
+    return request;
+}
+
+static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
+{
+    char secret[CREDENTIALS_TOKEN_SIZE];
+
+    reply_take_text(token, "SecretID", secret, sizeof(secret));
+    if (secret[0] == '\0') {
+        fputs("raftkv: login: the response has no SecretID\n", cli->err);
+        return CLI_REFUSED;
+    }
+    fprintf(cli->out, "%s\n", secret);
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_login(struct cli *cli, const struct args *args)
+{
+    const char *path = args->words[2];
+    struct acl_call call = {
+        .what = "login", .method = "POST", .path = "/v1/acl/login", .print = secret_print};
+    struct rk_buf jwt;
+
+    /* The error for a missing file would copy the JWT to the terminal or a log. */
+    if (strncmp(path, "eyJ", 3) == 0) {
+        fputs("raftkv: login: pass a file that contains the JWT, or - for standard input\n",
+              cli->err);
+        return CLI_USAGE;
+    }
+    rk_buf_init(&jwt, JWT_FILE_SIZE_MAX);
+    if (input_read_text(cli, call.what, path + (path[0] == '@'), &jwt) == RK_OK) {
+        call.body = request_make(cli, args, input_trim(rk_buf_bytes(&jwt)));
+    }
+    rk_buf_done(&jwt);
+    return call.body != NULL ? acl_run(cli, args, &call) : CLI_USAGE;
+}
+
+enum cli_exit cmd_logout(struct cli *cli, const struct args *args)
+{
+    const struct acl_call call = {.what = "logout", .method = "POST", .path = "/v1/acl/logout"};
+
+    return acl_run(cli, args, &call);
+}

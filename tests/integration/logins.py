@@ -1,0 +1,326 @@
+"""The cases of workloads_log_in.sh. OpenSSL signs the JWTs, so that another implementation checks the server's."""
+import base64
+import concurrent.futures
+import hmac
+import http.client
+import http.server
+import json
+import os
+import ssl
+import subprocess
+import threading
+import time
+import unittest
+import uuid
+
+NODES = os.environ["RAFTKV_ADDR"].split(",")
+ADMIN = os.environ["RAFTKV_TOKEN"]
+CURVES = {"ES256": ("P-256", 32), "ES384": ("P-384", 48), "ES512": ("P-521", 66)}
+ALGORITHMS = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"]
+
+
+def run(*argv, data=b""):
+    return subprocess.run(argv, input=data, capture_output=True, check=True).stdout
+
+
+def b64(data):
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+def der_integers(der):
+    at = 3 if der[1] == 0x81 else 2
+    while at < len(der):
+        yield int.from_bytes(der[at + 2:at + 2 + der[at + 1]], "big")
+        at += 2 + der[at + 1]
+
+
+class Key:
+    def __init__(self, alg, bits=2048):
+        self.alg, self.kid = alg, str(uuid.uuid4())
+        self.path = self.kid + ".key"
+        if alg in CURVES:
+            options = ["EC", "-pkeyopt", "ec_paramgen_curve:" + CURVES[alg][0]]
+        else:
+            options = ["ed25519"] if alg == "EdDSA" else ["RSA", "-pkeyopt", f"rsa_keygen_bits:{bits}"]
+        run("openssl", "genpkey", "-out", self.path, "-algorithm", *options)
+        self.pem = run("openssl", "pkey", "-in", self.path, "-pubout").decode()
+
+    def jwk(self):
+        der = base64.b64decode("".join(self.pem.splitlines()[1:-1]))
+        if self.alg in CURVES:
+            curve, size = CURVES[self.alg]
+            return {"kid": self.kid, "kty": "EC", "crv": curve, "x": b64(der[-2 * size:-size]), "y": b64(der[-size:])}
+        if self.alg == "EdDSA":
+            return {"kid": self.kid, "kty": "OKP", "crv": "Ed25519", "x": b64(der[-32:])}
+        modulus = run("openssl", "rsa", "-in", self.path, "-noout", "-modulus").decode().strip().split("=")[1]
+        return {"kid": self.kid, "kty": "RSA", "n": b64(bytes.fromhex(modulus)), "e": "AQAB"}
+
+    def sign(self, alg, data):
+        if alg == "EdDSA":
+            with open("message", "wb") as file:
+                file.write(data)
+            return run("openssl", "pkeyutl", "-sign", "-rawin", "-inkey", self.path, "-in", "message")
+        padding = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"] if alg[0] == "P" else []
+        signature = run("openssl", "dgst", "-sha" + alg[2:], "-sign", self.path, *padding, data=data)
+        if alg in CURVES:
+            return b"".join(number.to_bytes(CURVES[alg][1], "big") for number in der_integers(signature))
+        return signature
+
+    def jwt(self, alg=None, header=None, **claims):
+        text = unsigned({"alg": alg or self.alg, **({"kid": self.kid} if header is None else header)}, **claims)
+        return text + "." + b64(self.sign(alg or self.alg, text.encode()))
+
+
+def unsigned(header, **claims):
+    now = int(time.time())
+    claims = {"sub": "web", "aud": "raftkv", "iat": now, "exp": now + 3600, **claims}
+    return b64(json.dumps(header).encode()) + "." + b64(json.dumps(claims).encode())
+
+
+class KeyServer(http.server.ThreadingHTTPServer):
+    """Serves `body`. A request waits while `is_open` is clear."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.server.fetches += 1
+            self.server.was_asked.set()
+            self.server.is_open.wait()
+            self.send_response(self.server.status)
+            self.end_headers()
+            self.wfile.write(self.server.body)
+
+        def log_message(self, *_):
+            pass
+
+    def __init__(self, *keys, context=None):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        if context:
+            self.socket = context.wrap_socket(self.socket, server_side=True)
+        self.url = f"http{'s' if context else ''}://127.0.0.1:{self.server_port}/{uuid.uuid4()}"
+        self.fetches, self.status = 0, 200
+        self.was_asked, self.is_open = threading.Event(), threading.Event()
+        self.is_open.set()
+        self.publish(*keys)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def publish(self, *keys):
+        self.body = json.dumps({"keys": [key.jwk() for key in keys]}).encode()
+
+    def handle_error(self, *_):
+        pass
+
+
+class Logins(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.rsa = Key("RS256")
+        cls.key = Key("ES256")
+
+    def call(self, status, method, path, body=None, token=ADMIN, node=0):
+        connection = http.client.HTTPConnection(NODES[node], timeout=120)
+        connection.request(method, "/v1/" + path, body and json.dumps(body), {"X-Consul-Token": token})
+        response = connection.getresponse()
+        text = response.read().decode()
+        connection.close()
+        self.assertEqual(response.status, status, text)
+        self.assertIsNone(response.getheader("X-Raftkv-Warning"))
+        return json.loads(text) if response.getheader("Content-Type") == "application/json" else text
+
+    def config(self, **settings):
+        source = {} if "JWKSURL" in settings else {"JWTValidationPubKeys": [self.key.pem]}
+        return {"BoundAudiences": ["raftkv"], "JWTSupportedAlgs": ["ES256"], "ClaimMappings": {"sub": "name"},
+                "ListClaimMappings": {"groups": "groups"}, **source, **settings}
+
+    def method(self, fields=None, rules=(("service", "${value.name}", ""),), **settings):
+        name = str(uuid.uuid4())
+        self.call(200, "PUT", "acl/auth-method",
+                  {"Name": name, "Type": "jwt", "Config": self.config(**settings), **(fields or {})})
+        for kind, bind_name, selector in rules:
+            self.call(200, "PUT", "acl/binding-rule",
+                      {"AuthMethod": name, "BindType": kind, "BindName": bind_name, "Selector": selector})
+        return name
+
+    def login(self, status, method, jwt, node=0, **fields):
+        return self.call(status, "POST", "acl/login", {"AuthMethod": method, "BearerToken": jwt, **fields}, "", node)
+
+    def test_every_algorithm_with_static_keys_and_jwks(self):
+        keys = {alg: self.rsa if alg[1] == "S" and alg not in CURVES else Key(alg) for alg in ALGORITHMS}
+        distinct = list(dict.fromkeys(keys.values()))
+        for source in {"JWTValidationPubKeys": [key.pem for key in distinct]}, {"JWKSURL": KeyServer(*distinct).url}:
+            method = self.method(JWTSupportedAlgs=ALGORITHMS, **source)
+            for alg, key in keys.items():
+                with self.subTest(alg=alg, source=list(source)):
+                    jwt = key.jwt(alg)
+                    self.login(200, method, jwt)
+                    if "JWKSURL" not in source:
+                        changed = unsigned({"alg": alg, "kid": key.kid}, sub="db") + jwt[jwt.rindex("."):]
+                        self.assertIn("signature", self.login(403, method, changed))
+            self.login(200, method, keys["ES384"].jwt(header={}))
+
+    def test_algorithm_is_pinned_and_must_match_the_key(self):
+        method = self.method(JWTSupportedAlgs=["RS256", "ES256", "ES384"],
+                             JWTValidationPubKeys=[self.rsa.pem, self.key.pem])
+        text = unsigned({"alg": "HS256"})
+        mac = b64(hmac.digest(self.rsa.pem.encode(), text.encode(), "sha256"))
+        for jwt in text + "." + mac, unsigned({"alg": "none"}) + ".", self.rsa.jwt("RS512"):
+            self.assertIn("JWTSupportedAlgs", self.login(403, method, jwt))
+        other = Key("ES256")
+        for jwt in self.key.jwt("ES384"), other.jwt(header={"jwk": other.jwk()}), unsigned({"alg": "RS256"}) + ".":
+            self.assertIn("signature", self.login(403, method, jwt))
+
+    def test_claims_are_checked(self):
+        method = self.method(BoundIssuer="ci")
+        self.login(200, method, self.key.jwt(iss="ci"))
+        for word, claims in [("issuer", {"iss": "other"}), ("audience", {"aud": "vault"}), ("expired", {"exp": 1}),
+                             ("not valid yet", {"nbf": 2**40}), ("32768", {"x": "x" * 32768})]:
+            self.assertIn(word, self.login(403, method, self.key.jwt(**{"iss": "ci", **claims})))
+
+    def test_token_gets_the_bindings_until_logout(self):
+        self.call(200, "PUT", "acl/policy", {"Name": "web-keys", "Rules": 'key_prefix "web/" { policy = "write" }'})
+        self.call(200, "PUT", "acl/role", {"Name": "devs"})
+        method = self.method({"MaxTokenTTL": "1h"}, [
+            ("service", "${value.name}", ""), ("node", "host-${value.name}", "value.name == web"),
+            ("policy", "${value.name}-keys", ""), ("role", "devs", "dev in list.groups"), ("role", "missing", ""),
+            ("service", "admin", "admin in list.groups")])
+        token = self.login(200, method, self.key.jwt(groups=["dev"]), node=1, Meta={"pod": "a"})
+        self.assertEqual([it["ServiceName"] for it in token["ServiceIdentities"]], ["web"])
+        self.assertEqual(token["NodeIdentities"], [{"NodeName": "host-web", "Datacenter": "dc1"}])
+        self.assertEqual([it["Name"] for it in token["Policies"] + token["Roles"]], ["web-keys", "devs"])
+        self.assertEqual(token["Description"], 'token created via login: {"pod":"a"}')
+        self.assertEqual((token["AuthMethod"], token["Local"]), (method, True))
+        self.assertGreater(token["ExpirationTime"], token["CreateTime"])
+        secret = token["SecretID"]
+        for node in range(3):
+            self.call(200, "PUT", "kv/web/a", 1, secret, node)
+        self.call(403, "PUT", "kv/db/a", 1, secret)
+        self.call(200, "PUT", "agent/service/register", {"Name": "web"}, secret)
+        self.call(403, "PUT", "agent/service/register", {"Name": "admin"}, secret)
+        self.call(403, "GET", "acl/auth-methods", None, secret)
+        self.assertIs(self.call(200, "POST", "acl/logout", None, secret, 2), True)
+        self.call(403, "PUT", "kv/web/a", 1, secret)
+        for other in secret, "", ADMIN:
+            self.call(403, "POST", "acl/logout", None, other)
+
+    def test_login_without_a_binding_is_refused(self):
+        for rules in [], [("service", "web", "value.name == db")], [("role", "missing", "")]:
+            self.assertIn("Permission denied", self.login(403, self.method(rules=rules), self.key.jwt()))
+        self.assertIn("ACL not found", self.login(403, "missing", self.key.jwt()))
+        method = self.method()
+        for name in "Web", "a b", "", 'x" { policy = "write" }', "x" * 300:
+            self.assertIn("bind name", self.login(403, method, self.key.jwt(sub=name)))
+
+    def test_deleting_a_method_deletes_its_rules_and_tokens(self):
+        method = self.method({"TokenLocality": "global"})
+        token = self.login(200, method, self.key.jwt())
+        self.assertEqual((token["Local"], token.get("ExpirationTime")), (False, None))
+        self.assertEqual(len(self.call(200, "GET", "acl/binding-rules?authmethod=" + method)), 1)
+        self.call(200, "DELETE", "acl/auth-method/" + method)
+        self.call(404, "GET", "acl/auth-method/" + method)
+        self.assertEqual(self.call(200, "GET", "acl/binding-rules?authmethod=" + method), [])
+        self.method({"Name": method}, [])
+        self.call(403, "GET", "acl/token/self", None, token["SecretID"])
+
+    def test_objects_read_back_as_written(self):
+        fields = {"DisplayName": "CI", "Description": "builds", "MaxTokenTTL": "1h30m0s", "TokenLocality": "local"}
+        name = self.method(fields, [])
+        method = self.call(200, "GET", "acl/auth-method/" + name)
+        self.assertEqual(method, {**method, **fields, "Name": name, "Type": "jwt", "Config": self.config()})
+        updated = self.call(200, "PUT", "acl/auth-method/" + name, {**method, "Description": "new"})
+        self.assertEqual(updated, {**method, "Description": "new", "ModifyIndex": updated["ModifyIndex"]})
+        del updated["Config"]
+        self.assertIn(updated, self.call(200, "GET", "acl/auth-methods"))
+        rule = {"ID": str(uuid.uuid4()), "AuthMethod": name, "BindType": "role", "BindName": "a"}
+        self.call(400, "PUT", "acl/binding-rule", rule)
+        self.assertEqual(self.call(200, "PUT", "acl/binding-rule?keep-id", rule)["ID"], rule["ID"])
+        path = "acl/binding-rule/" + rule["ID"]
+        self.assertIn("immutable", self.call(500, "PUT", path, {**rule, "AuthMethod": self.method()}))
+        self.assertEqual(self.call(200, "PUT", path, {"BindType": "node", "BindName": "b"}), self.call(200, "GET", path))
+        self.call(200, "DELETE", path)
+        self.call(404, "GET", path)
+
+    def test_unsupported_input_is_rejected_by_name(self):
+        valid = {"Name": "m", "Type": "jwt", "Config": self.config()}
+        for word, fields in [
+                ('"kubernetes"', {"Type": "kubernetes"}), ('"oidc"', {"Type": "oidc"}), ("Name", {"Name": "a b"}),
+                ("TokenLocality", {"TokenLocality": "near"}), ("MaxTokenTTL", {"MaxTokenTTL": "-1s"}),
+                ("NamespaceRules", {"NamespaceRules": [{}]}), ("TokenNameFormat", {"TokenNameFormat": "x"}),
+                ("OIDCDiscoveryURL", {"Config": self.config(OIDCDiscoveryURL="x")}),
+                ("at most 16", {"Config": self.config(JWTValidationPubKeys=[self.key.pem] * 17)}),
+                ("2048", {"Config": {"JWTValidationPubKeys": [Key("RS256", 1024).pem]}})]:
+            self.assertIn(word, self.call(500, "PUT", "acl/auth-method", {**valid, **fields}))
+        valid = {"AuthMethod": self.method(), "BindType": "service", "BindName": "a"}
+        for word, fields in [
+                ("cannot find auth method", {"AuthMethod": "missing"}), ("Selector", {"Selector": "name == a"}),
+                ('"templated-policy"', {"BindType": "templated-policy"}), ("BindVars", {"BindVars": {"Name": "a"}}),
+                ("BindName", {"BindName": "A"}), ("value.other", {"BindName": "${value.other}"})]:
+            self.assertIn(word, self.call(500, "PUT", "acl/binding-rule", {**valid, **fields}))
+
+    def test_key_set_is_cached_and_follows_a_rotation(self):
+        server = KeyServer(self.key)
+        method = self.method(JWKSURL=server.url)
+        for _ in range(3):
+            self.login(200, method, self.key.jwt())
+        self.assertEqual(server.fetches, 1)
+        successor = Key("ES256")
+        server.publish(successor)
+        self.login(200, method, successor.jwt())
+        jwt, start, before = self.key.jwt(), time.monotonic(), server.fetches
+        with concurrent.futures.ThreadPoolExecutor(20) as pool:
+            list(pool.map(lambda _: self.login(403, method, jwt), range(20)))
+        self.assertLessEqual(server.fetches - before, time.monotonic() - start + 1)
+
+    def test_failed_fetch_names_its_cause(self):
+        for word, status, body in [("HTTP status 404", 404, b""), ("not a JSON Web Key Set", 200, b"[]"),
+                                   ("128 KiB", 200, b" " * 200000),
+                                   ("64 keys", 200, json.dumps({"keys": [{}] * 65}).encode())]:
+            server = KeyServer()
+            server.status, server.body = status, body
+            self.assertIn(word, self.login(500, self.method(JWKSURL=server.url), self.key.jwt()))
+
+    def test_https_needs_the_configured_ca(self):
+        run("raftkv", "tls", "init")
+        run("raftkv", "tls", "cert", "jwks")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain("jwks.pem", "jwks-key.pem")
+        url = KeyServer(self.key, context=context).url
+        with open("ca.pem") as file:
+            self.login(200, self.method(JWKSURL=url, JWKSCACert=file.read()), self.key.jwt())
+        self.assertIn("certificate", self.login(500, self.method(JWKSURL=url), self.key.jwt()))
+
+    def test_pending_login_blocks_nobody_and_sees_a_deletion(self):
+        server = KeyServer(self.key)
+        server.is_open.clear()
+        method = self.method(JWKSURL=server.url)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            pending = pool.submit(self.login, 403, method, self.key.jwt())
+            self.assertTrue(server.was_asked.wait(120))
+            self.call(200, "DELETE", "acl/auth-method/" + method)
+            server.is_open.set()
+            self.assertIn("ACL not found", pending.result())
+
+    def test_command_line(self):
+        def raftkv(*argv, data=""):
+            return run("raftkv", *argv, data=data.encode()).decode().strip()
+
+        raftkv("acl", "auth-method", "create", "cli", "-", "--max-token-ttl", "1h", data=json.dumps(self.config()))
+        raftkv("acl", "auth-method", "update", "cli", "--description", "changed")
+        self.assertEqual(json.loads(raftkv("acl", "auth-method", "read", "cli")), self.config())
+        self.assertRegex(raftkv("acl", "auth-method", "list"), "cli\tjwt\t1h0m0s\tchanged")
+        rule = raftkv("acl", "binding-rule", "create", "cli", "node", "a", "--selector", "value.name == web")
+        raftkv("acl", "binding-rule", "update", rule, "service", "${value.name}")
+        self.assertRegex(raftkv("acl", "binding-rule", "list", "cli"), r"cli\tservice\t\S+\tvalue.name == web")
+        self.assertEqual(raftkv("acl", "binding-rule", "read", rule), raftkv("acl", "binding-rule", "list", "cli"))
+        secret = raftkv("login", "cli", "-", "--meta", "a=b=c", data=self.key.jwt() + "\n")
+        self.assertIn('{"a":"b=c"}', self.call(200, "GET", "acl/token/self", None, secret)["Description"])
+        raftkv("logout", "--token", secret)
+        self.call(403, "GET", "acl/token/self", None, secret)
+        raftkv("acl", "binding-rule", "delete", rule)
+        with self.assertRaises(subprocess.CalledProcessError) as failure:
+            raftkv("login", "cli", "-", data=self.key.jwt())
+        self.assertIn(b"no binding rule", failure.exception.stderr)
+        raftkv("acl", "auth-method", "delete", "cli")
+        self.call(404, "GET", "acl/auth-method/cli")
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")
