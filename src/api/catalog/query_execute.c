@@ -133,7 +133,6 @@ void query_execute(const struct api_call *call, const struct sm_root *root,
                    const struct node_view *node, const struct query *query,
                    struct http_response *response, bool *ret_streams)
 {
-    const struct rk_bytes service = query_service(query);
     struct execution *it = rk_heap_zalloc(1, sizeof(*it));
     struct answer_list *list = &it->base.list;
 
@@ -146,9 +145,10 @@ void query_execute(const struct api_call *call, const struct sm_root *root,
     rk_buf_init(&it->preferred, REGISTRY_SERVICES_MAX * sizeof(struct found));
     rk_buf_init(&it->others, REGISTRY_SERVICES_MAX * sizeof(struct found));
     rk_prng_seed(&it->prng, rk_random_u64());
-    catalog_instances_begin(&it->base.instances, &it->base.root, service);
+    catalog_instances_begin(&it->base.instances, &it->base.root, query_service(query));
     rk_json_object_begin(&list->json);
-    catalog_member_bytes(&list->json, "Service", service);
+    catalog_member_bytes(&list->json, "Service",
+                         registry_text(&query->definition.record, REGISTRY_QUERY_SERVICE));
     rk_json_name(&list->json, "Nodes");
     rk_json_array_begin(&list->json);
     answer_list_finish(list, response, ret_streams);

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
+#include "statemachine/lookup.h"
 
 enum { NS_PER_S = 1000000000 };
 
@@ -101,18 +102,28 @@ static bool use_own_token(struct query *query, const struct sm_root *root, struc
     return rights->expires_ms == 0 || rights->expires_ms > rk_wall_ms();
 }
 
+static void service_find(struct query *query, const struct sm_root *root)
+{
+    const struct rk_bytes wanted = registry_text(&query->definition.record, REGISTRY_QUERY_SERVICE);
+    const struct rk_bytes found = sm_lookup_service(
+        root, query->access != NULL ? &query->access->token.rights : NULL, wanted);
+
+    query->service = found.size > 0 ? found : wanted;
+}
+
 enum query_outcome query_open(struct query *query, const struct sm_root *root,
                               const struct api_access *access, struct rk_bytes name)
 {
     const enum query_outcome outcome = resolve(query, root, access, name);
 
-    if (outcome == QUERY_MISSING || access == NULL) {
+    if (outcome == QUERY_MISSING) {
         return outcome;
     }
     const struct rk_bytes digest = registry_text(&query->definition.record, REGISTRY_QUERY_TOKEN);
-    if (digest.size > 0 && !use_own_token(query, root, digest)) {
+    if (access != NULL && digest.size > 0 && !use_own_token(query, root, digest)) {
         return QUERY_TOKEN_INVALID;
     }
+    service_find(query, root);
     /* Executing needs no permission on the query, but the result reveals the name of its service. */
     const bool is_visible = query_is_readable(access, &query->definition) ||
                             access_shows(query->access, ACL_SERVICE, query_service(query));

@@ -32,6 +32,7 @@ enum query_outcome {
 struct query {
     struct registry_extra definition; /* with the variables of a template expanded */
     const struct api_access *access;  /* filters the instances; NULL without ACLs */
+    struct rk_bytes service;          /* see query_service() */
     const char *error;                /* static text */
     struct api_access *token_access;  /* owned; the rights of the query's own token, or NULL */
     struct rk_buf expanded;
@@ -50,9 +51,10 @@ void query_close(struct query *query);
 /* Returns whether the caller has read permission on a stored query. */
 bool query_is_readable(const struct api_access *access, const struct registry_extra *definition);
 
+/* Returns the name of the service in the catalog, whose letter case may differ from that in the definition. */
 static inline struct rk_bytes query_service(const struct query *query)
 {
-    return registry_text(&query->definition.record, REGISTRY_QUERY_SERVICE);
+    return query->service;
 }
 
 /* Returns whether an instance of query_service() passes the query's filters, health rules and ACL rules. */

@@ -57,6 +57,7 @@ START_TEST(catch_all_template_selects_the_service_and_tag_in_the_name)
                              "'Service':{'Service':'${match(1)}','Tags':['${match(2)}']}}");
     const struct uuid id = secured_uuid("ID");
     expect_root("GET query/db-t7/execute?limit=1", "", 200, "'Port':7,");
+    expect_root("GET query/DB-t7/execute", "", 200, "{'Service':'DB','Nodes':[{");
     expect_root("GET query/nomatch/execute", "", 200, "{'Service':'','Nodes':[]");
     expect_root(formatted("GET query/%s/execute", id.text), "", 500, "by name, not by ID");
     expect_root(formatted("GET query/db-%0253d/execute", 0), "", 500, "at most 255 bytes");
