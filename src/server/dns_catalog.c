@@ -6,21 +6,22 @@
 #include "api/access.h"
 #include "api/catalog/catalog_checks.h"
 #include "api/catalog/query_resolve.h"
-#include "base/ascii.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/net/network.h"
 #include "base/text/parse.h"
-#include "dns/spelling.h"
 #include "options/dns_token.h"
+#include "registry/names.h"
 #include "server/dns_addresses.h"
 #include "server/gateway.h"
+#include "statemachine/lookup.h"
 
 enum {
     PRIORITY = 1,
     TOKEN_LOG_INTERVAL_MS = 60000,
-    GENERATION_SHIFT = 48, /* above any log index, multiplied by DNS_SPELLINGS_MAX */
+    SPELLINGS_MAX = REGISTRY_SPELLINGS_MAX + 1,
+    GENERATION_SHIFT = 48, /* above any log index, multiplied by SPELLINGS_MAX */
     WALKED_MAX = 1 << 17,  /* instances that are looked at for a name; the result is cached */
 };
 
@@ -38,6 +39,7 @@ struct dns_source {
     const struct sm_root *root; /* while it is held */
     struct catalog_node found;  /* lent until the next one */
     struct query query;         /* the last prepared query, while has_query is set */
+    struct rk_bytes query_service; /* its service, as the catalog spells it */
     bool has_query;
     struct dns_addresses *addresses; /* owned */
     const struct options *options;
@@ -102,15 +104,9 @@ static void release(void *context)
 
 /* ---- services ---- */
 
-static bool is_same(struct rk_bytes a, struct rk_bytes b)
+static const struct acl_rights *rights_of(const struct api_access *access)
 {
-    uint32_t i = 0;
-
-    while (i < a.size && a.size == b.size &&
-           rk_ascii_lower(a.data[i]) == rk_ascii_lower(b.data[i])) {
-        i++;
-    }
-    return a.size == b.size && i == a.size;
+    return access != NULL ? &access->token.rights : NULL;
 }
 
 static bool has_tag(const struct registry_record *service, struct rk_bytes wanted)
@@ -119,7 +115,7 @@ static bool has_tag(const struct registry_record *service, struct rk_bytes wante
     struct rk_bytes tag;
 
     while (rk_list_next(&rest, &tag)) {
-        if (is_same(tag, wanted)) {
+        if (registry_equal_in_any_case(tag, wanted)) {
             return true;
         }
     }
@@ -181,15 +177,17 @@ static bool is_own_name(const struct dns_source *source, const struct registry_r
     char suffix[sizeof(".service..consul") + OPTIONS_NAME_SIZE];
 
     if (address.size <= name.size ||
-        !is_same((struct rk_bytes){.data = address.data, .size = name.size}, name)) {
+        !registry_equal_in_any_case((struct rk_bytes){.data = address.data, .size = name.size},
+                                    name)) {
         return false;
     }
     address.size -= name.size + (address.data[address.size - 1] == '.');
     address.data += name.size;
     const int size =
         snprintf(suffix, sizeof(suffix), ".service.%s.consul", source->catalog.datacenter);
-    return is_same(address, TEXT(".service.consul")) ||
-           is_same(address, (struct rk_bytes){.data = (uint8_t *)suffix, .size = (uint32_t)size});
+    return registry_equal_in_any_case(address, TEXT(".service.consul")) ||
+           registry_equal_in_any_case(
+               address, (struct rk_bytes){.data = (uint8_t *)suffix, .size = (uint32_t)size});
 }
 
 /* An instance that advertises its service's name would be an alias of itself, so it gets its node's address. */
@@ -228,11 +226,29 @@ static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes 
                                            : source->root->acl_index; /* rights choose too */
 }
 
-static bool service_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
-{
-    const struct dns_source *source = context;
+/* The spellings of a name in lower case. That name comes first, because the members' service has no row. */
+struct spellings {
+    struct rk_bytes name;
+    bool has_begun;
+    struct registry_spellings others;
+};
 
-    return registry_service_next(&source->root->registry, name, ret);
+static bool spellings_next(const struct dns_source *source, struct spellings *spellings,
+                           struct rk_bytes *ret)
+{
+    if (!spellings->has_begun) {
+        spellings->has_begun = true;
+        registry_spellings_begin(&spellings->others, &source->root->registry, REGISTRY_SERVICE,
+                                 spellings->name);
+        *ret = spellings->name;
+        return true;
+    }
+    while (registry_spellings_next(&spellings->others, ret)) {
+        if (catalog_bytes_compare(*ret, spellings->name) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A spelling that comes or changes has the latest index, and one that goes lowers the count. Another
@@ -240,17 +256,17 @@ static bool service_after(void *context, struct rk_bytes name, struct rk_bytes *
 static uint64_t service_index(void *context, struct rk_bytes service)
 {
     const struct dns_source *source = context;
-    struct dns_spellings spellings = {.name = service, .after = service_after, .context = context};
+    struct spellings spellings = {.name = service};
     uint64_t latest = 0;
     uint64_t count = 0;
 
-    while (dns_spellings_next(&spellings, &service)) {
+    while (spellings_next(context, &spellings, &service)) {
         const uint64_t index = spelling_index(context, service);
         latest = index > latest ? index : latest;
         count += index != 0;
     }
     const uint64_t generation = (uint64_t)source->secret_generation << GENERATION_SHIFT;
-    return count == 0 ? 0 : generation + latest * DNS_SPELLINGS_MAX + count;
+    return count == 0 ? 0 : generation + latest * SPELLINGS_MAX + count;
 }
 
 struct search {
@@ -294,10 +310,10 @@ static void spelling_search(const struct dns_source *source, struct rk_bytes ser
 static void instances(void *context, struct rk_bytes service, struct rk_bytes tag,
                       void (*take)(void *of, const struct dns_instance *instance), void *of)
 {
-    struct dns_spellings spellings = {.name = service, .after = service_after, .context = context};
+    struct spellings spellings = {.name = service};
     struct search search = {.tag = tag, .take = take, .of = of};
 
-    while (dns_spellings_next(&spellings, &service)) {
+    while (spellings_next(context, &spellings, &service)) {
         if (spelling_index(context, service) != 0) {
             spelling_search(context, service, &search);
         }
@@ -319,14 +335,19 @@ static enum dns_code prepared(void *context, struct rk_bytes name, struct dns_pr
     if (outcome != QUERY_FOUND) {
         return outcome == QUERY_MISSING ? DNS_NO_NAME : DNS_FAILED;
     }
-    const raft_index index = sm_service_index(source->root, query_service(query), &is_absent);
+    source->query_service =
+        sm_lookup_service(source->root, rights_of(query->access), query_service(query));
+    if (source->query_service.size == 0) {
+        return DNS_NO_NAME;
+    }
+    const raft_index index = sm_service_index(source->root, source->query_service, &is_absent);
     const raft_index acl_index = source->root->acl_index;
     *ret = (struct dns_prepared){
         .definition_index = query->definition.modify_index,
         .service_index = ((uint64_t)source->secret_generation << GENERATION_SHIFT) +
                          (index > acl_index ? index : acl_index),
-        .depends_on_client =
-            is_same(registry_text(&query->definition.record, REGISTRY_QUERY_NEAR), TEXT("_ip")),
+        .depends_on_client = registry_equal_in_any_case(
+            registry_text(&query->definition.record, REGISTRY_QUERY_NEAR), TEXT("_ip")),
     };
     ret->has_ttl = query_dns_ttl(query, &ret->ttl_s);
     return DNS_NO_ERROR;
@@ -348,7 +369,7 @@ static void prepared_instances(void *context, const uint8_t client[RK_IP_SIZE],
         .node = {.data = (const uint8_t *)node, .size = (uint32_t)strlen(node)},
         .address = {.data = (const uint8_t *)address, .size = (uint32_t)strlen(address)},
     };
-    catalog_instances_begin(&walk, source->root, query_service(&source->query));
+    catalog_instances_begin(&walk, source->root, source->query_service);
     for (uint32_t walked = 0, taken = 0; taken < DNS_SERVICE_INSTANCES_MAX && walked < WALKED_MAX &&
                                          catalog_instances_next(&walk, source->root, &instance);
          walked++) {
@@ -388,26 +409,16 @@ static bool node_find(void *context, struct rk_bytes name, struct dns_node *ret)
     return true;
 }
 
-static bool node_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
-{
-    struct dns_source *source = context;
-    const bool is_there = catalog_node_next(source->root, name, &source->found);
-
-    *ret = source->found.item.node;
-    return is_there;
-}
-
-/* Of nodes that differ in case alone, that in lower case, else the first. */
 static bool node_named(void *context, struct rk_bytes name, struct dns_node *ret)
 {
-    struct dns_spellings spellings = {.name = name, .after = node_after, .context = context};
+    const struct dns_source *source = context;
+    const struct acl_rights *rights = rights_of(source->access);
+    struct rk_bytes found = sm_lookup_node(source->root, rights, name);
 
-    while (!node_find(context, name, ret)) {
-        if (!dns_spellings_next(&spellings, &name)) {
-            return false;
-        }
+    if (found.size == 0) {
+        found = sm_lookup_node_id(source->root, rights, name);
     }
-    return true;
+    return found.size > 0 && node_find(context, found, ret);
 }
 
 static bool member_after(void *context, struct rk_bytes after, struct dns_node *ret)

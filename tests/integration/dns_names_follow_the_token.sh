@@ -64,12 +64,13 @@ as_root PUT "acl/policy/$policy" '{"Name": "dns", "Rules": "service_prefix \"\" 
 expect 2.1.0.127.in-addr.arpa PTR 'NOERROR PTR h2.node.dc1.consul.'
 expect 1.2.0.127.in-addr.arpa PTR 'NOERROR PTR db.service.dc1.consul.'
 expect 1.0.0.127.in-addr.arpa PTR 'NOERROR PTR n1.node.dc1.consul.'
+expect "00000002${ID:8}0.node.consul" A 'NOERROR A 127.0.1.2'
 expect web.service.consul AAAA 'NOERROR AAAA fd00::1 AAAA fd00::22'
 expect web-alias.service.consul A 'NOERROR A 127.0.2.1 CNAME db.service.consul.'
 expect consul NS 'NOERROR NS n1.node.dc1.consul. A 127.0.0.1'
 expect web.query.consul A 'NOERROR A 127.0.1.1 A 127.0.2.2'
 
 note "a changed query takes effect at once"
-as_root PUT "query/$query" '{"Name": "web", "Service": {"Service": "db"}}'
+as_root PUT "query/$query" '{"Name": "web", "Service": {"Service": "DB"}}'
 expect web.query.consul A 'NOERROR A 127.0.2.1'
 finish

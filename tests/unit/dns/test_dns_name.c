@@ -4,7 +4,6 @@
 #include <ctype.h>
 
 #include "dns/address.h"
-#include "dns/spelling.h"
 #include "support/dns_zone.h"
 #include "support/run.h"
 
@@ -134,57 +133,6 @@ START_TEST(long_text_is_a_host_name)
 }
 END_TEST
 
-/* A set that contains every name: the successor of a name is that name with a byte appended. */
-static bool dense_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
-{
-    rk_bytes_copy(context, name);
-    *ret = (struct rk_bytes){.data = context, .size = name.size + 1};
-    return true;
-}
-
-START_TEST(spellings_are_limited_and_end_in_lower_case)
-{
-    uint8_t successor[16] = {0};
-    struct dns_spellings spellings = {
-        .name = zone_text("`az{bcdef"), .after = dense_after, .context = successor};
-    struct rk_bytes spelling;
-    uint32_t count = 1;
-
-    ck_assert(dns_spellings_next(&spellings, &spelling) && zone_is(spelling, "`AZ{BCDEF"));
-    while (dns_spellings_next(&spellings, &spelling)) {
-        count++;
-    }
-    ck_assert_uint_eq(count, DNS_SPELLINGS_MAX);
-    ck_assert(zone_is(spelling, "`az{bcdef"));
-}
-END_TEST
-
-static bool fixed_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
-{
-    (void)name;
-    *ret = zone_text(context);
-    return true;
-}
-
-/* The next name in the set after "ABC", and the first spelling of "abc" that is not before it. */
-static const char *const leaps[][2] = {{"ABCD", "ABc"}, {"ABc", "ABc"}, {"ABd", "AbC"},
-                                       {"Ac", "aBC"},   {"a", "aBC"},   {"aA", "aBC"},
-                                       {"aC", "abC"},   {"abB", "abC"}, {"b", "abc"}};
-
-START_TEST(spellings_that_the_set_cannot_contain_are_skipped)
-{
-    char next[8];
-    struct dns_spellings spellings = {
-        .name = zone_text("abc"), .after = fixed_after, .context = next};
-    struct rk_bytes spelling;
-
-    (void)snprintf(next, sizeof(next), "%s", leaps[_i][0]);
-    ck_assert(dns_spellings_next(&spellings, &spelling));
-    ck_assert(dns_spellings_next(&spellings, &spelling));
-    ck_assert(zone_is(spelling, leaps[_i][1]));
-}
-END_TEST
-
 TEST_SUITE(dns_name)
 {
     tcase_add_loop_test(tcase, name_is_classified, 0, sizeof(cases) / sizeof(cases[0]));
@@ -192,7 +140,4 @@ TEST_SUITE(dns_name)
     tcase_add_loop_test(tcase, address_names_consist_of_hexadecimal_digits, 6, 8);
     tcase_add_test(tcase, srv_target_encodes_every_digit_of_the_address);
     tcase_add_test(tcase, long_text_is_a_host_name);
-    tcase_add_test(tcase, spellings_are_limited_and_end_in_lower_case);
-    tcase_add_loop_test(tcase, spellings_that_the_set_cannot_contain_are_skipped, 0,
-                        sizeof(leaps) / sizeof(leaps[0]));
 }

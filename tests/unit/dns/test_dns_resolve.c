@@ -1,7 +1,6 @@
 /* From a question to its answer. */
 #include "dns/resolve.h"
 
-#include "dns/spelling.h"
 #include "support/dns_show.h"
 #include "support/dns_zone.h"
 #include "support/run.h"
@@ -276,43 +275,6 @@ START_TEST(parent_of_names_exists)
 }
 END_TEST
 
-/* Every other one is a spelling of a-bc. */
-static const char *const ordered[] = {"A-BC", "A-BCx", "A-Bc", "A-_",  "A-bc", "a-A",
-                                      "a-BC", "a-Bz",  "a-bC", "a-ba", "a-bc", "b"};
-enum { ORDERED = sizeof(ordered) / sizeof(ordered[0]) };
-
-/* Among those whose bits are set in *context. */
-static bool ordered_after(void *context, struct rk_bytes name, struct rk_bytes *ret)
-{
-    char text[8] = "";
-
-    rk_bytes_copy(text, name);
-    for (uint32_t i = 0; i < ORDERED; i++) {
-        if ((*(const uint32_t *)context >> i & 1) != 0 && strcmp(ordered[i], text) > 0) {
-            *ret = zone_text(ordered[i]);
-            return true;
-        }
-    }
-    return false;
-}
-
-START_TEST(each_spelling_is_found_once_in_any_set)
-{
-    for (uint32_t set = 0; set < 1U << ORDERED; set++) {
-        struct dns_spellings spellings = {
-            .name = zone_text("a-bc"), .after = ordered_after, .context = &set};
-        struct rk_bytes spelling;
-        uint32_t found = 0;
-        while (dns_spellings_next(&spellings, &spelling)) {
-            for (uint32_t i = 0; i < ORDERED; i++) {
-                found += zone_is(spelling, ordered[i]) ? set & 1U << i : 0;
-            }
-        }
-        ck_assert_uint_eq(found, set & 0x555);
-    }
-}
-END_TEST
-
 TEST_SUITE(dns_resolve)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
@@ -333,5 +295,4 @@ TEST_SUITE(dns_resolve)
     tcase_add_test(tcase, what_is_no_question_gets_a_fault_or_nothing);
     tcase_add_test(tcase, shared_address_is_said_once);
     tcase_add_loop_test(tcase, parent_of_names_exists, 0, sizeof(parents) / sizeof(parents[0]));
-    tcase_add_test(tcase, each_spelling_is_found_once_in_any_set);
 }
