@@ -215,13 +215,13 @@ static bool target_take(const struct rk_json_value *body, struct sm_command_dere
                         struct rk_buf *id, struct http_response *response)
 {
     const struct rk_json_value service = record_pick(body, "ServiceID", "service_id");
-    const struct rk_json_value check = record_pick(body, "CheckID", "check_id");
 
     it->kind = REGISTRY_SERVICE;
     if (!record_text_take(&service, "ServiceID", id, response)) {
         return false;
     }
     if (id->size == 0) {
+        const struct rk_json_value check = record_pick(body, "CheckID", "check_id");
         it->kind = REGISTRY_CHECK;
         if (!record_text_take(&check, "CheckID", id, response)) {
             return false;

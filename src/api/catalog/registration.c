@@ -35,10 +35,12 @@ static const struct record_member check_members[] = {
 
 static const struct record_member definition_members[] = {
     {REGISTRY_CHECK_TTL, RECORD_DURATION, "TTL", NULL, NULL},
-    {REGISTRY_CHECK_INTERVAL, RECORD_INTERVAL, "Interval", NULL, NULL},
-    {REGISTRY_CHECK_TIMEOUT, RECORD_DURATION, "Timeout", NULL, NULL},
+    {REGISTRY_CHECK_INTERVAL, RECORD_INTERVAL, "Interval", "IntervalDuration", NULL},
+    {REGISTRY_CHECK_TIMEOUT, RECORD_DURATION, "Timeout", "TimeoutDuration", NULL},
     {REGISTRY_CHECK_DEREGISTER_AFTER, RECORD_DURATION, "DeregisterCriticalServiceAfter",
      "deregister_critical_service_after", NULL},
+    {REGISTRY_CHECK_DEREGISTER_AFTER, RECORD_DURATION, "DeregisterCriticalServiceAfterDuration",
+     NULL, NULL},
     {REGISTRY_CHECK_HTTP, RECORD_TEXT, "HTTP", NULL, NULL},
     {REGISTRY_CHECK_METHOD, RECORD_TEXT, "Method", NULL, NULL},
     {REGISTRY_CHECK_HEADER, RECORD_FIELDS, "Header", NULL, NULL},
@@ -302,6 +304,36 @@ void registration_add_check(struct registration *registration, struct rk_bytes i
     rk_buf_done(&record);
 }
 
+static void field_mark(const struct rk_json_value *definition, const char *name,
+                       const char *other_name)
+{
+    const struct rk_json_value field = record_pick(definition, name, other_name);
+
+    if (field.kind != RK_JSON_NULL) {
+        rk_json_mark_ignored(&field);
+    }
+}
+
+/* A check probes only one of its targets. OutputMaxSize limits only the output of probes, and cannot raise the
+ * general limit. */
+static void unused_fields_mark(const struct rk_json_value *definition,
+                               const struct registry_record *check)
+{
+    const uint64_t size_max = registry_number(check, REGISTRY_CHECK_OUTPUT_SIZE_MAX);
+    const bool has_grpc = registry_text(check, REGISTRY_CHECK_GRPC).size > 0;
+
+    if (has_grpc) {
+        field_mark(definition, "HTTP", NULL);
+    }
+    if (has_grpc || registry_text(check, REGISTRY_CHECK_HTTP).size > 0) {
+        field_mark(definition, "TCP", NULL);
+    }
+    if (size_max > REGISTRY_TEXT_SIZE_MAX ||
+        (size_max < REGISTRY_TEXT_SIZE_MAX && !registry_check_connects(check))) {
+        field_mark(definition, "OutputMaxSize", "output_max_size");
+    }
+}
+
 bool registration_parse_check(struct registration *registration, const struct rk_json_value *check,
                               const struct registration_check *with, struct registry_record *ret)
 {
@@ -315,15 +347,7 @@ bool registration_parse_check(struct registration *registration, const struct rk
     if (!registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret)) {
         return record_fault(response, "Check", "is too long");
     }
-    /* OutputMaxSize limits only the output of probes, and cannot raise the general limit. */
-    const uint64_t output_size_max = registry_number(ret, REGISTRY_CHECK_OUTPUT_SIZE_MAX);
-    if (output_size_max > REGISTRY_TEXT_SIZE_MAX ||
-        (output_size_max > 0 && output_size_max < REGISTRY_TEXT_SIZE_MAX &&
-         !registry_check_connects(ret))) {
-        const struct rk_json_value field =
-            record_pick(with->definition, "OutputMaxSize", "output_max_size");
-        rk_json_mark_ignored(&field);
-    }
+    unused_fields_mark(with->definition, ret);
     return true;
 }
 

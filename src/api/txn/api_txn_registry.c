@@ -123,14 +123,14 @@ static bool record_make(enum registry_kind kind, const struct rk_json_value *obj
 static bool id_take(enum registry_kind kind, const struct rk_json_value *object, struct rk_buf *id,
                     struct http_response *response)
 {
+    if (kind == REGISTRY_NODE) {
+        return true;
+    }
     const struct rk_json_value given = kind == REGISTRY_CHECK ? record_pick(object, "CheckID", "ID")
                                                               : record_pick(object, "ID", NULL);
     const struct rk_json_value name =
         record_pick(object, kind == REGISTRY_CHECK ? "Name" : "Service", NULL);
 
-    if (kind == REGISTRY_NODE) {
-        return true;
-    }
     return record_text_take(&given, "ID", id, response) &&
            (id->size > 0 || record_text_take(&name, "Name", id, response));
 }

@@ -441,6 +441,28 @@ START_TEST(fields_without_effect_cause_a_warning)
     expect("PUT", "/v1/agent/check/register", "{\"Name\":\"c\",\"TTL\":\"1h\",\"OutputMaxSize\":9}",
            200, "");
     ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"OutputMaxSize\" is ignored");
+    expect("PUT", "/v1/agent/check/register",
+           "{\"Name\":\"c\",\"Interval\":\"1s\",\"HTTP\":\"http://h\",\"TCP\":\"h:1\"}", 200, "");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"TCP\" is ignored");
+    expect("PUT", "/v1/agent/check/register",
+           "{\"Name\":\"c\",\"Interval\":\"1s\",\"HTTP\":\"http://h\",\"TCP\":\"\"}", 200, "");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), NULL);
+    put("/v1/txn", "[{\"Node\":{\"Verb\":\"get\",\"Node\":{\"Node\":\"n\",\"ID\":\"x\"}}}]");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"[0].Node.Node.ID\" is ignored");
+    catalog("deregister", "{\"Node\":\"n\",\"ServiceID\":\"a\",\"CheckID\":\"c\"}");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"CheckID\" is ignored");
+}
+END_TEST
+
+START_TEST(durations_may_have_the_names_of_the_go_client)
+{
+    catalog("register",
+            "{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"c\",\"Definition\":{"
+            "\"TCP\":\"h:1\",\"IntervalDuration\":5000000000,\"TimeoutDuration\":\"2s\","
+            "\"DeregisterCriticalServiceAfterDuration\":\"3s\"}}}");
+    ck_assert(
+        shows("/v1/health/node/n",
+              "\"Interval\":\"5s\",\"Timeout\":\"2s\",\"DeregisterCriticalServiceAfter\":\"3s\""));
 }
 END_TEST
 
@@ -463,6 +485,7 @@ TEST_SUITE(api_register)
     tcase_add_test(tcase, turn_looks_at_so_many_instances_only_for_the_tags_of_a_service);
     tcase_add_test(tcase, names_are_text_without_control_characters);
     tcase_add_test(tcase, address_is_that_of_a_host_alone);
+    tcase_add_test(tcase, durations_may_have_the_names_of_the_go_client);
     tcase_add_test(tcase, zero_weights_mean_one);
     tcase_add_loop_test(tcase, long_output_is_truncated_between_characters, 0, 3);
     tcase_add_test(tcase, fields_without_effect_cause_a_warning);
