@@ -175,6 +175,9 @@ static void decode(struct rk_bytes bytes, struct sm_command *ret)
     RK_ASSERT(status == RK_OK);
 }
 
+/* A rename counts, or a put of the old name after it would pass as an overwrite. Commands with a growth of 0 are
+ * never refused. Among them are restores, which are measured before they begin, and wrappers, which the caller has
+ * removed. The switch has no default, so that a new command must be classified. */
 static uint64_t command_growth(const struct sm_root *root, const struct sm_command *command,
                                uint32_t encoded_size)
 {
@@ -196,7 +199,6 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
         return registration_growth(root, command);
     case SM_COMMAND_MAINTENANCE:
         return command->maintenance.record.size > 0 ? new_row : 0;
-    /* A rename counts, or a put of the old name behind it would pass as an overwrite. */
     case SM_COMMAND_KV_RENAME:
     case SM_COMMAND_SESSION_CREATE:
     case SM_COMMAND_SESSION_CREATE_TIED:
@@ -209,7 +211,6 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_QUERY_CREATE_EXTENDED:
     case SM_COMMAND_QUERY_UPDATE_EXTENDED:
         return new_row;
-    /* These are never refused. There is no default, so that a new command must be classified. */
     case SM_COMMAND_KV_DELETE:
     case SM_COMMAND_KV_DELETE_PREFIX:
     case SM_COMMAND_SESSION_DESTROY:
@@ -233,13 +234,11 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_FEATURE_LEVEL:
     case SM_COMMAND_NODE_SET:
     case SM_COMMAND_NODE_CLEAR:
-    /* A backup is measured as a whole before its restore begins. */
     case SM_COMMAND_RESTORE_BEGIN:
     case SM_COMMAND_RESTORE_BEGIN_REGISTRY:
     case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS:
     case SM_COMMAND_RESTORE_RECORD:
     case SM_COMMAND_RESTORE_END:
-    /* The caller has unwrapped these. */
     case SM_COMMAND_ONCE:
     case SM_COMMAND_GUARDED:
         break;

@@ -37,6 +37,7 @@ node_start 3
 cluster_wait
 write 3 agent/service/register '{"Name": "shop", "Port": 80, "Connect": {"SidecarService": {}}}'
 # Until the members have learned of the upgrade, the rename would add a second node with the ID.
+# shellcheck disable=SC2317 # wait_for calls it
 level_is_raised() {
     http PUT "$(url 2)/v1/catalog/register" -d '{"Node": "probe", "SkipNodeUpdate": true}'
     field_is catalog/node/probe .Node.Node probe

@@ -101,7 +101,8 @@ static const char *acl_operation(enum sm_command_type type, const char *name)
     return type == SM_COMMAND_ACL_REMOVE ? "acl-delete" : name;
 }
 
-static void command_add(struct rk_buf *texts, const char *what, const struct sm_command *it)
+/* Returns false unless the command is a write to keys outside a transaction. */
+static bool key_command_add(struct rk_buf *texts, const struct sm_command *it)
 {
     switch ((uint8_t)it->type) {
     case SM_COMMAND_KV_PUT:
@@ -121,6 +122,15 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
     case SM_COMMAND_KV_OP:
         op_add(texts, &it->op);
         break;
+    default:
+        return false;
+    }
+    return true;
+}
+
+static void command_add(struct rk_buf *texts, const char *what, const struct sm_command *it)
+{
+    switch ((uint8_t)it->type) {
     case SM_COMMAND_TXN:
     case SM_COMMAND_TXN_REGISTRY:
     case SM_COMMAND_TXN_NODES:
@@ -174,7 +184,9 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
         id_add(texts, acl_operation(it->type, what), &it->acl.id, nothing);
         break;
     default:
-        add(texts, what, nothing, nothing);
+        if (!key_command_add(texts, it)) {
+            add(texts, what, nothing, nothing);
+        }
     }
 }
 
