@@ -98,10 +98,11 @@ bool endpoint_check_unfiltered(struct endpoint *endpoint, const char *path)
         (extent == CLIENT_READS_UNKNOWN && response->omission == NULL)) {
         return true;
     }
-    return report_error(endpoint->report,
-                        "ACLs hide part of %.*s in the %s: give a management token with %s",
-                        (int)strcspn(path, "?"), path, endpoint_name(endpoint),
-                        endpoint->is_source ? "--from-token-file" : "--token-file");
+    return report_error(
+        endpoint->report, "ACLs hide part of %.*s in the %s: give a management token with %s",
+        (int)strcspn(path, "?"), path, endpoint_name(endpoint),
+        endpoint->is_source ? "--from-token-file"
+                            : "--token-file; `raftkv acl bootstrap` creates the first one");
 }
 
 static json_t *response_parse(struct endpoint *endpoint, const char *path)

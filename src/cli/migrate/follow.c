@@ -59,10 +59,11 @@ static bool changes_apply(struct follower *follower)
     if (follower->is_applying) {
         return false;
     }
-    fprintf(
-        report->cli->err, "raftkv: migrate consul: at index %llu: %llu keys copied, %llu deleted\n",
-        (unsigned long long)migration->baseline_keys.index,
-        (unsigned long long)counts[OUTCOME_COPIED], (unsigned long long)counts[OUTCOME_DELETED]);
+    fprintf(report->cli->err,
+            "raftkv: migrate consul: at index %llu: keys copied: %llu, deleted: %llu\n",
+            (unsigned long long)migration->baseline_keys.index,
+            (unsigned long long)counts[OUTCOME_COPIED],
+            (unsigned long long)counts[OUTCOME_DELETED]);
     memset(report->counts, 0, sizeof(report->counts));
     return true;
 }

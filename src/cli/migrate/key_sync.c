@@ -50,9 +50,12 @@ static bool is_same(const struct key_record *a, const struct key_record *b)
            key_compare(a->value, b->value) == 0;
 }
 
-/* Why RaftKV cannot store the record; NULL: it can. */
+/* Why RaftKV cannot store the record; NULL: it can, or there is none. */
 static const char *unfit_reason(const struct key_record *record)
 {
+    if (record == NULL) {
+        return NULL;
+    }
     if (record->key.size == 0 || record->key.size > RK_KEY_SIZE_MAX) {
         return "the name must have 1 to 4096 bytes";
     }
@@ -69,7 +72,7 @@ static enum action action_of(const struct pass *pass, const struct versions *key
     if (is_same(key->source, key->target)) {
         return ACTION_NONE;
     }
-    if (key->source != NULL && unfit_reason(key->source) != NULL) {
+    if (unfit_reason(key->source) != NULL) {
         return ACTION_UNFIT;
     }
     /* An oversized value was never written, so the key's absence is not a deletion by another client. */
@@ -238,7 +241,7 @@ static bool key_report(struct pass *pass, const struct versions *key)
                     unfit_reason(key->source));
         break;
     case ACTION_TARGET_ONLY:
-        if (++pass->target_only_count <= NOTES_MAX) {
+        if (pass->report->is_json || ++pass->target_only_count <= NOTES_MAX) {
             report_item(pass->report, ITEM_KEY, OUTCOME_NOTE, key->key,
                         "exists only in the target, and stays there");
         }
@@ -259,7 +262,7 @@ static bool pass_report(struct pass *pass)
     }
     if (pass->target_only_count > NOTES_MAX) {
         report_item(report, ITEM_OTHER, OUTCOME_NOTE, output_text("keys"),
-                    "%llu more exist only in the target",
+                    "%llu more exist only in the target; --json lists them all",
                     (unsigned long long)(pass->target_only_count - NOTES_MAX));
     }
     if (pass->locked_count > 0 && !pass->sync->want_changes_only) {

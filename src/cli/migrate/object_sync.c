@@ -133,17 +133,15 @@ static bool compare(const struct pass *pass, enum item_kind kind, const json_t *
 
 static json_t *transaction_make(enum item_kind kind, const json_t *form, const json_t *existing)
 {
-    json_t *object = json_deep_copy(form);
-    json_t *operation = json_pack("{ss}", "Verb", "cas");
+    const json_int_t index = json_integer_value(json_object_get(existing, "ModifyIndex"));
+    json_t *record = json_deep_copy(form);
+    json_t *operation = json_pack("{ssso}", "Verb", "cas", routes[kind].operation, record);
 
-    (void)json_object_set_new(
-        object, "ModifyIndex",
-        json_integer(json_integer_value(json_object_get(existing, "ModifyIndex"))));
+    (void)json_object_set_new(record, "ModifyIndex", json_integer(index));
     if (kind == ITEM_SERVICE) {
-        (void)json_object_set(operation, "Node", json_object_get(object, "Node"));
-        (void)json_object_del(object, "Node");
+        (void)json_object_set(operation, "Node", json_object_get(record, "Node"));
+        (void)json_object_del(record, "Node");
     }
-    (void)json_object_set_new(operation, routes[kind].operation, object);
     return json_pack("[{so}]", routes[kind].operation, operation);
 }
 
