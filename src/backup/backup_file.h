@@ -91,6 +91,7 @@ struct backup_summary {
     uint64_t ttls_count;     /* keys that end by themselves */
     uint64_t services_count; /* instances */
     bool has_registry;       /* services were registered, though none may be left */
+    uint32_t feature_level;  /* of the cluster that was saved */
     uint64_t tombstones_count;
     uint64_t records_count;
     uint64_t cluster_time_ms;

@@ -112,6 +112,7 @@ static void sum_up(const struct backup_reader *reader, const struct sm_image_sum
     ret->ttls_count = image->counts[SM_IMAGE_TTLS];
     ret->services_count = image->services_count;
     ret->has_registry = image->counts[SM_IMAGE_REGISTRY] > 0;
+    ret->feature_level = image->feature_level;
     ret->cluster_time_ms = image->time_ms;
 }
 

@@ -70,6 +70,8 @@
     X(SM_COMMAND_ACL_REMOVE, 53, sm_kind_acl_remove)                         \
     X(SM_COMMAND_ACL_LOGIN, 54, sm_kind_acl_login)                           \
     X(SM_COMMAND_ACL_PURGE, 55, sm_kind_acl_purge)                           \
+    X(SM_COMMAND_RESTORE_BEGIN_6, 56, sm_kind_restore_begin_6)               \
+    X(SM_COMMAND_RESTORE_BEGIN_6_KEEP, 57, sm_kind_restore_begin_6_keep)     \
     X(SM_COMMAND_REGISTER_DISPLACING, 41, sm_kind_register_displacing)       \
     X(SM_COMMAND_DEREGISTER_IF, 42, sm_kind_deregister_if)                   \
     X(SM_COMMAND_CATALOG_REGISTER, 62, sm_kind_catalog_register)             \
@@ -254,10 +256,16 @@ struct sm_command_restore {
     struct rk_bytes body; /* ... and its body */
 };
 
+static inline bool sm_restore_keeps_tokens(enum sm_command_type type)
+{
+    return type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS || type == SM_COMMAND_RESTORE_BEGIN_6_KEEP;
+}
+
+/* RESTORE_BEGIN_6 is for a backup of a cluster at feature level 6, whose rows older members may be unable to read. */
 static inline bool sm_command_begins_restore(enum sm_command_type type)
 {
     return type == SM_COMMAND_RESTORE_BEGIN || type == SM_COMMAND_RESTORE_BEGIN_REGISTRY ||
-           type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
+           type == SM_COMMAND_RESTORE_BEGIN_6 || sm_restore_keeps_tokens(type);
 }
 
 /* Refused, where it must exist: SM_NODE_UNKNOWN, SM_SERVICE_UNKNOWN, SM_CHECK_UNKNOWN. */

@@ -237,6 +237,8 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_RESTORE_BEGIN:
     case SM_COMMAND_RESTORE_BEGIN_REGISTRY:
     case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS:
+    case SM_COMMAND_RESTORE_BEGIN_6:
+    case SM_COMMAND_RESTORE_BEGIN_6_KEEP:
     case SM_COMMAND_RESTORE_RECORD:
     case SM_COMMAND_RESTORE_END:
     case SM_COMMAND_ONCE:

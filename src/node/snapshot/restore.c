@@ -102,16 +102,25 @@ void restore_begin(struct node_restore *restore, struct client_request *request)
     submit_job(restore, SNAP_CHECK);
 }
 
+/* The type determines the feature level that all members must support before the records reach the log. */
+static enum sm_command_type begin_type(const struct backup_summary *summary, bool keeps_tokens)
+{
+    if (summary->feature_level >= 6) {
+        return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_6_KEEP : SM_COMMAND_RESTORE_BEGIN_6;
+    }
+    if (keeps_tokens) {
+        return SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
+    }
+    return summary->has_registry ? SM_COMMAND_RESTORE_BEGIN_REGISTRY : SM_COMMAND_RESTORE_BEGIN;
+}
+
 static void send_begin(struct node_restore *restore)
 {
     struct restore_progress *progress = &restore->progress;
     const struct backup_summary *summary = &progress->source->summary;
-    struct sm_command command = {.type = summary->has_registry ? SM_COMMAND_RESTORE_BEGIN_REGISTRY
-                                                               : SM_COMMAND_RESTORE_BEGIN};
+    struct sm_command command = {.type =
+                                     begin_type(summary, progress->request->restore->keeps_tokens)};
 
-    if (progress->request->restore->keeps_tokens) {
-        command.type = SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
-    }
     progress->id = rk_prng_next(restore->env->consensus->prng) | 1;
     progress->records_count = summary->restored_count;
     command.restore = (struct sm_command_restore){

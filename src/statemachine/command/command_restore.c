@@ -91,7 +91,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
 {
     rk_json_name(json, "id");
     rk_json_hex64(json, command->restore.id);
-    if (command->type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS) {
+    if (sm_restore_keeps_tokens(command->type)) {
         rk_json_member_bool(json, "keep_tokens", true);
     }
     rk_json_member_u64(json, "number", command->restore.number);
@@ -108,5 +108,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
 const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin, 2);
 const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin, 4);
 const struct sm_command_kind sm_kind_restore_begin_keep_tokens = RESTORE(begin, 5);
+const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin, 6);
+const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin, 6);
 const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 2);
 const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 2);

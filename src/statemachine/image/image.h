@@ -74,7 +74,8 @@ struct sm_image_summary {
     uint64_t digest;                              /* of the state */
     uint64_t size;                                /* of the state after a restore (size.h) */
     uint64_t counts[SM_IMAGE_TABLE_TYPE_MAX + 1]; /* entries, by type */
-    uint64_t services_count;                      /* instances that are registered */
+    uint32_t feature_level;
+    uint64_t services_count; /* instances that are registered */
 };
 
 /* A reader that keeps no entries: its memory is bounded, whatever the image's size. */

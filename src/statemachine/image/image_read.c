@@ -283,6 +283,7 @@ enum rk_status sm_image_check(const struct sm_image_reader *checker, struct sm_i
     }
     *ret = (struct sm_image_summary){.last_applied = checker->last_applied,
                                      .time_ms = root.time_ms,
+                                     .feature_level = root.feature_level,
                                      .digest = checker->digest,
                                      .size = sm_size_of_image(checker->totals),
                                      .services_count = checker->services_count};

@@ -94,7 +94,7 @@ void sm_restore_apply_begin(struct sm *sm, const struct sm_place *place,
 
     RK_ASSERT(sm->restore == NULL);
     restore->begin = command->restore;
-    restore->keeps_tokens = command->type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS;
+    restore->keeps_tokens = sm_restore_keeps_tokens(command->type);
     restore->begin.body = (struct rk_bytes){.data = NULL, .size = 0};
     restore->term = place->term;
     restore->next_index = place->index + 1;
