@@ -19,6 +19,8 @@
 #include "node/leader/check_expiry.h"
 #include "node/leader/expire.h"
 #include "node/leader/health.h"
+#include "node/leader/initial_token.h"
+#include "node/leader/token_purge.h"
 #include "node/log/disk_job.h"
 #include "node/log/log.h"
 #include "node/membership/members.h"
@@ -58,6 +60,8 @@ struct node {
     struct announcement_state announced;
     struct check_expiry check_expiry;
     struct node_health health;
+    struct initial_token initial_token;
+    struct token_purge token_purge;
 
     struct node_writes writes;
     struct node_reads reads;

@@ -30,6 +30,7 @@ struct node_start_options {
     struct data_dir *dir;          /* borrowed; NULL with a memory store */
     struct root_board *board;      /* borrowed; the node publishes its state there */
     uint32_t peer_connections_max; /* in each direction; 0: 1024 */
+    struct rk_bytes acl_bootstrap; /* borrowed; see leader/initial_token.h */
 };
 
 /* Loads the snapshot and the log, opens the peer listener and starts the thread. Errors: RK_IO,

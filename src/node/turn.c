@@ -101,6 +101,7 @@ static void start_work(struct node *node)
 
     expiry_turn(&node->expiry);
     health_turn(&node->health);
+    token_purge_turn(&node->token_purge);
     restore_turn(&node->snaps.restore);
     writes_turn(&node->writes);
     announce_turn(node);
@@ -124,6 +125,7 @@ static void finish_work(struct node *node)
     node_deliver_results(node);
 
     reads_applied(&node->reads);
+    initial_token_turn(&node->initial_token);
     write_router_turn(&node->writes.router);
     check_expiry_turn(&node->check_expiry);
     node_deliver_results(node);
@@ -176,6 +178,8 @@ uint64_t node_deadline_ms(struct node *node)
         expiry_deadline_ms(&node->expiry),
         check_expiry_deadline_ms(&node->check_expiry),
         health_deadline_ms(&node->health),
+        initial_token_deadline_ms(&node->initial_token),
+        token_purge_deadline_ms(&node->token_purge),
         writes_deadline_ms(&node->writes),
         reads_deadline_ms(&node->reads),
         blocking_queries_deadline_ms(&node->blocking_queries),

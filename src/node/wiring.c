@@ -32,6 +32,9 @@ struct node *node_new(const struct node_start_options *start)
     proposals_open(&node->proposals, &node->consensus);
     node->expiry = (struct node_expiry){.proposals = &node->proposals, .time = &node->log.time};
     node->health.proposals = &node->proposals;
+    node->initial_token =
+        (struct initial_token){.proposals = &node->proposals, .command = start->acl_bootstrap};
+    node->token_purge.proposals = &node->proposals;
     check_expiry_open(&node->check_expiry, &node->proposals);
     blocking_queries_open(&node->blocking_queries, context);
     reads_open(&node->reads, &node->consensus, &node->blocking_queries);

@@ -1,16 +1,13 @@
 #include "options/dns_token.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/heap.h"
 #include "options/load.h"
+#include "options/secret_file.h"
 #include "options/table.h"
-
-enum { WHY_SIZE = 256 };
 
 struct options_dns_secret {
     pthread_mutex_t reloading; /* held during file I/O, for which the DNS thread must not wait */
@@ -20,50 +17,20 @@ struct options_dns_secret {
     char text[OPTIONS_NAME_SIZE]; /* written under both locks */
 };
 
-/* Returns NULL, or the cause of the failure, which never quotes the file's contents. */
-static const char *secret_parse(struct rk_buf *contents, char ret[OPTIONS_NAME_SIZE])
-{
-    static const char whitespace[] = " \t\r\n";
-    static const char byte_order_mark[] = "\xef\xbb\xbf";
-
-    rk_buf_append_byte(contents, '\0');
-    const char *text = (const char *)contents->data;
-    if (strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0) {
-        text += strlen(byte_order_mark);
-    }
-    text += strspn(text, whitespace);
-    const size_t size = strcspn(text, whitespace);
-    const char *end = text + size + strspn(text + size, whitespace);
-    if (end != (const char *)contents->data + contents->size - 1 || !options_is_name(text, size)) {
-        return "invalid token; allowed: one line of UTF-8 with the SecretID of a token";
-    }
-    memcpy(ret, text, size);
-    ret[size] = '\0';
-    return NULL;
-}
-
-/* The message leaves out the path, in case the secret itself was given in its place. */
 static enum rk_status secret_read(const char *path, char ret[OPTIONS_NAME_SIZE], char *message,
                                   size_t message_size)
 {
-    char why[WHY_SIZE];
-    const char *cause = why;
-    struct rk_buf contents;
-    struct stat status;
-
-    rk_buf_init(&contents, (size_t)2 * OPTIONS_FILE_SIZE_MAX);
-    if (stat(path, &status) != 0) {
-        cause = strerror(errno);
-    } else if (!S_ISREG(status.st_mode)) {
-        cause = "not a regular file";
-    } else if (options_file_read(path, 0, &contents, why, sizeof(why)) == RK_OK) {
-        cause = secret_parse(&contents, ret);
+    if (options_secret_read("dns-token-file", path, ret, OPTIONS_NAME_SIZE, message,
+                            message_size) != RK_OK) {
+        return RK_INVALID;
     }
-    rk_buf_done(&contents);
-    if (cause != NULL) {
-        (void)snprintf(message, message_size, "dns-token-file: %s", cause);
+    if (!options_is_name(ret, strlen(ret))) { /* the same rule as for dns-token */
+        (void)snprintf(message, message_size,
+                       "dns-token-file: invalid token; allowed: one line of UTF-8 with the "
+                       "SecretID of a token");
+        return RK_INVALID;
     }
-    return cause == NULL ? RK_OK : RK_INVALID;
+    return RK_OK;
 }
 
 enum rk_status options_dns_token_open(struct options *options, char *message, size_t message_size)

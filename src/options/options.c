@@ -15,6 +15,7 @@
 #include "options/file.h"
 #include "options/load.h"
 #include "options/memory.h"
+#include "options/secret_file.h"
 #include "options/table.h"
 
 enum { SHOWN_SIZE_MAX = 120, HTTP_THREADS_MAX = 64, SILENCE_MS_MAX = 30 * 1000 };
@@ -282,6 +283,17 @@ static enum rk_status relations_check(const struct options_loading *loading)
         return options_loading_refuse(loading, "configuration", "dns-token-file", NULL,
                                       "dns-token is set too; allowed: one of them");
     }
+    if (options->acl_initial_token_file[0] != '\0' && options->acl != OPTIONS_ACL_ON) {
+        return options_loading_refuse(loading, "configuration", "acl-initial-token-file", NULL,
+                                      "needs acl = on");
+    }
+    if (options->acl_initial_token_file[0] != '\0' && options->peer_tls != RK_PEER_TLS_REQUIRE &&
+        !options->acl_insecure_peers) {
+        return options_loading_refuse(
+            loading, "configuration", "acl-initial-token-file", NULL,
+            "the peer ports accept writes without an ACL token: set peer-tls = require, or accept "
+            "the risk with acl-insecure-peers = yes");
+    }
     return tls_check(loading);
 }
 
@@ -415,6 +427,10 @@ enum rk_status options_load(int argc, char **argv, struct options *ret, char *me
         if (status == RK_OK) {
             status = options_dns_token_open(ret, message, message_size);
             options_dns_token_close(ret);
+        }
+        if (status == RK_OK) {
+            char secret[ACL_SECRET_SIZE_MAX + 1];
+            status = options_initial_token_read(ret, secret, message, message_size);
         }
     } else if (ret->dev) {
         status = dev_directory_make(&loading);

@@ -100,10 +100,12 @@ struct options {
     enum rk_peer_tls peer_tls;
     enum options_acl acl;
     bool acl_default_allow;
-    char dns_token[OPTIONS_NAME_SIZE];      /* a secret; "": none */
-    char dns_token_file[OPTIONS_PATH_SIZE]; /* "": none */
-    struct options_dns_secret *dns_secret;  /* NULL before options_dns_token_open() */
-    char audit_log[OPTIONS_PATH_SIZE];      /* "": none; "-": the log */
+    bool acl_insecure_peers;
+    char acl_initial_token_file[OPTIONS_PATH_SIZE]; /* "": none */
+    char dns_token[OPTIONS_NAME_SIZE];              /* a secret; "": none */
+    char dns_token_file[OPTIONS_PATH_SIZE];         /* "": none */
+    struct options_dns_secret *dns_secret;          /* NULL before options_dns_token_open() */
+    char audit_log[OPTIONS_PATH_SIZE];              /* "": none; "-": the log */
     uint32_t max_pending_writes;
     uint32_t session_ttl_min_ms;
     uint32_t health_timeout_ms;

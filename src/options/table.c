@@ -459,6 +459,24 @@ static const struct options_row rows[] = {
      AT(acl_default_allow),
      .help = "Whether to allow or deny a request that matches no rule in its ACL token's "
              "policies. Use the same value on all nodes."},
+    {.key = "acl-initial-token-file",
+     .kind = OPTIONS_PATH,
+     .value = "",
+     .derived = "not set",
+     .example = "/etc/raftkv/management.token",
+     AT(acl_initial_token_file),
+     .help =
+         "File that contains the secret of the first management token. If ACLs have never been "
+         "bootstrapped, the leader bootstraps them with this secret. Use the same secret on all "
+         "nodes. Requires `acl = on`, and `peer-tls = require` or `acl-insecure-peers = yes`."},
+    {.key = "acl-insecure-peers",
+     .kind = OPTIONS_SWITCH,
+     .value = "no",
+     .words = "no|yes",
+     AT(acl_insecure_peers),
+     .help =
+         "If `yes`, `acl-initial-token-file` is allowed without `peer-tls = require`. Anyone who "
+         "can reach a peer port can then bypass ACLs."},
     {.key = "dns-token",
      .kind = OPTIONS_SECRET,
      .value = "",

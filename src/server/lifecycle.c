@@ -12,6 +12,7 @@
 #include <curl/curl.h>
 #include <gnutls/gnutls.h>
 
+#include "api/acl/api_acl.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -22,6 +23,7 @@
 #include "http/self_test.h"
 #include "node/node.h"
 #include "options/dns_token.h"
+#include "options/secret_file.h"
 #include "server/burst.h"
 #include "server/checking.h"
 #include "server/descriptors.h"
@@ -63,6 +65,7 @@ struct lifecycle {
     struct checking *checking;
     struct scraping *scraping;
     struct descriptors descriptors;
+    struct rk_buf acl_bootstrap; /* the command for acl-initial-token-file, or empty */
     char message[MESSAGE_SIZE];
 };
 
@@ -162,6 +165,7 @@ static enum rk_status open_node(struct lifecycle *life)
         .dir = life->dir,
         .board = life->board,
         .peer_connections_max = life->descriptors.peers_max,
+        .acl_bootstrap = rk_buf_bytes(&life->acl_bootstrap),
     };
 
     life->water = NULL;
@@ -300,6 +304,7 @@ static void stop_all(struct lifecycle *life)
     high_water_close(life->water);
     log_store_close(life->store);
     data_dir_close(life->dir);
+    rk_buf_done(&life->acl_bootstrap);
 }
 
 static bool is_loopback(const char *address)
@@ -470,12 +475,27 @@ static void log_started(const struct options *options)
            RK_TEXT("gnutls", gnutls_check_version(NULL)), RK_END);
 }
 
+static enum rk_status initial_token_load(struct lifecycle *life)
+{
+    char secret[ACL_SECRET_SIZE_MAX + 1];
+    const enum rk_status status =
+        options_initial_token_read(life->options, secret, life->message, sizeof(life->message));
+
+    if (status == RK_OK && secret[0] != '\0') {
+        struct api_guard *guard = gateway_guard_new(life->options);
+        acl_initial_bootstrap_encode(guard, secret, &life->acl_bootstrap);
+        rk_heap_free(guard);
+    }
+    return status;
+}
+
 enum rk_status lifecycle_run(struct options *options, char *message, size_t message_size)
 {
     struct lifecycle life = {.options = options};
     sigset_t signals;
 
     rk_heap_tune();
+    rk_buf_init(&life.acl_bootstrap, RK_COMMAND_SIZE_MAX);
     (void)umask(077);
     block_signals(&signals);
     rk_log_setup(options->log_level, options->log_format, options->node_id);
@@ -488,6 +508,9 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
     }
     if (status == RK_OK) {
         status = options_dns_token_open(options, life.message, sizeof(life.message));
+    }
+    if (status == RK_OK) {
+        status = initial_token_load(&life);
     }
     if (status == RK_OK) {
         status = start_all(&life);

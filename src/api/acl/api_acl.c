@@ -249,6 +249,33 @@ static enum api_action bootstrap_begin(struct api_call *call, const struct node_
     return action;
 }
 
+void acl_initial_bootstrap_encode(struct api_guard *guard, const char *secret, struct rk_buf *buf)
+{
+    struct api_access access = {.guard = guard};
+    struct api_call call = {.access = &access}; /* these forms only need the hash function */
+    struct acl_form form;
+    struct rk_buf record;
+    struct rk_buf management;
+
+    rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
+    rk_buf_init(&management, ACL_RECORD_SIZE_MAX);
+    acl_form_init(&form, &call, ACL_TOKENS, NULL);
+    rk_buf_append_text(&form.fields[ACL_DESCRIPTION], "Initial Management Token");
+    rk_buf_append(&form.fields[ACL_POLICY_LINKS], acl_management_id.bytes, RK_UUID_SIZE);
+    acl_form_issue(&form, secret, rk_wall_ms(), 0);
+    acl_form_write(&form, &record);
+    management_write(&call, &management);
+    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_ACL_BOOTSTRAP,
+                                           .acl = {.table = ACL_TOKENS,
+                                                   .id = acl_id_draw(),
+                                                   .record = rk_buf_bytes(&record),
+                                                   .management = rk_buf_bytes(&management)}},
+                      buf);
+    acl_form_done(&form);
+    rk_buf_done(&record);
+    rk_buf_done(&management);
+}
+
 static void say_refused(const struct api_call *call, const struct sm_result *result,
                         struct http_response *response)
 {

@@ -34,6 +34,9 @@ enum api_action acl_login_propose(struct api_call *call, const struct acl_login 
 void acl_put_finish(struct api_call *call, const struct sm_result *result,
                     struct http_response *response);
 
+/* Appends the command that bootstraps ACLs with a management token that has this valid secret. Thread: any. */
+void acl_initial_bootstrap_encode(struct api_guard *guard, const char *secret, struct rk_buf *buf);
+
 /* Proposes a deletion. It needs acl:write, unless a token of an auth method deletes itself. */
 enum api_action acl_delete_propose(struct api_call *call, const struct acl_item *item);
 void acl_delete_finish(struct api_call *call, const struct sm_result *result,

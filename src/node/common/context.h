@@ -68,10 +68,11 @@ struct node_context {
     raft_node_id state_limit_member; /* the voter that has this limit */
 
     /* Any module may raise these. */
-    raft_index leader_commit; /* the highest commit index that a leader has reported */
-    uint64_t retry_at_ms;     /* see context_retry_later() */
-    bool is_status_stale;     /* the event loop must publish the status again */
-    bool is_turn_due;         /* the event loop must run again without waiting */
+    raft_index leader_commit;  /* the highest commit index that a leader has reported */
+    uint64_t retry_at_ms;      /* see context_retry_later() */
+    bool awaits_initial_token; /* acl-initial-token-file is set, and ACLs are not bootstrapped */
+    bool is_status_stale;      /* the event loop must publish the status again */
+    bool is_turn_due;          /* the event loop must run again without waiting */
 };
 
 static inline uint64_t sooner_ms(uint64_t a, uint64_t b)

@@ -64,12 +64,12 @@ static bool is_reset_allowed(struct acl_bootstrap *bootstrap, raft_index previou
 
 static void decide(struct acl_bootstrap *bootstrap, struct rk_buf *frame)
 {
-    const struct sm *sm = bootstrap->queue.proposals->context->sm;
-    const raft_index previous = acl_mark_index(sm_registry(sm).rows, ACL_BOOTSTRAPPED);
+    const struct node_context *context = bootstrap->queue.proposals->context;
+    const raft_index previous = acl_mark_index(sm_registry(context->sm).rows, ACL_BOOTSTRAPPED);
     struct sm_command command;
     struct sm_result result;
 
-    if (previous != 0 && !is_reset_allowed(bootstrap, previous)) {
+    if (previous != 0 ? !is_reset_allowed(bootstrap, previous) : context->awaits_initial_token) {
         sm_result_init(&result);
         result.reason = SM_STALE_INDEX;
         result.modify_index = previous;
