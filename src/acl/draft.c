@@ -54,6 +54,12 @@ bool acl_draft_resource(struct acl_draft *draft, struct rk_bytes word)
             return true;
         }
     }
+    if (spells(plain, "namespace", "") || spells(plain, "namespace", "_prefix") ||
+        spells(plain, "partition", "") || spells(plain, "partition", "_prefix")) {
+        return acl_draft_fail(draft, word,
+                              "namespace and partition blocks are not supported: remove the "
+                              "block, or move its rules to the top level");
+    }
     return acl_draft_fail(draft, word,
                           "expected key, session, service, node, agent, event or query, with or "
                           "without _prefix; or acl, operator or keyring");

@@ -150,6 +150,10 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
 {
     const struct api_needs *needs = &call->route->needs;
 
+    if (needs->or_agent && acl_allows(&call->access->token.rights, ACL_AGENT,
+                                      extra_bytes(node->node_name), needs->level)) {
+        return true;
+    }
     if (needs->scope == API_SCOPE_WHOLE) {
         return demand(call->access, needs->resource,
                       extra_bytes(needs->resource == ACL_AGENT ? node->node_name : NULL),

@@ -20,19 +20,21 @@ struct api_needs {
     enum acl_resource resource; /* of the last two, the chief one: tests hold the handlers to it */
     enum acl_level level;
     uint32_t filters; /* a bit for each resource by which items are left out of the response */
+    bool or_agent; /* with API_SCOPE_WHOLE: the same level of `agent` on this node suffices too */
 };
 
 /* clang-format off */
-#define NEEDS_NOTHING            {API_SCOPE_OPEN, ACL_ACL, ACL_NO_RULE, 0}
-#define NEEDS_ANY_TOKEN          {API_SCOPE_TOKEN, ACL_ACL, ACL_NO_RULE, 0}
-#define NEEDS(resource, level)   {API_SCOPE_WHOLE, ACL_##resource, ACL_##level, 0}
-#define NEEDS_TO_READ(resource)  {API_SCOPE_REST, ACL_##resource, ACL_READ, 0}
-#define NEEDS_FOR_EACH(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource}
+#define NEEDS_NOTHING            {API_SCOPE_OPEN, ACL_ACL, ACL_NO_RULE, 0, false}
+#define NEEDS_ANY_TOKEN          {API_SCOPE_TOKEN, ACL_ACL, ACL_NO_RULE, 0, false}
+#define NEEDS(resource, level)   {API_SCOPE_WHOLE, ACL_##resource, ACL_##level, 0, false}
+#define NEEDS_OR_AGENT(resource, level) {API_SCOPE_WHOLE, ACL_##resource, ACL_##level, 0, true}
+#define NEEDS_TO_READ(resource)  {API_SCOPE_REST, ACL_##resource, ACL_READ, 0, false}
+#define NEEDS_FOR_EACH(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource, false}
 #define NEEDS_FOR_EACH_AND(resource, other) \
-    {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource | 1U << ACL_##other}
+    {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource | 1U << ACL_##other, false}
 /* One item that is found by its ID: access_may_look_up(). */
-#define NEEDS_FOR_FOUND(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 0}
-#define NEEDS_TO_WRITE(resource) {API_SCOPE_COMMAND, ACL_##resource, ACL_WRITE, 0}
+#define NEEDS_FOR_FOUND(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 0, false}
+#define NEEDS_TO_WRITE(resource) {API_SCOPE_COMMAND, ACL_##resource, ACL_WRITE, 0, false}
 /* clang-format on */
 
 #endif

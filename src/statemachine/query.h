@@ -104,6 +104,7 @@ enum sm_topic_kind {
     SM_TOPIC_EVENTS,         /* these three: registry/extra.h */
     SM_TOPIC_COORDINATES,
     SM_TOPIC_QUERIES,
+    SM_TOPIC_ACL, /* any ACL object */
     SM_TOPIC_KINDS_COUNT
 };
 struct acl_rights;

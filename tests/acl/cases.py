@@ -56,7 +56,7 @@ def test_mistakes_are_named():
     for status, part, method, path, body in [
         (500, 'No such ACL policy with name "x"', "PUT", "acl/token", {"Policies": [{"Name": "x"}]}),
         (400, "at most 32", "PUT", "acl/token", {"Policies": [APP.policy] * 33}),
-        (400, "Roles is not supported", "PUT", "acl/token", {"Roles": [{"Name": "x"}]}),
+        (400, "Rules is not supported", "PUT", "acl/token", {"Rules": "x"}),
         (400, "SecretID is not a valid UUID", "PUT", "acl/token", {"SecretID": "<hidden>"}),
         (400, "must not be an AccessorID", "PUT", "acl/token", {"SecretID": APP.accessor}),
         (500, "already in use", "PUT", "acl/token", {"SecretID": APP}),
@@ -75,7 +75,7 @@ def test_mistakes_are_named():
         (500, "not permitted", "DELETE", ANONYMOUS, None),
         (404, "policy does not exist", "GET", "acl/policy/name/x", None),
         (404, "token does not exist", "DELETE", "acl/token/x", None),
-        (400, "no roles", "GET", "acl/roles", None),
+        (400, "no ACL replication", "GET", "acl/replication", None),
         (410, "Endpoint /v1/acl/list for the legacy ACL system was removed in Consul 1.11.",
          "GET", "acl/list", None),
         (400, "peer-tls = require", "PUT", "acl/bootstrap", None),

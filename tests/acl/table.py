@@ -11,7 +11,8 @@ from asker import NAMED, ROOT, Token, ask, bootstrap, done, wait_for
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
 # Said a second time, so that a slip in the route table shows.
-FIXED = {r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy).*": "acl:write",
+FIXED = {r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
+         r"GET /v1/acl/(tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write"}
 # What nobody sees who may not read the resource.
@@ -83,7 +84,11 @@ def faults_of(rests, method, path, rest, scope, resource, level):
     if (scope == "open") != bool(re.fullmatch(OPEN, route)) or any(
             re.fullmatch(each, route) and need != f"{resource}:{level}" for each, need in FIXED.items()):
         yield "has another permission than it should"
-    for kind, token in tokens_for(scope, resource, level).items():
+    tokens = tokens_for(scope, resource, level)
+    if path.endswith("metrics"):  # agent:read suffices too
+        tokens["denied"] = token_with("write", operator="deny", agent="deny")
+        tokens["lesser"] = token_with("write", operator=None, agent=None)
+    for kind, token in tokens.items():
         answer = ask(None, method, f"{target}&token={token or ''}", body)
         may = scope == "open" or kind in ("least", "management") or (scope == "token" and kind != "unknown")
         row.append(f"{kind}={verdict(answer, scope, resource)}")

@@ -329,18 +329,17 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
     return API_RESPOND;
 }
 
-#define PARAMETERS_AT_ONCE (PARAMETERS_READ & ~(PARAMETER(index) | PARAMETER(wait_ns)))
 #define READ(path_, rest_, finish, more)                                                   \
     {                                                                                      \
         .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true, \
-        .rest = (rest_), .rest_is_name = true, .parameters = PARAMETERS_AT_ONCE | (more),  \
-        .finish_read = (finish)                                                            \
+        .rest = (rest_), .rest_is_name = true, .topic = SM_TOPIC_ACL,                      \
+        .parameters = PARAMETERS_READ | (more), .finish_read = (finish)                    \
     }
-#define LIST(path_, filters)                                                               \
-    {                                                                                      \
-        .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true, \
-        .parameters = PARAMETERS_AT_ONCE | (filters), .begin = list_begin,                 \
-        .finish_read = list_finish                                                         \
+#define LIST(path_, filters)                                                                   \
+    {                                                                                          \
+        .method = HTTP_GET, .path = (path_), .needs = NEEDS(ACL, READ), .is_of_acl = true,     \
+        .topic = SM_TOPIC_ACL, .parameters = PARAMETERS_READ | (filters), .begin = list_begin, \
+        .finish_read = list_finish                                                             \
     }
 #define OTHER(method_, path_)                                                            \
     {                                                                                    \
@@ -353,7 +352,8 @@ const struct api_route acl_read_routes[] = {
      .path = "/v1/acl/token/self",
      .needs = NEEDS_ANY_TOKEN,
      .is_of_acl = true,
-     .parameters = PARAMETERS_AT_ONCE,
+     .topic = SM_TOPIC_ACL,
+     .parameters = PARAMETERS_READ,
      .finish_read = self_finish},
     READ("/v1/acl/token/", "accessor", by_id_finish, PARAMETER(expanded)),
     LIST("/v1/acl/tokens",

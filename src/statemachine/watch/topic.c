@@ -49,6 +49,9 @@ static raft_index table_index(const struct sm_root *root, enum sm_topic_kind kin
     if (kind == SM_TOPIC_EVENTS || kind == SM_TOPIC_QUERIES) {
         return extra_index(root, kind == SM_TOPIC_EVENTS ? REGISTRY_EVENT : REGISTRY_QUERY, 1);
     }
+    if (kind == SM_TOPIC_ACL) {
+        return root->acl_index > 0 ? root->acl_index : 1;
+    }
     if (kind == SM_TOPIC_NODES) {
         return sm_nodes_index(root);
     }

@@ -336,6 +336,9 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
     if (root->session_index != before.session_index) {
         touch_kind(set, SM_TOPIC_SESSIONS);
     }
+    if (root->acl_index != before.acl_index) {
+        touch_kind(set, SM_TOPIC_ACL);
+    }
     if (root->catalog != before.catalog) {
         touch_catalog(set);
         touch_service(set, of_members);
