@@ -66,6 +66,12 @@ enum {
 #define ARGS_MAX_TOKEN_TTL  (UINT64_C(1) << 51)
 #define ARGS_SELECTOR       (UINT64_C(1) << 52)
 #define ARGS_META           (UINT64_C(1) << 53)
+/* The flags for ACL roles and identities. */
+#define ARGS_ROLE             (UINT64_C(1) << 44)
+#define ARGS_NO_ROLES         (UINT64_C(1) << 45)
+#define ARGS_SERVICE_IDENTITY (UINT64_C(1) << 46)
+#define ARGS_NODE_IDENTITY    (UINT64_C(1) << 47)
+#define ARGS_NO_IDENTITIES    (UINT64_C(1) << 48)
 /* The flags of `migrate consul`. */
 #define ARGS_FROM            (UINT64_C(1) << 54)
 #define ARGS_FROM_TOKEN_FILE (UINT64_C(1) << 55)
@@ -131,6 +137,9 @@ struct args {
     const char *selector;                  /* of ARGS_SELECTOR */
     struct args_list meta;                 /* of ARGS_META */
     struct args_list policies;             /* of ARGS_POLICY */
+    struct args_list roles;                /* of ARGS_ROLE */
+    struct args_list service_identities;   /* of ARGS_SERVICE_IDENTITY */
+    struct args_list node_identities;      /* of ARGS_NODE_IDENTITY */
     const char *description;               /* of ARGS_DESCRIPTION */
     uint64_t expires_in_ms;                /* of ARGS_EXPIRES_IN */
     const char *words[ARGS_WORDS_MAX + 1]; /* NULL behind the last */

@@ -57,6 +57,7 @@ static const struct {
                  {ARGS_CHECK | ARGS_WATCH, "--check and --watch"},
                  {ARGS_POLICY | ARGS_NO_POLICIES, "--policy and --no-policies"},
                  {ARGS_DRY_RUN | ARGS_FOLLOW, "--dry-run and --follow"},
+                 {ARGS_ROLE | ARGS_NO_ROLES, "--role and --no-roles"},
                  {ARGS_TRY | ARGS_WAIT, "--try and --wait"},
                  {ARGS_HOST | ARGS_ALL, "--host and --all"},
                  {ARGS_NODE | ARGS_ALL, "--node and --all"},

@@ -10,7 +10,9 @@
      ARGS_ID | ARGS_NODE)
 #define ARGS_OF_KEY_WATCH (ARGS_DEBOUNCE | ARGS_KILL_TIMEOUT | ARGS_TIMEOUT)
 
-#define ARGS_OF_SOURCE (ARGS_FROM_TOKEN_FILE | ARGS_FROM_CA | ARGS_FROM_CERT | ARGS_FROM_KEY)
+#define ARGS_OF_SOURCE     (ARGS_FROM_TOKEN_FILE | ARGS_FROM_CA | ARGS_FROM_CERT | ARGS_FROM_KEY)
+#define ARGS_OF_GRANTS     (ARGS_POLICY | ARGS_SERVICE_IDENTITY | ARGS_NODE_IDENTITY | ARGS_DESCRIPTION)
+#define ARGS_OF_NEW_GRANTS (ARGS_OF_GRANTS | ARGS_NO_POLICIES | ARGS_NO_IDENTITIES)
 
 /* Used as the second word of a command whose name has three words. */
 #define WORDS(second, third) second, third
@@ -57,8 +59,24 @@
     X("acl", WORDS("policy", "update"), 1, 2, ARGS_DESCRIPTION, cmd_acl_policy_update,             \
       "NAME [FILE | -] [--description TEXT]",                                                      \
       "Replace the rules or the description of an ACL policy.")                                    \
-    X("acl", WORDS("token", "create"), 0, 0, ARGS_POLICY | ARGS_DESCRIPTION | ARGS_EXPIRES_IN,     \
-      cmd_acl_token_create, "[--policy NAME]... [--description TEXT] [--expires-in TIME]",         \
+    X("acl", WORDS("role", "create"), 1, 1, ARGS_OF_GRANTS, cmd_acl_role_create,                   \
+      "NAME [--policy NAME]... [--service-identity NAME]... [--node-identity NAME:DC]... "         \
+      "[--description TEXT]",                                                                      \
+      "Create an ACL role, which is a named set of policies and identities.")                      \
+    X("acl", WORDS("role", "delete"), 1, 1, 0, cmd_acl_role_delete, "NAME",                        \
+      "Delete an ACL role. Tokens lose the permissions that the role granted.")                    \
+    X("acl", WORDS("role", "list"), 0, 0, 0, cmd_acl_role_list, "", "List all ACL roles.")         \
+    X("acl", WORDS("role", "read"), 1, 1, 0, cmd_acl_role_read, "NAME", "Show an ACL role.")       \
+    X("acl", WORDS("role", "update"), 1, 1, ARGS_OF_NEW_GRANTS, cmd_acl_role_update,               \
+      "NAME [--policy NAME]... [--no-policies] [--service-identity NAME]... [--node-identity "     \
+      "NAME:DC]... [--no-identities] [--description TEXT]",                                        \
+      "Replace the policies, identities or description of an ACL role.")                           \
+    X("acl", WORDS("token", "clone"), 1, 1, ARGS_DESCRIPTION, cmd_acl_token_clone,                 \
+      "ACCESSOR [--description TEXT]", "Create a copy of an ACL token and print its new secret.")  \
+    X("acl", WORDS("token", "create"), 0, 0, ARGS_OF_GRANTS | ARGS_ROLE | ARGS_EXPIRES_IN,         \
+      cmd_acl_token_create,                                                                        \
+      "[--policy NAME]... [--role NAME]... [--service-identity NAME]... [--node-identity "         \
+      "NAME:DC]... [--description TEXT] [--expires-in TIME]",                                      \
       "Create an ACL token and print its secret, which cannot be retrieved later.")                \
     X("acl", WORDS("token", "delete"), 1, 1, 0, cmd_acl_token_delete, "ACCESSOR",                  \
       "Delete an ACL token.")                                                                      \
@@ -66,10 +84,12 @@
       "List all ACL tokens, without their secrets.")                                               \
     X("acl", WORDS("token", "read"), 0, 1, 0, cmd_acl_token_read, "[ACCESSOR | anonymous]",        \
       "Show an ACL token. Without an argument, show your own token.")                              \
-    X("acl", WORDS("token", "update"), 1, 1, ARGS_POLICY | ARGS_NO_POLICIES | ARGS_DESCRIPTION,    \
+    X("acl", WORDS("token", "update"), 1, 1, ARGS_OF_NEW_GRANTS | ARGS_ROLE | ARGS_NO_ROLES,       \
       cmd_acl_token_update,                                                                        \
-      "{ACCESSOR | anonymous} [--policy NAME]... [--no-policies] [--description TEXT]",            \
-      "Replace the policies or the description of an ACL token.")                                  \
+      "{ACCESSOR | anonymous} [--policy NAME]... [--no-policies] [--role NAME]... [--no-roles] "   \
+      "[--service-identity NAME]... [--node-identity NAME:DC]... [--no-identities] "               \
+      "[--description TEXT]",                                                                      \
+      "Replace the policies, roles, identities or description of an ACL token.")                   \
     X("completion", NULL, 1, 1, ARGS_OFFLINE, cmd_completion, "bash | zsh | fish",                 \
       "Print a shell completion script for raftkv.")                                               \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \

@@ -90,6 +90,8 @@ static bool policy_store(const char *value, void *field)
 static const struct flag_type a_description = {utf8_store, "text in UTF-8"};
 static const struct flag_type a_policy = {policy_store,
                                           "the name or id of one of up to 64 policies"};
+static const struct flag_type a_role = {policy_store, "the name or id of one of up to 64 roles"};
+static const struct flag_type an_identity = {policy_store, "one of up to 64 identities"};
 static const struct flag_type a_switch = {switch_store, ""};
 static const struct flag_type a_text = {text_store, ""};
 static const struct flag_type an_id = {name_store, "the id of an instance"};
@@ -221,10 +223,20 @@ static const struct args_flag_row flags[] = {
     {"watch", NULL, ARGS_WATCH, BIT_ONLY,
      "Refresh the output every second until you press q or Ctrl-C."},
     {"policy", "NAME", ARGS_POLICY, FIELD(a_policy, policies),
-     "Name or ID of an ACL policy to attach to the token. May be repeated."},
-    {"no-policies", NULL, ARGS_NO_POLICIES, BIT_ONLY, "Detach all policies from the token."},
+     "Name or ID of an ACL policy to attach. May be repeated."},
+    {"no-policies", NULL, ARGS_NO_POLICIES, BIT_ONLY, "Detach all policies."},
+    {"role", "NAME", ARGS_ROLE, FIELD(a_role, roles),
+     "Name or ID of an ACL role to attach. May be repeated."},
+    {"no-roles", NULL, ARGS_NO_ROLES, BIT_ONLY, "Detach all roles."},
+    {"service-identity", "NAME", ARGS_SERVICE_IDENTITY, FIELD(an_identity, service_identities),
+     "Grant the permissions that the service NAME needs. Append `:DC1,DC2` to limit them to "
+     "datacenters. May be repeated."},
+    {"node-identity", "NAME:DC", ARGS_NODE_IDENTITY, FIELD(an_identity, node_identities),
+     "Grant the permissions that the catalog node NAME needs in datacenter DC. May be repeated."},
+    {"no-identities", NULL, ARGS_NO_IDENTITIES, BIT_ONLY,
+     "Remove all existing service and node identities."},
     {"description", "TEXT", ARGS_DESCRIPTION, FIELD(a_description, description),
-     "Free-form description of the token or policy."},
+     "Free-form description of the ACL object."},
     {"expires-in", "TIME", ARGS_EXPIRES_IN, FIELD(a_time, expires_in_ms),
      "Make the token expire after TIME, such as 8h (default: never)."},
     {"max-token-ttl", "TIME", ARGS_MAX_TOKEN_TTL, FIELD(a_description, max_token_ttl),

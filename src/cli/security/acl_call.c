@@ -19,6 +19,7 @@ static enum cli_exit call_send(const struct cli *cli, const struct acl_call *cal
                                   .method = call->method,
                                   .path = call->path,
                                   .member = call->name,
+                                  .query = call->suffix,
                                   .body = output_text(body),
                                   .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
     const enum cli_exit result = change_ask(cli, &change, response);

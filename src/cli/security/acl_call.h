@@ -13,9 +13,10 @@ struct acl_call {
     const char *what; /* the command, for people */
     const char *method;
     const char *path;
-    const char *name;  /* appended escaped; NULL: none */
-    json_t *body;      /* taken over; NULL: none */
-    bool hides_secret; /* the answer may repeat the token that was sent */
+    const char *name;   /* appended escaped; NULL: none */
+    const char *suffix; /* of the path, after the name; NULL: none */
+    json_t *body;       /* taken over; NULL: none */
+    bool hides_secret;  /* the answer may repeat the token that was sent */
     /* Prints the answer, unless --json was given; NULL: nothing is printed. */
     enum cli_exit (*print)(const struct cli *cli, const json_t *answer);
 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/reply.h"
-#include "cli/security/acl_call.h"
+#include "cli/security/acl_grants.h"
 
 static const char token_path[] = "/v1/acl/token/";
 
@@ -33,13 +33,8 @@ static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
 
 static void row_append(struct rk_buf *buf, const json_t *token)
 {
-    const json_t *policies = json_object_get(token, "Policies");
-    const size_t count = json_array_size(policies);
-
     acl_append_cell(buf, token, "AccessorID", '\t');
-    for (size_t i = 0; i == 0 || i < count; i++) {
-        acl_append_cell(buf, json_array_get(policies, i), "Name", i + 1 < count ? ',' : '\t');
-    }
+    acl_grants_append(buf, token);
     acl_append_cell(buf, token, "ExpirationTime", '\t');
     acl_append_cell(buf, token, "Description", '\n');
 }
@@ -49,32 +44,16 @@ static enum cli_exit tokens_print(const struct cli *cli, const json_t *tokens)
     return acl_print_table(cli, "ACCESSOR\tPOLICIES\tEXPIRES\tDESCRIPTION\n", tokens, row_append);
 }
 
-static json_t *links_make(const struct args_list *policies)
-{
-    json_t *links = json_array();
-
-    for (uint32_t i = 0; i < policies->count; i++) {
-        const char *policy = policies->values[i];
-        (void)json_array_append_new(links,
-                                    json_pack("{ss}", acl_is_id(policy) ? "ID" : "Name", policy));
-    }
-    return links;
-}
-
 /* What no flag names stays. Returns `token`. */
 static json_t *flags_apply(const struct args *args, json_t *token)
 {
     char ttl[32];
 
-    acl_set_text(token, "Description", args->description);
-    if ((args->given & (ARGS_POLICY | ARGS_NO_POLICIES)) != 0) {
-        (void)json_object_set_new(token, "Policies", links_make(&args->policies));
-    }
     if ((args->given & ARGS_EXPIRES_IN) != 0) {
         (void)snprintf(ttl, sizeof(ttl), "%llums", (unsigned long long)args->expires_in_ms);
         acl_set_text(token, "ExpirationTTL", ttl);
     }
-    return token;
+    return acl_grants_apply(args, token);
 }
 
 enum cli_exit cmd_acl_bootstrap(struct cli *cli, const struct args *args)
@@ -98,12 +77,25 @@ enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
                                   .print = secret_print};
     const enum cli_exit result = acl_run(cli, args, &call);
 
-    if (result == CLI_DONE && args->policies.count == 0) {
+    if (result == CLI_DONE && (args->given & ~(ARGS_DESCRIPTION | ARGS_EXPIRES_IN)) == 0) {
         fputs("raftkv: acl token create: without --policy the token grants nothing; `raftkv acl "
               "token update` adds one\n",
               cli->err);
     }
     return result;
+}
+
+enum cli_exit cmd_acl_token_clone(struct cli *cli, const struct args *args)
+{
+    const struct acl_call call = {.what = "acl token clone",
+                                  .method = "PUT",
+                                  .path = token_path,
+                                  .name = accessor_of(args),
+                                  .suffix = "/clone",
+                                  .body = flags_apply(args, json_object()),
+                                  .print = secret_print};
+
+    return acl_run(cli, args, &call);
 }
 
 enum cli_exit cmd_acl_token_list(struct cli *cli, const struct args *args)
