@@ -26,8 +26,9 @@ struct model {
     /* The expected state. */
     struct ref_acls acls;
     char secrets[REF_TOKENS][ID_SIZE];
-    uint32_t token_changes[REF_TOKENS]; /* counts changes of the token and of its policies */
-    uint32_t key_flags[KEYS];           /* 0: the key does not exist */
+    uint32_t
+        token_changes[REF_TOKENS]; /* counts changes of the token, its roles and its policies */
+    uint32_t key_flags[KEYS];      /* 0: the key does not exist */
     const char *instances[NODES][INSTANCES_PER_NODE]; /* the service's name, or NULL */
 
     /* The system under test. */
@@ -105,6 +106,8 @@ void discard_items(void);
 
 void tokens_open(void);
 void change_acls(uint32_t token); /* changes something, often what concerns this token */
+void op_list_tokens(uint32_t token);
+void op_purge(uint32_t token);
 void op_administration(uint32_t token);
 
 /* --- acl_model_kv.c --- */

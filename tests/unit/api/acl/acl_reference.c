@@ -5,7 +5,7 @@
 
 struct rule_list {
     uint32_t count;
-    const struct ref_rule *rules[REF_POLICIES * REF_RULES_MAX];
+    struct ref_rule rules[(REF_POLICIES + REF_ROLES + 1) * REF_RULES_MAX];
 };
 
 bool ref_has_prefix(const char *name, const char *prefix)
@@ -20,16 +20,56 @@ bool ref_token_is_valid(const struct ref_acls *acls, uint32_t token)
     return it->exists && (it->expires_ms == 0 || acls->now_ms < it->expires_ms);
 }
 
+bool ref_has_policy(const struct ref_acls *acls, uint32_t token, uint32_t policy)
+{
+    bool has = acls->tokens[token].grants.has_policy[policy];
+
+    for (uint32_t r = 0; r < REF_ROLES; r++) {
+        has = has || (acls->tokens[token].has_role[r] && acls->roles[r].grants.has_policy[policy]);
+    }
+    return has;
+}
+
+static void add_write_rule(struct rule_list *list, const char *name, const char *suffix)
+{
+    struct ref_rule *rule = &list->rules[list->count++];
+
+    *rule = (struct ref_rule){.level = REF_WRITE};
+    (void)snprintf(rule->name, sizeof(rule->name), "%s%s", name, suffix);
+}
+
+static void collect_identities(const struct ref_grants *grants, enum ref_resource resource,
+                               struct rule_list *list)
+{
+    if (resource == REF_SERVICE && grants->service != NULL) {
+        add_write_rule(list, grants->service, "");
+        add_write_rule(list, grants->service, "-sidecar-proxy");
+    }
+    if (resource == REF_NODE && grants->node != NULL) {
+        add_write_rule(list, grants->node, "");
+    }
+    if ((resource == REF_SERVICE && (grants->service != NULL || grants->node != NULL)) ||
+        (resource == REF_NODE && grants->service != NULL)) {
+        list->rules[list->count++] = (struct ref_rule){.level = REF_READ, .is_prefix = true};
+    }
+}
+
 static void collect_rules(const struct ref_acls *acls, uint32_t token, enum ref_resource resource,
                           struct rule_list *ret)
 {
     ret->count = 0;
+    collect_identities(&acls->tokens[token].grants, resource, ret);
+    for (uint32_t r = 0; r < REF_ROLES; r++) {
+        if (acls->tokens[token].has_role[r]) {
+            collect_identities(&acls->roles[r].grants, resource, ret);
+        }
+    }
     for (uint32_t p = 0; p < REF_POLICIES; p++) {
         const struct ref_policy *policy = &acls->policies[p];
-        const bool applies = policy->exists && acls->tokens[token].has_policy[p];
+        const bool applies = policy->exists && ref_has_policy(acls, token, p);
         for (uint32_t r = 0; applies && r < policy->rules_count; r++) {
             if (policy->rules[r].resource == resource) {
-                ret->rules[ret->count++] = &policy->rules[r];
+                ret->rules[ret->count++] = policy->rules[r];
             }
         }
     }
@@ -47,7 +87,7 @@ static bool grants(const struct rule_list *list, const char *name, enum ref_leve
     const struct ref_rule *best = NULL;
 
     for (uint32_t i = 0; i < list->count; i++) {
-        const struct ref_rule *rule = list->rules[i];
+        const struct ref_rule *rule = &list->rules[i];
         const bool matches =
             rule->is_prefix ? ref_has_prefix(name, rule->name) : strcmp(name, rule->name) == 0;
         if (matches && (best == NULL || precedence(rule) > precedence(best))) {
@@ -68,7 +108,7 @@ static bool has_decision_below(const struct rule_list *list, struct ref_need nee
     char longer[REF_NAME_SIZE + 1];
 
     for (uint32_t i = 0; i <= list->count; i++) {
-        const char *name = i < list->count ? list->rules[i]->name : need.name;
+        const char *name = i < list->count ? list->rules[i].name : need.name;
         (void)snprintf(longer, sizeof(longer), "%s~", name);
         if (ref_has_prefix(name, need.name) &&
             (grants(list, name, need.level, by_default) == decision ||

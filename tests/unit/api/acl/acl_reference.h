@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { REF_NAME_SIZE = 16, REF_RULES_MAX = 12, REF_POLICIES = 6, REF_TOKENS = 6 };
+enum { REF_NAME_SIZE = 20, REF_RULES_MAX = 12, REF_POLICIES = 6, REF_ROLES = 3, REF_TOKENS = 6 };
 
 enum ref_resource { REF_KEY, REF_SESSION, REF_SERVICE, REF_NODE, REF_EVENT, REF_ACL, REF_OPERATOR };
 /* In ascending precedence among rules for the same name. */
@@ -32,17 +32,32 @@ struct ref_policy {
     struct ref_rule rules[REF_RULES_MAX];
 };
 
+/* The part that tokens and roles have in common. */
+struct ref_grants {
+    bool has_policy[REF_POLICIES];
+    const char *service; /* of an identity for this datacenter, or NULL */
+    const char *node;    /* the same */
+};
+
+struct ref_role {
+    bool exists;
+    struct ref_grants grants;
+};
+
 struct ref_token {
     bool exists;
     bool is_management;
     uint64_t expires_ms; /* 0: never */
-    bool has_policy[REF_POLICIES];
+    bool is_from_method;
+    bool has_role[REF_ROLES];
+    struct ref_grants grants;
 };
 
 struct ref_acls {
     bool allows_by_default;
     uint64_t now_ms;
     struct ref_policy policies[REF_POLICIES];
+    struct ref_role roles[REF_ROLES];
     struct ref_token tokens[REF_TOKENS];
 };
 
@@ -54,6 +69,8 @@ struct ref_need {
 };
 
 bool ref_token_is_valid(const struct ref_acls *acls, uint32_t token);
+/* Directly or through a role. */
+bool ref_has_policy(const struct ref_acls *acls, uint32_t token, uint32_t policy);
 bool ref_allows(const struct ref_acls *acls, uint32_t token, struct ref_need need);
 bool ref_has_prefix(const char *name, const char *prefix);
 

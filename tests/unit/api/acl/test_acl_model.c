@@ -1,4 +1,4 @@
-/* Model-based test of ACLs: random policies, tokens and operations run against the real API and state machine, and
+/* Model-based test of ACLs: random policies, roles, tokens and operations run against the real API and state machine, and
  * every decision and listing is compared with the reference authorizer. acl_model.h describes the parts.
  *
  * ACL_MODEL_SEED sets the first seed, and ACL_MODEL_RUNS the number of seeds. */
@@ -41,19 +41,11 @@ static const struct {
     void (*run)(uint32_t token);
     uint32_t weight;
 } operations[] = {
-    {change_acls, 8},
-    {op_advance_clock, 3},
-    {op_administration, 4},
-    {op_key, 14},
-    {op_tree, 10},
-    {op_transaction, 10},
-    {op_locks, 2},
-    {op_instance, 16},
-    {op_node, 5},
-    {op_discovery, 12},
-    {op_session, 8},
-    {op_open_stream, 6},
-    {op_shared_response, 2},
+    {change_acls, 11},   {op_advance_clock, 3}, {op_administration, 4},
+    {op_list_tokens, 2}, {op_purge, 1},         {op_key, 14},
+    {op_tree, 10},       {op_transaction, 10},  {op_locks, 2},
+    {op_instance, 16},   {op_node, 5},          {op_discovery, 12},
+    {op_session, 8},     {op_open_stream, 6},   {op_shared_response, 2},
 };
 
 static void run_random_operation(void)
