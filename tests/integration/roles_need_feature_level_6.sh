@@ -16,6 +16,8 @@ start() {
     expect_status 200
 }
 
+level_is_6() { [ "$(node_field 1 .feature_level)" = 6 ]; }
+
 token_has_expired() {
     as_root GET "acl/token/$EXPIRING"
     [ "$STATUS" = 404 ]
@@ -53,6 +55,6 @@ as_root PUT snapshot "@$WORK/backup"
 expect_status 200
 as_root GET acl/role/name/kept
 expect_status 200
-[ "$(node_field 1 .feature_level)" = 6 ] || fail "the restore did not raise the level"
+wait_for 20 "the restore to raise the level" level_is_6
 node_stop 1
 finish
