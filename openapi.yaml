@@ -86,8 +86,9 @@ info:
     operation, or an `X-Consul-Namespace` header. A warning contains names but never values. Its wording may change.
 
     There is no warning for a field with a zero value (such as `0`, `""` or `{}`), a read-only field such as
-    `CreateIndex`, or an option that the response satisfies anyway, such as `stale` or `ns=default`. Fields are not
-    reported if the node rejects the body.
+    `CreateIndex`, or an option that the response satisfies anyway, such as `stale` or `ns=default`. A new session
+    is an exception: an unknown field such as `"LockDelya": "0s"` is reported, because the default is not zero. Fields
+    are not reported if the node rejects the body.
 
     ## HTTP methods and unknown paths
 

@@ -332,6 +332,7 @@ static bool members_take(struct creation *creation, const struct rk_json_value *
     struct rk_json_value values[COUNT];
 
     rk_json_pick(object, names, COUNT, values);
+    rk_json_mark_has_defaults(object); /* LockDelay and Checks */
     return text_take(creation, &values[NAME], "Name", SESSION_NAME_SIZE_MAX,
                      &creation->session->record.name) &&
            node_take(creation, &values[NODE]) && lock_delay_take(creation, &values[DELAY]) &&

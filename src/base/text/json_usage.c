@@ -7,10 +7,11 @@
 #include "base/heap.h"
 
 enum {
-    /* USED and IGNORED are stored at the first byte of a value, SEARCHED at the last byte of an object. */
+    /* USED and IGNORED are stored at the first byte of a value, the others at the last byte of an object. */
     MARK_USED = 1,
     MARK_IGNORED = 2,
     MARK_SEARCHED = 1,
+    MARK_HAS_DEFAULTS = 2,
     MARKS_PER_BYTE = 4,
     NAME_SIZE_MAX = 40,
     SECRET_DIGITS = 8,
@@ -59,6 +60,11 @@ static unsigned marks_of(const struct rk_json_value *value, uint32_t at)
 void rk_json_mark_searched(const struct rk_json_value *object)
 {
     mark(object, object->text.size - 1, MARK_SEARCHED);
+}
+
+void rk_json_mark_has_defaults(const struct rk_json_value *object)
+{
+    mark(object, object->text.size - 1, MARK_HAS_DEFAULTS);
 }
 
 void rk_json_mark_used(const struct rk_json_value *field)
@@ -153,14 +159,22 @@ static bool is_one_of(struct rk_bytes name, const char *const *names)
     return *names != NULL;
 }
 
-static bool is_harmless(struct rk_bytes name, const struct rk_json_value *value)
+/* Whether a zero value could be meant to override a default, unlike null and "". */
+static bool can_override(const struct rk_json_value *value)
+{
+    return value->kind != RK_JSON_NULL &&
+           (value->kind != RK_JSON_TEXT || value->text.size > strlen("\"\""));
+}
+
+static bool is_harmless(struct rk_bytes name, const struct rk_json_value *value, bool reports_zero)
 {
     static const char *const read_only[] = {"CreateIndex", "ModifyIndex", "LockIndex",
                                             "RaftIndex",   "CreateTime",  "Hash",
                                             "ContentHash", NULL};
     static const char *const scopes[] = {"Namespace", "Partition", NULL};
 
-    return is_one_of(name, read_only) || is_zero(value) ||
+    return is_one_of(name, read_only) ||
+           (is_zero(value) && !(reports_zero && can_override(value))) ||
            (is_one_of(name, scopes) && value->kind == RK_JSON_TEXT &&
             rk_json_name_is(value->text, "default"));
 }
@@ -233,7 +247,7 @@ static bool report(const struct search *search, const struct place *place,
 static bool search_in(const struct search *search, const struct rk_json_value *parent,
                       const struct place *parent_place)
 {
-    const bool is_searched = marks_of(parent, parent->text.size - 1) == MARK_SEARCHED;
+    const unsigned parent_marks = marks_of(parent, parent->text.size - 1);
     struct place place = {.parent = parent_place};
     struct rk_json_walk walk;
     struct rk_json_value child;
@@ -243,12 +257,15 @@ static bool search_in(const struct search *search, const struct rk_json_value *p
 
     rk_json_walk_begin(&walk, parent);
     for (; continues && next_child(&walk, parent, &place.name, &child); place.index++) {
-        if (is_searched && marks_of(&child, 0) != MARK_USED) {
+        const unsigned marks = marks_of(&child, 0);
+        if ((parent_marks & MARK_SEARCHED) != 0 && marks != MARK_USED) {
+            const bool reports_zero = (parent_marks & MARK_HAS_DEFAULTS) != 0 && marks == 0;
             if (!knows_origin && is_derived(place.name)) {
                 is_echo = was_read_from_server(parent);
                 knows_origin = true;
             }
-            continues = (is_echo && is_derived(place.name)) || is_harmless(place.name, &child) ||
+            continues = (is_echo && is_derived(place.name)) ||
+                        is_harmless(place.name, &child, reports_zero) ||
                         report(search, &place, &child);
         } else if (is_container(&child)) {
             continues = search_in(search, &child, &place);

@@ -30,9 +30,12 @@ void rk_json_mark_used(const struct rk_json_value *field);
 /* Reports the field as unused even though it was picked. Does nothing for an absent or untracked value. */
 void rk_json_mark_ignored(const struct rk_json_value *field);
 
+/* Declares that some fields of the object have a default other than zero. Misspelling such a field changes the result
+ * even if its value is zero, so unknown fields of this object are reported unless they are null or "". */
+void rk_json_mark_has_defaults(const struct rk_json_value *object);
+
 struct rk_json_unused {
-    const char
-        *path; /* such as `Checks[1].Intervall`; each name as rk_json_append_name() writes it */
+    const char *path;     /* such as `Checks[1].Intervall`; escaped by rk_json_append_name() */
     struct rk_bytes name; /* with its quotes, for rk_json_name_is() */
     struct rk_json_value value;
 };

@@ -27,6 +27,11 @@ static const struct {
          "[0].KV.vaule")},
     {"PUT", "/v1/txn", "[{\"KV\":{\"Verb\":\"get-tree\",\"Kye\":\"k\"}}]", FIELD("[0].KV.Kye")},
     {"PUT", "/v1/session/create", "{\"TLL\":\"10s\"}", FIELD("TLL")},
+    /* A session has a lock delay and a check by default, so these zero values were meant to have an effect. */
+    {"PUT", "/v1/session/create", "{\"LockDelya\":\"0s\",\"Chekcs\":[],\"Delay\":0}",
+     FIELD("LockDelya") "; " FIELD("Chekcs") "; " FIELD("Delay")},
+    {"PUT", "/v1/session/create", "{\"ID\":\"\",\"Namespace\":null,\"CreateIndex\":0}", NULL},
+    {"PUT", "/v1/session/create", "{\"Checks\":[],\"NodeChecks\":[]}", NULL},
     /* A repeated field, and a value that should have been an object. */
     {"PUT", REGISTER, "{\"Name\":\"a\",\"Port\":1,\"port\":2}", FIELD("Port")},
     {"PUT", REGISTER, "{\"Name\":\"a\",\"Weights\":5}", FIELD("Weights")},
