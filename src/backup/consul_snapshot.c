@@ -75,7 +75,8 @@ static void describe(struct snapshot *snapshot, enum rk_status status, char *mes
 
     if (status == RK_IO) {
         summary = "cannot read the snapshot";
-        cause = strerror(snapshot->error);
+        cause = snapshot->error == ESPIPE ? "it is a pipe; save it to a file first"
+                                          : strerror(snapshot->error);
     } else if (status == RK_INVALID) {
         summary = "not a Consul snapshot";
         if (is_raftkv_backup(snapshot)) {

@@ -298,6 +298,18 @@ START_TEST(read_error_is_reported)
 }
 END_TEST
 
+START_TEST(pipe_is_rejected_with_advice)
+{
+    int fds[2];
+
+    ck_assert_int_eq(pipe(fds), 0);
+    ck_assert_int_eq(consul_snapshot_verify(fds[0], &summary, message), RK_IO);
+    ck_assert_str_eq(message, "cannot read the snapshot: it is a pipe; save it to a file first");
+    (void)close(fds[0]);
+    (void)close(fds[1]);
+}
+END_TEST
+
 TEST_SUITE(consul_snapshot)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -311,6 +323,7 @@ TEST_SUITE(consul_snapshot)
     tcase_add_loop_test(tcase, changed_byte_is_reported_with_its_cause, 0, 7);
     tcase_add_test(tcase, archive_without_checksums_is_rejected);
     tcase_add_test(tcase, repacked_archive_is_read);
+    tcase_add_test(tcase, pipe_is_rejected_with_advice);
     tcase_add_test(tcase, size_in_an_extended_header_applies);
     tcase_add_loop_test(tcase, tar_header_holds_sizes_beyond_its_octal_digits, 0, 2);
     tcase_add_test(tcase, other_files_are_not_snapshots);
