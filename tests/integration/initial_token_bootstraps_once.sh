@@ -4,6 +4,7 @@
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
+RAFTKV=$RK_BUILD/raftkv
 SECRET='not-a-UUID/+='
 echo "$SECRET" >"$WORK/initial"
 

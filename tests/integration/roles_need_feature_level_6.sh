@@ -16,8 +16,10 @@ start() {
     expect_status 200
 }
 
+# shellcheck disable=SC2317 # wait_for calls it
 level_is_6() { [ "$(node_field 1 .feature_level)" = 6 ]; }
 
+# shellcheck disable=SC2317 # wait_for calls it
 token_has_expired() {
     as_root GET "acl/token/$EXPIRING"
     [ "$STATUS" = 404 ]
