@@ -6,7 +6,7 @@ import json
 import re
 import sys
 
-from asker import NAMED, ROOT, Token, ask, bootstrap, done, wait_for
+from asker import NAMED, ROOT, Token, ask, bootstrap, done, send, wait_for
 
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
@@ -69,8 +69,19 @@ def tokens_for(scope, resource, level):
             "least": token_with(None, **{resource: level}, **beside), "management": ROOT}
 
 
+def try_route(token, method, target, body=None):
+    """The log stream of agent/monitor never ends, so only its status is read."""
+    if "agent/monitor" not in target:
+        return ask(token, method, target, body)
+    link = send(token, method, target, body)
+    answer = link.getresponse()
+    answer.text = ""
+    link.close()
+    return answer
+
+
 def verdict(answer, scope, resource):
-    if answer.status == 403 and "bootstrap" not in answer.text:
+    if answer.status == 403 and not re.search("bootstrap|auth method|via login", answer.text):
         return "no"
     return "no" if scope == "each" and not re.search(MARKS[resource], answer.text) else "yes"
 
@@ -88,15 +99,20 @@ def faults_of(rests, method, path, rest, scope, resource, level):
     if path.endswith("metrics"):  # agent:read suffices too
         tokens["denied"] = token_with("write", operator="deny", agent="deny")
         tokens["lesser"] = token_with("write", operator=None, agent=None)
+    if path.endswith("catalog/deregister"):  # node:write suffices too
+        tokens["denied"] = token_with("write", service="deny", node="deny")
+        tokens["lesser"] = token_with("write", service="read", node="read")
+    if path.endswith("logout"):  # it needs a secret
+        del tokens["anonymous"]
     for kind, token in tokens.items():
-        answer = ask(None, method, f"{target}&token={token or ''}", body)
+        answer = try_route(None, method, f"{target}&token={token or ''}", body)
         may = scope == "open" or kind in ("least", "management") or (scope == "token" and kind != "unknown")
         row.append(f"{kind}={verdict(answer, scope, resource)}")
         if row[-1].endswith("yes") != may or answer.headers["X-Consul-Default-Acl-Policy"] != "deny":
             yield f"{kind}: {answer.status} {answer.text[:200]}"
     print(f"{route:46} {scope:8} {f'{resource}:{level}' if level else '':15}", *row)
     for hidden, mark in MARKS.items() if method == "GET" else ():
-        answer = ask(token_with("write", **{hidden: "deny"}), method, target)
+        answer = try_route(token_with("write", **{hidden: "deny"}), method, target)
         if answer.status != 403 and re.search(mark, answer.text):
             yield f"shows a {hidden} that is denied: {answer.text[:200]}"
 
