@@ -39,6 +39,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->body_usage = NULL;
     rk_buf_init(&call->warnings, WARNINGS_SIZE_MAX);
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
+    rk_buf_init(&call->fallback_frame, RK_FRAME_SIZE_MAX);
     rk_buf_init(&call->key, RK_TARGET_SIZE_MAX);
     rk_buf_init(&call->query, RK_TARGET_SIZE_MAX + 1);
     rk_buf_lend(&call->key, call->key_room, sizeof(call->key_room));
@@ -433,6 +434,18 @@ static const char *write_text(enum rk_status status, const struct sm_result *res
     return text;
 }
 
+bool api_fall_back(struct api_call *call)
+{
+    if (call->fallback_frame.size == 0) {
+        return false;
+    }
+    rk_buf_done(&call->frame);
+    call->frame = call->fallback_frame;
+    rk_buf_init(&call->fallback_frame, RK_FRAME_SIZE_MAX);
+    warning_add(call, call->fallback_warning);
+    return true;
+}
+
 void api_finish_write(struct api_call *call, enum rk_status status, const struct sm_result *result,
                       const struct node_view *node, struct http_response *response)
 {
@@ -583,6 +596,7 @@ void api_end(struct api_call *call)
     }
     rk_buf_done(&call->warnings);
     rk_buf_done(&call->frame);
+    rk_buf_done(&call->fallback_frame);
     rk_buf_done(&call->key);
     rk_buf_done(&call->query);
 }

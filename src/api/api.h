@@ -89,6 +89,8 @@ struct api_call {
                                     to render; made by api_finish_read() */
     void (*events_free)(struct api_events *events); /* set together with `events` */
     struct rk_buf frame;                 /* API_PROPOSE: to be taken over by the proposer */
+    struct rk_buf fallback_frame;        /* see api_fall_back(); usually empty */
+    const char *fallback_warning;        /* static text; set together with `fallback_frame` */
     struct rk_buf key;                   /* decoded rest of the path */
     struct rk_buf query;                 /* decoded query string, its fields point in here */
     uint8_t key_room[API_KEY_ROOM_SIZE]; /* theirs as long as they are small */
@@ -137,6 +139,9 @@ void api_say_default_deny(struct http_response *response);
  * status, text and X-Raftkv-Outcome follow from `status` (api/error.c). */
 void api_finish_write(struct api_call *call, enum rk_status status, const struct sm_result *result,
                       const struct node_view *node, struct http_response *response);
+/* After a write failed with RK_BEHIND: replaces `frame` by a reduced command that older members can read, and adds a
+ * warning. The server then proposes `frame` again. Returns false if the request has no such command. */
+bool api_fall_back(struct api_call *call);
 
 /* The root is as fresh as asked for. For a large answer the response gets a stream that goes on
  * reading `root` after this returns; then *ret_streams is true, and the caller keeps the root's

@@ -329,7 +329,8 @@ static void submit(struct call *call, struct http_exchange *exchange, enum clien
     }
     const bool is_short =
         kind == CLIENT_WRITE || (kind == CLIENT_READ && call->api.topic.kind == SM_TOPIC_NONE);
-    if (is_short && !call->api.wants_refresh && !call->is_fresh) {
+    const bool may_repeat = call->api.wants_refresh || call->api.fallback_frame.size > 0;
+    if (is_short && !may_repeat && !call->is_fresh) {
         http_exchange_hold(exchange);
     } else {
         http_exchange_suspend(exchange);
@@ -527,6 +528,17 @@ static void begin_again(struct call *call, struct http_exchange *exchange)
     begin(call, exchange, http_exchange_request(exchange));
 }
 
+static void submit_fallback(struct call *call, struct http_exchange *exchange)
+{
+    rk_buf_done(&call->request.frame);
+    sm_result_done(&call->request.result);
+    call->request =
+        (struct client_request){.exchange = exchange, .server = http_exchange_server(exchange)};
+    sm_result_init(&call->request.result);
+    gateway_warning_log(call);
+    submit(call, exchange, CLIENT_WRITE);
+}
+
 static void on_complete(void *context, struct http_exchange *exchange, void *completion)
 {
     struct call *call = *http_exchange_user(exchange);
@@ -544,6 +556,8 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     }
     if (call->api.wants_refresh && call->request.status == RK_OK) {
         begin_again(call, exchange);
+    } else if (call->request.status == RK_BEHIND && api_fall_back(&call->api)) {
+        submit_fallback(call, exchange);
     } else if (!may_wait_again(call) || !wait_again(call, exchange)) {
         answer(call, exchange);
     }

@@ -10,29 +10,58 @@
 /* --- writes --- */
 
 /* A definition that older members can read keeps the older command, which needs no feature level 6. */
-static enum sm_command_type command_for(const struct api_call *call, struct rk_bytes record)
+static enum api_action record_propose(struct api_call *call, struct rk_bytes id,
+                                      const struct registry_record *query)
 {
-    struct registry_record query;
-    const bool is_extended =
-        registry_record_read(REGISTRY_QUERY, record, &query) && registry_query_is_extended(&query);
+    const bool is_extended = registry_query_is_extended(query) || call->parameters.keep_id;
+    enum sm_command_type type =
+        is_extended ? SM_COMMAND_QUERY_CREATE_EXTENDED : SM_COMMAND_QUERY_CREATE;
+    struct rk_buf record;
 
     if (call->request->method == HTTP_PUT) {
-        return is_extended ? SM_COMMAND_QUERY_UPDATE_EXTENDED : SM_COMMAND_QUERY_UPDATE;
+        type = is_extended ? SM_COMMAND_QUERY_UPDATE_EXTENDED : SM_COMMAND_QUERY_UPDATE;
     }
-    return is_extended || call->parameters.keep_id ? SM_COMMAND_QUERY_CREATE_EXTENDED
-                                                   : SM_COMMAND_QUERY_CREATE;
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    registry_record_write(query, &record);
+    const enum api_action action = extra_propose(call, type, id, rk_buf_bytes(&record));
+    rk_buf_done(&record);
+    return action;
+}
+
+/* Older versions accept Token and RemoveEmptyTags and drop them, and python-consul sends its own token with every
+ * definition. Such a write must keep working until all members are upgraded. */
+static void fallback_prepare(struct api_call *call, struct rk_bytes id,
+                             const struct registry_record *query)
+{
+    const bool is_denied = call->access != NULL && call->access->why.size > 0;
+    struct registry_record reduced = *query;
+
+    reduced.fields[REGISTRY_QUERY_TOKEN] = extra_bytes(NULL);
+    reduced.fields[REGISTRY_QUERY_REMOVE_EMPTY_TAGS] = extra_bytes(NULL);
+    if (is_denied || call->parameters.keep_id || !registry_query_is_extended(query) ||
+        registry_query_is_extended(&reduced)) {
+        return;
+    }
+    const struct rk_buf preferred = call->frame;
+    call->frame = call->fallback_frame;
+    (void)record_propose(call, id, &reduced);
+    call->fallback_frame = call->frame;
+    call->frame = preferred;
+    call->fallback_warning = "fields \"Token\" and \"Template.RemoveEmptyTags\" are ignored until "
+                             "all members support feature level 6";
 }
 
 static enum api_action definition_propose(struct api_call *call, const struct rk_json_value *body,
                                           struct rk_bytes id, struct http_response *response)
 {
     enum api_action action = API_RESPOND;
+    struct registry_record query;
     struct rk_buf record;
 
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    if (query_take(body, &record, response)) {
-        action = extra_propose(call, command_for(call, rk_buf_bytes(&record)), id,
-                               rk_buf_bytes(&record));
+    if (query_take(body, &record, &query, response)) {
+        action = record_propose(call, id, &query);
+        fallback_prepare(call, id, &query);
     }
     rk_buf_done(&record);
     return action;

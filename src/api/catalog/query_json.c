@@ -150,35 +150,29 @@ static bool ttl_is_good(struct rk_bytes ttl)
     return rk_parse_duration(text, &ttl_ns) == RK_OK && ttl_ns >= 0;
 }
 
-static const char *fault_of(struct rk_bytes record)
+static const char *fault_of(const struct registry_record *query)
 {
-    struct registry_record query;
-
-    if (!registry_record_read(REGISTRY_QUERY, record, &query)) {
-        return "the query definition is too large";
-    }
-    if (registry_text(&query, REGISTRY_QUERY_SERVICE).size == 0) {
+    if (registry_text(query, REGISTRY_QUERY_SERVICE).size == 0) {
         return "Must provide a Service name to query";
     }
-    if (!registry_query_is_named(&query) &&
-        registry_text(&query, REGISTRY_QUERY_SESSION).size == 0) {
+    if (!registry_query_is_named(query) && registry_text(query, REGISTRY_QUERY_SESSION).size == 0) {
         return "Must be bound to a session";
     }
-    const struct rk_bytes type = registry_text(&query, REGISTRY_QUERY_TEMPLATE);
+    const struct rk_bytes type = registry_text(query, REGISTRY_QUERY_TEMPLATE);
     if (type.size > 0 && catalog_bytes_compare(type, extra_bytes("name_prefix_match")) != 0) {
         return "Bad Template.Type: only name_prefix_match is supported";
     }
-    if (registry_text(&query, REGISTRY_QUERY_FAILOVER_TARGETS).size > 0 &&
-        (registry_text(&query, REGISTRY_QUERY_FAILOVER_DATACENTERS).size > 0 ||
-         registry_number(&query, REGISTRY_QUERY_FAILOVER_NEAREST) > 0)) {
+    if (registry_text(query, REGISTRY_QUERY_FAILOVER_TARGETS).size > 0 &&
+        (registry_text(query, REGISTRY_QUERY_FAILOVER_DATACENTERS).size > 0 ||
+         registry_number(query, REGISTRY_QUERY_FAILOVER_NEAREST) > 0)) {
         return "Targets cannot be populated with NearestN or Datacenters";
     }
-    return ttl_is_good(registry_text(&query, REGISTRY_QUERY_DNS_TTL))
+    return ttl_is_good(registry_text(query, REGISTRY_QUERY_DNS_TTL))
                ? NULL
                : "Bad DNS TTL: must be a duration that is not negative";
 }
 
-static bool judge(const char *fault, uint32_t status, struct http_response *response)
+static bool fault_check(const char *fault, uint32_t status, struct http_response *response)
 {
     if (fault != NULL) {
         answer_text_begin(response, status);
@@ -188,13 +182,10 @@ static bool judge(const char *fault, uint32_t status, struct http_response *resp
     return fault == NULL;
 }
 
-static bool template_check(struct rk_bytes record, struct http_response *response)
+static bool template_check(const struct registry_record *query, struct http_response *response)
 {
-    struct registry_record query;
     const char *field = NULL;
-    const char *error = registry_record_read(REGISTRY_QUERY, record, &query)
-                            ? query_template_check(&query, &field)
-                            : NULL;
+    const char *error = query_template_check(query, &field);
 
     if (error != NULL) {
         answer_text_begin(response, 500);
@@ -207,13 +198,13 @@ static bool template_check(struct rk_bytes record, struct http_response *respons
 }
 
 bool query_take(const struct rk_json_value *body, struct rk_buf *record,
-                struct http_response *response)
+                struct registry_record *ret, struct http_response *response)
 {
     struct registry_writer writer = {.kind = REGISTRY_QUERY, .buf = record};
     const struct rk_json_value service = record_pick(body, "Service", NULL);
     const struct rk_json_value failover = record_pick(&service, "Failover", NULL);
 
-    if (!judge(unsupported(&service), 400, response) ||
+    if (!fault_check(unsupported(&service), 400, response) ||
         !record_take(body, members, sizeof(members) / sizeof(members[0]), &writer, response) ||
         !record_take(&failover, failover_members,
                      sizeof(failover_members) / sizeof(failover_members[0]), &writer, response) ||
@@ -221,8 +212,10 @@ bool query_take(const struct rk_json_value *body, struct rk_buf *record,
         return false;
     }
     variables_mark(&writer);
-    return judge(fault_of(rk_buf_bytes(record)), 500, response) &&
-           template_check(rk_buf_bytes(record), response);
+    if (!registry_record_read(REGISTRY_QUERY, rk_buf_bytes(record), ret)) {
+        return fault_check("the query definition is too large", 500, response);
+    }
+    return fault_check(fault_of(ret), 500, response) && template_check(ret, response);
 }
 
 /* --- as JSON: lists and maps that are empty are null --- */

@@ -7,10 +7,10 @@
 
 #include "api/extra.h"
 
-/* Fills the empty `record`. Returns false if the definition is invalid or needs a service mesh. The response then
- * has the error. */
+/* Fills the empty `record`, which `ret` then refers to. Returns false if the definition is invalid or needs a service
+ * mesh. The response then has the error. */
 bool query_take(const struct rk_json_value *body, struct rk_buf *record,
-                struct http_response *response);
+                struct registry_record *ret, struct http_response *response);
 
 void query_render(struct rk_json *json, const struct registry_extra *query);
 /* Its member `DNS` alone. */
