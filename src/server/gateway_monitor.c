@@ -1,7 +1,7 @@
 /* gateway_monitor.c -- streams this node's log to a client of GET /v1/agent/monitor.
  *
- * A monitor waits on its log tap and not on the node thread, so it also works while the node has no leader or is
- * stuck. The main thread wakes all taps once a second, which lets an idle monitor notice that its token is gone. */
+ * A monitor waits on its log tap and not on the node thread, so it also works while that thread is stuck.
+ * The main thread wakes all taps once a second, which lets an idle monitor notice that its token is gone. */
 #include "base/heap.h"
 #include "base/log_tap.h"
 #include "server/gateway_internal.h"
