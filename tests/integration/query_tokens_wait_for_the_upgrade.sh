@@ -1,6 +1,7 @@
 #!/bin/bash
 # While one member is too old, a prepared query with a Token is stored without it, as in older versions, and the
-# client is warned. After the upgrade, the new fields are stored and survive a backup and restore.
+# client is warned. After the upgrade, the new fields are stored and survive a backup and restore. A cluster with
+# an older member rejects that backup.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -44,9 +45,18 @@ as "$ROOT" 200 PUT 1 "query/$id" -d "$(definition old3)"
 
 curl -sf --noproxy '*' -H "X-Consul-Token: $ROOT" -o "$WORK/backup" "$(url 1)/v1/snapshot" || fail "no backup"
 as "$ROOT" 200 DELETE 1 "query/$id"
-as "$ROOT" 200 PUT 1 'snapshot?insecure-peers' --data-binary "@$WORK/backup"
+as "$ROOT" 200 PUT 1 snapshot --data-binary "@$WORK/backup"
 for name in old3 new-db; do
     as "" 200 GET 2 "query/$name/execute"
     [ "$(jq -r '.Nodes[].Node.Node' <<<"$BODY")" = h ] || fail "$name returns $BODY after the restore"
 done
+
+nodes_kill 1 2 3
+rm -r "$WORK"/d[123]
+cluster_new 2 --acl on
+EXTRA[2]='--feature-level-max 5'
+cluster_start
+as "" 200 PUT 1 'acl/bootstrap?insecure-peers' -d "{\"BootstrapSecret\": \"$ROOT\"}"
+as "$ROOT" 500 PUT 1 snapshot --data-binary "@$WORK/backup"
+[[ $BODY == *'too old'* ]] || fail "the restore failed with: $BODY"
 finish
