@@ -36,6 +36,7 @@ enum {
 #define ARGS_ADDRESS        (UINT64_C(1) << 15)
 #define ARGS_TAGS           (UINT64_C(1) << 16)
 #define ARGS_ID             (UINT64_C(1) << 17)
+#define ARGS_FILE           (UINT64_C(1) << 49)
 #define ARGS_NODE           (UINT64_C(1) << 18)
 #define ARGS_PASSING        (UINT64_C(1) << 19)
 #define ARGS_DATA_DIR       (UINT64_C(1) << 20)
@@ -125,6 +126,7 @@ struct args {
     const char *from_key;                  /* of ARGS_FROM_KEY */
     const char *cluster_id;                /* of ARGS_CLUSTER_ID */
     struct args_list tag;                  /* of ARGS_TAG */
+    struct args_list files;                /* of ARGS_FILE */
     struct args_list checks;               /* of ARGS_HEALTH_CHECK */
     uint64_t interval_ms;                  /* of ARGS_INTERVAL */
     uint64_t kill_timeout_ms;              /* of ARGS_KILL_TIMEOUT */

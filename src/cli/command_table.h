@@ -161,8 +161,9 @@
       "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \
     X("reload", NULL, 0, 0, 0, cmd_reload, "",                                                     \
       "Make each node in `--addr` reload its TLS configuration and DNS token file.")               \
-    X("service", "deregister", 1, 1, ARGS_NODE, cmd_service_deregister, "ID [--node NODE]",        \
-      "Deregister a service instance.")                                                            \
+    X("service", "deregister", 0, 1, ARGS_NODE | ARGS_FILE | ARGS_DRY_RUN, cmd_service_deregister, \
+      "ID [--node NODE] | --file PATH [--dry-run]",                                                \
+      "Deregister a service instance, or those in Consul definition files.")                       \
     X("service", "instances", 1, 1,                                                                \
       ARGS_PASSING | ARGS_TAG | ARGS_TAGS | ARGS_STALE | ARGS_CONSISTENT, cmd_service_instances,   \
       "NAME [--passing] [--tag TAG]... [--stale | --consistent]",                                  \
@@ -173,9 +174,10 @@
       cmd_service_maintenance,                                                                     \
       "{ID | --host | --all NAME} {on [REASON] [--for TIME] | off} [--node NODE]",                 \
       "Turn maintenance mode on or off for an instance, a host or a whole service.")               \
-    X("service", "register", 1, 1, ARGS_OF_INSTANCE, cmd_service_register,                         \
-      "NAME [--port N] [--address HOST] [--tag TAG]... [--check CHECK]... [--id ID]",              \
-      "Register a service instance.")                                                              \
+    X("service", "register", 0, 1, ARGS_OF_INSTANCE | ARGS_FILE | ARGS_DRY_RUN,                    \
+      cmd_service_register,                                                                        \
+      "NAME [--port N] [--tag TAG]... [--check CHECK]... | --file PATH [--dry-run]",               \
+      "Register a service instance, or those in Consul definition files.")                         \
     X("service", "run", 2, ARGS_WORDS_MAX, ARGS_OF_INSTANCE | ARGS_TTL | ARGS_KILL_TIMEOUT,        \
       cmd_service_run, "NAME --port N [--tag TAG]... [--check CHECK]... -- COMMAND [ARGUMENT]...", \
       "Run a command and keep it registered as a service instance until it exits.")                \

@@ -167,6 +167,9 @@ static const struct args_flag_row flags[] = {
      "`service run`)."},
     {"node", "NODE", ARGS_NODE, FIELD(a_node, node),
      "Catalog node that the instance belongs to (default: the local host name)."},
+    {"file", "PATH", ARGS_FILE, FIELD(a_list, files),
+     "Consul service definition file in JSON or HCL, a directory of such files, or `-` for "
+     "standard input. May be repeated."},
     {"passing", NULL, ARGS_PASSING, BIT_ONLY,
      "Include only instances whose health checks are all passing."},
     {"host", NULL, ARGS_HOST, BIT_ONLY,
@@ -201,7 +204,7 @@ static const struct args_flag_row flags[] = {
      "Client certificate to present to the source (default: `CONSUL_CLIENT_CERT`)."},
     {"from-key", "FILE", ARGS_FROM_KEY, FIELD(a_text, from_key),
      "Private key of that certificate (default: `CONSUL_CLIENT_KEY`)."},
-    {"dry-run", NULL, ARGS_DRY_RUN, BIT_ONLY, "Report what would be copied, and write nothing."},
+    {"dry-run", NULL, ARGS_DRY_RUN, BIT_ONLY, "Report what would be done, and write nothing."},
     {"overwrite", NULL, ARGS_OVERWRITE, BIT_ONLY,
      "Replace data in the target that differs from the source. With `--follow`, this applies only "
      "to the initial copy."},

@@ -3,8 +3,12 @@
 
 #include "base/text/parse.h"
 #include "cli/change.h"
+#include "cli/output.h"
+#include "cli/service/definition_files.h"
+#include "cli/service/definition_requests.h"
 #include "cli/service/registration.h"
 #include "cli/service/service_node.h"
+#include "cli/warning.h"
 
 enum { STATUS_NOT_FOUND = 404 };
 
@@ -52,6 +56,25 @@ static enum cli_exit service_change(const struct cli *cli, const struct args *ar
     return result;
 }
 
+/* Validates the form without --file. The consul command takes a file where raftkv takes a name. Such a name is
+ * valid, so it only causes a warning. */
+static bool name_is_given(const struct args *args)
+{
+    char hint[DEFINITION_MESSAGE_SIZE];
+
+    if (args->words_count < 3 || (args->given & ARGS_DRY_RUN) != 0) {
+        return false;
+    }
+    if (definition_file_exists(args->words[2])) {
+        (void)snprintf(hint, sizeof(hint),
+                       "%.255s is used as the name of a service; to read the definitions in that "
+                       "file, use --file %.255s",
+                       args->words[2], args->words[2]);
+        warning_print(output_text(hint));
+    }
+    return true;
+}
+
 enum cli_exit cmd_service_register(struct cli *cli, const struct args *args)
 {
     struct change change = {.what = "service register", .path = REGISTRATION_PATH};
@@ -60,6 +83,12 @@ enum cli_exit cmd_service_register(struct cli *cli, const struct args *args)
     struct rk_buf query;
     struct rk_buf body;
 
+    if ((args->given & ARGS_FILE) != 0) {
+        return definition_requests_run(cli, args, DEFINITION_REGISTER);
+    }
+    if (!name_is_given(args)) {
+        return cli_usage(cli, args);
+    }
     rk_buf_init(&body, REGISTRATION_SIZE_MAX);
     if (registration_write(cli, args, &registration, &body)) {
         change.body = rk_buf_bytes(&body);
@@ -77,6 +106,12 @@ enum cli_exit cmd_service_deregister(struct cli *cli, const struct args *args)
         .what = "service deregister", .path = DEREGISTRATION_PATH, .member = args->words[2]};
     struct rk_buf query;
 
+    if ((args->given & ARGS_FILE) != 0) {
+        return definition_requests_run(cli, args, DEFINITION_DEREGISTER);
+    }
+    if (!name_is_given(args)) {
+        return cli_usage(cli, args);
+    }
     query_begin(args, &query);
     return service_change(cli, args, change, &query);
 }

@@ -24,6 +24,19 @@ START_TEST(service_register_says_where_it_runs)
 }
 END_TEST
 
+START_TEST(service_definition_is_sent_with_its_own_token)
+{
+    struct http_stub *node = node_start(OK_EMPTY);
+    const char *const words[] = {"raftkv", "service", "register", "--file",
+                                 "-",      "--token", "general",  NULL};
+
+    ck_assert_int_eq(run_words("service { name = \"web\" token = \"own\" }", words), CLI_DONE);
+    ck_assert_contains(http_stub_request(node), "X-Consul-Token: own\r\n");
+    ck_assert_contains(http_stub_request(node), "\r\n\r\n{\"Name\":\"web\",\"ID\":\"web\"}");
+    http_stub_stop(node);
+}
+END_TEST
+
 /* Its address may change, and it may have several. */
 START_TEST(service_belongs_to_this_host_by_its_name)
 {
@@ -216,6 +229,7 @@ END_TEST
 void service_tests_add(TCase *tcase)
 {
     tcase_add_test(tcase, service_register_says_where_it_runs);
+    tcase_add_test(tcase, service_definition_is_sent_with_its_own_token);
     tcase_add_test(tcase, service_belongs_to_this_host_by_its_name);
     tcase_add_test(tcase, service_maintenance_has_a_reason);
     tcase_add_test(tcase, service_list_has_their_tags);

@@ -1,0 +1,168 @@
+#include "cli/service/definition_requests.h"
+
+#include "cli/change.h"
+#include "cli/output.h"
+#include "cli/service/definition_files.h"
+#include "cli/service/registration.h"
+
+struct kind {
+    const char *name;
+    const char *id_name;
+    const char *register_path;
+    const char *register_query;
+    const char *deregister_path;
+};
+
+static const struct kind service_kind = {"service", "ID", REGISTRATION_PATH, REGISTRATION_QUERY,
+                                         DEREGISTRATION_PATH};
+static const struct kind check_kind = {"check", "CheckID", "/v1/agent/check/register", "",
+                                       "/v1/agent/check/deregister/"};
+
+struct run {
+    struct cli *cli;
+    const struct args *args;
+    const char *what;
+    bool is_registering;
+    bool is_stopped;
+    size_t done_count;
+    json_t *report; /* for --json */
+};
+
+static int body_append(const char *data, size_t size, void *body)
+{
+    rk_buf_append(body, data, size);
+    return 0;
+}
+
+/* Uses the definition's own token, if it has one. */
+static bool change_send(struct run *run, const struct change *change, const char *token)
+{
+    struct credentials credentials = run->cli->credentials;
+    struct client_response response;
+
+    if (*token != '\0') {
+        credentials.token_file = NULL;
+        (void)snprintf(credentials.token, sizeof(credentials.token), "%s", token);
+        client_choose(&run->cli->nodes, &credentials);
+    }
+    client_response_init(&response);
+    const bool is_done = change_ask(run->cli, change, &response) == CLI_DONE;
+    run->is_stopped = !is_done && (response.status == 0 || client_is_turned_away(&response));
+    client_response_done(&response);
+    client_choose(&run->cli->nodes, &run->cli->credentials);
+    return is_done;
+}
+
+static bool request_send(struct run *run, const struct kind *kind, const json_t *definition,
+                         const json_t *request)
+{
+    char what[DEFINITION_MESSAGE_SIZE];
+    struct change change = {.what = what, .method = "PUT", .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
+    struct rk_buf query;
+    struct rk_buf body;
+
+    (void)snprintf(what, sizeof(what), "%s: %s", run->what, definition_text(definition, "Source"));
+    rk_buf_init(&query, UINT32_MAX); /* one argument, which the system bounds */
+    rk_buf_init(&body, UINT32_MAX);  /* the size of the files bounds it */
+    registration_node_append(run->args, &query);
+    if (run->is_registering) {
+        change.path = kind->register_path;
+        rk_buf_append_text(&query, kind->register_query);
+        (void)json_dump_callback(request, body_append, &body, JSON_COMPACT);
+    } else {
+        change.path = kind->deregister_path;
+        change.member = definition_text(definition, kind->id_name);
+    }
+    rk_buf_append_byte(&query, '\0');
+    change.query = (const char *)query.data;
+    change.body = rk_buf_bytes(&body);
+    const bool is_done = change_send(run, &change, definition_text(definition, "Token"));
+    rk_buf_done(&query);
+    rk_buf_done(&body);
+    return is_done;
+}
+
+static void done_print(const struct run *run, const struct kind *kind, const json_t *request)
+{
+    const bool is_dry = (run->args->given & ARGS_DRY_RUN) != 0;
+    const char *past = run->is_registering ? "Registered" : "Deregistered";
+    const char *planned = run->is_registering ? "Would register" : "Would deregister";
+    struct rk_buf id;
+
+    rk_buf_init(&id, UINT32_MAX);
+    output_append_safe(&id, output_text(definition_text(request, kind->id_name)));
+    fprintf(run->cli->out, "%s %s ", is_dry ? planned : past, kind->name);
+    output_bytes(run->cli->out, rk_buf_bytes(&id));
+    fputc('\n', run->cli->out);
+    rk_buf_done(&id);
+}
+
+static void list_send(struct run *run, const struct kind *kind, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list) && !run->is_stopped; i++) {
+        json_t *definition = json_array_get(list, i);
+        json_t *request = json_copy(definition);
+        (void)json_object_del(request, "Source");
+        (void)json_object_del(request, "Token");
+        if ((run->args->given & ARGS_DRY_RUN) != 0 ||
+            request_send(run, kind, definition, request)) {
+            run->done_count++;
+            if (run->args->json) {
+                (void)json_array_append_new(run->report, json_pack("{sO}", kind->name, request));
+            } else {
+                done_print(run, kind, request);
+            }
+        }
+        json_decref(request);
+    }
+}
+
+static enum cli_exit definitions_send(struct run *run, const struct definitions *definitions)
+{
+    const size_t count =
+        json_array_size(definitions->services) + json_array_size(definitions->checks);
+
+    /* A check can exist only while its service does. */
+    if (run->is_registering) {
+        list_send(run, &service_kind, definitions->services);
+        list_send(run, &check_kind, definitions->checks);
+    } else {
+        list_send(run, &check_kind, definitions->checks);
+        list_send(run, &service_kind, definitions->services);
+    }
+    if (run->args->json) {
+        (void)json_dumpf(run->report, run->cli->out, JSON_COMPACT);
+        fputc('\n', run->cli->out);
+    }
+    if (run->done_count < count) {
+        fprintf(run->cli->err, "raftkv: %s: %zu of %zu definitions succeeded on node %s\n",
+                run->what, run->done_count, count, registration_node(run->args));
+        return CLI_REFUSED;
+    }
+    return CLI_DONE;
+}
+
+enum cli_exit definition_requests_run(struct cli *cli, const struct args *args,
+                                      enum definition_action action)
+{
+    struct run run = {.cli = cli, .args = args, .is_registering = action == DEFINITION_REGISTER};
+    struct definitions definitions;
+    enum cli_exit result = CLI_USAGE;
+
+    run.what = run.is_registering ? "service register" : "service deregister";
+    if (args->words_count > 2 || (args->given & ~(ARGS_FILE | ARGS_NODE | ARGS_DRY_RUN)) != 0) {
+        fprintf(cli->err,
+                "raftkv: %s: --file cannot be combined with a name or with flags that describe an "
+                "instance; repeat --file for each file\n",
+                run.what);
+        return CLI_USAGE;
+    }
+    run.report = json_array();
+    definitions_init(&definitions);
+    if (definition_files_load(cli, run.what, &args->files, &definitions)) {
+        result = definitions_send(&run, &definitions);
+    }
+    definitions_done(&definitions);
+    json_decref(run.report);
+    return result;
+}
