@@ -1,4 +1,4 @@
-"""The cases of workloads_log_in.sh. OpenSSL signs the JWTs, so that another implementation checks the server's."""
+"""The cases of workloads_log_in.sh. OpenSSL signs the JWTs, as an independent implementation."""
 import base64
 import concurrent.futures
 import hmac
@@ -6,6 +6,7 @@ import http.client
 import http.server
 import json
 import os
+import signal
 import ssl
 import subprocess
 import threading
@@ -16,6 +17,7 @@ import uuid
 NODES = os.environ["RAFTKV_ADDR"].split(",")
 ADMIN = os.environ["RAFTKV_TOKEN"]
 CURVES = {"ES256": ("P-256", 32), "ES384": ("P-384", 48), "ES512": ("P-521", 66)}
+PSS = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"]
 ALGORITHMS = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"]
 
 
@@ -49,7 +51,8 @@ class Key:
         der = base64.b64decode("".join(self.pem.splitlines()[1:-1]))
         if self.alg in CURVES:
             curve, size = CURVES[self.alg]
-            return {"kid": self.kid, "kty": "EC", "crv": curve, "x": b64(der[-2 * size:-size]), "y": b64(der[-size:])}
+            return {"kid": self.kid, "kty": "EC", "crv": curve,
+                    "x": b64(der[-2 * size:-size]), "y": b64(der[-size:])}
         if self.alg == "EdDSA":
             return {"kid": self.kid, "kty": "OKP", "crv": "Ed25519", "x": b64(der[-32:])}
         modulus = run("openssl", "rsa", "-in", self.path, "-noout", "-modulus").decode().strip().split("=")[1]
@@ -60,14 +63,15 @@ class Key:
             with open("message", "wb") as file:
                 file.write(data)
             return run("openssl", "pkeyutl", "-sign", "-rawin", "-inkey", self.path, "-in", "message")
-        padding = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"] if alg[0] == "P" else []
+        padding = PSS if alg[0] == "P" else []
         signature = run("openssl", "dgst", "-sha" + alg[2:], "-sign", self.path, *padding, data=data)
         if alg in CURVES:
             return b"".join(number.to_bytes(CURVES[alg][1], "big") for number in der_integers(signature))
         return signature
 
     def jwt(self, alg=None, header=None, **claims):
-        text = unsigned({"alg": alg or self.alg, **({"kid": self.kid} if header is None else header)}, **claims)
+        header = {"kid": self.kid} if header is None else header
+        text = unsigned({"alg": alg or self.alg, **header}, **claims)
         return text + "." + b64(self.sign(alg or self.alg, text.encode()))
 
 
@@ -141,12 +145,14 @@ class Logins(unittest.TestCase):
         return name
 
     def login(self, status, method, jwt, node=0, **fields):
-        return self.call(status, "POST", "acl/login", {"AuthMethod": method, "BearerToken": jwt, **fields}, "", node)
+        body = {"AuthMethod": method, "BearerToken": jwt, **fields}
+        return self.call(status, "POST", "acl/login", body, "", node)
 
     def test_every_algorithm_with_static_keys_and_jwks(self):
         keys = {alg: self.rsa if alg[1] == "S" and alg not in CURVES else Key(alg) for alg in ALGORITHMS}
         distinct = list(dict.fromkeys(keys.values()))
-        for source in {"JWTValidationPubKeys": [key.pem for key in distinct]}, {"JWKSURL": KeyServer(*distinct).url}:
+        static = {"JWTValidationPubKeys": [key.pem for key in distinct]}
+        for source in static, {"JWKSURL": KeyServer(*distinct).url}:
             method = self.method(JWTSupportedAlgs=ALGORITHMS, **source)
             for alg, key in keys.items():
                 with self.subTest(alg=alg, source=list(source)):
@@ -165,23 +171,26 @@ class Logins(unittest.TestCase):
         for jwt in text + "." + mac, unsigned({"alg": "none"}) + ".", self.rsa.jwt("RS512"):
             self.assertIn("JWTSupportedAlgs", self.login(403, method, jwt))
         other = Key("ES256")
-        for jwt in self.key.jwt("ES384"), other.jwt(header={"jwk": other.jwk()}), unsigned({"alg": "RS256"}) + ".":
+        self_signed = other.jwt(header={"jwk": other.jwk()})
+        for jwt in self.key.jwt("ES384"), self_signed, unsigned({"alg": "RS256"}) + ".":
             self.assertIn("signature", self.login(403, method, jwt))
 
     def test_claims_are_checked(self):
         method = self.method(BoundIssuer="ci")
         self.login(200, method, self.key.jwt(iss="ci"))
-        for word, claims in [("issuer", {"iss": "other"}), ("audience", {"aud": "vault"}), ("expired", {"exp": 1}),
-                             ("not valid yet", {"nbf": 2**40}), ("32768", {"x": "x" * 32768})]:
+        for word, claims in [("issuer", {"iss": "other"}), ("audience", {"aud": "vault"}),
+                             ("expired", {"exp": 1}), ("not valid yet", {"nbf": 2**40}),
+                             ("32768", {"x": "x" * 32768})]:
             self.assertIn(word, self.login(403, method, self.key.jwt(**{"iss": "ci", **claims})))
 
     def test_token_gets_the_bindings_until_logout(self):
-        self.call(200, "PUT", "acl/policy", {"Name": "web-keys", "Rules": 'key_prefix "web/" { policy = "write" }'})
+        rules = 'key_prefix "web/" { policy = "write" }'
+        self.call(200, "PUT", "acl/policy", {"Name": "web-keys", "Rules": rules})
         self.call(200, "PUT", "acl/role", {"Name": "devs"})
         method = self.method({"MaxTokenTTL": "1h"}, [
             ("service", "${value.name}", ""), ("node", "host-${value.name}", "value.name == web"),
-            ("policy", "${value.name}-keys", ""), ("role", "devs", "dev in list.groups"), ("role", "missing", ""),
-            ("service", "admin", "admin in list.groups")])
+            ("policy", "${value.name}-keys", ""), ("role", "devs", "dev in list.groups"),
+            ("role", "missing", ""), ("service", "admin", "admin in list.groups")])
         token = self.login(200, method, self.key.jwt(groups=["dev"]), node=1, Meta={"pod": "a"})
         self.assertEqual([it["ServiceName"] for it in token["ServiceIdentities"]], ["web"])
         self.assertEqual(token["NodeIdentities"], [{"NodeName": "host-web", "Datacenter": "dc1"}])
@@ -221,7 +230,8 @@ class Logins(unittest.TestCase):
         self.call(403, "GET", "acl/token/self", None, token["SecretID"])
 
     def test_objects_read_back_as_written(self):
-        fields = {"DisplayName": "CI", "Description": "builds", "MaxTokenTTL": "1h30m0s", "TokenLocality": "local"}
+        fields = {"DisplayName": "CI", "Description": "builds",
+                  "MaxTokenTTL": "1h30m0s", "TokenLocality": "local"}
         name = self.method(fields, [])
         method = self.call(200, "GET", "acl/auth-method/" + name)
         self.assertEqual(method, {**method, **fields, "Name": name, "Type": "jwt", "Config": self.config()})
@@ -234,14 +244,16 @@ class Logins(unittest.TestCase):
         self.assertEqual(self.call(200, "PUT", "acl/binding-rule?keep-id", rule)["ID"], rule["ID"])
         path = "acl/binding-rule/" + rule["ID"]
         self.assertIn("immutable", self.call(500, "PUT", path, {**rule, "AuthMethod": self.method()}))
-        self.assertEqual(self.call(200, "PUT", path, {"BindType": "node", "BindName": "b"}), self.call(200, "GET", path))
+        updated = self.call(200, "PUT", path, {"BindType": "node", "BindName": "b"})
+        self.assertEqual(updated, self.call(200, "GET", path))
         self.call(200, "DELETE", path)
         self.call(404, "GET", path)
 
     def test_unsupported_input_is_rejected_by_name(self):
         valid = {"Name": "m", "Type": "jwt", "Config": self.config()}
         for word, fields in [
-                ('"kubernetes"', {"Type": "kubernetes"}), ('"oidc"', {"Type": "oidc"}), ("Name", {"Name": "a b"}),
+                ('"kubernetes"', {"Type": "kubernetes"}), ('"oidc"', {"Type": "oidc"}),
+                ("Name", {"Name": "a b"}),
                 ("TokenLocality", {"TokenLocality": "near"}), ("MaxTokenTTL", {"MaxTokenTTL": "-1s"}),
                 ("NamespaceRules", {"NamespaceRules": [{}]}), ("TokenNameFormat", {"TokenNameFormat": "x"}),
                 ("OIDCDiscoveryURL", {"Config": self.config(OIDCDiscoveryURL="x")}),
@@ -250,8 +262,10 @@ class Logins(unittest.TestCase):
             self.assertIn(word, self.call(500, "PUT", "acl/auth-method", {**valid, **fields}))
         valid = {"AuthMethod": self.method(), "BindType": "service", "BindName": "a"}
         for word, fields in [
-                ("cannot find auth method", {"AuthMethod": "missing"}), ("Selector", {"Selector": "name == a"}),
-                ('"templated-policy"', {"BindType": "templated-policy"}), ("BindVars", {"BindVars": {"Name": "a"}}),
+                ("cannot find auth method", {"AuthMethod": "missing"}),
+                ("Selector", {"Selector": "name == a"}),
+                ('"templated-policy"', {"BindType": "templated-policy"}),
+                ("BindVars", {"BindVars": {"Name": "a"}}),
                 ("BindName", {"BindName": "A"}), ("value.other", {"BindName": "${value.other}"})]:
             self.assertIn(word, self.call(500, "PUT", "acl/binding-rule", {**valid, **fields}))
 
@@ -298,18 +312,30 @@ class Logins(unittest.TestCase):
             server.is_open.set()
             self.assertIn("ACL not found", pending.result())
 
+    def test_zz_stopping_node_fails_a_pending_login(self):
+        """Runs last, because it stops n3."""
+        server = KeyServer(self.key)
+        server.is_open.clear()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            pending = pool.submit(self.login, 500, self.method(JWKSURL=server.url), self.key.jwt(), 2)
+            self.assertTrue(server.was_asked.wait(120))
+            os.kill(int(os.environ["N3_PID"]), signal.SIGTERM)
+            self.assertRegex(pending.result(), "stopping|Timeout")
+
     def test_command_line(self):
         def raftkv(*argv, data=""):
             return run("raftkv", *argv, data=data.encode()).decode().strip()
 
-        raftkv("acl", "auth-method", "create", "cli", "-", "--max-token-ttl", "1h", data=json.dumps(self.config()))
+        raftkv("acl", "auth-method", "create", "cli", "-", "--max-token-ttl", "1h",
+               data=json.dumps(self.config()))
         raftkv("acl", "auth-method", "update", "cli", "--description", "changed")
         self.assertEqual(json.loads(raftkv("acl", "auth-method", "read", "cli")), self.config())
         self.assertRegex(raftkv("acl", "auth-method", "list"), "cli\tjwt\t1h0m0s\tchanged")
         rule = raftkv("acl", "binding-rule", "create", "cli", "node", "a", "--selector", "value.name == web")
         raftkv("acl", "binding-rule", "update", rule, "service", "${value.name}")
-        self.assertRegex(raftkv("acl", "binding-rule", "list", "cli"), r"cli\tservice\t\S+\tvalue.name == web")
-        self.assertEqual(raftkv("acl", "binding-rule", "read", rule), raftkv("acl", "binding-rule", "list", "cli"))
+        listing = raftkv("acl", "binding-rule", "list", "cli")
+        self.assertRegex(listing, r"cli\tservice\t\S+\tvalue.name == web")
+        self.assertEqual(raftkv("acl", "binding-rule", "read", rule), listing)
         secret = raftkv("login", "cli", "-", "--meta", "a=b=c", data=self.key.jwt() + "\n")
         self.assertIn('{"a":"b=c"}', self.call(200, "GET", "acl/token/self", None, secret)["Description"])
         raftkv("logout", "--token", secret)

@@ -20,7 +20,9 @@ done
 RAFTKV_TOKEN=$(raftkv acl bootstrap --insecure-peers) || fail "bootstrap"
 export RAFTKV_TOKEN
 
-python3 -B "$cases" || fail "a case failed"
+N3_PID=${PID[3]} python3 -B "$cases" || fail "a case failed"
+node_wait 3
+[ "$ENDED" -eq 0 ] || fail "n3 ended with $ENDED while a login was pending"
 
 for line in 'route=/v1/acl/login status=200 outcome=done .*what=acl-login name=' \
     'route=/v1/acl/login status=403 outcome=denied' 'route=/v1/acl/logout status=200 outcome=done' \
@@ -28,4 +30,6 @@ for line in 'route=/v1/acl/login status=200 outcome=done .*what=acl-login name='
     wait_for 30 "the audit log has $line" grep -q "$line" audit1.log audit2.log audit3.log
 done
 ! grep -q eyJ ./*.log || fail "a JWT was logged"
+node_stop 1
+node_stop 2
 finish
