@@ -1,6 +1,7 @@
 /* sockets.c -- kept in a file of its own so that tests can run the event loop without sockets. */
 #include "node/sockets.h"
 
+#include "base/min.h"
 #include "http/listener.h"
 #include "node/internal.h"
 
@@ -91,6 +92,6 @@ void node_sockets_run(struct node *node)
 
 uint64_t node_sockets_deadline_ms(const struct node *node, uint64_t now_ms)
 {
-    return sooner_ms(link_deadline_ms(node->transport.link),
-                     http_server_deadline_ms(node->transport.server, now_ms));
+    return rk_min_u64(link_deadline_ms(node->transport.link),
+                      http_server_deadline_ms(node->transport.server, now_ms));
 }

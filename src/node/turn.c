@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/min.h"
 #include "node/bootstrap/handshake.h"
 #include "node/internal.h"
 #include "node/peer/messages.h"
@@ -190,7 +191,7 @@ uint64_t node_deadline_ms(struct node *node)
     };
     uint64_t deadline_ms = UINT64_MAX;
     for (size_t i = 0; i < sizeof(deadlines_ms) / sizeof(deadlines_ms[0]); i++) {
-        deadline_ms = sooner_ms(deadline_ms, deadlines_ms[i]);
+        deadline_ms = rk_min_u64(deadline_ms, deadlines_ms[i]);
     }
     return deadline_ms;
 }

@@ -3,13 +3,11 @@
 
 #include <stdio.h>
 
-#include "base/assert.h"
-#include "base/frame.h"
 #include "base/heap.h"
 #include "base/thread.h"
 #include "checks/checker.h"
 #include "checks/roster.h"
-#include "statemachine/command.h"
+#include "node/common/command_frame.h"
 
 struct checking {
     struct client_request request; /* the last report */
@@ -102,13 +100,9 @@ static void request_init(struct client_request *request, struct rk_bytes items)
 {
     const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT, .reports = items};
 
-    *request = (struct client_request){.kind = CLIENT_WRITE, .completed = reported};
+    *request = (struct client_request){
+        .kind = CLIENT_WRITE, .completed = reported, .frame = command_frame(&command)};
     sm_result_init(&request->result);
-    rk_buf_init(&request->frame, RK_FRAME_SIZE_MAX);
-    const size_t offset = rk_frame_begin(&request->frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(&command, &request->frame);
-    rk_frame_end(&request->frame, offset);
-    RK_ASSERT(rk_buf_status(&request->frame) == RK_OK);
 }
 
 static enum rk_status report(void *context, struct rk_bytes items)

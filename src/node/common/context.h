@@ -75,11 +75,6 @@ struct node_context {
     bool is_turn_due;          /* the event loop must run again without waiting */
 };
 
-static inline uint64_t sooner_ms(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* How long a request waits for a leader. */
 uint64_t context_patience_ms(const struct node_context *context);
 

@@ -1,6 +1,7 @@
 #include "node/leader/check_expiry.h"
 
 #include "base/log.h"
+#include "base/min.h"
 #include "node/leader/host_liveness.h"
 #include "registry/report.h"
 
@@ -65,10 +66,10 @@ static void schedule(struct check_expiry *expiry, const struct timed_check *chec
     const uint64_t now_ms = expiry->clock.now_ms;
     const uint64_t left_ms =
         is_revival_due(check) ? 0
-                              : sooner_ms(check_ttl_left_ms(check), check_removal_left_ms(check));
+                              : rk_min_u64(check_ttl_left_ms(check), check_removal_left_ms(check));
 
     check_timers_set(&expiry->timers, check->timer,
-                     now_ms + sooner_ms(left_ms, RECHECK_MS - now_ms % SECOND_MS));
+                     now_ms + rk_min_u64(left_ms, RECHECK_MS - now_ms % SECOND_MS));
 }
 
 static void revive_host(struct check_expiry *expiry, const struct registry_root *root,
@@ -388,6 +389,6 @@ uint64_t check_expiry_deadline_ms(const struct check_expiry *expiry)
     if (is_due(expiry)) {
         return expiry->batch_until_ms;
     }
-    const uint64_t due_ms = sooner_ms(first->due.at_ms, clock_entry_due_ms(expiry));
-    return sooner_ms(tick_ms, context->now_ms + due_ms - sooner_ms(due_ms, expiry->clock.now_ms));
+    const uint64_t due_ms = rk_min_u64(first->due.at_ms, clock_entry_due_ms(expiry));
+    return rk_min_u64(tick_ms, context->now_ms + due_ms - rk_min_u64(due_ms, expiry->clock.now_ms));
 }

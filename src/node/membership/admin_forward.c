@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/min.h"
 #include "node/common/completions.h"
 #include "node/common/context.h"
 
@@ -126,6 +127,6 @@ uint64_t admin_forward_deadline_ms(const struct admin_forward *forward)
 {
     return forward->queue.first == NULL
                ? UINT64_MAX
-               : sooner_ms(forward->queue.first->give_up_ms,
-                           context_retry_deadline_ms(forward->transport->context));
+               : rk_min_u64(forward->queue.first->give_up_ms,
+                            context_retry_deadline_ms(forward->transport->context));
 }

@@ -2,6 +2,7 @@
 #include "node/membership/members.h"
 
 #include "base/log.h"
+#include "base/min.h"
 #include "node/bootstrap/record_member.h"
 #include "node/common/completions.h"
 #include "node/consensus/consensus.h"
@@ -110,8 +111,8 @@ void members_turn(struct node_members *members)
 
 uint64_t members_deadline_ms(const struct node_members *members)
 {
-    return sooner_ms(admin_serve_deadline_ms(&members->serve),
-                     admin_forward_deadline_ms(&members->forward));
+    return rk_min_u64(admin_serve_deadline_ms(&members->serve),
+                      admin_forward_deadline_ms(&members->forward));
 }
 
 bool members_are_idle(const struct node_members *members)

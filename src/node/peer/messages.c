@@ -1,5 +1,6 @@
 #include "node/peer/messages.h"
 
+#include "base/min.h"
 #include "node/common/context.h"
 #include "node/common/fatal.h"
 #include "node/peer/appends.h"
@@ -150,5 +151,5 @@ void messages_turn(struct transport *transport)
 
 uint64_t messages_deadline_ms(const struct transport *transport)
 {
-    return sooner_ms(appends_deadline_ms(transport->peers), standby_deadline_ms(transport->peers));
+    return rk_min_u64(appends_deadline_ms(transport->peers), standby_deadline_ms(transport->peers));
 }

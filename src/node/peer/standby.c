@@ -1,5 +1,6 @@
 #include "node/peer/standby.h"
 
+#include "base/min.h"
 #include "node/peer/peers.h"
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -94,9 +95,9 @@ static uint64_t due_ms(const struct standby *standby, enum standby_lane lane)
 /* A token bucket: unused pauses accumulate up to a burst. A message that passed early incurs no debt. */
 static uint64_t next_due_ms(uint64_t was_due_ms, uint64_t now_ms)
 {
-    const uint64_t saved_ms = sooner_ms(now_ms, (uint64_t)(STANDBY_BURST - 1) * STANDBY_PAUSE_MS);
+    const uint64_t saved_ms = rk_min_u64(now_ms, (uint64_t)(STANDBY_BURST - 1) * STANDBY_PAUSE_MS);
 
-    return larger(sooner_ms(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
+    return larger(rk_min_u64(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
 }
 
 bool standby_lets_pass(struct standby *standby, enum standby_lane lane, uint64_t now_ms)
@@ -125,7 +126,7 @@ uint64_t standby_deadline_ms(const struct node_peers *peers)
         const struct standby *standby = &peers->items[i].standby;
         for (enum standby_lane lane = 0; lane < STANDBY_LANES; lane++) {
             if (standby->holds[lane]) {
-                deadline_ms = sooner_ms(deadline_ms, due_ms(standby, lane));
+                deadline_ms = rk_min_u64(deadline_ms, due_ms(standby, lane));
             }
         }
     }

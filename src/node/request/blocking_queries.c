@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "base/assert.h"
+#include "base/min.h"
 #include "node/common/completions.h"
 
 enum { TURN_BUDGET = 2048 }; /* queries examined per iteration: about a millisecond */
@@ -209,7 +210,7 @@ uint64_t blocking_queries_deadline_ms(const struct blocking_queries *queries)
 {
     const struct deadline *first = deadlines_first(&queries->deadlines);
 
-    return sooner_ms(first == NULL ? UINT64_MAX : first->at_ms, leader_deadline_ms(queries));
+    return rk_min_u64(first == NULL ? UINT64_MAX : first->at_ms, leader_deadline_ms(queries));
 }
 
 void blocking_queries_stop(struct blocking_queries *queries)

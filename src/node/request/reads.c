@@ -4,6 +4,7 @@
 #include "node/request/reads.h"
 
 #include "base/assert.h"
+#include "base/min.h"
 #include "node/common/completions.h"
 #include "node/common/lease.h"
 #include "node/request/blocking_queries.h"
@@ -238,8 +239,8 @@ uint64_t reads_deadline_ms(const struct node_reads *reads)
     uint64_t deadline_ms = reads->batches.first != NULL ? reads->expire_ms : UINT64_MAX;
 
     if (reads->waiting.first != NULL) {
-        deadline_ms = sooner_ms(deadline_ms, reads->waiting.first->give_up_ms);
-        deadline_ms = sooner_ms(deadline_ms, context_retry_deadline_ms(reads->consensus->context));
+        deadline_ms = rk_min_u64(deadline_ms, reads->waiting.first->give_up_ms);
+        deadline_ms = rk_min_u64(deadline_ms, context_retry_deadline_ms(reads->consensus->context));
     }
     return deadline_ms;
 }

@@ -1,5 +1,6 @@
 #include "node/request/writes.h"
 
+#include "base/min.h"
 #include "node/common/command_frame.h"
 #include "node/common/completions.h"
 #include "node/consensus/consensus.h"
@@ -63,7 +64,7 @@ static void release_ttl_updates(struct node_writes *writes)
     const uint64_t now_ms = writes->context->now_ms;
 
     if (count > 0 && now_ms >= writes->ttl_gather_until_ms) {
-        writes->ttl_gather_until_ms = now_ms + sooner_ms(4 * count - 2, WRITES_TTL_GATHER_MS_MAX);
+        writes->ttl_gather_until_ms = now_ms + rk_min_u64(4 * count - 2, WRITES_TTL_GATHER_MS_MAX);
         requeue(writes, &writes->ttl_updates);
     }
 }
@@ -192,22 +193,22 @@ uint64_t writes_deadline_ms(const struct node_writes *writes)
         return writes->context->now_ms;
     }
     if (small != NULL) {
-        deadline_ms = sooner_ms(deadline_ms, small->give_up_ms);
+        deadline_ms = rk_min_u64(deadline_ms, small->give_up_ms);
     }
     if (large != NULL) {
-        deadline_ms = sooner_ms(deadline_ms, large->give_up_ms);
+        deadline_ms = rk_min_u64(deadline_ms, large->give_up_ms);
     }
     if (small != NULL || large != NULL) {
-        deadline_ms = sooner_ms(deadline_ms, context_retry_deadline_ms(writes->context));
+        deadline_ms = rk_min_u64(deadline_ms, context_retry_deadline_ms(writes->context));
     }
     if (writes->gather_until_ms != 0) {
-        deadline_ms = sooner_ms(deadline_ms, writes->gather_until_ms);
+        deadline_ms = rk_min_u64(deadline_ms, writes->gather_until_ms);
     }
     if (writes->ttl_updates.count > 0) {
-        deadline_ms = sooner_ms(deadline_ms, writes->ttl_gather_until_ms);
+        deadline_ms = rk_min_u64(deadline_ms, writes->ttl_gather_until_ms);
     }
     if (writes->large.held_count > 0) {
-        deadline_ms = sooner_ms(deadline_ms, writes->large.held[0].give_up_ms);
+        deadline_ms = rk_min_u64(deadline_ms, writes->large.held[0].give_up_ms);
     }
     return deadline_ms;
 }

@@ -1,5 +1,6 @@
 #include "node/snapshot/compaction.h"
 
+#include "base/min.h"
 #include "node/common/fatal.h"
 
 enum {
@@ -126,5 +127,5 @@ uint64_t compaction_deadline_ms(const struct compaction *compaction)
     const uint64_t slice_ms = is_slice_wanted(compaction) ? compaction->slice_due_ms : UINT64_MAX;
     const bool is_held_back = compaction->env->context->view.base.index < compaction->wanted;
 
-    return is_held_back ? sooner_ms(slice_ms, compaction->notify_ms) : slice_ms;
+    return is_held_back ? rk_min_u64(slice_ms, compaction->notify_ms) : slice_ms;
 }

@@ -1,6 +1,7 @@
 #include "node/snapshot/sending.h"
 
 #include "base/log.h"
+#include "base/min.h"
 #include "node/snapshot/compaction.h"
 
 enum { REQUEST_SIZE_MAX = SNAP_PIECE_SIZE + WIRE_SNAPSHOT_CONFIG_SIZE_MAX + 8192 };
@@ -152,7 +153,7 @@ static void back_off(struct peer *peer, uint64_t now_ms)
         wait_ms *= 2;
     }
     peer->snapshots_refused++;
-    peer->snapshot_retry_ms = now_ms + sooner_ms(wait_ms, SENDING_REFUSED_MAX_MS);
+    peer->snapshot_retry_ms = now_ms + rk_min_u64(wait_ms, SENDING_REFUSED_MAX_MS);
 }
 
 static void take_final(const struct snapshot_env *env, struct peer *peer,
@@ -268,7 +269,7 @@ uint64_t sending_deadline_ms(const struct snapshot_env *env)
             return env->context->now_ms;
         }
         if (sending->is_active && !sending->is_busy) {
-            deadline_ms = sooner_ms(deadline_ms, sending->due_ms);
+            deadline_ms = rk_min_u64(deadline_ms, sending->due_ms);
         }
     }
     return deadline_ms;

@@ -1,5 +1,6 @@
 #include "node/snapshot/snapshots.h"
 
+#include "base/min.h"
 #include "node/common/fatal.h"
 #include "node/peer/peers.h"
 #include "node/peer/replica_check.h"
@@ -218,9 +219,9 @@ uint64_t snapshots_deadline_ms(const struct node_snapshots *snaps)
 {
     const struct snapshot_env *env = &snaps->env;
     const uint64_t deadline_ms =
-        sooner_ms(sending_deadline_ms(env), compaction_deadline_ms(&snaps->compaction));
+        rk_min_u64(sending_deadline_ms(env), compaction_deadline_ms(&snaps->compaction));
 
     return snaps->replaced == NULL
                ? deadline_ms
-               : sooner_ms(deadline_ms, env->context->now_ms + REPLACED_POLL_MS);
+               : rk_min_u64(deadline_ms, env->context->now_ms + REPLACED_POLL_MS);
 }
