@@ -1,9 +1,9 @@
 #!/bin/bash
-# A data directory whose log has every command of feature level 5 still opens, and replays to the same state.
+# Data directories whose logs have every command of feature levels 5 and 6 still open, and replay to the same state.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# The management token that was bootstrapped in that directory.
+# The management token that was bootstrapped in those directories.
 TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
 
 # expect_field PATH FILTER VALUE
@@ -13,12 +13,16 @@ expect_field() {
     [ "$(jq -c "$2" <<<"$BODY")" = "$3" ] || fail "$1: $2 is not $3 in $BODY"
 }
 
-cluster_new 1
-mkdir -m 700 "$WORK/d1"
-tar -xzf "$(dirname "$0")/../data/directories/level-5.tar.gz" --no-same-owner -C "$WORK/d1" || fail "cannot unpack"
-node_start 1
-wait_for 20 "the node to be ready" node_is_ready 1
+directory_open() { # NAME
+    rm -rf "$WORK/d1"
+    cluster_new 1
+    mkdir -m 700 "$WORK/d1"
+    tar -xzf "$(dirname "$0")/../data/directories/$1.tar.gz" --no-same-owner -C "$WORK/d1" || fail "cannot unpack $1"
+    node_start 1
+    wait_for 20 "the node to be ready" node_is_ready 1
+}
 
+directory_open level-5
 # A restore with --keep-tokens dropped the key "lost" and kept the later policy.
 expect_field 'kv/?keys' . '["lock","restored"]'
 expect_field acl/policy/name/kept .Name '"kept"'
@@ -26,4 +30,20 @@ expect_field acl/policy/name/kept .Name '"kept"'
 expect_field catalog/node/192.0.2.1 '.Services | keys' '["billing","theirs"]'
 expect_field session/list 'map([.Name, .NodeChecks, .ServiceChecks[0].ID])' '[["remote",[],"service:billing"]]'
 expect_field kv/lock '.[0].Session' '"8234a4a7-c57a-ebad-97c8-b6d9ac8cd4c6"'
+node_stop 1
+
+directory_open level-6
+# Two restores dropped the key "lost". The second one kept the later role.
+expect_field 'kv/?keys' . '["app/restored","lock"]'
+expect_field acl/roles 'map([.Name, .ServiceIdentities[0].ServiceName, .NodeIdentities[0].NodeName]) | sort' \
+    '[["dev","web",null],["kept",null,"h"]]'
+# The auth method "deleted" took its binding rule and its token along.
+expect_field acl/binding-rules 'map(.AuthMethod)' '["jobs"]'
+expect_field acl/tokens 'map(select(.AuthMethod) | [.AuthMethod, .ServiceIdentities[0].ServiceName])' '[["jobs","billing"]]'
+# A node ID renamed "old" to "renamed". Deregistering "gone" released its lock.
+expect_field catalog/nodes 'map(.Node)' '["by-txn","n1","renamed"]'
+expect_field kv/lock '.[0] | [.LockIndex, .Session]' '[1,null]'
+# The query template and the token with a chosen secret still work.
+expect_field query/find-web/explain '.Query | [.Service.Service, .Service.Failover.NearestN, .Token]' '["web",2,"<hidden>"]'
+TOKEN=not-a-uuid expect_field kv/app/restored '.[0].Value' '"MQ=="'
 finish
