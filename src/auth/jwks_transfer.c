@@ -1,9 +1,12 @@
 #include "auth/jwks_transfer.h"
 
+#include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "auth/jwt.h"
 #include "base/heap.h"
+#include "base/net/network.h"
 #include "tls/client.h"
 
 enum { REDIRECTS_MAX = 3 };
@@ -26,6 +29,50 @@ static bool trust_set(CURL *easy, struct rk_bytes ca_pem)
     const CURLcode result = tls_client_trust(easy, &bundle);
     rk_heap_free(bundle.pem.data);
     return result == CURLE_OK;
+}
+
+static curl_socket_t loopback_open(void *context, curlsocktype purpose, struct curl_sockaddr *to)
+{
+    struct sockaddr_in address;
+
+    (void)context;
+    (void)purpose;
+    memcpy(&address, &to->addr, sizeof(address));
+    return to->family == AF_INET && ntohl(address.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET
+               ? socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_TCP)
+               : CURL_SOCKET_BAD;
+}
+
+/* libcurl also calls this for numeric addresses, and does not pass the host. */
+static int name_refuse(void *resolver, void *reserved, void *easy)
+{
+    CURLU *url = curl_url();
+    char *text = NULL;
+    char *host = NULL;
+    uint8_t address[RK_IP_SIZE];
+
+    (void)resolver;
+    (void)reserved;
+    const bool is_numeric = url != NULL &&
+                            curl_easy_getinfo(easy, CURLINFO_EFFECTIVE_URL, &text) == CURLE_OK &&
+                            curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
+                            curl_url_get(url, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+                            rk_ip_parse(host, strlen(host), address);
+    curl_free(host);
+    curl_url_cleanup(url);
+    return is_numeric ? 0 : 1;
+}
+
+/* Tests set RK_LOOPBACK_ONLY so that no URL or redirect reaches another machine, a resolver or a proxy. */
+static bool loopback_confine(CURL *easy)
+{
+    const char *value = getenv("RK_LOOPBACK_ONLY");
+
+    return value == NULL || strcmp(value, "1") != 0 ||
+           (curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
+            curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, loopback_open) == CURLE_OK &&
+            curl_easy_setopt(easy, CURLOPT_RESOLVER_START_FUNCTION, name_refuse) == CURLE_OK &&
+            curl_easy_setopt(easy, CURLOPT_RESOLVER_START_DATA, easy) == CURLE_OK);
 }
 
 bool jwks_transfer_begin(struct jwks_transfer *transfer, CURLM *multi, const char *url,
@@ -53,7 +100,8 @@ bool jwks_transfer_begin(struct jwks_transfer *transfer, CURLM *multi, const cha
            curl_easy_setopt(easy, CURLOPT_USERAGENT, "raftkv") == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEDATA, &transfer->body) == CURLE_OK &&
-           trust_set(easy, ca_pem) && curl_multi_add_handle(multi, easy) == CURLM_OK;
+           trust_set(easy, ca_pem) && loopback_confine(easy) &&
+           curl_multi_add_handle(multi, easy) == CURLM_OK;
 }
 
 bool jwks_transfer_end(struct jwks_transfer *transfer, CURLM *multi, CURLcode result, char *error,

@@ -90,6 +90,7 @@ class KeyServer(http.server.ThreadingHTTPServer):
             self.server.was_asked.set()
             self.server.is_open.wait()
             self.send_response(self.server.status)
+            self.send_header("Location", self.server.location)
             self.end_headers()
             self.wfile.write(self.server.body)
 
@@ -101,7 +102,7 @@ class KeyServer(http.server.ThreadingHTTPServer):
         if context:
             self.socket = context.wrap_socket(self.socket, server_side=True)
         self.url = f"http{'s' if context else ''}://127.0.0.1:{self.server_port}/{uuid.uuid4()}"
-        self.fetches, self.status = 0, 200
+        self.fetches, self.status, self.location = 0, 200, self.url
         self.was_asked, self.is_open = threading.Event(), threading.Event()
         self.is_open.set()
         self.publish(*keys)
@@ -290,6 +291,16 @@ class Logins(unittest.TestCase):
             server = KeyServer()
             server.status, server.body = status, body
             self.assertIn(word, self.login(500, self.method(JWKSURL=server.url), self.key.jwt()))
+
+    def test_fetch_stays_on_loopback_also_after_a_redirect(self):
+        """Without RK_LOOPBACK_ONLY, all three hosts would lead to this test's own server."""
+        server = KeyServer(self.key)
+        for host, status in ("0.0.0.0", 500), ("localhost", 500), ("127.0.0.1", 200):
+            redirector = KeyServer()
+            redirector.status, redirector.location = 302, server.url.replace("127.0.0.1", host)
+            for url in redirector.location, redirector.url:
+                self.login(status, self.method(JWKSURL=url), self.key.jwt())
+        self.assertEqual(server.fetches, 2)
 
     def test_https_needs_the_configured_ca(self):
         run("raftkv", "tls", "init")

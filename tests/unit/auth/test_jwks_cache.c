@@ -35,7 +35,7 @@ static void set_up(struct jwks_timing timing)
     struct rk_json_value object;
     struct auth_config config;
 
-    ck_assert_int_eq(setenv("no_proxy", "*", 1), 0);
+    ck_assert_int_eq(setenv("RK_LOOPBACK_ONLY", "1", 1), 0);
     it.listener = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_eq(bind(it.listener, (struct sockaddr *)&address, size), 0);
     ck_assert_int_eq(getsockname(it.listener, (struct sockaddr *)&address, &size), 0);
