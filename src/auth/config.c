@@ -133,8 +133,9 @@ static bool algorithms_read(struct auth_config *config, struct rk_buf *why)
         }
         config->algorithms |= 1U << position;
     }
+    /* Consul documents RS256 as the default, but accepts every algorithm that fits the key. */
     if (config->algorithms == 0) {
-        config->algorithms = 1U << AUTH_RS256;
+        config->algorithms = (1U << AUTH_ALGORITHMS_COUNT) - 1;
     }
     return true;
 }
@@ -197,8 +198,7 @@ static const char *key_problem(const struct rk_json_value *pem, uint32_t algorit
     }
     gnutls_pubkey_deinit(key);
     return fits ? NULL
-                : "] matches no algorithm in JWTSupportedAlgs (the default is RS256, and RSA keys "
-                  "need 2048 to 8192 bits)";
+                : "] matches no algorithm in JWTSupportedAlgs (RSA keys need 2048 to 8192 bits)";
 }
 
 static bool keys_check(const struct auth_config *config, struct rk_buf *why)

@@ -18,7 +18,7 @@ struct auth_algorithm {
     const char *curve_name;   /* `crv` of a JSON Web Key */
 };
 
-enum { AUTH_ALGORITHMS_COUNT = 10, AUTH_RS256 = 0 };
+enum { AUTH_ALGORITHMS_COUNT = 10 };
 extern const struct auth_algorithm auth_algorithms[AUTH_ALGORITHMS_COUNT];
 
 /* Returns the position in auth_algorithms of the algorithm that a JSON string names, or AUTH_ALGORITHMS_COUNT. */

@@ -154,7 +154,9 @@ class Logins(unittest.TestCase):
         distinct = list(dict.fromkeys(keys.values()))
         static = {"JWTValidationPubKeys": [key.pem for key in distinct]}
         for source in static, {"JWKSURL": KeyServer(*distinct).url}:
-            method = self.method(JWTSupportedAlgs=ALGORITHMS, **source)
+            method = self.method(JWTSupportedAlgs=None, **source)
+            for alg in "none", "HS256":
+                self.assertIn("JWTSupportedAlgs", self.login(403, method, unsigned({"alg": alg}) + "."))
             for alg, key in keys.items():
                 with self.subTest(alg=alg, source=list(source)):
                     jwt = key.jwt(alg)

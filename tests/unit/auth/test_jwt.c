@@ -91,7 +91,7 @@ START_TEST(token_needs_three_parts_and_a_pinned_algorithm)
     struct auth_config config;
     struct jwt jwt;
 
-    assert_problem(config_read("{" URL "}", &config), "");
+    assert_problem(config_read("{" URL ",\"JWTSupportedAlgs\":[\"RS256\"]}", &config), "");
     assert_problem(jwt_parse(bytes_of(tokens[_i][0]), &config, &jwt), tokens[_i][1]);
     jwt_done(&jwt);
 }
