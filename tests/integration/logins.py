@@ -161,7 +161,7 @@ class Logins(unittest.TestCase):
                 with self.subTest(alg=alg, source=list(source)):
                     jwt = key.jwt(alg)
                     self.login(200, method, jwt)
-                    if "JWKSURL" not in source:
+                    if "JWKSURL" not in source or alg == "RS256":  # each refusal waits for a fetch
                         changed = unsigned({"alg": alg, "kid": key.kid}, sub="db") + jwt[jwt.rindex("."):]
                         self.assertIn("signature", self.login(403, method, changed))
             self.login(200, method, keys["ES384"].jwt(header={}))
@@ -183,8 +183,9 @@ class Logins(unittest.TestCase):
         self.login(200, method, self.key.jwt(iss="ci"))
         for word, claims in [("issuer", {"iss": "other"}), ("audience", {"aud": "vault"}),
                              ("expired", {"exp": 1}), ("not valid yet", {"nbf": 2**40}),
-                             ("32768", {"x": "x" * 32768})]:
+                             ("32768", {"x": "x" * 25000})]:
             self.assertIn(word, self.login(403, method, self.key.jwt(**{"iss": "ci", **claims})))
+        self.login(413, method, self.key.jwt(iss="ci"), Padding="x" * 40960)
 
     def test_token_gets_the_bindings_until_logout(self):
         rules = 'key_prefix "web/" { policy = "write" }'
@@ -314,16 +315,20 @@ class Logins(unittest.TestCase):
             self.login(200, self.method(JWKSURL=url, JWKSCACert=file.read()), self.key.jwt())
         self.assertIn("certificate", self.login(500, self.method(JWKSURL=url), self.key.jwt()))
 
-    def test_pending_login_blocks_nobody_and_sees_a_deletion(self):
-        server = KeyServer(self.key)
-        server.is_open.clear()
-        method = self.method(JWKSURL=server.url)
-        with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            pending = pool.submit(self.login, 403, method, self.key.jwt())
-            self.assertTrue(server.was_asked.wait(120))
-            self.call(200, "DELETE", "acl/auth-method/" + method)
-            server.is_open.set()
-            self.assertIn("ACL not found", pending.result())
+    def test_pending_login_blocks_nobody_and_sees_a_change_of_its_method(self):
+        for word, verb, change in [
+                ("ACL not found", "DELETE", None), ("issuer", "PUT", {"BoundIssuer": "other"}),
+                ("signature", "PUT", {"JWKSURL": None, "JWTValidationPubKeys": [Key("ES256").pem]})]:
+            server = KeyServer(self.key)
+            server.is_open.clear()
+            method = self.method(JWKSURL=server.url)
+            body = change and {"Config": self.config(**{"JWKSURL": server.url, **change})}
+            with concurrent.futures.ThreadPoolExecutor(1) as pool:
+                pending = pool.submit(self.login, 403, method, self.key.jwt())
+                self.assertTrue(server.was_asked.wait(120))
+                self.call(200, verb, "acl/auth-method/" + method, body)
+                server.is_open.set()
+                self.assertIn(word, pending.result())
 
     def test_zz_stopping_node_fails_a_pending_login(self):
         """Runs last, because it stops n3."""

@@ -11,7 +11,7 @@
 #include "auth/jwt.h"
 #include "base/clock.h"
 
-enum { WHY_SIZE_MAX = 2048 };
+enum { WHY_SIZE_MAX = 2048, BODY_SIZE_MAX = 40 * 1024 };
 
 static const char no_method[] = ACL_NOT_FOUND ": the auth method does not exist";
 static const char bad_signature[] = "no key of the auth method verifies the JWT's signature";
@@ -88,6 +88,11 @@ static bool request_take(struct login *login)
     struct acl_form *form = &login->form;
     char word[ACL_WORD_SIZE];
 
+    /* Anybody can make a login wait for a key set, and it keeps its body meanwhile. */
+    if (form->call->request->body.size > BODY_SIZE_MAX) {
+        answer_text(form->response, 413, "Request body too large: at most 40960 bytes");
+        return false;
+    }
     if (!acl_form_body(form) || !description_take(form)) {
         return false;
     }
@@ -243,7 +248,7 @@ enum api_action acl_login_begin(struct api_call *call, const struct node_view *n
 
     (void)node;
     acl_form_init(&login.form, call, ACL_TOKENS, response);
-    rk_buf_init(&login.bearer, RK_REQUEST_SIZE_MAX);
+    rk_buf_init(&login.bearer, BODY_SIZE_MAX);
     rk_buf_init(&login.identity, AUTH_IDENTITY_SIZE_MAX);
     rk_buf_init(&login.why, WHY_SIZE_MAX);
     if (request_take(&login) && identity_verify(&login) && rules_apply(&login)) {
