@@ -137,10 +137,32 @@ static bool is_logout(const struct sm_authorizer *auth, const struct sm_command 
            !rk_uuid_equal(&command->acl.id, &acl_anonymous_id);
 }
 
+/* Wrappers, and the commands that no token may send. */
+#define CASES_WITHOUT_TOKEN                    \
+    case SM_COMMAND_ONCE:                      \
+    case SM_COMMAND_GUARDED:                   \
+    case SM_COMMAND_ACL_BOOTSTRAP:             \
+    case SM_COMMAND_ACL_LOGIN:                 \
+    case SM_COMMAND_ACL_PURGE:                 \
+    case SM_COMMAND_EXPIRE:                    \
+    case SM_COMMAND_EXPIRE_KEYS:               \
+    case SM_COMMAND_RESTORE_BEGIN:             \
+    case SM_COMMAND_RESTORE_BEGIN_REGISTRY:    \
+    case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS: \
+    case SM_COMMAND_RESTORE_BEGIN_6:           \
+    case SM_COMMAND_RESTORE_BEGIN_6_KEEP:      \
+    case SM_COMMAND_RESTORE_RECORD:            \
+    case SM_COMMAND_RESTORE_END:               \
+    case SM_COMMAND_FEATURE_LEVEL:             \
+    case SM_COMMAND_NODE_SET:                  \
+    case SM_COMMAND_NODE_CLEAR:                \
+    case SM_COMMAND_TTL_CLOCK:                 \
+    case SM_COMMAND_CHECK_REPORT:
+
 /* There is no default, so that a new command does not compile until it has an ACL rule here. */
 bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_command *command)
 {
-    switch ((uint8_t)command->type) {
+    switch (command->type) {
     case SM_COMMAND_KV_PUT:
     case SM_COMMAND_KV_PUT_TTL:
         return may_write(auth, ACL_KEY, command->put.key);
@@ -195,7 +217,7 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     case SM_COMMAND_ACL_PUT:
     case SM_COMMAND_ACL_REMOVE:
         return is_logout(auth, command) || may_write(auth, ACL_ACL, nothing);
-    default: /* wrappers, and commands that no token may send */
+        CASES_WITHOUT_TOKEN
         break;
     }
     rk_buf_append_text(auth->why, "Permission denied");
