@@ -312,14 +312,23 @@ void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark)
                                         .modify_index = index});
 }
 
-void acl_copy(struct omap *to, const struct omap_node *from)
+bool acl_copy(struct omap *to, const struct omap_node *from, uint64_t size_max)
 {
-    uint8_t key[KEY_SIZE_MAX];
-    const struct omap_cut start = {.key = key_of(key, 0, nothing), .side = OMAP_BEFORE};
+    static const uint8_t letter = ACL_ROW;
+    const struct rk_bytes prefix = {.data = &letter, .size = 1};
+    const struct omap_cut end = {.key = prefix, .side = OMAP_AFTER_PREFIX};
     struct omap_entry row;
+    const bool resumes = row_read(omap_last_before(to->root, end).item, &row);
+    const struct omap_cut start = {.key = resumes ? row.key : prefix, .side = OMAP_AFTER};
+    uint64_t size = 0;
 
     for (struct omap_place at = omap_first_after(from, start); row_read(at.item, &row);
          at = omap_next(from, at)) {
+        if (size >= size_max) {
+            return true;
+        }
         omap_put(to, &row);
+        size += omap_size_of(row.key.size, row.value.size);
     }
+    return false;
 }

@@ -139,7 +139,8 @@ void acl_put(struct omap *rows, raft_index index, const struct acl_item *item);
 /* Does nothing if the item does not exist. */
 void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id);
 void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark);
-/* Copies all these rows into a map that has none. */
-void acl_copy(struct omap *to, const struct omap_node *from);
+/* Copies about `size_max` bytes of these rows, beginning after the last one that `to` has. Returns true if more
+ * rows remain. */
+bool acl_copy(struct omap *to, const struct omap_node *from, uint64_t size_max);
 
 #endif

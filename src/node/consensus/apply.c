@@ -7,6 +7,7 @@
 #include "node/log/tail.h"
 #include "node/peer/peers.h"
 #include "node/peer/transport.h"
+#include "statemachine/image/restore.h"
 
 enum {
     APPLY_READ_BYTES = 1 << 20,
@@ -100,6 +101,10 @@ bool apply_next(struct node_applier *applier, struct apply_run *run, struct rk_f
 {
     /* Otherwise a write could be resolved against the entry that replaced it. */
     RK_ASSERT(applier->consensus->results.truncated_from == 0);
+    if (sm_restore_prepare(applier->consensus->context->sm)) {
+        applier->is_due = true; /* a later run fetches the remaining entries again */
+        return false;
+    }
     if (!run->is_from_disk) {
         return next_from_memory(applier, run, ret);
     }

@@ -33,6 +33,10 @@ uint64_t sm_restore_digest(uint64_t before, uint8_t type, struct rk_bytes body);
 /* Between a begin and its end. No snapshot may be taken then: it would not hold what is gathered. */
 bool sm_is_restoring(const struct sm *sm);
 
+/* After the last record, copies one slice of the ACL objects that the restore keeps. Returns true if more remain.
+ * The end copies whatever remains, so calling this only spreads the work and never changes the result. */
+bool sm_restore_prepare(struct sm *sm);
+
 /* After sm_apply(): the state machine that takes the place of this one, now the caller's; NULL: none. */
 struct sm *sm_take_successor(struct sm *sm);
 

@@ -7,6 +7,8 @@
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
+enum { COPY_SLICE_SIZE = 256 * 1024 };
+
 struct sm_restore {
     struct sm_command_restore begin;
     raft_term term;
@@ -15,8 +17,9 @@ struct sm_restore {
     uint64_t digest;       /* of the records so far */
     struct sm_image_restore image;
     struct sm_image_reader *reader;
-    bool has_failed;
+    struct sm *successor; /* taken from the reader after the last record */
     bool keeps_tokens;
+    bool is_copying_tokens;
 };
 
 bool sm_restore_takes(uint8_t type)
@@ -65,7 +68,8 @@ void sm_restore_discard(struct sm *sm)
     }
     sm->restore = NULL;
     sm_free(sm->discarded); /* nobody took the one before */
-    sm->discarded = sm_image_reader_take(restore->reader);
+    sm->discarded =
+        restore->successor != NULL ? restore->successor : sm_image_reader_take(restore->reader);
     sm_image_reader_free(restore->reader);
     rk_heap_free(restore);
 }
@@ -103,6 +107,33 @@ void sm_restore_apply_begin(struct sm *sm, const struct sm_place *place,
     sm->restore = restore;
 }
 
+/* A backup without tokens keeps the current ones too. Otherwise anyone could bootstrap ACLs again. */
+static void records_end(const struct sm *sm, struct sm_restore *restore)
+{
+    const uint8_t row = ACL_ROW;
+
+    restore->successor = sm_image_reader_take(restore->reader);
+    struct registry *registry = &restore->successor->registry;
+    if (restore->keeps_tokens || registry->acl_index == 0) {
+        (void)omap_delete_prefix(&registry->rows, (struct rk_bytes){.data = &row, .size = 1});
+        registry->acl_index = sm->registry.acl_index;
+        restore->is_copying_tokens = true;
+    }
+}
+
+/* The rows cannot change between two slices, because any entry other than the end discards the restore. */
+bool sm_restore_prepare(struct sm *sm)
+{
+    struct sm_restore *restore = sm->restore;
+
+    if (restore == NULL || !restore->is_copying_tokens) {
+        return false;
+    }
+    restore->is_copying_tokens =
+        acl_copy(&restore->successor->registry.rows, sm->registry.rows.root, COPY_SLICE_SIZE);
+    return restore->is_copying_tokens;
+}
+
 void sm_restore_apply_record(struct sm *sm, const struct sm_place *place,
                              const struct sm_command_restore *command, struct sm_result *ret)
 {
@@ -121,6 +152,8 @@ void sm_restore_apply_record(struct sm *sm, const struct sm_place *place,
     if (sm_image_read(restore->reader, command->record_type, command->body) != RK_OK) {
         sm_restore_discard(sm);
         ret->reason = SM_RESTORE_BROKEN;
+    } else if (restore->number == restore->begin.number) {
+        records_end(sm, restore);
     }
 }
 
@@ -134,21 +167,6 @@ static void keep_catalog(const struct sm *sm, struct sm *successor)
          at = omap_next(sm->catalog.root, at)) {
         omap_item_read(at.item, &entry);
         omap_put(&successor->catalog, &entry);
-    }
-}
-
-/* A backup from before tokens would leave the cluster to whoever bootstraps first. */
-static void keep_tokens(const struct sm *sm, struct sm *successor, bool is_requested)
-{
-    const uint8_t row = ACL_ROW;
-
-    if (is_requested) {
-        (void)omap_delete_prefix(&successor->registry.rows,
-                                 (struct rk_bytes){.data = &row, .size = 1});
-    }
-    if (is_requested || successor->registry.acl_index == 0) {
-        acl_copy(&successor->registry.rows, sm->registry.rows.root);
-        successor->registry.acl_index = sm->registry.acl_index;
     }
 }
 
@@ -173,9 +191,11 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
         ret->reason = SM_RESTORE_BROKEN;
         return;
     }
+    while (sm_restore_prepare(sm)) {
+    }
     sm->restore = NULL;
     RK_ASSERT(sm->successor == NULL);
-    struct sm *successor = sm_image_reader_take(restore->reader);
+    struct sm *successor = restore->successor;
     successor->last_applied = place->index;
     successor->time_ms = place->time_ms > sm->time_ms ? place->time_ms : sm->time_ms;
     successor->kv_index = place->index;
@@ -184,7 +204,6 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
     successor->tombstones.floor = place->index;
     successor->feature_level = sm->feature_level;
     keep_catalog(sm, successor);
-    keep_tokens(sm, successor, restore->keeps_tokens);
     nodes_place(successor, place->index);
     if (sm->registry.rows.root != NULL || successor->registry.rows.root != NULL) {
         registry_touch_all(&successor->registry, place->index);

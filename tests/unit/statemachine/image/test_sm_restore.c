@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "acl/store.h"
 #include "base/heap.h"
+#include "base/le.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 #include "statemachine/watch/watch.h"
@@ -558,6 +560,41 @@ START_TEST(parts_are_encoded_as_in_version_1)
 }
 END_TEST
 
+static void put_tokens(uint32_t count)
+{
+    uint8_t record[] = "\4\0hash\0\0\0\0\0\0\0\0\0"; /* a digest and five empty fields */
+    struct sm_command command = {
+        .type = SM_COMMAND_ACL_SET,
+        .acl = {.table = ACL_TOKENS, .record = {.data = record, .size = sizeof(record)}}};
+
+    for (uint32_t i = 1; i <= count; i++) {
+        rk_le_put_u32(command.acl.id.bytes, i);
+        rk_le_put_u32(record + 2, i);
+        quick_assert(apply(&command).accepted);
+    }
+}
+
+/* _i slices precede the end. In the last case a write cancels the restore instead. */
+START_TEST(kept_tokens_are_copied_in_slices)
+{
+    put_tokens(4000);
+    const struct omap_total before = omap_prefix_total(sm_registry(sm).rows, bytes_of("a"));
+
+    begin();
+    ck_assert(!sm_restore_prepare(sm));
+    apply_records(0, records_count);
+    for (int i = 0; i < _i; i++) {
+        ck_assert(sm_restore_prepare(sm));
+    }
+    if (_i == 2) {
+        put(sm, ++at, "old", "stays");
+    }
+    ck_assert(apply(&end_command).accepted == (_i < 2));
+    ck_assert(!sm_restore_prepare(sm));
+    ck_assert_uint_eq(omap_prefix_total(sm_registry(sm).rows, bytes_of("a")).digest, before.digest);
+}
+END_TEST
+
 TEST_SUITE(sm_restore)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -579,5 +616,6 @@ TEST_SUITE(sm_restore)
     tcase_add_test(tcase, watcher_of_what_never_was_there_wakes);
     tcase_add_test(tcase, nodes_of_the_cluster_stay_what_they_are);
     tcase_add_test(tcase, stream_of_changes_begins_anew);
+    tcase_add_loop_test(tcase, kept_tokens_are_copied_in_slices, 0, 3);
     tcase_add_test(tcase, parts_are_encoded_as_in_version_1);
 }
