@@ -5,37 +5,25 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "options/load.h"
 #include "options/secret_file.h"
-#include "options/table.h"
 
 struct options_dns_secret {
     pthread_mutex_t reloading; /* held during file I/O, for which the DNS thread must not wait */
     bool is_failing;           /* under `reloading` */
     pthread_mutex_t lock;
     _Atomic uint32_t generation;
-    char text[OPTIONS_NAME_SIZE]; /* written under both locks */
+    char text[OPTIONS_SECRET_SIZE]; /* written under both locks */
 };
 
-static enum rk_status secret_read(const char *path, char ret[OPTIONS_NAME_SIZE], char *message,
+static enum rk_status secret_read(const char *path, char ret[OPTIONS_SECRET_SIZE], char *message,
                                   size_t message_size)
 {
-    if (options_secret_read("dns-token-file", path, ret, OPTIONS_NAME_SIZE, message,
-                            message_size) != RK_OK) {
-        return RK_INVALID;
-    }
-    if (!options_is_name(ret, strlen(ret))) { /* the same rule as for dns-token */
-        (void)snprintf(message, message_size,
-                       "dns-token-file: invalid token; allowed: one line of UTF-8 with the "
-                       "SecretID of a token");
-        return RK_INVALID;
-    }
-    return RK_OK;
+    return options_secret_read("dns-token-file", path, ret, message, message_size);
 }
 
 enum rk_status options_dns_token_open(struct options *options, char *message, size_t message_size)
 {
-    char text[OPTIONS_NAME_SIZE];
+    char text[OPTIONS_SECRET_SIZE];
 
     memcpy(text, options->dns_token, sizeof(text));
     if (options->dns_token_file[0] != '\0' &&
@@ -65,7 +53,7 @@ enum rk_status options_dns_token_reload(const struct options *options, char *mes
                                         size_t message_size)
 {
     struct options_dns_secret *secret = options->dns_secret;
-    char text[OPTIONS_NAME_SIZE] = "";
+    char text[OPTIONS_SECRET_SIZE] = "";
 
     if (options->dns_token_file[0] == '\0') {
         return RK_OK;
@@ -89,14 +77,14 @@ enum rk_status options_dns_token_reload(const struct options *options, char *mes
 }
 
 void options_dns_token_update(const struct options *options, uint32_t *generation,
-                              char secret[OPTIONS_NAME_SIZE])
+                              char secret[OPTIONS_SECRET_SIZE])
 {
     struct options_dns_secret *current = options->dns_secret;
 
     if (*generation != current->generation) {
         (void)pthread_mutex_lock(&current->lock);
         *generation = current->generation;
-        memcpy(secret, current->text, OPTIONS_NAME_SIZE);
+        memcpy(secret, current->text, OPTIONS_SECRET_SIZE);
         (void)pthread_mutex_unlock(&current->lock);
     }
 }

@@ -20,6 +20,6 @@ RK_MUST_USE enum rk_status options_dns_token_reload(const struct options *option
 /* Copies the secret ("": none) if it has changed since *generation, which starts at 0, and updates that.
  * Takes no lock otherwise. */
 void options_dns_token_update(const struct options *options, uint32_t *generation,
-                              char secret[OPTIONS_NAME_SIZE]);
+                              char secret[OPTIONS_SECRET_SIZE]);
 
 #endif

@@ -18,6 +18,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "acl/secret.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -27,6 +28,7 @@
 
 enum {
     OPTIONS_NAME_SIZE = RK_NODE_NAME_SIZE_MAX + 1,  /* with its NUL */
+    OPTIONS_SECRET_SIZE = ACL_SECRET_SIZE_MAX + 1,  /* with its NUL */
     OPTIONS_ADDRESS_SIZE = RK_ADDRESS_SIZE_MAX + 1, /* with its NUL */
     OPTIONS_PATH_SIZE = 4096,                       /* with its NUL */
     OPTIONS_LIST_SIZE = 2048,                       /* origins or hosts, with the NUL */
@@ -102,7 +104,7 @@ struct options {
     bool acl_default_allow;
     bool acl_insecure_peers;
     char acl_initial_token_file[OPTIONS_PATH_SIZE]; /* "": none */
-    char dns_token[OPTIONS_NAME_SIZE];              /* a secret; "": none */
+    char dns_token[OPTIONS_SECRET_SIZE];            /* a secret; "": none */
     char dns_token_file[OPTIONS_PATH_SIZE];         /* "": none */
     struct options_dns_secret *dns_secret;          /* NULL before options_dns_token_open() */
     char audit_log[OPTIONS_PATH_SIZE];              /* "": none; "-": the log */

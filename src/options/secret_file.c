@@ -10,18 +10,8 @@
 
 enum { WHY_SIZE = 256 };
 
-static bool is_printable(const char *text, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] <= ' ' || text[i] > '~') {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Returns NULL, or the cause of the failure, which never quotes the file's contents. */
-static const char *secret_parse(struct rk_buf *contents, char *ret, size_t ret_size)
+static const char *secret_parse(struct rk_buf *contents, char ret[OPTIONS_SECRET_SIZE])
 {
     static const char whitespace[] = " \t\r\n";
     static const char byte_order_mark[] = "\xef\xbb\xbf";
@@ -34,8 +24,8 @@ static const char *secret_parse(struct rk_buf *contents, char *ret, size_t ret_s
     text += strspn(text, whitespace);
     const size_t size = strcspn(text, whitespace);
     const char *end = text + size + strspn(text + size, whitespace);
-    if (end != (const char *)contents->data + contents->size - 1 || size == 0 || size >= ret_size ||
-        !is_printable(text, size)) {
+    if (end != (const char *)contents->data + contents->size - 1 ||
+        !options_is_secret(text, size)) {
         return "invalid token; allowed: one line of UTF-8 with the SecretID of a token";
     }
     memcpy(ret, text, size);
@@ -44,8 +34,9 @@ static const char *secret_parse(struct rk_buf *contents, char *ret, size_t ret_s
 }
 
 /* The message leaves out the path, in case the secret itself was given in its place. */
-enum rk_status options_secret_read(const char *setting, const char *path, char *ret,
-                                   size_t ret_size, char *message, size_t message_size)
+enum rk_status options_secret_read(const char *setting, const char *path,
+                                   char ret[OPTIONS_SECRET_SIZE], char *message,
+                                   size_t message_size)
 {
     char why[WHY_SIZE];
     const char *cause = why;
@@ -58,7 +49,7 @@ enum rk_status options_secret_read(const char *setting, const char *path, char *
     } else if (!S_ISREG(status.st_mode)) {
         cause = "not a regular file";
     } else if (options_file_read(path, 0, &contents, why, sizeof(why)) == RK_OK) {
-        cause = secret_parse(&contents, ret, ret_size);
+        cause = secret_parse(&contents, ret);
     }
     rk_buf_done(&contents);
     if (cause != NULL) {
@@ -68,7 +59,7 @@ enum rk_status options_secret_read(const char *setting, const char *path, char *
 }
 
 enum rk_status options_initial_token_read(const struct options *options,
-                                          char secret[ACL_SECRET_SIZE_MAX + 1], char *message,
+                                          char secret[OPTIONS_SECRET_SIZE], char *message,
                                           size_t message_size)
 {
     static const char setting[] = "acl-initial-token-file";
@@ -77,8 +68,8 @@ enum rk_status options_initial_token_read(const struct options *options,
     if (options->acl_initial_token_file[0] == '\0') {
         return RK_OK;
     }
-    if (options_secret_read(setting, options->acl_initial_token_file, secret,
-                            ACL_SECRET_SIZE_MAX + 1, message, message_size) != RK_OK) {
+    if (options_secret_read(setting, options->acl_initial_token_file, secret, message,
+                            message_size) != RK_OK) {
         return RK_INVALID;
     }
     if (!acl_secret_is_valid(secret)) {

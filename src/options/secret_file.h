@@ -4,17 +4,17 @@
 
 #include <stddef.h>
 
-#include "acl/secret.h"
 #include "options/options.h"
 
 /* The secret is printable ASCII without spaces. Surrounding whitespace and a byte order mark are ignored.
  * Errors: RK_INVALID; `message` names the setting and the cause, but neither the path nor the contents. */
-RK_MUST_USE enum rk_status options_secret_read(const char *setting, const char *path, char *ret,
-                                               size_t ret_size, char *message, size_t message_size);
+RK_MUST_USE enum rk_status options_secret_read(const char *setting, const char *path,
+                                               char ret[OPTIONS_SECRET_SIZE], char *message,
+                                               size_t message_size);
 
 /* Reads acl-initial-token-file. The secret is "" if that is not set. Errors: as above. */
 RK_MUST_USE enum rk_status options_initial_token_read(const struct options *options,
-                                                      char secret[ACL_SECRET_SIZE_MAX + 1],
+                                                      char secret[OPTIONS_SECRET_SIZE],
                                                       char *message, size_t message_size);
 
 #endif

@@ -10,7 +10,7 @@
 enum options_kind {
     OPTIONS_NAME,        /* 1 to 64 of [A-Za-z0-9._-] */
     OPTIONS_PATH,        /* a file name */
-    OPTIONS_SECRET,      /* as a name; no message shows it */
+    OPTIONS_SECRET,      /* printable ASCII without spaces; no message shows it */
     OPTIONS_ADDRESS,     /* host:port */
     OPTIONS_CLUSTER,     /* name=host:port, comma between */
     OPTIONS_NETWORKS,    /* addresses and networks, comma between */
@@ -60,7 +60,8 @@ void options_say_unknown(const char *what, const char *prefix, const char *text,
 RK_MUST_USE enum rk_status options_row_set(const struct options_row *row, const char *text,
                                            struct options *options, char *why, size_t why_size);
 
-/* Whether the text is valid for OPTIONS_NAME and OPTIONS_SECRET. */
+/* Whether the text is valid for OPTIONS_SECRET, or for OPTIONS_NAME. */
+bool options_is_secret(const char *text, size_t size);
 bool options_is_name(const char *text, size_t size);
 
 /* Takes the blanks around `text` away, the no-break space too. */

@@ -25,6 +25,16 @@ bool options_is_name(const char *text, size_t size)
     return size >= 1 && size <= RK_NODE_NAME_SIZE_MAX;
 }
 
+bool options_is_secret(const char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        if (text[i] <= ' ' || text[i] > '~') {
+            return false;
+        }
+    }
+    return size >= 1 && size < OPTIONS_SECRET_SIZE;
+}
+
 static const char *skip_blanks(const char *at)
 {
     for (size_t size = rk_blank_size(at); size > 0; size = rk_blank_size(at)) {
@@ -128,8 +138,8 @@ static enum rk_status set_text(const struct options_row *row, const char *text,
                                struct options *options)
 {
     const size_t size = strlen(text);
-    const bool is_word = row->kind == OPTIONS_NAME || row->kind == OPTIONS_SECRET;
-    const bool is_valid = is_word                        ? options_is_name(text, size)
+    const bool is_valid = row->kind == OPTIONS_NAME      ? options_is_name(text, size)
+                          : row->kind == OPTIONS_SECRET  ? options_is_secret(text, size)
                           : row->kind == OPTIONS_ADDRESS ? is_address(text)
                                                          : size >= 1 && size < OPTIONS_PATH_SIZE;
 

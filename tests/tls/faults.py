@@ -201,7 +201,7 @@ def renegotiation_and_old_versions_are_refused():
 
 
 def no_message_shows_the_dns_token():
-    for line in ("dns-token = s3cret!", "dns-token: s3cret", "dns-tokn = s3cret"):
+    for line in ("dns-token = s3cret s3cret", "dns-token: s3cret", "dns-tokn = s3cret"):
         Path("secret.conf").write_text(line)
         assert "s3cret" not in refused_start(RAFTKVD, "--check-config", "--config", "secret.conf")
     assert "s3cret" not in refused_start(RAFTKVD, "--check-config", "--dns-tokn=s3cret")

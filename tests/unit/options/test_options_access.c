@@ -54,8 +54,8 @@ END_TEST
 
 START_TEST(dns_token_file_must_hold_one_secret)
 {
-    static const char *const contents[] = {"\xef\xbb\xbf s3cret\r\n", "", "\n", "s3cret s3cret\n",
-                                           "s3cret!"};
+    static const char *const contents[] = {"\xef\xbb\xbf s3cret/+=\r\n", "", "\n",
+                                           "s3cret s3cret\n", "s3cret\x7f"};
     FILE *file = tmpfile();
     char path[ARGUMENT_SIZE];
 
@@ -72,6 +72,14 @@ START_TEST(dns_token_file_must_hold_one_secret)
 }
 END_TEST
 
+START_TEST(dns_token_may_be_any_printable_secret)
+{
+    ck_assert_int_eq(check("--dns-token", "s3cret/+="), RK_OK);
+    ck_assert_str_eq(options.dns_token, "s3cret/+=");
+    expect_refusal("--dns-token", "s3cret s3cret", "invalid token");
+}
+END_TEST
+
 START_TEST(dns_token_file_must_be_a_file_and_the_only_source)
 {
     expect_refusal("--dns-token-file", "s3cret", "dns-token-file: No such file");
@@ -85,5 +93,6 @@ TEST_SUITE(options_access)
     tcase_add_test(tcase, dns_recursors_are_ip_addresses_with_optional_ports);
     tcase_add_test(tcase, allowed_origins_and_hosts_are_validated);
     tcase_add_loop_test(tcase, dns_token_file_must_hold_one_secret, 0, 5);
+    tcase_add_test(tcase, dns_token_may_be_any_printable_secret);
     tcase_add_test(tcase, dns_token_file_must_be_a_file_and_the_only_source);
 }
