@@ -15,5 +15,6 @@ run_group() { # GROUP FLAG...
 
 run_group snapshot --acl on --acl-default-policy deny
 run_group live --acl on --acl-default-policy deny --max-txn-ops 100
+run_group open --acl on --acl-default-policy allow
 run_group follow
 finish

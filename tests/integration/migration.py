@@ -156,6 +156,7 @@ def other_secret_is_a_difference():
     call("DELETE", "acl/token/" + APP_ACCESSOR)
     assert call("PUT", "acl/token", dict(token, SecretID=uuid(1)))[0] == 200
     migrate_without_writes(3, SNAPSHOT, says=["differs in SecretID"])
+    migrate_without_writes(3, SNAPSHOT, "--overwrite", says=["differs in SecretID"])
 
 
 def bad_command_lines_are_rejected():
@@ -235,6 +236,50 @@ def legacy_rules_become_prefix_rules():
         assert get("acl/policy/" + uuid(20 + i))["Rules"] == rules.replace("$", "_prefix")
 
 
+def legacy_management_token_ignores_its_rules():
+    source.tokens.append({"AccessorID": uuid(22), "SecretID": "legacy-2", "Policies": [{"ID": MANAGEMENT}],
+                          "Rules": 'key "" { policy = "deny" }'})
+    migrate(0, source.url)
+    assert call("GET", "kv/b", token="legacy-2")[0] == 200
+
+
+def case_of_accessors_and_node_names_is_ignored():
+    source.tokens.append({"AccessorID": uuid(23).upper(), "SecretID": uuid(24).upper()})
+    source.checks.append({"Node": "BARE", "CheckID": "loud", "Name": "loud", "Status": "critical"})
+    migrate(0, source.url)
+    assert call("GET", "acl/token/self", token=uuid(24).upper())[1]["AccessorID"] == uuid(23)
+    assert [each["CheckID"] for each in get("health/node/bare")] == ["loud"]
+    migrate_without_writes(0, source.url)
+
+
+def revoked_token_is_reported():
+    source.tokens.pop()
+    migrate_without_writes(0, source.url, says=[f"note: token {uuid(23)}: exists only in the target"])
+
+
+def secret_of_the_source_token_is_compared():
+    token = {"AccessorID": uuid(25), "Policies": [{"ID": MANAGEMENT}]}
+    assert call("PUT", "acl/token", token)[0] == 200
+    source.tokens.append(dict(token, SecretID=uuid(26)))
+    migrate_without_writes(3, source.url, token=uuid(26), says=["differs in SecretID"])
+    source.tokens.pop()
+
+
+def rights_are_never_widened():
+    wider = ['acl = "write"', 'operator = "read" key_prefix "" { policy = "write" }',
+             '{"key": {"a": {"policy": "read"}}, "acl": "write"}']
+    tokens = [{"AccessorID": uuid(60 + i), "SecretID": f"wider-{i}", "Rules": rules}
+              for i, rules in enumerate(wider)]
+    tokens.append({"AccessorID": uuid(63), "SecretID": "wider-3", "Policies": [{"ID": uuid(64)}]})
+    source.tokens += tokens
+    source.policies.append({"ID": uuid(64), "Name": "scoped", "Datacenters": ["old"],
+                            "Rules": 'key "a" { policy = "deny" }'})
+    source.nodes[0]["Datacenter"] = "old"
+    migrate_without_writes(3, source.url, says=["Consul ignores some", "(scoped): its Datacenters lack"])
+    source.nodes[0]["Datacenter"] = "dc1"
+    del source.tokens[-len(tokens):], source.policies[-1]
+
+
 def lost_writes_fail_the_verification():
     source.change({"lost": b"1"})
     source.policies.append({"ID": uuid(30), "Name": "lost", "Rules": ""})
@@ -285,7 +330,11 @@ def tls_settings_stay_apart():
 def source_gets_only_reads_and_tokens_stay_apart():
     assert {method for method, _, _ in source.requests} == {"GET"}
     assert TARGET_TOKEN not in {token for _, _, token in source.requests}
-    assert SOURCE_TOKEN not in {token for _, _, token in target.requests}
+    assert {path for _, path, token in target.requests if token == SOURCE_TOKEN} == {"/v1/acl/token/self"}
+
+
+def open_target_is_refused():
+    migrate_without_writes(1, source.url, says=["acl-default-policy = deny", "nothing was written"])
 
 
 # -- following --
@@ -396,9 +445,12 @@ GROUPS = {
                  second_run_writes_nothing, differences_need_overwrite, other_secret_is_a_difference,
                  bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
-             legacy_rules_become_prefix_rules,
+             legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
+             case_of_accessors_and_node_names_is_ignored, revoked_token_is_reported,
+             secret_of_the_source_token_is_compared, rights_are_never_widened,
              lost_writes_fail_the_verification, concurrent_write_is_not_overwritten, failures_are_listed,
              tls_settings_stay_apart, source_gets_only_reads_and_tokens_stay_apart],
+    "open": [open_target_is_refused],
     "follow": [changes_and_deletions_are_followed, writes_of_others_are_kept, failed_reads_delete_nothing,
                outage_of_the_target_is_survived, signal_starts_a_final_pass, clean_cut_over_succeeds,
                failed_final_pass_is_an_error, replaced_source_deletes_nothing, acls_need_a_target_with_acls],

@@ -118,7 +118,7 @@ class Consul(Server):
                  "acl/tokens": stubs(self.tokens), "acl/policies": stubs(self.policies),
                  "acl/roles": self.roles,
                  "acl/binding-rules": self.rules, "acl/auth-methods": stubs(self.methods),
-                 "acl/token/self": token}
+                 "acl/token/self": token, "agent/self": {"DebugConfig": {"ACLDefaultPolicy": "deny"}}}
         folder, _, name = path.rpartition("/")
         if folder == "catalog/node":
             return {"Services": {each["Service"]["ID"]: each["Service"] for each in self.services

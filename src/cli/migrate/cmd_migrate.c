@@ -50,7 +50,8 @@ static enum cli_exit migrate(struct migration *migration, const struct args *arg
     const bool is_file = migration->source.nodes.count == 0;
 
     if (!preflight_check_clusters(&migration->source, &migration->target) ||
-        (!is_file && !migration_read(migration, true))) {
+        (!is_file && !(migration_read(migration, true) &&
+                       preflight_check_default_policy(&migration->source, &migration->target)))) {
         return fail(migration, unchanged, CLI_REFUSED);
     }
     if (is_file && !snapshot_source_load(args->from, &migration->report, &migration->keys,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
 
@@ -27,6 +28,19 @@ const char *member_text(const json_t *object, const char *name)
     const char *text = json_string_value(json_object_get(object, name));
 
     return text != NULL ? text : "";
+}
+
+json_t *lower_case_new(const char *text)
+{
+    struct rk_buf lower;
+
+    rk_buf_init(&lower, UINT32_MAX);
+    do {
+        rk_buf_append_byte(&lower, rk_ascii_lower((uint8_t)*text));
+    } while (*text++ != '\0');
+    json_t *string = json_string((const char *)lower.data);
+    rk_buf_done(&lower);
+    return string;
 }
 
 const char *inventory_id_member(enum item_kind kind)

@@ -41,6 +41,9 @@ const char *inventory_id_member(enum item_kind kind);
 void inventory_report(struct report *report, enum item_kind kind, enum item_outcome outcome,
                       const json_t *object, const char *reason);
 
+/* A new JSON string with `text` in lower case. Consul ignores the case of UUIDs and of node names. */
+json_t *lower_case_new(const char *text);
+
 /* The string member `name`; "" if there is none. */
 const char *member_text(const json_t *object, const char *name);
 

@@ -75,8 +75,9 @@ static bool kind_fetch(struct endpoint *endpoint, enum item_kind kind, struct in
     bool is_good = json_is_array(list) || json_is_null(list) ||
                    report_error(report, "the %s's response to %s is not a list",
                                 endpoint_name(endpoint), routes[kind].list_path);
-    progress_begin(&report->progress, report->cli->err, routes[kind].list_path, "objects",
-                   json_array_size(list));
+    progress_begin(&report->progress, report->cli->err,
+                   endpoint->is_source ? "reading the source" : "reading the target",
+                   item_kind_plural(kind), json_array_size(list));
     for (size_t i = 0; is_good && i < json_array_size(list); i++) {
         progress_show(&report->progress, i);
         is_good = element_add(endpoint, kind, json_array_get(list, i), ret);

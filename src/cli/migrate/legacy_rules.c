@@ -5,13 +5,14 @@
 static const char whitespace[] = " \t\r\n";
 static const char word_bytes[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
 
-static bool is_named_resource(const char *word, size_t size)
-{
-    static const char *const resources[] = {"agent", "event",   "key",    "node",
-                                            "query", "service", "session"};
+static const char *const named_resources[] = {"agent", "event",   "key",     "node",
+                                              "query", "service", "session", NULL};
+static const char *const plain_resources[] = {"keyring", "operator", NULL};
 
-    for (size_t i = 0; i < sizeof(resources) / sizeof(resources[0]); i++) {
-        if (strlen(resources[i]) == size && strncasecmp(word, resources[i], size) == 0) {
+static bool is_among(const char *const *resources, const char *word, size_t size)
+{
+    for (; *resources != NULL; resources++) {
+        if (strlen(*resources) == size && strncasecmp(word, *resources, size) == 0) {
             return true;
         }
     }
@@ -40,7 +41,7 @@ static size_t token_size(const char *text)
     return text[size] == '"' ? size + 1 : size;
 }
 
-void legacy_rules_translate(const char *rules, struct rk_buf *ret)
+bool legacy_rules_translate(const char *rules, struct rk_buf *ret)
 {
     int depth = rules[strspn(rules, whitespace)] == '{' ? -1 : 0; /* JSON has outer braces */
     bool expects_resource = true;
@@ -61,8 +62,12 @@ void legacy_rules_translate(const char *rules, struct rk_buf *ret)
         } else if (depth == 0 && (*at == '=' || *at == ':')) {
             expects_value = true;
         } else if (depth == 0 && is_word) {
-            if (expects_resource && is_named_resource(at + quote_size, size - 2 * quote_size)) {
+            const char *word = at + quote_size;
+            const size_t word_size = size - 2 * quote_size;
+            if (expects_resource && is_among(named_resources, word, word_size)) {
                 rk_buf_append_text(ret, "_prefix");
+            } else if (expects_resource && !is_among(plain_resources, word, word_size)) {
+                return false;
             }
             expects_resource = expects_value;
             expects_value = false;
@@ -70,4 +75,5 @@ void legacy_rules_translate(const char *rules, struct rk_buf *ret)
         rk_buf_append(ret, at + size - quote_size, quote_size);
         at += size;
     }
+    return true;
 }

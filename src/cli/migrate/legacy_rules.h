@@ -8,7 +8,8 @@
 #include "base/buf.h"
 
 /* Appends `rules`, in HCL or JSON, to `ret`. Every legacy rule matches a prefix, so `key` becomes `key_prefix`,
- * and so on. All other text stays as it is, and the target validates the result. */
-void legacy_rules_translate(const char *rules, struct rk_buf *ret);
+ * and so on. All other text stays as it is, and the target validates the result. Returns false if the rules name a
+ * resource that legacy rules lack, such as `acl` or `key_prefix`. Consul ignores those, but a policy would not. */
+bool legacy_rules_translate(const char *rules, struct rk_buf *ret);
 
 #endif

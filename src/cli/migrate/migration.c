@@ -70,7 +70,6 @@ static bool objects_apply(struct migration *migration)
     if (!object_sync_run(&(struct object_sync){.target = &migration->target,
                                                .wanted = &wanted,
                                                .baseline = &migration->baseline_objects,
-                                               .source_token = migration->source.credentials.token,
                                                .want_overwrite = migration->want_overwrite})) {
         inventory_done(&wanted);
         return false;

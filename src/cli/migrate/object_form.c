@@ -163,6 +163,10 @@ json_t *object_form_make(enum item_kind kind, const json_t *object)
         (void)json_object_del(form, "SecretID");
         (void)json_object_del(form, "CreateTime");
     }
+    if (kind == ITEM_TOKEN) {
+        (void)json_object_set_new(form, "AccessorID",
+                                  lower_case_new(member_text(form, "AccessorID")));
+    }
     if (kind == ITEM_NODE) {
         default_addresses_remove(form);
     }

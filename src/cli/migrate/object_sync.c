@@ -107,7 +107,7 @@ static bool secret_compare(const struct pass *pass, const json_t *form, const ch
     struct endpoint *target = pass->sync->target;
     const char *secret = member_text(form, "SecretID");
 
-    if (!fits_header(secret) || strcmp(secret, pass->sync->source_token) == 0) {
+    if (!fits_header(secret)) {
         return true;
     }
     endpoint_get_as(target, secret, path);
@@ -233,6 +233,10 @@ static struct verdict different_decide(struct pass *pass, enum item_kind kind, c
 {
     const json_t *baseline = inventory_find(pass->sync->baseline, kind, form);
 
+    if (strcmp(difference, "SecretID") == 0) { /* no update can change a secret */
+        return (struct verdict){OUTCOME_CONFLICT,
+                                "the target's version differs in SecretID; delete it there"};
+    }
     if (baseline != NULL ? object_form_difference(kind, baseline, existing) == NULL
                          : is_anonymous(kind, form) && has_no_links(existing)) {
         return (struct verdict){OUTCOME_COPIED, NULL};
@@ -293,6 +297,23 @@ static void names_collect(struct pass *pass, enum item_kind kind)
     }
 }
 
+/* A token that was deleted in the source after an earlier run is still valid in the target. */
+static void extra_tokens_report(const struct pass *pass)
+{
+    const char *id = NULL;
+    json_t *token = NULL;
+
+    json_object_foreach(pass->existing.objects[ITEM_TOKEN], id, token)
+    {
+        if (inventory_find(pass->sync->wanted, ITEM_TOKEN, token) == NULL &&
+            inventory_find(pass->sync->baseline, ITEM_TOKEN, token) == NULL &&
+            !is_anonymous(ITEM_TOKEN, token) && !object_form_is_expired(token)) {
+            inventory_report(pass->report, ITEM_TOKEN, OUTCOME_NOTE, token,
+                             "exists only in the target, and stays valid there");
+        }
+    }
+}
+
 static bool kind_copy(struct pass *pass, enum item_kind kind)
 {
     struct report *report = pass->report;
@@ -310,7 +331,7 @@ static bool kind_copy(struct pass *pass, enum item_kind kind)
         }
     }
     names_collect(pass, kind);
-    progress_begin(&report->progress, report->cli->err, item_kind_name(kind), "objects",
+    progress_begin(&report->progress, report->cli->err, "copying", item_kind_plural(kind),
                    json_object_size(forms));
     json_object_foreach_safe(forms, next, id, form)
     {
@@ -338,7 +359,7 @@ static bool kind_verify(struct pass *pass, enum item_kind kind)
     const char *id = NULL;
     json_t *form = NULL;
 
-    progress_begin(&report->progress, report->cli->err, "verifying", "objects",
+    progress_begin(&report->progress, report->cli->err, "verifying", item_kind_plural(kind),
                    json_object_size(pass->written.objects[kind]));
     json_object_foreach(pass->written.objects[kind], id, form)
     {
@@ -364,6 +385,9 @@ static bool pass_run(struct pass *pass)
 {
     bool is_good = inventory_fetch_target(pass->sync->target, pass->sync->wanted, &pass->existing);
 
+    if (is_good) {
+        extra_tokens_report(pass);
+    }
     for (enum item_kind kind = 0; is_good && kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
         is_good = kind_copy(pass, kind);
     }

@@ -14,7 +14,6 @@ struct object_sync {
     struct inventory *wanted;
     /* `wanted` of an earlier pass. A target object that still equals its baseline may be replaced. */
     const struct inventory *baseline;
-    const char *source_token; /* never used to authenticate to the target */
     bool want_overwrite;
 };
 

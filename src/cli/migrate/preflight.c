@@ -157,3 +157,22 @@ bool preflight_check_source_token(struct endpoint *source)
     json_decref(token);
     return is_good;
 }
+
+bool preflight_check_default_policy(struct endpoint *source, struct endpoint *target)
+{
+    json_t *agent = endpoint_get(source, "/v1/agent/self", "");
+    json_t *token = endpoint_get(target, "/v1/acl/token/" ANONYMOUS_TOKEN_ID "?expanded", "");
+    const json_t *config = json_object_get(agent, "DebugConfig");
+    const json_t *resolver = json_object_get(config, "ACLResolverSettings"); /* newer versions */
+    const bool is_wider =
+        strcmp(member_text(resolver != NULL ? resolver : config, "ACLDefaultPolicy"), "deny") ==
+            0 &&
+        strcmp(member_text(token, "AgentACLDefaultPolicy"), "allow") == 0;
+
+    json_decref(token);
+    json_decref(agent);
+    return !is_wider ||
+           report_error(target->report,
+                        "the source's default ACL policy is deny, but the target's is allow, so "
+                        "anyone could use the copied data: set acl-default-policy = deny");
+}

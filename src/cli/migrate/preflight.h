@@ -15,4 +15,7 @@ bool preflight_check_clusters(struct endpoint *source, struct endpoint *target);
  * listing without any sign, so only the token's policies show whether a listing is complete. */
 bool preflight_check_source_token(struct endpoint *source);
 
+/* Checks that the target does not allow by default what the source denies. A side without ACLs passes. */
+bool preflight_check_default_policy(struct endpoint *source, struct endpoint *target);
+
 #endif

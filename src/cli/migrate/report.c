@@ -46,6 +46,11 @@ const char *item_kind_name(enum item_kind kind)
     return kinds[kind].name;
 }
 
+const char *item_kind_plural(enum item_kind kind)
+{
+    return kinds[kind].plural;
+}
+
 static void line_print(struct report *report, FILE *file, struct rk_buf *line)
 {
     progress_end(&report->progress);

@@ -64,5 +64,6 @@ enum cli_exit report_totals(struct report *report);
 
 /* The singular, such as "binding rule". */
 const char *item_kind_name(enum item_kind kind);
+const char *item_kind_plural(enum item_kind kind);
 
 #endif

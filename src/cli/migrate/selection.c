@@ -10,6 +10,9 @@ struct selection {
     struct report *report;
     const struct inventory *source;
     struct inventory *selected;
+    const char *source_datacenter; /* "": unknown */
+    const char *target_datacenter;
+    json_t *node_names; /* maps a name in lower case to the node's own spelling */
 };
 
 static bool has(const struct inventory *inventory, enum item_kind kind, const char *id)
@@ -73,9 +76,50 @@ static const char *omission_reason(const struct selection *selection, enum item_
     return NULL;
 }
 
-/* Why the source does not reveal enough to copy the object; NULL: it does. */
-static const char *failure_reason(enum item_kind kind, const json_t *object)
+static bool list_has(const json_t *list, const char *member, const char *text)
 {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+        const char *value = member != NULL ? member_text(entry, member) : json_string_value(entry);
+        if (value != NULL && strcmp(value, text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Consul ignores the rules of a legacy management token. It shows that type as a link to global-management. */
+static bool has_legacy_rules(const json_t *token)
+{
+    return !member_is(token, "Rules", "") && !member_is(token, "Type", "management") &&
+           !list_has(json_object_get(token, "Policies"), "ID", MANAGEMENT_POLICY_ID);
+}
+
+static bool are_translatable(const char *rules)
+{
+    struct rk_buf unused;
+
+    rk_buf_init(&unused, CLIENT_BODY_SIZE_MAX);
+    const bool is_translated = legacy_rules_translate(rules, &unused);
+    rk_buf_done(&unused);
+    return is_translated;
+}
+
+/* Why the object cannot be copied with the same meaning; NULL: it can. */
+static const char *failure_reason(const struct selection *selection, enum item_kind kind,
+                                  const json_t *object)
+{
+    const json_t *datacenters = json_object_get(object, "Datacenters");
+
+    if (kind == ITEM_POLICY && list_has(datacenters, NULL, selection->source_datacenter) &&
+        !list_has(datacenters, NULL, selection->target_datacenter)) {
+        return "its Datacenters lack the target's datacenter, so its rules would no longer apply";
+    }
+    if (kind == ITEM_TOKEN && has_legacy_rules(object) &&
+        !are_translatable(member_text(object, "Rules"))) {
+        return "Consul ignores some of its legacy rules, such as acl or key_prefix, but a policy "
+               "would apply them; remove them in Consul";
+    }
     if (kind == ITEM_TOKEN && member_is(object, "AccessorID", "")) {
         return "Consul has not yet given this legacy token an accessor; try again later";
     }
@@ -114,7 +158,7 @@ static void legacy_policy_add(const struct selection *selection, json_t *token)
     struct rk_buf rules;
 
     rk_buf_init(&rules, CLIENT_BODY_SIZE_MAX);
-    legacy_rules_translate(member_text(token, "Rules"), &rules);
+    (void)legacy_rules_translate(member_text(token, "Rules"), &rules);
     json_t *policy =
         json_pack("{ss ss+ ss ss%}", "ID", accessor, "Name", "legacy-", accessor, "Description",
                   "Rules of a legacy token", "Rules", (const char *)rules.data, rules.size);
@@ -128,12 +172,11 @@ static void legacy_policy_add(const struct selection *selection, json_t *token)
 
 static void token_adapt(const struct selection *selection, json_t *token)
 {
-    if (member_is(token, "Type", "management")) {
-        if (json_array_size(json_object_get(token, "Policies")) == 0) {
-            policy_link(token, MANAGEMENT_POLICY_ID);
-        }
-    } else if (!member_is(token, "Rules", "")) {
+    if (has_legacy_rules(token)) {
         legacy_policy_add(selection, token);
+    } else if (member_is(token, "Type", "management") &&
+               json_array_size(json_object_get(token, "Policies")) == 0) {
+        policy_link(token, MANAGEMENT_POLICY_ID);
     }
     if (!member_is(token, "AuthMethod", "") &&
         !has(selection->selected, ITEM_AUTH_METHOD, member_text(token, "AuthMethod"))) {
@@ -143,63 +186,79 @@ static void token_adapt(const struct selection *selection, json_t *token)
     }
 }
 
-static void object_select(const struct selection *selection, enum item_kind kind,
-                          const json_t *object)
+/* A service or check keeps the spelling of the node's name with which it was registered. */
+static void node_name_unify(const struct selection *selection, enum item_kind kind, json_t *object)
 {
+    json_t *lower = lower_case_new(member_text(object, "Node"));
+    const char *key = json_string_value(lower);
+
+    if (kind == ITEM_NODE) {
+        (void)json_object_set(selection->node_names, key, json_object_get(object, "Node"));
+    } else {
+        (void)json_object_set(object, "Node", json_object_get(selection->node_names, key));
+    }
+    json_decref(lower);
+}
+
+/* Changes `object`. */
+static void object_select(const struct selection *selection, enum item_kind kind, json_t *object)
+{
+    if (kind >= ITEM_NODE) {
+        node_name_unify(selection, kind, object);
+    }
     if (is_omitted_silently(selection, kind, object)) {
         return;
     }
     const char *omission = omission_reason(selection, kind, object);
-    const char *failure = failure_reason(kind, object);
+    const char *failure = failure_reason(selection, kind, object);
     if (omission != NULL || failure != NULL) {
         inventory_report(selection->report, kind,
                          omission != NULL ? OUTCOME_LEFT_OUT : OUTCOME_FAILED, object,
                          omission != NULL ? omission : failure);
         return;
     }
-    json_t *copy = json_deep_copy(object);
-    dangling_links_remove(selection, json_object_get(copy, "Policies"), ITEM_POLICY);
-    dangling_links_remove(selection, json_object_get(copy, "Roles"), ITEM_ROLE);
+    dangling_links_remove(selection, json_object_get(object, "Policies"), ITEM_POLICY);
+    dangling_links_remove(selection, json_object_get(object, "Roles"), ITEM_ROLE);
     if (kind == ITEM_TOKEN) {
-        token_adapt(selection, copy);
-    } else if (kind == ITEM_POLICY && member_is(copy, "Name", "builtin/global-read-only")) {
+        token_adapt(selection, object);
+    } else if (kind == ITEM_POLICY && member_is(object, "Name", "builtin/global-read-only")) {
         /* Consul reserves the slash for its built-in policies. */
-        (void)json_object_set_new(copy, "Name", json_string("builtin-global-read-only"));
+        (void)json_object_set_new(object, "Name", json_string("builtin-global-read-only"));
     }
-    json_t *form = object_form_make(kind, copy);
+    json_t *form = object_form_make(kind, object);
     inventory_add(selection->selected, kind, form);
     json_decref(form);
-    json_decref(copy);
-}
-
-static void datacenter_compare(struct report *report, const struct inventory *source,
-                               const char *datacenter)
-{
-    const json_t *node = json_object_iter_value(json_object_iter(source->objects[ITEM_NODE]));
-    const char *name = member_text(node, "Datacenter");
-
-    if (*name != '\0' && strcmp(name, datacenter) != 0) {
-        report_item(report, ITEM_OTHER, OUTCOME_NOTE, output_text("datacenter"),
-                    "the source is %s, but the target is %s; requests, DNS names, policies and "
-                    "identities that name %s will not work",
-                    name, datacenter, name);
-    }
 }
 
 void selection_make(struct report *report, const struct inventory *source, const char *datacenter,
                     struct inventory *ret)
 {
-    const struct selection selection = {.report = report, .source = source, .selected = ret};
+    const json_t *node = json_object_iter_value(json_object_iter(source->objects[ITEM_NODE]));
+    const char *origin = member_text(node, "Datacenter");
+    const struct selection selection = {.report = report,
+                                        .source = source,
+                                        .selected = ret,
+                                        .source_datacenter = origin,
+                                        .target_datacenter = datacenter,
+                                        .node_names = json_object()};
     const char *name = NULL;
     json_t *value = NULL;
 
-    datacenter_compare(report, source, datacenter);
+    if (*origin != '\0' && strcmp(origin, datacenter) != 0) {
+        report_item(report, ITEM_OTHER, OUTCOME_NOTE, output_text("datacenter"),
+                    "the source is %s, but the target is %s; requests, DNS names and identities "
+                    "that name %s will not work",
+                    origin, datacenter, origin);
+    }
     for (enum item_kind kind = 0; kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
         json_object_foreach(source->objects[kind], name, value)
         {
-            object_select(&selection, kind, value);
+            json_t *copy = json_deep_copy(value);
+            object_select(&selection, kind, copy);
+            json_decref(copy);
         }
     }
+    json_decref(selection.node_names);
     json_object_foreach(source->others, name, value)
     {
         report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(name),
