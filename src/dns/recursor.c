@@ -1,6 +1,7 @@
 #include "dns/recursor.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@ enum {
     READS_MAX = 8, /* before other sockets are served */
     LOG_INTERVAL_MS = 60000,
     EDNS_ROOM = 16,
+    V4_OFFSET = 12, /* of an IPv4 address in its mapped form */
 };
 
 struct recursion {
@@ -77,6 +79,17 @@ static void log_failure(struct dns_recursor *recursor, const char *reason, uint6
 
 /* ---- attempts ---- */
 
+/* Tests set RK_LOOPBACK_ONLY=1, so that a wrong setting cannot reach another machine. */
+static bool is_forbidden(const struct in6_addr *address)
+{
+    const char *value = getenv("RK_LOOPBACK_ONLY");
+    const bool is_loopback = IN6_IS_ADDR_V4MAPPED(address)
+                                 ? address->s6_addr[V4_OFFSET] == IN_LOOPBACKNET
+                                 : IN6_IS_ADDR_LOOPBACK(address);
+
+    return !is_loopback && value != NULL && strcmp(value, "1") == 0;
+}
+
 /* A connected socket receives only from its server, and reports ICMP errors. Returns -1 on failure. */
 static int connect_to(const struct rk_ip_port *server)
 {
@@ -84,7 +97,10 @@ static int connect_to(const struct rk_ip_port *server)
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(server->port)};
 
     memcpy(&v6.sin6_addr, server->address, sizeof(v6.sin6_addr));
-    memcpy(&v4.sin_addr, server->address + RK_IP_SIZE - sizeof(v4.sin_addr), sizeof(v4.sin_addr));
+    memcpy(&v4.sin_addr, server->address + V4_OFFSET, sizeof(v4.sin_addr));
+    if (is_forbidden(&v6.sin6_addr)) {
+        return -1;
+    }
     const bool is_v4 = IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr);
     const struct sockaddr *name = is_v4 ? (struct sockaddr *)&v4 : (struct sockaddr *)&v6;
     const int fd = socket(name->sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -13,6 +13,7 @@ fi
 . "$(dirname "$0")/lib.sh"
 
 ip link set lo up
+ip address add 192.0.2.53/32 dev lo
 printf 'nameserver 127.0.0.1\nsearch .\noptions timeout:5 attempts:5\n' >"$WORK/resolv.conf"
 echo 'hosts: dns' >"$WORK/nsswitch.conf"
 for file in resolv.conf nsswitch.conf; do
@@ -35,6 +36,19 @@ register() {
     expect_status 200
 }
 
+use_recursors() {
+    node_stop 1
+    EXTRA[1]="--dns-recursors $1"
+    node_start 1
+    cluster_wait
+    wait_for 20 "the node to serve DNS" serves_dns
+}
+
+# shellcheck disable=SC2317 # wait_for calls it
+serves_dns() {
+    [ "$(dig @127.0.0.1 -p 8600 +short plain.service.consul)" = 127.0.9.1 ]
+}
+
 dnsmasq_start --port=5302 --local=/test/ --host-record=db.test,127.0.9.9,60 --host-record=six.test,fd00::9,60 \
     --cname=old.test,db.test
 dnsmasq_start '--server=/consul/127.0.0.1#8600' '--server=127.0.0.1#5302'
@@ -52,11 +66,13 @@ note "without recursors the service has no address, but its host keeps its own"
 ! resolves db.service.consul 127.0.9.9 || fail "dnsmasq follows the alias, so dns-recursors is not needed"
 resolves db.test 127.0.9.9 || fail "the query for the service has hidden its host"
 
+note "RK_LOOPBACK_ONLY excludes a recursor whose address is not a loopback address"
+[ "$(dig @192.0.2.53 -p 5302 +short db.test)" = 127.0.9.9 ] || fail "the recursor does not listen on 192.0.2.53"
+use_recursors 192.0.2.53:5302
+[ "$(dig @127.0.0.1 -p 8600 +short db.service.consul)" = db.test. ] || fail "the node has asked the recursor"
+
 note "with recursors, of which the first is down"
-node_stop 1
-EXTRA[1]="--dns-recursors 127.0.0.1:5303,[::1]:5302"
-node_start 1
-cluster_wait
+use_recursors '127.0.0.1:5303,[::1]:5302'
 wait_for 20 "the service to resolve" resolves db.service.consul 127.0.9.9
 resolves six.service.consul fd00::9 || fail "an IPv6 host does not resolve"
 resolves old.service.consul 127.0.9.9 || fail "an alias at the recursor is not followed"
