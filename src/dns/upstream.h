@@ -9,7 +9,9 @@
 
 enum {
     DNS_UPSTREAM_SIZE_MAX = 1232, /* of a response; this size avoids IP fragmentation */
-    DNS_UPSTREAM_ADDRESSES_MAX = 64,
+    /* These fit into 512 bytes. A truncated response makes glibc retry over TCP, and dnsmasq 2.90 closes that
+     * connection if it has cached the CNAME record but not the addresses of both families. */
+    DNS_UPSTREAM_ADDRESSES_MAX = 8,
 };
 
 struct dns_upstream_query {

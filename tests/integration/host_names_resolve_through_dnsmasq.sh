@@ -50,13 +50,14 @@ serves_dns() {
 }
 
 dnsmasq_start --port=5302 --local=/test/ --host-record=db.test,127.0.9.9,60 --host-record=six.test,fd00::9,60 \
-    --cname=old.test,db.test
+    --cname=old.test,db.test --host-record=pool.test,127.0.8.{1..40},60
 dnsmasq_start '--server=/consul/127.0.0.1#8600' '--server=127.0.0.1#5302'
 cluster_new 1 --dns-listen 0.0.0.0:8600 --dns-ttl 30s
 cluster_start
 register db db.test
 register six six.test
 register old old.test
+register pool pool.test
 register indirect db.service.consul
 register plain 127.0.9.1
 wait_for 20 "dnsmasq to forward .consul" resolves plain.service.consul 127.0.9.1
@@ -77,6 +78,8 @@ wait_for 20 "the service to resolve" resolves db.service.consul 127.0.9.9
 resolves six.service.consul fd00::9 || fail "an IPv6 host does not resolve"
 resolves old.service.consul 127.0.9.9 || fail "an alias at the recursor is not followed"
 resolves indirect.service.consul 127.0.9.9 || fail "an alias inside the zone is not followed"
+pool=$(dig @127.0.0.1 -p 8600 +noedns +ignore pool.service.consul)
+[[ $pool == *"flags: qr aa rd; QUERY: 1, ANSWER: 9,"* ]] || fail "a host with many addresses needs TCP: $pool"
 for transport in +notcp +tcp; do
     [ "$(dig @127.0.0.2 -p 8600 "$transport" +short db.service.consul | xargs)" = "db.test. 127.0.9.9" ] ||
         fail "a direct query with $transport has no address"
