@@ -36,11 +36,6 @@ struct rk_bytes dns_address_data(const struct dns_address *address)
     return (struct rk_bytes){.data = address->bytes, .size = address->type == DNS_A ? 4 : 16};
 }
 
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 void dns_address_put_name(const struct dns_address *address, const char *datacenter,
                           struct dns_data *data)
 {
@@ -51,10 +46,10 @@ void dns_address_put_name(const struct dns_address *address, const char *datacen
         hex[2 * i] = digits[address->bytes[i] >> 4];
         hex[2 * i + 1] = digits[address->bytes[i] & 15];
     }
-    dns_data_label(data, bytes_of(hex));
-    dns_data_label(data, bytes_of("addr"));
-    dns_data_label(data, bytes_of(datacenter));
-    dns_data_name(data, bytes_of("consul"));
+    dns_data_label(data, dns_bytes_of(hex));
+    dns_data_label(data, dns_bytes_of("addr"));
+    dns_data_label(data, dns_bytes_of(datacenter));
+    dns_data_name(data, dns_bytes_of("consul"));
 }
 
 void dns_address_of_peer(const struct sockaddr_storage *peer, uint8_t ret[RK_IP_SIZE])

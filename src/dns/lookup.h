@@ -29,11 +29,6 @@ struct dns_lookup {
     uint32_t targets_count;
 };
 
-static inline struct rk_bytes dns_bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 /* ---- lookup.c ---- */
 
 bool dns_lookup_wants(const struct dns_lookup *lookup, enum dns_type type);

@@ -39,7 +39,6 @@ struct dns_source {
     const struct sm_root *root; /* while it is held */
     struct catalog_node found;  /* lent until the next one */
     struct query query;         /* the last prepared query, while has_query is set */
-    struct rk_bytes query_service; /* its service, as the catalog spells it */
     bool has_query;
     struct dns_addresses *addresses; /* owned */
     const struct options *options;
@@ -103,11 +102,6 @@ static void release(void *context)
 }
 
 /* ---- services ---- */
-
-static const struct acl_rights *rights_of(const struct api_access *access)
-{
-    return access != NULL ? &access->token.rights : NULL;
-}
 
 static bool has_tag(const struct registry_record *service, struct rk_bytes wanted)
 {
@@ -335,12 +329,10 @@ static enum dns_code prepared(void *context, struct rk_bytes name, struct dns_pr
     if (outcome != QUERY_FOUND) {
         return outcome == QUERY_MISSING ? DNS_NO_NAME : DNS_FAILED;
     }
-    source->query_service =
-        sm_lookup_service(source->root, rights_of(query->access), query_service(query));
-    if (source->query_service.size == 0) {
+    const raft_index index = sm_service_index(source->root, query_service(query), &is_absent);
+    if (is_absent || !access_shows(query->access, ACL_SERVICE, query_service(query))) {
         return DNS_NO_NAME;
     }
-    const raft_index index = sm_service_index(source->root, source->query_service, &is_absent);
     const raft_index acl_index = source->root->acl_index;
     *ret = (struct dns_prepared){
         .definition_index = query->definition.modify_index,
@@ -369,7 +361,7 @@ static void prepared_instances(void *context, const uint8_t client[RK_IP_SIZE],
         .node = {.data = (const uint8_t *)node, .size = (uint32_t)strlen(node)},
         .address = {.data = (const uint8_t *)address, .size = (uint32_t)strlen(address)},
     };
-    catalog_instances_begin(&walk, source->root, source->query_service);
+    catalog_instances_begin(&walk, source->root, query_service(&source->query));
     for (uint32_t walked = 0, taken = 0; taken < DNS_SERVICE_INSTANCES_MAX && walked < WALKED_MAX &&
                                          catalog_instances_next(&walk, source->root, &instance);
          walked++) {
@@ -412,7 +404,7 @@ static bool node_find(void *context, struct rk_bytes name, struct dns_node *ret)
 static bool node_named(void *context, struct rk_bytes name, struct dns_node *ret)
 {
     const struct dns_source *source = context;
-    const struct acl_rights *rights = rights_of(source->access);
+    const struct acl_rights *rights = source->access != NULL ? &source->access->token.rights : NULL;
     struct rk_bytes found = sm_lookup_node(source->root, rights, name);
 
     if (found.size == 0) {
