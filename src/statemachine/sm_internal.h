@@ -193,6 +193,9 @@ void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct 
 bool sm_session_find(const struct sm *sm, const struct rk_uuid *id, struct omap_entry *ret);
 /* Stores the entry of one that ended at `before_ms`; 0: it is new, or never did. */
 void sm_session_put(struct sm *sm, const struct omap_entry *entry, uint64_t before_ms);
+/* Gives the session a deadline in the past that no renewal or restore moves, so that the leader expires it. */
+enum { SM_SESSION_OVERDUE = 1 };
+void sm_session_set_overdue(struct sm *sm, const struct rk_uuid *id);
 /* Ends it, and lets its keys go; without such a session it does nothing. */
 void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id);
 /* When a session that is renewed at `time_ms` ends; 0: never. */

@@ -48,7 +48,7 @@ uint64_t sm_session_ends_ms(const struct omap_entry *entry, uint64_t time_ms)
 {
     const struct session_record record = record_of(entry);
 
-    return ends_at(&record, time_ms);
+    return entry->flags == SM_SESSION_OVERDUE ? SM_SESSION_OVERDUE : ends_at(&record, time_ms);
 }
 
 static void deadline_set(struct sm *sm, const struct rk_uuid *id, uint64_t before_ms,
@@ -73,6 +73,17 @@ void sm_session_put(struct sm *sm, const struct omap_entry *entry, uint64_t befo
     memcpy(id.bytes, entry->key.data, RK_UUID_SIZE);
     omap_put(&sm->sessions, entry);
     deadline_set(sm, &id, before_ms, entry->flags);
+}
+
+void sm_session_set_overdue(struct sm *sm, const struct rk_uuid *id)
+{
+    struct omap_entry entry;
+
+    if (sm_session_find(sm, id, &entry) && entry.flags != SM_SESSION_OVERDUE) {
+        const uint64_t before_ms = entry.flags;
+        entry.flags = SM_SESSION_OVERDUE;
+        sm_session_put(sm, &entry, before_ms);
+    }
 }
 
 void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id)

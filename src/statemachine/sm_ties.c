@@ -1,14 +1,15 @@
 /* sm_ties.c -- sessions that end with a check: with a member's serfHealth (sm_catalog.c), or with a check of
- * the registry, in the entry that makes it critical or removes it. */
+ * the registry, in the entry that makes it critical or removes it; and sessions that end with their node. */
 #include "registry/check.h"
 #include "statemachine/sm_internal.h"
 
 _Static_assert((int)SESSION_HOST_SIZE_MAX == (int)REGISTRY_NAME_SIZE_MAX,
                "any host may have a session");
 
-/* Keys of sm->ties: the row of a check, 0, a session's id; the same with the row of a node; or `lost`
- * and a session's id. */
+/* Keys of sm->ties: the row of a check, 0, a session's id; the same with the row of a node; `lost`
+ * and a session's id; or `lost_node` and a node's name. The last two exist only while an entry is applied. */
 static const uint8_t lost = 0;
+static const uint8_t lost_node = 1;
 
 static void ties_of(struct registry_key *key, struct rk_bytes node, struct rk_bytes check)
 {
@@ -122,61 +123,105 @@ enum sm_reason sm_ties_find(const struct sm *sm, struct session_record *record, 
 
 /* --- a check fails --- */
 
-/* Takes the first key with this beginning out. False: there is none. */
-static bool take_first(struct sm *sm, struct rk_bytes prefix, struct rk_uuid *ret)
+/* Finds the first key that begins with `prefix` and is greater than `after`. */
+static bool tie_next(const struct sm *sm, struct rk_bytes prefix, struct rk_bytes after,
+                     struct rk_bytes *ret)
 {
     const struct omap_place first =
-        omap_first_after(sm->ties.root, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE});
+        omap_first_after(sm->ties.root, (struct omap_cut){.key = after, .side = OMAP_AFTER});
     struct omap_entry tie;
 
     if (first.item == NULL) {
         return false;
     }
     omap_item_read(first.item, &tie);
-    memcpy(ret->bytes, tie.key.data + tie.key.size - RK_UUID_SIZE, RK_UUID_SIZE);
-    return registry_begins_with(tie.key, prefix) && omap_delete(&sm->ties, tie.key);
+    *ret = tie.key;
+    return registry_begins_with(tie.key, prefix);
 }
 
-/* They end after the command: a transaction has checked all its locks before its first change. */
-static void lose(struct sm *sm, const struct registry_key *ties)
+static struct rk_uuid session_of(struct rk_bytes tie)
 {
-    struct registry_key key;
     struct rk_uuid id;
 
-    while (take_first(sm, registry_key_bytes(ties), &id)) {
-        registry_key_begin(&key, lost);
-        registry_key_add(&key, (struct rk_bytes){.data = id.bytes, .size = RK_UUID_SIZE});
-        omap_put(&sm->ties, &(struct omap_entry){.key = registry_key_bytes(&key)});
-    }
+    memcpy(id.bytes, tie.data + tie.size - RK_UUID_SIZE, RK_UUID_SIZE);
+    return id;
+}
+
+/* Removes the first key that begins with `prefix`. Returns false if there is none. */
+static bool take_first(struct sm *sm, struct rk_bytes prefix, struct rk_bytes *ret)
+{
+    return tie_next(sm, prefix, prefix, ret) && omap_delete(&sm->ties, *ret);
+}
+
+/* Sessions end after the command, because a transaction checks all its locks before its first change. */
+static void remember(struct sm *sm, uint8_t list, struct rk_bytes name)
+{
+    struct registry_key key;
+
+    registry_key_begin(&key, list);
+    registry_key_add(&key, name);
+    omap_put(&sm->ties, &(struct omap_entry){.key = registry_key_bytes(&key)});
 }
 
 void sm_ties_lose(void *context, const struct registry_item *check)
 {
     struct registry_key ties;
+    struct rk_bytes tie;
 
     ties_of(&ties, check->node, check->id);
-    lose(context, &ties);
+    while (take_first(context, registry_key_bytes(&ties), &tie)) {
+        const struct rk_uuid id = session_of(tie);
+        remember(context, lost, (struct rk_bytes){.data = id.bytes, .size = RK_UUID_SIZE});
+    }
 }
 
 void sm_ties_lose_node(struct sm *sm, struct rk_bytes node)
 {
     const struct sm_root root = sm_view(sm);
-    struct registry_key ties;
     struct sm_node member;
 
     if (!sm_node_get(&root, node, &member)) {
-        ties_of_node(&ties, node);
-        lose(sm, &ties);
+        remember(sm, lost_node, node);
+    }
+}
+
+/* The sessions of a node may hold any number of locks, so this entry ends only as many as an expiry entry would.
+ * The leader expires the others. sm_lock_count() cannot decide this, because it may differ between replicas. */
+static void lost_nodes_end(struct sm *sm, const struct sm_place *place)
+{
+    const uint64_t locks_before = omap_total(sm->locks.root).count;
+    uint32_t ended = 0;
+    struct registry_key ties;
+    struct rk_bytes node;
+
+    while (take_first(sm, (struct rk_bytes){.data = &lost_node, .size = 1}, &node)) {
+        ties_of_node(&ties, (struct rk_bytes){.data = node.data + 1, .size = node.size - 1});
+        for (struct rk_bytes tie = registry_key_bytes(&ties);
+             tie_next(sm, registry_key_bytes(&ties), tie, &tie);) {
+            const struct rk_uuid id = session_of(tie);
+            if (ended < SM_EXPIRE_ITEMS_MAX &&
+                locks_before - omap_total(sm->locks.root).count < SM_SESSION_LOCKS_MAX) {
+                sm->cause = SM_CAUSE_CHECK;
+                sm_session_end(sm, place, &id);
+                ended++;
+            } else {
+                sm_session_set_overdue(sm, &id);
+            }
+        }
     }
 }
 
 void sm_ties_end_lost(struct sm *sm, const struct sm_place *place)
 {
-    struct rk_uuid id;
+    struct rk_bytes tie;
 
-    while (sm->ties.root != NULL &&
-           take_first(sm, (struct rk_bytes){.data = &lost, .size = 1}, &id)) {
+    if (sm->ties.root == NULL) {
+        return;
+    }
+    while (take_first(sm, (struct rk_bytes){.data = &lost, .size = 1}, &tie)) {
+        const struct rk_uuid id = session_of(tie);
         sm->cause = SM_CAUSE_CHECK;
         sm_session_end(sm, place, &id);
     }
+    lost_nodes_end(sm, place);
 }

@@ -118,7 +118,7 @@ static void renew(struct sm *sm, const struct sm_place *place, const struct sm_c
 {
     struct omap_entry entry;
 
-    if (!sm_session_find(sm, &command->session.id, &entry)) {
+    if (!sm_session_find(sm, &command->session.id, &entry) || entry.flags == SM_SESSION_OVERDUE) {
         ret->reason = SM_SESSION_UNKNOWN;
         return;
     }

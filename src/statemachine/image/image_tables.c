@@ -34,7 +34,7 @@ static bool session_is_legal(const struct omap_entry *entry)
 
     return entry->key.size == RK_UUID_SIZE && entry->lock_index >= entry->modify_index &&
            session_record_decode(entry->value, &record) == RK_OK &&
-           (record.ttl_ms > 0) == (entry->flags > 0);
+           ((record.ttl_ms > 0) == (entry->flags > 0) || entry->flags == SM_SESSION_OVERDUE);
 }
 
 /* Behind the fingerprint, a result. */

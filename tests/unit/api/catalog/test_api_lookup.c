@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "registry/check.h"
+#include "statemachine/image/image.h"
 #include "statemachine/watch/watch.h"
 #include "support/run.h"
 #include "unit/api/acl/secured_api.h"
@@ -91,6 +92,84 @@ START_TEST(removed_or_renamed_node_loses_its_instances_and_locks)
     expect_body("GET catalog/node/OLD", "null");
     expect_body("GET catalog/services", "{}");
     expect_body("GET catalog/node/" ID_1, _i % 2 == 0 ? "null" : "'Node':'new'");
+}
+END_TEST
+
+static uint64_t sessions_count(void)
+{
+    return omap_total(sm_view(harness.sm).sessions).count;
+}
+
+/* Applies the entry with which the leader expires sessions. */
+static void expire(void)
+{
+    const struct sm_place now = {.time_ms = ++harness.time_ms};
+    struct sm_command command;
+    struct rk_buf items;
+
+    rk_buf_init(&items, RK_COMMAND_SIZE_MAX);
+    ck_assert(sm_find_expired(harness.sm, &now, &items, &command));
+    replay_as(command.type, &command);
+    rk_buf_done(&items);
+}
+
+static struct uuid add_session(void)
+{
+    secured_do("PUT session/create", "{'Node':'old','Checks':[]}");
+    return secured_uuid("ID");
+}
+
+START_TEST(many_sessions_of_a_node_end_in_batches)
+{
+    secured_do(REGISTER, NODE(ID_1, "old"));
+    for (int i = 0; i < SM_EXPIRE_ITEMS_MAX + 1; i++) {
+        (void)add_session();
+    }
+    secured_do(removals[_i].request, removals[_i].body);
+    ck_assert_uint_eq(sessions_count(), 1);
+    secured_do("GET session/list", "");
+    const struct uuid session = secured_uuid("ID");
+    secured_expect(ROOT_SECRET, formatted("PUT session/renew/%s", session.text), "", 404, "");
+    /* A new node of that name keeps its sessions. */
+    secured_do(REGISTER, NODE(ID_2, "old"));
+    lock_on("old");
+    expire();
+    ck_assert_uint_eq(sessions_count(), 1);
+    ck_assert(is_locked());
+}
+END_TEST
+
+static void expect_loadable_snapshot(void)
+{
+    const struct sm_root root = sm_publish(harness.sm);
+    struct sm_image_reader *reader = sm_image_reader_new();
+    struct sm_image_writer writer;
+    struct rk_buf record;
+    uint8_t type = 0;
+
+    rk_buf_init(&record, SM_IMAGE_RECORD_SIZE_MAX);
+    for (sm_image_writer_init(&writer, &root); sm_image_write(&writer, &record, &type);
+         rk_buf_reset(&record)) {
+        ck_assert_int_eq(sm_image_read(reader, type, rk_buf_bytes(&record)), RK_OK);
+    }
+    rk_buf_done(&record);
+    sm_image_reader_free(reader);
+}
+
+START_TEST(many_locks_of_a_node_are_released_in_batches)
+{
+    secured_do(REGISTER, NODE(ID_1, "old"));
+    for (int i = 0; i < 3; i++) {
+        const struct uuid session = add_session();
+        for (int k = 0; k < SM_SESSION_LOCKS_MAX / 2; k++) {
+            secured_do(formatted("PUT kv/%d/%d?acquire=%s", i, k, session.text), "");
+        }
+    }
+    secured_do(DEREGISTER, "{'Node':'old'}");
+    ck_assert_uint_eq(sessions_count(), 1);
+    expect_loadable_snapshot();
+    expire();
+    ck_assert_ptr_null(sm_view(harness.sm).locks);
 }
 END_TEST
 
@@ -273,6 +352,8 @@ TEST_SUITE(api_lookup)
     tcase_add_checked_fixture(tcase, secured_open, secured_close);
     tcase_add_loop_test(tcase, removed_or_renamed_node_loses_its_instances_and_locks, 0, count);
     tcase_add_loop_test(tcase, removing_or_renaming_a_node_requires_write_access_to_it, 0, count);
+    tcase_add_loop_test(tcase, many_sessions_of_a_node_end_in_batches, 0, count);
+    tcase_add_test(tcase, many_locks_of_a_node_are_released_in_batches);
     tcase_add_test(tcase, entries_of_earlier_releases_keep_their_effect);
     tcase_add_test(tcase, refused_rename_changes_nothing);
     tcase_add_test(tcase, node_is_found_by_id_only_if_it_is_readable);
