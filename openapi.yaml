@@ -1332,9 +1332,10 @@ paths:
 
         - The catalog node is described by `Node`, `Address`, `ID` (a UUID), `TaggedAddresses` and `NodeMeta`. With
           `SkipNodeUpdate`, an existing catalog node is left unchanged, and a missing one is created.
-        - An `ID` identifies one catalog node. Registering the ID under a new name removes the old catalog node with
-          its instances, checks and sessions. The request fails if the name belongs to a catalog node with another ID
-          and a `serfHealth` check that is not critical.
+        - Registering the `ID` and `Address` of a catalog node under a new name removes the old catalog node with
+          its instances, checks and sessions. If the address differs, both catalog nodes remain, and a lookup by that
+          ID finds neither. The request fails if the name belongs to a catalog node with another ID and a
+          `serfHealth` check that is not critical.
         - The `Service` object describes a service instance. Its fields are `Service` (the service name), `ID` (by
           default the service name), `Address`, `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`,
           `EnableTagOverride`, `Kind` and `SocketPath`. If `Weights.Passing` is 0, both weights are 1.

@@ -111,28 +111,53 @@ struct rk_bytes sm_lookup_claimed_id(const struct sm_root *root, struct rk_bytes
     return unless_member(root, name).size > 0 ? registry_text(&node, REGISTRY_NODE_ID) : nothing;
 }
 
-/* As in Consul, a node without an ID may be given a new one, and a node without serfHealth does not count as live. */
-bool sm_lookup_name_is_reserved(struct rk_bytes stored_id, struct rk_bytes serf_health,
-                                bool is_rename)
+/* Earlier releases let any number of nodes have one ID, so the ID alone must not remove a node. */
+bool sm_lookup_is_same_host(struct rk_bytes record, struct rk_bytes other_record)
 {
-    struct registry_record check;
+    struct registry_record node;
+    struct registry_record other;
 
-    return (is_rename || stored_id.size > 0) && serf_health.size > 0 &&
-           registry_record_read(REGISTRY_CHECK, serf_health, &check) &&
-           registry_number(&check, REGISTRY_CHECK_STATUS) != REGISTRY_CRITICAL;
+    return registry_record_read(REGISTRY_NODE, record, &node) &&
+           registry_record_read(REGISTRY_NODE, other_record, &other) &&
+           registry_equal_in_any_case(registry_text(&node, REGISTRY_NODE_ADDRESS),
+                                      registry_text(&other, REGISTRY_NODE_ADDRESS));
 }
 
-static struct rk_bytes serf_health_of(const struct sm_root *root, struct rk_bytes node)
+static struct rk_bytes record_of(const struct sm_root *root, enum registry_kind kind,
+                                 struct rk_bytes node, struct rk_bytes id)
 {
     struct omap_entry row = {.value = nothing};
     struct registry_key key;
 
-    registry_key_of(&key, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK));
+    registry_key_of(&key, kind, node, id);
     const struct omap_item *item = omap_find(root->registry.rows, registry_key_bytes(&key));
     if (item != NULL) {
         omap_item_read(item, &row);
     }
     return row.value;
+}
+
+struct rk_bytes sm_lookup_renamed(const struct sm_root *root, struct rk_bytes name,
+                                  struct rk_bytes record)
+{
+    const struct rk_bytes holder =
+        sm_lookup_id_holder(root, sm_lookup_claimed_id(root, name, record));
+
+    return holder.size > 0 &&
+                   sm_lookup_is_same_host(record, record_of(root, REGISTRY_NODE, holder, nothing))
+               ? holder
+               : nothing;
+}
+
+/* As in Consul, a node without an ID may be given a new one, and a node without serfHealth does not count as live. */
+bool sm_lookup_name_is_reserved(struct rk_bytes stored_id, struct rk_bytes serf_health,
+                                bool is_id_taken)
+{
+    struct registry_record check;
+
+    return (is_id_taken || stored_id.size > 0) && serf_health.size > 0 &&
+           registry_record_read(REGISTRY_CHECK, serf_health, &check) &&
+           registry_number(&check, REGISTRY_CHECK_STATUS) != REGISTRY_CRITICAL;
 }
 
 struct sm_node_claim sm_lookup_claim(const struct sm_root *root, const struct sm_command *command)
@@ -150,9 +175,11 @@ struct sm_node_claim sm_lookup_claim(const struct sm_root *root, const struct sm
     const struct rk_bytes stored_id = registry_text(&stored.record, REGISTRY_NODE_ID);
     const struct rk_bytes id = sm_lookup_claimed_id(root, it->node, it->node_record);
     if (it->has_node && id.size > 0 && !registry_equal_in_any_case(id, stored_id)) {
-        claim.renamed = sm_lookup_id_holder(root, id);
-        claim.is_reserved = sm_lookup_name_is_reserved(stored_id, serf_health_of(root, it->node),
-                                                       claim.renamed.size > 0);
+        claim.renamed = sm_lookup_renamed(root, it->node, it->node_record);
+        claim.is_reserved = sm_lookup_name_is_reserved(
+            stored_id,
+            record_of(root, REGISTRY_CHECK, it->node, REGISTRY_BYTES(REGISTRY_HOST_CHECK)),
+            sm_lookup_id_holder(root, id).size > 0);
     }
     return claim;
 }

@@ -28,10 +28,15 @@ struct rk_bytes sm_lookup_id_holder(const struct sm_root *root, struct rk_bytes 
 /* Returns the ID that a valid node record claims for the node `name`. It is empty for a member. */
 struct rk_bytes sm_lookup_claimed_id(const struct sm_root *root, struct rk_bytes name,
                                      struct rk_bytes record);
+/* Whether two node records with one ID describe the same machine, which they do if their addresses are equal. */
+bool sm_lookup_is_same_host(struct rk_bytes record, struct rk_bytes other_record);
+/* Returns the node that has the ID and the address of a valid record for the node `name`, or an empty name. */
+struct rk_bytes sm_lookup_renamed(const struct sm_root *root, struct rk_bytes name,
+                                  struct rk_bytes record);
 /* Whether a claim fails because the name belongs to another live node. `stored_id` is that node's ID, and
  * `serf_health` the record of its serfHealth check, which is empty if there is none. */
 bool sm_lookup_name_is_reserved(struct rk_bytes stored_id, struct rk_bytes serf_health,
-                                bool is_rename);
+                                bool is_id_taken);
 
 /* What a registration command does to nodes in a given state. */
 struct sm_node_claim {

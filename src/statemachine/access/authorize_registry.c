@@ -255,7 +255,7 @@ bool sm_authorize_registry_op(const struct sm_authorizer *auth, const struct sm_
     return sm_authorize_registered(auth, kind, node, id);
 }
 
-/* If an earlier operation gave the ID to another node, that operation required write access to the node. */
+/* If an earlier operation changed the ID or address of another node, it required write access to that node. */
 bool sm_authorize_node_op(const struct sm_authorizer *auth, const struct sm_kv_op *op)
 {
     const struct rk_bytes node = {.data = op->key.data + 1, .size = op->key.size - 1};
@@ -263,7 +263,7 @@ bool sm_authorize_node_op(const struct sm_authorizer *auth, const struct sm_kv_o
     if (op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS) {
         const struct rk_bytes id = sm_lookup_claimed_id(auth->root, node, op->value);
         return sm_authorize_registry_op(auth, op) &&
-               authorize_holder(auth, sm_lookup_id_holder(auth->root, id), id);
+               authorize_holder(auth, sm_lookup_renamed(auth->root, node, op->value), id);
     }
     const struct rk_bytes holder = sm_lookup_id_holder(auth->root, node);
     if (op->verb != SM_REGISTRY_GET || holder.size == 0) {

@@ -187,11 +187,23 @@ static struct rk_bytes id_key(struct registry_key *key, struct rk_bytes id)
     return registry_key_bytes(key);
 }
 
+/* Returns the node that has the ID at this point of the transaction, or an empty name. */
+static struct rk_bytes holder_of(const struct txn_registry *registry, struct rk_bytes id)
+{
+    struct registry_key key;
+    struct row_state given;
+    const struct rk_bytes holder = overlay_get(registry, id_key(&key, id), &given)
+                                       ? given.value
+                                       : sm_lookup_id_holder(registry->root, id);
+
+    return holder.size > 0 && registry_equal_in_any_case(id, id_of(registry, holder)) ? holder
+                                                                                      : nothing;
+}
+
 struct rk_bytes sm_txn_registry_holder(const struct txn_registry *registry,
                                        const struct sm_kv_op *op)
 {
     struct registry_key key;
-    struct row_state given;
 
     if (!is_node_op(op)) {
         return nothing;
@@ -204,11 +216,12 @@ struct rk_bytes sm_txn_registry_holder(const struct txn_registry *registry,
     if (id.size == 0 || registry_equal_in_any_case(id, id_of(registry, node))) {
         return nothing;
     }
-    const struct rk_bytes holder = overlay_get(registry, id_key(&key, id), &given)
-                                       ? given.value
-                                       : sm_lookup_id_holder(registry->root, id);
-    return holder.size > 0 && registry_equal_in_any_case(id, id_of(registry, holder)) ? holder
-                                                                                      : nothing;
+    const struct rk_bytes holder = holder_of(registry, id);
+    if (holder.size == 0 || gets_missing) {
+        return holder;
+    }
+    const struct row_state held = state_at(registry, REGISTRY_NODE, holder, nothing, &key);
+    return sm_lookup_is_same_host(op->value, held.value) ? holder : nothing;
 }
 
 void sm_txn_registry_redirect(struct sm_kv_op *op, struct rk_bytes holder,
@@ -248,7 +261,8 @@ static bool id_claim(struct txn_registry *registry, const struct sm_kv_op *op)
     const struct rk_bytes holder = sm_txn_registry_holder(registry, op);
     const struct row_state serf_health =
         state_at(registry, REGISTRY_CHECK, node, REGISTRY_BYTES(REGISTRY_HOST_CHECK), &key);
-    if (sm_lookup_name_is_reserved(stored_id, serf_health.value, holder.size > 0)) {
+    if (sm_lookup_name_is_reserved(stored_id, serf_health.value,
+                                   holder_of(registry, id).size > 0)) {
         return false;
     }
     if (holder.size > 0) {

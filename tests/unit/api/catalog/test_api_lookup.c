@@ -183,6 +183,22 @@ START_TEST(removing_or_renaming_a_node_requires_write_access_to_it)
 }
 END_TEST
 
+START_TEST(nodes_at_different_addresses_may_share_an_id)
+{
+#define OTHER "{'ID':'" ID_1 "','Node':'new','Address':'other'}"
+    const struct uuid secret = secured_token("node new {policy=write}");
+
+    secured_do(REGISTER, NODE(ID_1, "old"));
+    add_instance("old", "web");
+    lock_on("old");
+    secured_expect(secret.text, _i == 0 ? REGISTER : "PUT txn",
+                   _i == 0 ? OTHER : "[" NODE_OP("set", OTHER) "]", 200, "");
+    ck_assert(is_locked());
+    expect_body("GET catalog/node/old", "'web'");
+    expect_body("GET catalog/node/new", ID_1);
+}
+END_TEST
+
 START_TEST(entries_of_earlier_releases_keep_their_effect)
 {
     replay_node_with_id_1("a");
@@ -354,6 +370,7 @@ TEST_SUITE(api_lookup)
     tcase_add_loop_test(tcase, removing_or_renaming_a_node_requires_write_access_to_it, 0, count);
     tcase_add_loop_test(tcase, many_sessions_of_a_node_end_in_batches, 0, count);
     tcase_add_test(tcase, many_locks_of_a_node_are_released_in_batches);
+    tcase_add_loop_test(tcase, nodes_at_different_addresses_may_share_an_id, 0, 2);
     tcase_add_test(tcase, entries_of_earlier_releases_keep_their_effect);
     tcase_add_test(tcase, refused_rename_changes_nothing);
     tcase_add_test(tcase, node_is_found_by_id_only_if_it_is_readable);
