@@ -309,9 +309,7 @@ static void field_mark(const struct rk_json_value *definition, const char *name,
 {
     const struct rk_json_value field = record_pick(definition, name, other_name);
 
-    if (field.kind != RK_JSON_NULL) {
-        rk_json_mark_ignored(&field);
-    }
+    rk_json_mark_ignored(&field);
 }
 
 /* A check probes only one of its targets. OutputMaxSize limits only the output of probes, and cannot raise the
@@ -321,12 +319,21 @@ static void unused_fields_mark(const struct rk_json_value *definition,
 {
     const uint64_t size_max = registry_number(check, REGISTRY_CHECK_OUTPUT_SIZE_MAX);
     const bool has_grpc = registry_text(check, REGISTRY_CHECK_GRPC).size > 0;
+    const bool has_http = !has_grpc && registry_text(check, REGISTRY_CHECK_HTTP).size > 0;
 
-    if (has_grpc) {
-        field_mark(definition, "HTTP", NULL);
+    if (!has_grpc) {
+        field_mark(definition, "GRPCUseTLS", "grpc_use_tls");
     }
-    if (has_grpc || registry_text(check, REGISTRY_CHECK_HTTP).size > 0) {
+    if (!has_http) {
+        field_mark(definition, "HTTP", NULL);
+        field_mark(definition, "Method", NULL);
+        field_mark(definition, "Header", NULL);
+        field_mark(definition, "Body", NULL);
+        field_mark(definition, "DisableRedirects", "disable_redirects");
+    }
+    if (has_grpc || has_http || registry_text(check, REGISTRY_CHECK_TCP).size == 0) {
         field_mark(definition, "TCP", NULL);
+        field_mark(definition, "TCPUseTLS", "tcp_use_tls");
     }
     if (size_max > REGISTRY_TEXT_SIZE_MAX ||
         (size_max < REGISTRY_TEXT_SIZE_MAX && !registry_check_connects(check))) {

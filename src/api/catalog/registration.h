@@ -25,8 +25,7 @@ struct registration {
     struct rk_buf checks;
     struct rk_buf check_id; /* these two: the check that was parsed last */
     struct rk_buf check_record;
-    bool
-        is_of_catalog; /* from catalog/register or a transaction, and not from the agent's routes */
+    bool is_of_catalog;                /* from catalog/register or a transaction */
     const struct api_options *options; /* these two: registration_set_caller() */
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };

@@ -447,6 +447,12 @@ START_TEST(fields_without_effect_cause_a_warning)
     expect("PUT", "/v1/agent/check/register",
            "{\"Name\":\"c\",\"Interval\":\"1s\",\"HTTP\":\"http://h\",\"TCP\":\"\"}", 200, "");
     ck_assert_pstr_eq(header("X-Raftkv-Warning"), NULL);
+    expect("PUT", "/v1/agent/check/register",
+           "{\"Name\":\"c\",\"Interval\":\"1s\",\"TCP\":\"h:1\",\"Method\":\"PUT\","
+           "\"GRPCUseTLS\":true,\"TCPUseTLS\":true}",
+           200, "");
+    ck_assert_pstr_eq(header("X-Raftkv-Warning"),
+                      "field \"Method\" is ignored; field \"GRPCUseTLS\" is ignored");
     put("/v1/txn", "[{\"Node\":{\"Verb\":\"get\",\"Node\":{\"Node\":\"n\",\"ID\":\"x\"}}}]");
     ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"[0].Node.Node.ID\" is ignored");
     catalog("deregister", "{\"Node\":\"n\",\"ServiceID\":\"a\",\"CheckID\":\"c\"}");
