@@ -6,7 +6,6 @@
 . "$(dirname "$0")/lib.sh"
 
 ROOT=5ec2e75e-0000-4000-8000-000000000000
-NEW_RAFTKVD=$RAFTKVD
 
 # token_create NODE JSON: sets SECRET and ACCESSOR.
 token_create() {
@@ -26,12 +25,8 @@ writes_give() {
 upgrade() {
     node_stop "$1"
     EXTRA[$1]=
-    RAFTKVD=$NEW_RAFTKVD node_start "$1"
+    node_start "$1"
     cluster_wait
-}
-
-level() {
-    fetch 1 /metrics -H "X-Consul-Token: $ROOT" | sed -n 's/^raftkv_feature_level //p'
 }
 
 # shellcheck disable=SC2317 # wait_for calls it
@@ -42,7 +37,7 @@ succeeds() {
 
 cluster_new 3 --acl on
 for i in 1 2 3; do
-    EXTRA[i]='--feature-level-max 5'
+    EXTRA[$i]='--feature-level-max 5'
 done
 RAFTKVD=${OLD_RAFTKVD:-$RAFTKVD} cluster_start
 as "" 200 PUT 1 'acl/bootstrap?insecure-peers' -d "{\"BootstrapSecret\": \"$ROOT\"}"
@@ -64,15 +59,21 @@ for i in 1 2 3; do
         as "$ROOT" 500 PUT "$i" acl/token -d '{"ServiceIdentities": [{"ServiceName": "web"}]}'
         expect_body 'too old'
     fi
-    [ "$(level)" -lt 6 ] || fail "upgrading raised the feature level"
 done
+
+# The level has not risen, so a member can still be downgraded.
+node_stop 3
+EXTRA[3]='--feature-level-max 5'
+RAFTKVD=${OLD_RAFTKVD:-$RAFTKVD} node_start 3
+cluster_wait
+writes_give 200 "$OLDEST"
+upgrade 3
 fetch 1 /v1/snapshot -f -H "X-Consul-Token: $ROOT" -o "$WORK/backup5" || fail "no backup"
 
 wait_for 20 "the feature level to rise" succeeds acl/role '{"Name": "r", "Policies": [{"Name": "app"}]}'
 role=$(jq -r .ID <<<"$BODY")
 token_create 3 '{"Roles": [{"Name": "r"}]}'
 writes_give 200 "$SECRET"
-[ "$(level)" = 6 ] || fail "the feature level is $(level)"
 fetch 1 /v1/snapshot -f -H "X-Consul-Token: $ROOT" -o "$WORK/backup6" || fail "no backup"
 
 as "$ROOT" 200 PUT 2 'snapshot?keep-tokens' --data-binary "@$WORK/backup5"
