@@ -6417,7 +6417,7 @@ components:
           items:
             type: object
           description: |
-            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `Name`, and
+            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `name`, and
             optional `Datacenters`.
         AuthMethod:
           type: string
@@ -6518,7 +6518,7 @@ components:
           items:
             type: object
           description: |
-            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `Name`, and
+            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `name`, and
             optional `Datacenters`.
         Hash:
           type: string

@@ -30,6 +30,8 @@ def test_role_is_read_by_id_and_name_and_survives_an_update():
     assert role == done(ROOT, "GET", f"acl/role/{role['ID']}")
     assert role == done(ROOT, "GET", f"acl/role/name/{role['Name']}")
     assert role["NodeIdentities"] == [{"NodeName": "box", "Datacenter": "dc1"}]
+    assert role["TemplatedPolicies"] == [{"TemplateID": "00000000-0000-0000-0000-000000000004",
+                                          "TemplateName": "builtin/node", "TemplateVariables": {"name": "x"}}]
     answer = expect(200, "", ROOT, "PUT", f"acl/role/{role['ID']}", role)
     assert "X-Raftkv-Warning" not in answer.headers
     again = done(ROOT, "GET", f"acl/role/{role['ID']}")

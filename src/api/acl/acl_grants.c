@@ -9,7 +9,9 @@
 typedef bool element_parser(struct acl_form *form, const struct rk_json_value *element);
 
 static const char service_template[] = "builtin/service";
+static const char service_template_id[] = "00000000-0000-0000-0000-000000000003";
 static const char node_template[] = "builtin/node";
+static const char node_template_id[] = "00000000-0000-0000-0000-000000000004";
 
 static bool array_take(struct acl_form *form, const char *member, element_parser *parse)
 {
@@ -211,11 +213,12 @@ static void identity_render(struct rk_json *json, struct acl_identity identity)
             catalog_member_bytes(json, "Datacenter", datacenter);
         }
     } else {
-        rk_json_member_text(json, "TemplateName",
-                            identity.kind == ACL_NODE_TEMPLATE ? node_template : service_template);
+        const bool is_node = identity.kind == ACL_NODE_TEMPLATE;
+        rk_json_member_text(json, "TemplateID", is_node ? node_template_id : service_template_id);
+        rk_json_member_text(json, "TemplateName", is_node ? node_template : service_template);
         rk_json_name(json, "TemplateVariables");
         rk_json_object_begin(json);
-        catalog_member_bytes(json, "Name", identity.name);
+        catalog_member_bytes(json, "name", identity.name); /* lower case, as in Consul */
         rk_json_object_end(json);
     }
     if (identity.datacenters.size > 0) {

@@ -84,7 +84,7 @@ void acl_grants_append(struct rk_buf *buf, const json_t *object)
         for (size_t at = 0; at < json_array_size(array); at++) {
             const json_t *element = json_array_get(array, at);
             const json_t *variable =
-                json_object_get(json_object_get(element, "TemplateVariables"), "Name");
+                json_object_get(json_object_get(element, "TemplateVariables"), "name");
             rk_buf_append_text(buf, buf->size > start ? "," : "");
             rk_buf_append_text(buf, lists[i].prefix);
             output_append_safe(
