@@ -456,7 +456,7 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
         return;
     case API_READ:
         if (call->api.access != NULL && call->access->jwks_source.size > 0) {
-            gateway_acl_fetch_jwks(call);
+            gateway_jwks_fetch(call);
         } else if (call->api.topic.kind != SM_TOPIC_NONE) {
             submit_wait(call, exchange);
         } else {

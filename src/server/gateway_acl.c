@@ -93,26 +93,6 @@ bool gateway_acl_adopt(struct call *call, const struct sm_root *root)
     return true;
 }
 
-static void on_jwks_fetched(void *context)
-{
-    struct client_request *request = context;
-
-    http_server_complete(request->server, request->exchange, request);
-}
-
-void gateway_acl_fetch_jwks(struct call *call)
-{
-    call->request.kind = CLIENT_READ;
-    call->has_fetched_jwks = true;
-    call->completions_due++;
-    http_exchange_suspend(call->request.exchange);
-    if (!jwks_cache_fetch(call->loop->gateway->jwks, rk_buf_bytes(&call->access->jwks_source),
-                          on_jwks_fetched, &call->request)) {
-        call->request.status = RK_BUSY;
-        on_jwks_fetched(&call->request);
-    }
-}
-
 void gateway_stop_logins(struct gateway *gateway)
 {
     jwks_cache_stop(gateway->jwks);

@@ -23,7 +23,7 @@ struct call {
     struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* it has begun again, after api.wants_refresh */
-    bool has_fetched_jwks;          /* see gateway_acl_fetch_jwks() */
+    bool has_fetched_jwks;          /* see gateway_jwks_fetch() */
     struct client_request *give_up; /* submitted, too: the client went while it waited */
     uint32_t completions_due;       /* of both */
     bool is_streaming;              /* the answer is a stream of events: gateway_events.c */
@@ -96,6 +96,10 @@ void gateway_audit_end(struct call *call, const struct http_response *response);
 /* gateway_warning.c. The call must have warnings. */
 void gateway_warning_log(const struct call *call);
 
+/* gateway_jwks.c */
+/* Suspends a login until the key set in access->jwks_source has been fetched. The call then begins again. */
+void gateway_jwks_fetch(struct call *call);
+
 /* gateway_acl.c */
 /* api_begin_as() at the current root, or api_begin() if ACLs are not enforced. */
 enum api_action gateway_acl_begin(struct call *call, const struct http_request *request,
@@ -103,8 +107,6 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
 /* With acl = auto, authorizes a read that began before this node knew of tokens, if `root` has some. Returns
  * whether it did. */
 bool gateway_acl_adopt(struct call *call, const struct sm_root *root);
-/* Suspends a login until the key set in access->jwks_source has been fetched. The call then begins again. */
-void gateway_acl_fetch_jwks(struct call *call);
 /* Sets X-Consul-Default-Acl-Policy in a finished response. */
 void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response);
 /* Whether a request of which only the head has come would be refused at the root of this moment. */

@@ -158,6 +158,14 @@ _Noreturn void node_fatal(const struct node_context *context, enum rk_status sta
 }
 
 /* No audit file is written here. */
+void rk_log_write_untapped(enum rk_log_level level, const char *subsystem, const char *event,
+                           const struct rk_log_field *fields)
+{
+    if (rk_log_wants(level)) {
+        rk_log_write(level, subsystem, event, fields);
+    }
+}
+
 void rk_log_lost_add(uint64_t count)
 {
     (void)count;
