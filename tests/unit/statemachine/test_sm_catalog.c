@@ -322,6 +322,32 @@ START_TEST(clearing_ends_who_is_tied_with_locks_and_delay)
 }
 END_TEST
 
+/* A replica that loaded a snapshot has forgotten the deleted locks, so no replica may count them. Log entries
+ * below feature level 6 keep their released effect. */
+START_TEST(deleted_locks_do_not_limit_how_many_tied_sessions_end)
+{
+    const uint32_t level = (uint32_t)_i;
+    char key[16];
+
+    (void)sm_do(
+        sm, ++last_index,
+        &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = level});
+    (void)set("n1", SM_CHECK_PASSING, 7);
+    ck_assert_int_eq(create(1, "n1", true), SM_DONE);
+    ck_assert_int_eq(create(2, "n1", true), SM_DONE);
+    for (int i = 0; i < SM_SESSION_LOCKS_MAX; i++) {
+        (void)snprintf(key, sizeof(key), "p/%d", i);
+        ck_assert(acquire(key, 1).accepted);
+    }
+    (void)sm_do_delete_prefix(sm, ++last_index, bytes_of("p/"));
+    (void)set("n1", SM_CHECK_CRITICAL, 7);
+    (void)clear("n1", false);
+
+    ck_assert(!session_exists(1));
+    ck_assert(session_exists(2) == (level < 6));
+}
+END_TEST
+
 START_TEST(history_says_that_a_check_was_the_cause)
 {
     struct sm_event_cursor cursor;
@@ -435,6 +461,7 @@ TEST_SUITE(sm_catalog)
     tcase_add_test(tcase, word_of_another_term_says_nothing);
     tcase_add_test(tcase, session_on_a_critical_check_is_refused_and_one_without_is_not);
     tcase_add_test(tcase, clearing_ends_who_is_tied_with_locks_and_delay);
+    tcase_add_loop_test(tcase, deleted_locks_do_not_limit_how_many_tied_sessions_end, 5, 7);
     tcase_add_test(tcase, history_says_that_a_check_was_the_cause);
     tcase_add_test(tcase, clearing_a_passing_node_ends_nobody);
     tcase_add_test(tcase, node_goes_when_nobody_is_tied_any_more);
