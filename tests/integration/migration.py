@@ -243,6 +243,14 @@ def legacy_management_token_ignores_its_rules():
     assert call("GET", "kv/b", token="legacy-2")[0] == 200
 
 
+def templated_policy_in_the_spelling_of_a_snapshot_is_verified():
+    template = {"TemplateName": "builtin/service", "TemplateVariables": {"Name": "web"}}
+    source.tokens.append({"AccessorID": uuid(40), "SecretID": uuid(41), "TemplatedPolicies": [template]})
+    migrate(0, source.url)
+    assert get(f"acl/token/{uuid(40)}")["TemplatedPolicies"][0]["TemplateVariables"] == {"name": "web"}
+    migrate_without_writes(0, source.url)
+
+
 def case_of_accessors_and_node_names_is_ignored():
     source.tokens.append({"AccessorID": uuid(23).upper(), "SecretID": uuid(24).upper()})
     source.checks.append({"Node": "BARE", "CheckID": "loud", "Name": "loud", "Status": "critical"})
@@ -446,6 +454,7 @@ GROUPS = {
                  bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
              legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
+             templated_policy_in_the_spelling_of_a_snapshot_is_verified,
              case_of_accessors_and_node_names_is_ignored, revoked_token_is_reported,
              secret_of_the_source_token_is_compared, rights_are_never_widened,
              lost_writes_fail_the_verification, concurrent_write_is_not_overwritten, failures_are_listed,

@@ -130,6 +130,21 @@ static void list_sort(json_t *form, const char *name, const char *id_member)
     (void)json_object_set_new(form, name, sorted);
 }
 
+/* Consul derives TemplateID from the name. Its API spells the variable "name", and its snapshots "Name". */
+static void templates_normalize(json_t *form)
+{
+    const json_t *list = json_object_get(form, "TemplatedPolicies");
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *variables = json_object_get(json_array_get(list, i), "TemplateVariables");
+
+        (void)json_object_del(json_array_get(list, i), "TemplateID");
+        if (json_object_set(variables, "name", json_object_get(variables, "Name")) == 0) {
+            (void)json_object_del(variables, "Name");
+        }
+    }
+}
+
 static void members_copy(json_t *form, const json_t *object, const char *const *names)
 {
     for (; *names != NULL; names++) {
@@ -159,6 +174,7 @@ json_t *object_form_make(enum item_kind kind, const json_t *object)
     list_sort(form, "Roles", "ID");
     list_sort(form, "ServiceIdentities", "ServiceName");
     list_sort(form, "NodeIdentities", "NodeName");
+    templates_normalize(form);
     if (kind == ITEM_TOKEN && strcmp(member_text(form, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0) {
         (void)json_object_del(form, "SecretID");
         (void)json_object_del(form, "CreateTime");
