@@ -52,12 +52,10 @@ static const struct {
     {"PUT acl/token", "[]", 400, DECODE "the body must be an object"},
     {"PUT acl/token", "{'Description':1}", 400,
      DECODE "Description must be a string within the length limit"},
-    {"PUT acl/token", "{'AccessorID':'x'}", 400,
-     DECODE "AccessorID is not a valid UUID in lower case"},
-    {"PUT acl/token", "{'AccessorID':11}", 400,
-     DECODE "AccessorID is not a valid UUID in lower case"},
+    {"PUT acl/token", "{'AccessorID':'x'}", 400, DECODE "AccessorID is not a valid UUID"},
+    {"PUT acl/token", "{'AccessorID':11}", 400, DECODE "AccessorID is not a valid UUID"},
     {"PUT acl/token", "{'SecretID':'" ROOT_SECRET "0'}", 400,
-     DECODE "SecretID is not a valid UUID in lower case"},
+     DECODE "SecretID is not a valid UUID"},
     {"PUT acl/token", "{'AccessorID':'00000000-0000-0000-0000-0000000000ff'}", 400,
      DECODE "AccessorID is reserved"},
     {"PUT acl/token", "{'SecretID':'" ACCESSOR "'}", 400,
@@ -76,7 +74,7 @@ static const struct {
      "No such ACL policy with ID 'x'"},
     {"PUT acl/token", "{'Policies':[{'ID':'" ACCESSOR "'}]}", 500,
      "No such ACL policy with ID '" ACCESSOR "'"},
-    {"PUT acl/token", "{'Roles':[1]}", 400, DECODE "Roles is not supported: use Policies instead"},
+    {"PUT acl/token", "{'Roles':[{'Name':'r'}]}", 500, "No such ACL role with name 'r'"},
     {"PUT acl/token", "{'Rules':'x'}", 400, DECODE "Rules is not supported: use Policies instead"},
     {"PUT acl/token", "{'ExpirationTTL':'soon'}", 400, NOT_A_DURATION},
     {"PUT acl/token", "{'ExpirationTTL':-1}", 400, NOT_A_DURATION},
@@ -119,9 +117,9 @@ static const struct {
     {"PUT acl/create", "", 410, LEGACY("create")},
     {"GET acl/info/" SECRET, "", 410, LEGACY("info")},
     {"GET acl/list", "", 410, LEGACY("list")},
-    {"POST acl/login", "", 400,
-     "Not supported: RaftKV has ACL tokens and policies, but no roles, auth methods, binding rules "
-     "or agent tokens"},
+    {"GET acl/replication", "", 400,
+     "Not supported: RaftKV has no ACL replication, OIDC login, rule translation, templated-policy "
+     "endpoints or agent tokens"},
 };
 
 START_TEST(invalid_request_is_rejected_with_its_cause)
@@ -352,7 +350,8 @@ START_TEST(there_are_at_most_4096_policies)
     }
     secured_do(formatted("PUT acl/policy/%s", secured_uuid("ID").text), "{'Name':'renamed'}");
     expect_exactly("PUT acl/policy", "{'Name':'more'}", 429,
-                   "ACL limit reached: at most 8192 tokens and 4096 policies");
+                   "ACL limit reached: at most 110000 tokens (8192 below feature level 6), 4096 "
+                   "policies, 4096 roles, 256 auth methods and 1024 binding rules");
     secured_expect(ROOT_SECRET, "GET acl/policies", "", 200, "'renamed'");
 }
 END_TEST
