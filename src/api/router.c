@@ -34,7 +34,6 @@ static const struct api_route *const tables[] = {
     usage_routes,
     metrics_routes,
     acl_routes,
-    acl_auth_routes,
     acl_read_routes,
     health_routes,
     inventory_routes,

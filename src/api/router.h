@@ -57,7 +57,6 @@ struct api_route {
 /* One table a resource, in the file of that name; a row without a path ends it. */
 extern const struct api_route absent_routes[];
 extern const struct api_route acl_routes[];
-extern const struct api_route acl_auth_routes[];
 extern const struct api_route acl_read_routes[];
 extern const struct api_route agent_routes[];
 extern const struct api_route agent_check_routes[];

@@ -149,6 +149,16 @@ class Logins(unittest.TestCase):
         body = {"AuthMethod": method, "BearerToken": jwt, **fields}
         return self.call(status, "POST", "acl/login", body, "", node)
 
+    def test_blocking_query_returns_when_a_rule_is_added(self):
+        method = self.method()
+        path = f"acl/binding-rules?authmethod={method}"
+        index = self.call(200, "GET", path)[0]["ModifyIndex"]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            rules = pool.submit(self.call, 200, "GET", f"{path}&index={index}&wait=100s")
+            self.call(200, "PUT", "acl/binding-rule",
+                      {"AuthMethod": method, "BindType": "role", "BindName": "r"})
+            self.assertEqual(len(rules.result()), 2)
+
     def test_every_algorithm_with_static_keys_and_jwks(self):
         keys = {alg: self.rsa if alg[1] == "S" and alg not in CURVES else Key(alg) for alg in ALGORITHMS}
         distinct = list(dict.fromkeys(keys.values()))

@@ -1,6 +1,7 @@
 /* Bootstrap, and changes of ACL objects. They begin at a fresh root, so a name means what it means now. */
 #include "api/acl/api_acl.h"
 
+#include "api/acl/acl_auth.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
@@ -17,18 +18,14 @@ struct prepared {
     uint8_t text[];
 };
 
+typedef void acl_form_renderer(struct rk_json *json, const struct acl_form *form);
+
 static void form_render(struct rk_json *json, const struct acl_form *form)
 {
     const struct api_access *access = form->call->access;
-    const struct omap_node *rows = access->root->registry.rows;
 
-    if (form->item.table == ACL_TOKENS) {
-        acl_token_render(json, access->guard, rows, &form->item, form->secret);
-    } else if (form->item.table == ACL_ROLES) {
-        acl_role_render(json, access->guard, rows, &form->item);
-    } else {
-        acl_policy_render(json, &form->item, true);
-    }
+    acl_members_render(json, access->guard, access->root->registry.rows, &form->item, form->secret,
+                       true);
 }
 
 static void first_token_render(struct rk_json *json, const struct acl_form *form)
@@ -99,12 +96,6 @@ static enum sm_command_type put_type(const struct sm_root *root, const struct ac
                             acl_count(root->registry.rows, ACL_TOKENS) >= ACL_BASIC_TOKENS_MAX;
     return needs_room || root->feature_level >= ACL_EXTENDED_LEVEL ? SM_COMMAND_ACL_PUT_BASIC
                                                                    : SM_COMMAND_ACL_SET;
-}
-
-enum api_action acl_put_propose(struct acl_form *form, acl_form_renderer *render)
-{
-    acl_form_seal(form);
-    return form_propose(form, put_type(form->call->access->root, &form->item), render);
 }
 
 static void login_fill(struct acl_form *form, const struct acl_login *login)
@@ -185,6 +176,9 @@ static bool form_fill(struct acl_form *form)
     if (is_clone(call, &accessor)) {
         return clone_fill(form, accessor);
     }
+    if (form->item.table == ACL_METHODS) { /* it is created or replaced by name */
+        return acl_form_body(form) && acl_form_method(form);
+    }
     if ((call->key.size > 0 &&
          !acl_named_get(call, call->access->root, form->response, &form->item)) ||
         !acl_form_body(form)) {
@@ -193,18 +187,24 @@ static bool form_fill(struct acl_form *form)
     if (form->item.table == ACL_TOKENS) {
         return acl_form_token(form);
     }
+    if (form->item.table == ACL_BINDING_RULES) {
+        return acl_form_binding_rule(form);
+    }
     return form->item.table == ACL_ROLES ? acl_form_role(form) : acl_form_policy(form);
 }
 
 static enum api_action put_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
 {
+    enum api_action action = API_RESPOND;
     struct acl_form form;
 
     (void)node;
     acl_form_init(&form, call, acl_table_of(call), response);
-    const enum api_action action =
-        form_fill(&form) ? acl_put_propose(&form, form_render) : API_RESPOND;
+    if (form_fill(&form)) {
+        acl_form_seal(&form);
+        action = form_propose(&form, put_type(call->access->root, &form.item), form_render);
+    }
     acl_form_done(&form);
     return action;
 }
@@ -318,7 +318,8 @@ void acl_put_finish(struct api_call *call, const struct sm_result *result,
                  result->index);
 }
 
-enum api_action acl_delete_propose(struct api_call *call, const struct acl_item *item)
+/* A deletion needs acl:write, unless a token of an auth method deletes itself. */
+static enum api_action delete_propose(struct api_call *call, const struct acl_item *item)
 {
     const enum sm_command_type type =
         acl_is_basic(item) ? SM_COMMAND_ACL_DELETE : SM_COMMAND_ACL_REMOVE;
@@ -344,11 +345,28 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
             response, 500,
             "Delete operation not permitted on the builtin global-management policy");
     }
-    return acl_delete_propose(call, &item);
+    return delete_propose(call, &item);
 }
 
-void acl_delete_finish(struct api_call *call, const struct sm_result *result,
-                       struct http_response *response)
+static enum api_action logout_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    const struct api_access *access = call->access;
+    struct acl_item token;
+
+    (void)node;
+    if (access->secret == NULL ||
+        !acl_get(access->root->registry.rows, ACL_TOKENS, access->token.rights.accessor, &token)) {
+        return answer_text(response, 403, ACL_NOT_FOUND);
+    }
+    if (token.fields[ACL_TOKEN_METHOD].size == 0) {
+        return answer_text(response, 403, "Permission denied: token wasn't created via login");
+    }
+    return delete_propose(call, &token);
+}
+
+static void acl_delete_finish(struct api_call *call, const struct sm_result *result,
+                              struct http_response *response)
 {
     struct rk_json json;
 
@@ -381,5 +399,25 @@ const struct api_route acl_routes[] = {
     CHANGE(HTTP_PUT, "/v1/acl/role", NULL, put, PARAMETER(keep_id)),
     CHANGE(HTTP_PUT, "/v1/acl/role/", "role-id", put, 0),
     CHANGE(HTTP_DELETE, "/v1/acl/role/", "role-id", delete, 0),
+    CHANGE(HTTP_PUT, "/v1/acl/auth-method", NULL, put, 0),
+    CHANGE(HTTP_PUT, "/v1/acl/auth-method/", "method-name", put, 0),
+    CHANGE(HTTP_DELETE, "/v1/acl/auth-method/", "method-name", delete, 0),
+    CHANGE(HTTP_PUT, "/v1/acl/binding-rule", NULL, put, PARAMETER(keep_id)),
+    CHANGE(HTTP_PUT, "/v1/acl/binding-rule/", "rule-id", put, 0),
+    CHANGE(HTTP_DELETE, "/v1/acl/binding-rule/", "rule-id", delete, 0),
+    {.method = HTTP_POST,
+     .path = "/v1/acl/login",
+     .needs = NEEDS_NOTHING,
+     .is_of_acl = true,
+     .parameters = PARAMETERS_WRITE,
+     .begin = acl_login_begin,
+     .finish_write = acl_login_finish},
+    {.method = HTTP_POST,
+     .path = "/v1/acl/logout",
+     .needs = NEEDS_ANY_TOKEN,
+     .is_of_acl = true,
+     .parameters = PARAMETERS_WRITE,
+     .begin = logout_begin,
+     .finish_write = acl_delete_finish},
     {.path = NULL},
 };

@@ -6,17 +6,18 @@
 
 /* Returns the table that the route's path refers to. Login and logout refer to tokens. */
 enum acl_table acl_table_of(const struct api_call *call);
-/* Looks up the object whose ID is the rest of the path. If it is missing, responds with 404 and returns false. */
+/* Looks up the object whose ID is the rest of the path; for an auth method, that is its name. If the object is
+ * missing, responds with 404 and returns false. */
 bool acl_named_get(const struct api_call *call, const struct sm_root *root,
                    struct http_response *response, struct acl_item *ret);
 void acl_say_missing(const struct api_call *call, struct http_response *response);
+/* Renders the members of an open object, except the indexes. Lists are not detailed: they omit the rules of a
+ * policy and the configuration of an auth method. `secret` is used only for a token. */
+void acl_members_render(struct rk_json *json, const struct api_guard *guard,
+                        const struct omap_node *rows, const struct acl_item *item,
+                        const char *secret, bool is_detailed);
 /* Renders the indexes, which are the last members of every ACL object, and closes the JSON object. */
 void acl_item_end(struct rk_json *json, raft_index create_index, raft_index modify_index);
-
-/* Renders all members of form->item except the indexes. */
-typedef void acl_form_renderer(struct rk_json *json, const struct acl_form *form);
-/* Proposes to store the object in a filled form. It is created if form->item.create_index is 0. */
-enum api_action acl_put_propose(struct acl_form *form, acl_form_renderer *render);
 
 /* The token that an auth method grants. */
 struct acl_login {
@@ -30,16 +31,11 @@ struct acl_login {
  * exceeded. */
 enum api_action acl_login_propose(struct api_call *call, const struct acl_login *login,
                                   struct http_response *response);
-/* The `finish_write` function for acl_put_propose() and acl_login_propose(). */
+/* The `finish_write` function of the routes that store an object. */
 void acl_put_finish(struct api_call *call, const struct sm_result *result,
                     struct http_response *response);
 
 /* Appends the command that bootstraps ACLs with a management token that has this valid secret. Thread: any. */
 void acl_initial_bootstrap_encode(struct api_guard *guard, const char *secret, struct rk_buf *buf);
-
-/* Proposes a deletion. It needs acl:write, unless a token of an auth method deletes itself. */
-enum api_action acl_delete_propose(struct api_call *call, const struct acl_item *item);
-void acl_delete_finish(struct api_call *call, const struct sm_result *result,
-                       struct http_response *response);
 
 #endif

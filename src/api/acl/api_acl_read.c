@@ -1,8 +1,8 @@
-/* Reads of tokens, policies and roles, and the rejection of Consul's other routes below /v1/acl. */
+/* Reads of ACL objects, and the rejection of Consul's other routes below /v1/acl. */
 #include <stdio.h>
 
 #include "acl/identity.h"
-#include "api/acl/api_acl.h"
+#include "api/acl/acl_auth.h"
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/catalog/catalog_render.h"
@@ -45,11 +45,13 @@ static bool is_alive(const struct omap_node *rows, const struct acl_item *item)
 bool acl_named_get(const struct api_call *call, const struct sm_root *root,
                    struct http_response *response, struct acl_item *ret)
 {
+    const struct omap_node *rows = root->registry.rows;
+    const enum acl_table table = acl_table_of(call);
     struct rk_uuid id;
 
-    if (acl_id_parse(request_key(call), &id) &&
-        acl_get(root->registry.rows, acl_table_of(call), id, ret) &&
-        is_alive(root->registry.rows, ret)) {
+    if (table == ACL_METHODS ? acl_find(rows, table, request_key(call), ret)
+                             : acl_id_parse(request_key(call), &id) &&
+                                   acl_get(rows, table, id, ret) && is_alive(rows, ret)) {
         return true;
     }
     acl_say_missing(call, response);
@@ -63,17 +65,34 @@ void acl_item_end(struct rk_json *json, raft_index create_index, raft_index modi
     rk_json_object_end(json);
 }
 
+void acl_members_render(struct rk_json *json, const struct api_guard *guard,
+                        const struct omap_node *rows, const struct acl_item *item,
+                        const char *secret, bool is_detailed)
+{
+    switch (item->table) {
+    case ACL_TOKENS:
+        acl_token_render(json, guard, rows, item, secret);
+        break;
+    case ACL_POLICIES:
+        acl_policy_render(json, item, is_detailed);
+        break;
+    case ACL_ROLES:
+        acl_role_render(json, guard, rows, item);
+        break;
+    case ACL_METHODS:
+        acl_method_render(json, item, is_detailed);
+        break;
+    case ACL_BINDING_RULES:
+        acl_binding_rule_render(json, item);
+        break;
+    }
+}
+
 static void item_render(struct rk_json *json, const struct api_guard *guard,
-                        const struct omap_node *rows, const struct acl_item *item, bool with_rules)
+                        const struct omap_node *rows, const struct acl_item *item, bool is_detailed)
 {
     rk_json_object_begin(json);
-    if (item->table == ACL_TOKENS) {
-        acl_token_render(json, guard, rows, item, ACL_HIDDEN);
-    } else if (item->table == ACL_ROLES) {
-        acl_role_render(json, guard, rows, item);
-    } else {
-        acl_policy_render(json, item, with_rules);
-    }
+    acl_members_render(json, guard, rows, item, ACL_HIDDEN, is_detailed);
     acl_item_end(json, item->create_index, item->modify_index);
 }
 
@@ -218,12 +237,14 @@ static bool has_service(struct rk_bytes identities, const char *wanted)
 static bool is_wanted(const struct list *list)
 {
     const struct rk_bytes *fields = list->last.fields;
+    const struct rk_bytes method =
+        fields[list->last.table == ACL_TOKENS ? ACL_TOKEN_METHOD : ACL_BINDING_METHOD];
 
     return has_link(fields[ACL_POLICY_LINKS], list->policy) &&
            has_link(fields[ACL_TOKEN_ROLES], list->role) &&
            has_service(fields[ACL_IDENTITIES], list->service) &&
            (*list->method == '\0' ||
-            catalog_bytes_compare(fields[ACL_TOKEN_METHOD], extra_bytes(list->method)) == 0) &&
+            catalog_bytes_compare(method, extra_bytes(list->method)) == 0) &&
            is_alive(list->rows, &list->last);
 }
 
@@ -364,6 +385,10 @@ const struct api_route acl_read_routes[] = {
     READ("/v1/acl/role/name/", "role-name", by_name_finish, 0),
     READ("/v1/acl/role/", "role-id", by_id_finish, 0),
     LIST("/v1/acl/roles", PARAMETER(policy)),
+    READ("/v1/acl/auth-method/", "method-name", by_name_finish, 0),
+    LIST("/v1/acl/auth-methods", 0),
+    READ("/v1/acl/binding-rule/", "rule-id", by_id_finish, 0),
+    LIST("/v1/acl/binding-rules", PARAMETER(auth_method)),
     OTHER(HTTP_GET, "/v1/acl/"),
     OTHER(HTTP_PUT, "/v1/acl/"),
     OTHER(HTTP_POST, "/v1/acl/"),
