@@ -39,10 +39,11 @@ def environment(**variables):
 def start(log, command, variables=None, **options):
     with open(log, "a") as output:
         return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                env=environment(**variables or {}), start_new_session=True, **options)
+                                env=environment(**variables or {}), **options)
 
 
 def kill(process):
+    """Kills a process that was started with start_new_session, and its children."""
     if process.poll() is None:
         os.killpg(process.pid, signal.SIGKILL)
     process.wait()

@@ -23,7 +23,7 @@ cleanup = contextlib.ExitStack()
 
 def launch(name, command, **options):
     """Starts a process that is killed at the end of the scenario."""
-    process = start(f"{name}.log", command, **options)
+    process = start(f"{name}.log", command, start_new_session=True, **options)
     cleanup.callback(kill, process)
     return process
 

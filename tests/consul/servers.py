@@ -19,7 +19,7 @@ import dns.query
 import dns.rcode
 import dns.rdatatype
 
-from programs import HOST, call, kill, pause, program, start, wait_for, write_json
+from programs import HOST, call, pause, program, start, wait_for, write_json
 from values import ABSENT, in_order, pick
 
 UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -65,7 +65,8 @@ class Server:
         try:
             wait_for(f"{type(self).__name__} to start", self.is_ready)
         except BaseException:
-            kill(self.process)
+            self.process.kill()
+            self.process.wait()
             raise
         return self
 
