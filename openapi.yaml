@@ -158,7 +158,7 @@ tags:
   - name: health
     description: Liveness and readiness. These operations are intended for load balancers and process supervisors.
   - name: acl
-    description: Access control. These operations manage ACL tokens and policies.
+    description: Access control. These operations manage tokens, policies, roles, auth methods and binding rules.
   - name: other
     description: |
       Other operations. This group contains user events, network coordinates, prepared queries, the web UI and
@@ -2423,8 +2423,9 @@ paths:
         a digest of the token, and responses show `<hidden>`. An update that sends `<hidden>` back keeps the token,
         and needs `acl:write`.
 
-        Variables, `Regexp`, `RemoveEmptyTags`, `Failover`, `Token` and `keep-id` require that every member supports
-        feature level 6. `Connect`, `Peer`, `SamenessGroup`, and a `Namespace` or `Partition` other than `default`
+        Variables, `Regexp`, `Failover` and `keep-id` require that every member supports feature level 6. Below that
+        level, `Token` and `RemoveEmptyTags` are dropped with a warning.
+        `Connect`, `Peer`, `SamenessGroup`, and a `Namespace` or `Partition` other than `default`
         are rejected with status 400. Most other invalid definitions are rejected with status 500, as in Consul.
       parameters:
         - $ref: "#/components/parameters/keep-id"
@@ -5137,8 +5138,6 @@ paths:
       responses:
         "400":
           description: RaftKV does not support this part of Consul's ACL API.
-        "410":
-          description: The path belongs to Consul's legacy ACL system, which is not supported.
         "401":
           $ref: "#/components/responses/AclDisabled"
 
@@ -5404,7 +5403,7 @@ components:
       name: keep-tokens
       in: query
       description: |
-        RaftKV extension. Keeps the cluster's current ACL tokens and policies, and ignores those in the backup.
+        RaftKV extension. Keeps the cluster's current tokens and other ACL objects, and ignores those in the backup.
         This parameter requires that every member supports feature level 5.
       schema:
         type: boolean

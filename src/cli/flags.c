@@ -253,7 +253,7 @@ static const struct args_flag_row flags[] = {
      "Allow the bootstrap without `peer-tls = require`. Anyone who can reach a peer port can "
      "then bypass ACLs."},
     {"keep-tokens", NULL, ARGS_KEEP_TOKENS, BIT_ONLY,
-     "Keep the cluster's current ACL tokens and policies instead of restoring those in the "
+     "Keep the cluster's current tokens and other ACL objects instead of restoring those in the "
      "backup."},
     {"addr", "URL", 0, FIELD(a_text, addr),
      "Node to contact, or a comma-separated list of nodes to try in order (default: "

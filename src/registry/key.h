@@ -15,7 +15,7 @@
  *   o NODE             a coordinate
  *   q ID               a prepared query    q TAG SIZE TEXT ID           by name and by session, in lower case
  *
- * Rows that begin with `a` are tokens and policies: acl/store.h.
+ * Rows that begin with `a` are ACL objects: acl/store.h.
  *
  * The value of a check, a node and an instance is its record. Names hold no 0 (registry_name_is_legal()).
  * The flags of a check are the cluster time at which it goes by itself, or 0.

@@ -10,6 +10,8 @@ COMMANDS = [
     ("kv put a/b 1", "Success"),
     ("kv get a/b", "1"),
     ("kv export a/", '"a/b"'),
+    ("kv import @keys.json", "Imported: c"),
+    ("kv delete c", "Deleted key: c"),
     ("lock locks/x echo holding", "holding"),
     ("members", "n3"),
     ("info", "leader_addr"),
@@ -47,6 +49,7 @@ def scenario():
         expect(f"consul {line}", [result.returncode, wanted in output], [0, True], note=output)
 
     pathlib.Path("read.hcl").write_text('key_prefix "" { policy = "read" }')
+    pathlib.Path("keys.json").write_text('[{"key": "c", "flags": 0, "value": "MQ=="}]')
     for line, wanted in COMMANDS:
         consul(line, wanted)
 
@@ -59,7 +62,7 @@ def scenario():
 
     def monitor_shows_a_new_leader():
         cluster.make_leader(2 if cluster.leader() == 3 else 3)
-        return "leader" in pathlib.Path("monitor.log").read_text()
+        return "event=role" in pathlib.Path("monitor.log").read_text()
 
     launch("monitor", [program("consul"), "monitor"], variables=variables)
     expect("consul monitor", monitor_shows_a_new_leader, within=60)

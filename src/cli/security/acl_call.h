@@ -1,4 +1,4 @@
-/* acl_call.h -- what the commands for tokens and policies share: a request in JSON, and its answer shown.
+/* acl_call.h -- what the ACL commands share: a request in JSON, and its answer shown.
  *
  * Thread: the main one.
  */

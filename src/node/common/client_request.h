@@ -40,7 +40,7 @@ struct client_restore {
     struct spool *spool; /* the node takes ownership and sets this to NULL */
     char why[160];       /* why the backup was rejected; if empty, see the status */
     raft_index index;    /* of the restore */
-    bool keeps_tokens;   /* the cluster's ACL tokens and policies replace those of the backup */
+    bool keeps_tokens;   /* the cluster's ACL objects replace those of the backup */
 };
 
 /* CLIENT_READ: the consistency mode, and the parameters of a blocking query (contract 1.7). */
