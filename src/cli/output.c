@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/utf8.h"
 
 void output_table(struct rk_buf *buf, const char *const *cells, uint32_t rows, uint32_t columns)
 {
@@ -86,6 +87,31 @@ void output_append_safe(struct rk_buf *buf, struct rk_bytes text)
     for (uint32_t i = 0; i < size; i++) {
         const uint8_t byte = text.data[i];
         rk_buf_append_byte(buf, byte < 0x20 || byte == 0x7f ? '?' : byte);
+    }
+}
+
+static bool is_printable(const uint8_t *character, uint32_t size)
+{
+    uint32_t code = size == 1 ? character[0] : character[0] & (0x7fU >> size);
+
+    for (uint32_t i = 1; i < size; i++) {
+        code = code << 6 | (character[i] & 0x3fU);
+    }
+    const bool is_control = (code < 0x20 && code != '\t') || (code >= 0x7f && code <= 0x9f);
+    const bool is_bidi = (code >= 0x202a && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+    return !is_control && !is_bidi && code != 0xfeff;
+}
+
+void output_escaped(FILE *file, struct rk_bytes text)
+{
+    for (uint32_t at = 0; at < text.size;) {
+        const uint32_t size = rk_utf8_size(text.data + at, text.size - at);
+        if (size > 0 && is_printable(text.data + at, size)) {
+            fwrite(text.data + at, 1, size, file);
+            at += size;
+        } else {
+            fprintf(file, "\\x%02x", text.data[at++]);
+        }
     }
 }
 

@@ -24,6 +24,10 @@ void output_tabbed(FILE *file, struct rk_bytes lines);
 /* Appends `text` with control bytes as '?', without blanks or newlines at its end. */
 void output_append_safe(struct rk_buf *buf, struct rk_bytes text);
 
+/* Writes `text` with \xNN for each byte of a control character (other than a tab), of a bidirectional
+ * override, of a byte order mark, or of invalid UTF-8. Unlike output_append_safe(), it hides no difference. */
+void output_escaped(FILE *file, struct rk_bytes text);
+
 /* Writes the bytes as they are. */
 void output_bytes(FILE *file, struct rk_bytes bytes);
 

@@ -1,0 +1,28 @@
+/* diff.h -- prints the difference between two values as a unified diff.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_DIFF_H
+#define RK_CLI_DIFF_H
+
+#include <stdio.h>
+
+#include "base/bytes.h"
+
+struct diff_side {
+    struct rk_bytes label; /* such as the key, or "/dev/null" for a value that does not exist */
+    struct rk_bytes value;
+};
+
+/* Prints the `---` and `+++` lines, followed by hunks with three lines of context. Equal values have no
+ * hunks. If a value is not UTF-8 text, one line with the labels and sizes replaces the diff.
+ *
+ * patch(1) accepts the output, with two exceptions. Control characters are escaped as in
+ * output_escaped(). If neither value ends with a newline, which is usual for short values, the diff
+ * omits the "No newline at end of file" lines.
+ *
+ * The search for the shortest diff is bounded. Beyond the bound, one hunk replaces everything from the
+ * first to the last changed line. */
+void diff_print(FILE *out, struct diff_side before, struct diff_side after);
+
+#endif
