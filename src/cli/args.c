@@ -10,12 +10,12 @@ static const struct args_flag_row *flag_find(const struct args *args, const char
                                              size_t name_size)
 {
     const bool is_service = args->words_count > 0 && strcmp(args->words[0], "service") == 0;
-    const uint64_t hidden = is_service ? ARGS_CHECK : ARGS_HEALTH_CHECK;
+    const enum args_flag hidden = is_service ? ARGS_CHECK : ARGS_HEALTH_CHECK;
     uint32_t count = 0;
     const struct args_flag_row *rows = args_flag_rows(&count);
 
     for (uint32_t i = 0; i < count; i++) {
-        if (rows[i].bit != hidden && strlen(rows[i].name) == name_size &&
+        if (rows[i].id != hidden && strlen(rows[i].name) == name_size &&
             memcmp(rows[i].name, name, name_size) == 0) {
             return &rows[i];
         }
@@ -25,8 +25,8 @@ static const struct args_flag_row *flag_find(const struct args *args, const char
 
 static bool flag_store(const struct args_flag_row *flag, const char *value, struct args *args)
 {
-    args->given |= flag->bit;
-    if (flag->bit == ARGS_TTL) {
+    args->given[flag->id] = true;
+    if (flag->id == ARGS_TTL) {
         args->ttl = value;
     }
     return flag->type == NULL || flag->type->store(value, (char *)args + flag->field_offset);
@@ -107,6 +107,32 @@ enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message
     }
     *ret = args;
     return RK_OK;
+}
+
+bool args_list_contains(const enum args_flag *list, enum args_flag flag)
+{
+    while (*list != ARGS_NONE && *list != flag) {
+        list++;
+    }
+    return *list != ARGS_NONE;
+}
+
+bool args_has_any(const struct args *args, const enum args_flag *list)
+{
+    while (*list != ARGS_NONE && !args->given[*list]) {
+        list++;
+    }
+    return *list != ARGS_NONE;
+}
+
+enum args_flag args_other_than(const struct args *args, const enum args_flag *list)
+{
+    for (enum args_flag flag = ARGS_NONE + 1; flag < ARGS_FLAGS_END; flag++) {
+        if (args->given[flag] && !args_list_contains(list, flag)) {
+            return flag;
+        }
+    }
+    return ARGS_NONE;
 }
 
 char **args_command(const struct args *args, uint32_t words_before)

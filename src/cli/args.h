@@ -17,75 +17,81 @@ enum {
     ARGS_REPEATS_MAX = 64,
 };
 
-/* Flags of single commands, as bits of args.given and of what a command allows. */
-#define ARGS_CAS            (UINT64_C(1) << 0)
-#define ARGS_FLAGS          (UINT64_C(1) << 1)
-#define ARGS_RECURSE        (UINT64_C(1) << 2)
-#define ARGS_STALE          (UINT64_C(1) << 3)
-#define ARGS_CONSISTENT     (UINT64_C(1) << 4)
-#define ARGS_LEARNER        (UINT64_C(1) << 5)
-#define ARGS_TIMEOUT        (UINT64_C(1) << 6)
-#define ARGS_TTL            (UINT64_C(1) << 7)
-#define ARGS_FENCE_ENV      (UINT64_C(1) << 8)
-#define ARGS_LIMIT          (UINT64_C(1) << 9)
-#define ARGS_START_AFTER    (UINT64_C(1) << 10)
-#define ARGS_TRY            (UINT64_C(1) << 11)
-#define ARGS_WAIT           (UINT64_C(1) << 12)
-#define ARGS_CHECK          (UINT64_C(1) << 13)
-#define ARGS_PORT           (UINT64_C(1) << 14)
-#define ARGS_ADDRESS        (UINT64_C(1) << 15)
-#define ARGS_TAGS           (UINT64_C(1) << 16)
-#define ARGS_ID             (UINT64_C(1) << 17)
-#define ARGS_FILE           (UINT64_C(1) << 49)
-#define ARGS_NODE           (UINT64_C(1) << 18)
-#define ARGS_PASSING        (UINT64_C(1) << 19)
-#define ARGS_DATA_DIR       (UINT64_C(1) << 20)
-#define ARGS_CLUSTER_ID     (UINT64_C(1) << 21)
-#define ARGS_TAG            (UINT64_C(1) << 22)
-#define ARGS_HEALTH_CHECK   (UINT64_C(1) << 23)
-#define ARGS_INTERVAL       (UINT64_C(1) << 24)
-#define ARGS_KILL_TIMEOUT   (UINT64_C(1) << 25)
-#define ARGS_FOR            (UINT64_C(1) << 26)
-#define ARGS_HOST           (UINT64_C(1) << 27)
-#define ARGS_ALL            (UINT64_C(1) << 28)
-#define ARGS_ONCE           (UINT64_C(1) << 29)
-#define ARGS_UPCASE         (UINT64_C(1) << 30)
-#define ARGS_SANITIZE       (UINT64_C(1) << 31)
-#define ARGS_PRISTINE       (UINT64_C(1) << 32)
-#define ARGS_SIGNAL         (UINT64_C(1) << 33)
-#define ARGS_DEBOUNCE       (UINT64_C(1) << 34)
-#define ARGS_DIR            (UINT64_C(1) << 35)
-#define ARGS_DAYS           (UINT64_C(1) << 36)
-#define ARGS_CLIENT         (UINT64_C(1) << 37)
-#define ARGS_WATCH          (UINT64_C(1) << 38)
-#define ARGS_POLICY         (UINT64_C(1) << 39)
-#define ARGS_NO_POLICIES    (UINT64_C(1) << 40)
-#define ARGS_DESCRIPTION    (UINT64_C(1) << 41)
-#define ARGS_EXPIRES_IN     (UINT64_C(1) << 42)
-#define ARGS_INSECURE_PEERS (UINT64_C(1) << 43)
-#define ARGS_KEEP_TOKENS    (UINT64_C(1) << 50)
-#define ARGS_MAX_TOKEN_TTL  (UINT64_C(1) << 51)
-#define ARGS_SELECTOR       (UINT64_C(1) << 52)
-#define ARGS_META           (UINT64_C(1) << 53)
-/* The flags for ACL roles and identities. */
-#define ARGS_ROLE             (UINT64_C(1) << 44)
-#define ARGS_NO_ROLES         (UINT64_C(1) << 45)
-#define ARGS_SERVICE_IDENTITY (UINT64_C(1) << 46)
-#define ARGS_NODE_IDENTITY    (UINT64_C(1) << 47)
-#define ARGS_NO_IDENTITIES    (UINT64_C(1) << 48)
-/* The flags of `migrate consul`. */
-#define ARGS_FROM            (UINT64_C(1) << 54)
-#define ARGS_FROM_TOKEN_FILE (UINT64_C(1) << 55)
-#define ARGS_FROM_CA         (UINT64_C(1) << 56)
-#define ARGS_FROM_CERT       (UINT64_C(1) << 57)
-#define ARGS_FROM_KEY        (UINT64_C(1) << 58)
-#define ARGS_DRY_RUN         (UINT64_C(1) << 59)
-#define ARGS_OVERWRITE       (UINT64_C(1) << 60)
-#define ARGS_FOLLOW          (UINT64_C(1) << 61)
-/* No flag: marks a command that sends no token. Its output may be the file that is to hold one. */
-#define ARGS_NO_TOKEN (UINT64_C(1) << 62)
-/* No flag: marks a command that asks no node, and so needs no credentials. */
-#define ARGS_OFFLINE (UINT64_C(1) << 63)
+/* The flags that only some commands accept, in alphabetical order. */
+enum args_flag {
+    ARGS_NONE, /* ends a list of flags */
+    ARGS_ADDRESS,
+    ARGS_ALL,
+    ARGS_CAS,
+    ARGS_CHECK,
+    ARGS_CLIENT,
+    ARGS_CLUSTER_ID,
+    ARGS_CONSISTENT,
+    ARGS_DATA_DIR,
+    ARGS_DAYS,
+    ARGS_DEBOUNCE,
+    ARGS_DESCRIPTION,
+    ARGS_DIR,
+    ARGS_DRY_RUN,
+    ARGS_EXPIRES_IN,
+    ARGS_FENCE_ENV,
+    ARGS_FILE,
+    ARGS_FLAGS,
+    ARGS_FOLLOW,
+    ARGS_FOR,
+    ARGS_FROM,
+    ARGS_FROM_CA,
+    ARGS_FROM_CERT,
+    ARGS_FROM_KEY,
+    ARGS_FROM_TOKEN_FILE,
+    ARGS_HEALTH_CHECK,
+    ARGS_HOST,
+    ARGS_ID,
+    ARGS_INSECURE_PEERS,
+    ARGS_INTERVAL,
+    ARGS_KEEP_TOKENS,
+    ARGS_KILL_TIMEOUT,
+    ARGS_LEARNER,
+    ARGS_LIMIT,
+    ARGS_MAX_TOKEN_TTL,
+    ARGS_META,
+    ARGS_NODE,
+    ARGS_NODE_IDENTITY,
+    ARGS_NO_IDENTITIES,
+    ARGS_NO_POLICIES,
+    ARGS_NO_ROLES,
+    ARGS_ONCE,
+    ARGS_OVERWRITE,
+    ARGS_PASSING,
+    ARGS_POLICY,
+    ARGS_PORT,
+    ARGS_PRISTINE,
+    ARGS_RECURSE,
+    ARGS_ROLE,
+    ARGS_SANITIZE,
+    ARGS_SELECTOR,
+    ARGS_SERVICE_IDENTITY,
+    ARGS_SIGNAL,
+    ARGS_STALE,
+    ARGS_START_AFTER,
+    ARGS_TAG,
+    ARGS_TAGS,
+    ARGS_TIMEOUT,
+    ARGS_TRY,
+    ARGS_TTL,
+    ARGS_UPCASE,
+    ARGS_WAIT,
+    ARGS_WATCH,
+
+    /* These are properties of a command, not flags that a user can give. */
+    ARGS_NO_TOKEN, /* sends no token, because its output may be the file that is to hold one */
+    ARGS_OFFLINE,  /* contacts no node, and so needs no credentials */
+
+    ARGS_FLAGS_END
+};
+
+/* A list of flags that ends with ARGS_NONE. */
+#define ARGS_LIST(...) ((const enum args_flag[]){__VA_ARGS__, ARGS_NONE})
 
 /* The values of a flag that may be given several times. */
 struct args_list {
@@ -103,7 +109,7 @@ struct args {
     bool json;
     bool want_help;
     bool want_version;
-    uint64_t given;                        /* bits of flags */
+    bool given[ARGS_FLAGS_END];
     uint64_t cas;                          /* of ARGS_CAS */
     uint64_t flags;                        /* of ARGS_FLAGS */
     uint64_t timeout_ms;                   /* of ARGS_TIMEOUT */
@@ -153,6 +159,17 @@ struct args {
  * Errors: RK_INVALID; `message` then holds a line for people. */
 RK_MUST_USE enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message,
                                       size_t message_size);
+
+bool args_list_contains(const enum args_flag *list, enum args_flag flag);
+
+/* Whether any flag of the list was given. */
+bool args_has_any(const struct args *args, const enum args_flag *list);
+#define args_has(args, ...) args_has_any(args, ARGS_LIST(__VA_ARGS__))
+
+/* Returns a flag that was given but is not in the list, or ARGS_NONE. */
+enum args_flag args_other_than(const struct args *args, const enum args_flag *list);
+#define args_has_only(args, ...) (args_other_than(args, ARGS_LIST(__VA_ARGS__)) == ARGS_NONE)
+#define args_has_none(args)      args_has_only(args, ARGS_NONE)
 
 /* The command that stands behind exactly `words_before` words and "--", with NULL at its end; NULL: the line
  * has another form. */

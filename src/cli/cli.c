@@ -50,32 +50,32 @@ enum cli_exit cli_usage(const struct cli *cli, const struct args *args)
 
 /* Flags that exclude each other. */
 static const struct {
-    uint64_t flags;
+    enum args_flag first;
+    enum args_flag second;
     const char *names;
-} conflicts[] = {{ARGS_STALE | ARGS_CONSISTENT, "--stale and --consistent"},
-                 {ARGS_CAS | ARGS_RECURSE, "--cas and --recurse"},
-                 {ARGS_CHECK | ARGS_WATCH, "--check and --watch"},
-                 {ARGS_POLICY | ARGS_NO_POLICIES, "--policy and --no-policies"},
-                 {ARGS_DRY_RUN | ARGS_FOLLOW, "--dry-run and --follow"},
-                 {ARGS_ROLE | ARGS_NO_ROLES, "--role and --no-roles"},
-                 {ARGS_TRY | ARGS_WAIT, "--try and --wait"},
-                 {ARGS_HOST | ARGS_ALL, "--host and --all"},
-                 {ARGS_NODE | ARGS_ALL, "--node and --all"},
-                 {ARGS_ONCE | ARGS_SIGNAL, "--once and --signal"},
-                 {ARGS_ONCE | ARGS_DEBOUNCE, "--once and --debounce"}};
+} conflicts[] = {{ARGS_STALE, ARGS_CONSISTENT, "--stale and --consistent"},
+                 {ARGS_CAS, ARGS_RECURSE, "--cas and --recurse"},
+                 {ARGS_CHECK, ARGS_WATCH, "--check and --watch"},
+                 {ARGS_POLICY, ARGS_NO_POLICIES, "--policy and --no-policies"},
+                 {ARGS_DRY_RUN, ARGS_FOLLOW, "--dry-run and --follow"},
+                 {ARGS_ROLE, ARGS_NO_ROLES, "--role and --no-roles"},
+                 {ARGS_TRY, ARGS_WAIT, "--try and --wait"},
+                 {ARGS_HOST, ARGS_ALL, "--host and --all"},
+                 {ARGS_NODE, ARGS_ALL, "--node and --all"},
+                 {ARGS_ONCE, ARGS_SIGNAL, "--once and --signal"},
+                 {ARGS_ONCE, ARGS_DEBOUNCE, "--once and --debounce"}};
 
 static enum cli_exit command_check(const struct cli *cli, const struct command *command,
                                    const struct args *args)
 {
     const uint32_t operands = args->words_count - command_words(command);
-    const uint64_t foreign = args->given & ~command->flags;
+    const enum args_flag foreign = args_other_than(args, command->flags);
 
-    if (foreign != 0) {
-        const uint64_t lowest = foreign & (~foreign + 1);
-        return usage(cli, "this command does not take --", args_flag_name(lowest));
+    if (foreign != ARGS_NONE) {
+        return usage(cli, "this command does not take --", args_flag_name(foreign));
     }
     for (size_t i = 0; i < sizeof(conflicts) / sizeof(conflicts[0]); i++) {
-        if ((args->given & conflicts[i].flags) == conflicts[i].flags) {
+        if (args_has(args, conflicts[i].first) && args_has(args, conflicts[i].second)) {
             return usage(cli, "these flags cannot be combined: ", conflicts[i].names);
         }
     }
@@ -151,8 +151,8 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
     if (checked != CLI_DONE) {
         return checked;
     }
-    if ((command->flags & ARGS_OFFLINE) == 0 &&
-        !credentials_load(cli, args, (command->flags & ARGS_NO_TOKEN) == 0)) {
+    if (!args_list_contains(command->flags, ARGS_OFFLINE) &&
+        !credentials_load(cli, args, !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
         return CLI_USAGE;
     }
     return nodes_choose(cli, addr, args) == CLI_DONE ? command->run(cli, args) : CLI_USAGE;

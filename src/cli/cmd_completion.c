@@ -6,14 +6,15 @@
 #include "cli/commands.h"
 #include "cli/flags.h"
 
-static const struct args_flag_row *flag_next(uint64_t wanted, uint32_t *at)
+/* Returns the next flag that is global or in `wanted`. NULL for `wanted` selects all flags. */
+static const struct args_flag_row *flag_next(const enum args_flag *wanted, uint32_t *at)
 {
     uint32_t count = 0;
     const struct args_flag_row *rows = args_flag_rows(&count);
 
     while (*at < count) {
         const struct args_flag_row *row = &rows[(*at)++];
-        if (row->bit == 0 || (row->bit & wanted) != 0) {
+        if (wanted == NULL || row->id == ARGS_NONE || args_list_contains(wanted, row->id)) {
             return row;
         }
     }
@@ -92,8 +93,8 @@ static void flags_with_values(FILE *file, const char *separator)
     uint32_t at = 0;
     const char *before = "";
 
-    for (const struct args_flag_row *row = flag_next(UINT64_MAX, &at); row != NULL;
-         row = flag_next(UINT64_MAX, &at)) {
+    for (const struct args_flag_row *row = flag_next(NULL, &at); row != NULL;
+         row = flag_next(NULL, &at)) {
         if (row->value != NULL) {
             fprintf(file, "%s--%s", before, row->name);
             before = separator;

@@ -5,14 +5,16 @@
 #define RK_CLI_COMMAND_TABLE_H
 
 /* Flags shared by the commands that register an instance, and by those that watch keys. */
-#define ARGS_OF_INSTANCE                                                                   \
-    (ARGS_PORT | ARGS_ADDRESS | ARGS_TAG | ARGS_TAGS | ARGS_HEALTH_CHECK | ARGS_INTERVAL | \
-     ARGS_ID | ARGS_NODE)
-#define ARGS_OF_KEY_WATCH (ARGS_DEBOUNCE | ARGS_KILL_TIMEOUT | ARGS_TIMEOUT)
+#define ARGS_OF_INSTANCE                                                                     \
+    ARGS_PORT, ARGS_ADDRESS, ARGS_TAG, ARGS_TAGS, ARGS_HEALTH_CHECK, ARGS_INTERVAL, ARGS_ID, \
+        ARGS_NODE
+#define ARGS_OF_KEY_WATCH ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT
 
-#define ARGS_OF_SOURCE     (ARGS_FROM_TOKEN_FILE | ARGS_FROM_CA | ARGS_FROM_CERT | ARGS_FROM_KEY)
-#define ARGS_OF_GRANTS     (ARGS_POLICY | ARGS_SERVICE_IDENTITY | ARGS_NODE_IDENTITY | ARGS_DESCRIPTION)
-#define ARGS_OF_NEW_GRANTS (ARGS_OF_GRANTS | ARGS_NO_POLICIES | ARGS_NO_IDENTITIES)
+#define ARGS_OF_SOURCE     ARGS_FROM_TOKEN_FILE, ARGS_FROM_CA, ARGS_FROM_CERT, ARGS_FROM_KEY
+#define ARGS_OF_GRANTS     ARGS_POLICY, ARGS_SERVICE_IDENTITY, ARGS_NODE_IDENTITY, ARGS_DESCRIPTION
+#define ARGS_OF_NEW_GRANTS ARGS_OF_GRANTS, ARGS_NO_POLICIES, ARGS_NO_IDENTITIES
+
+#define NO_FLAGS ARGS_LIST(ARGS_NONE)
 
 /* Used as the second word of a command whose name has three words. */
 #define WORDS(second, third) second, third
@@ -20,201 +22,208 @@
 /* X(first word, second word or NULL, minimum operands, maximum operands, accepted flags, function,
  * synopsis, summary). */
 #define COMMANDS(X)                                                                                \
-    X("acl", WORDS("auth-method", "create"), 2, 2, ARGS_DESCRIPTION | ARGS_MAX_TOKEN_TTL,          \
-      cmd_acl_auth_method_create, "NAME {FILE | -} [--description TEXT] [--max-token-ttl TIME]",   \
+    X("acl", WORDS("auth-method", "create"), 2, 2,                                                 \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_MAX_TOKEN_TTL), cmd_acl_auth_method_create,                 \
+      "NAME {FILE | -} [--description TEXT] [--max-token-ttl TIME]",                               \
       "Create a JWT auth method from a JSON configuration file.")                                  \
-    X("acl", WORDS("auth-method", "delete"), 1, 1, 0, cmd_acl_auth_method_delete, "NAME",          \
+    X("acl", WORDS("auth-method", "delete"), 1, 1, NO_FLAGS, cmd_acl_auth_method_delete, "NAME",   \
       "Delete an auth method, its binding rules and the tokens that it created.")                  \
-    X("acl", WORDS("auth-method", "list"), 0, 0, 0, cmd_acl_auth_method_list, "",                  \
+    X("acl", WORDS("auth-method", "list"), 0, 0, NO_FLAGS, cmd_acl_auth_method_list, "",           \
       "List all auth methods.")                                                                    \
-    X("acl", WORDS("auth-method", "read"), 1, 1, 0, cmd_acl_auth_method_read, "NAME",              \
+    X("acl", WORDS("auth-method", "read"), 1, 1, NO_FLAGS, cmd_acl_auth_method_read, "NAME",       \
       "Print the configuration of an auth method.")                                                \
-    X("acl", WORDS("auth-method", "update"), 1, 2, ARGS_DESCRIPTION | ARGS_MAX_TOKEN_TTL,          \
-      cmd_acl_auth_method_update, "NAME [FILE | -] [--description TEXT] [--max-token-ttl TIME]",   \
+    X("acl", WORDS("auth-method", "update"), 1, 2,                                                 \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_MAX_TOKEN_TTL), cmd_acl_auth_method_update,                 \
+      "NAME [FILE | -] [--description TEXT] [--max-token-ttl TIME]",                               \
       "Replace the configuration, description or token lifetime of an auth method.")               \
-    X("acl", WORDS("binding-rule", "create"), 3, 3, ARGS_DESCRIPTION | ARGS_SELECTOR,              \
+    X("acl", WORDS("binding-rule", "create"), 3, 3, ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR),    \
       cmd_acl_binding_rule_create,                                                                 \
       "METHOD TYPE NAME [--selector EXPRESSION] [--description TEXT]",                             \
       "Create a binding rule and print its ID. TYPE is service, node, role or policy.")            \
-    X("acl", WORDS("binding-rule", "delete"), 1, 1, 0, cmd_acl_binding_rule_delete, "ID",          \
+    X("acl", WORDS("binding-rule", "delete"), 1, 1, NO_FLAGS, cmd_acl_binding_rule_delete, "ID",   \
       "Delete a binding rule.")                                                                    \
-    X("acl", WORDS("binding-rule", "list"), 0, 1, 0, cmd_acl_binding_rule_list, "[METHOD]",        \
+    X("acl", WORDS("binding-rule", "list"), 0, 1, NO_FLAGS, cmd_acl_binding_rule_list, "[METHOD]", \
       "List all binding rules, or those of one auth method.")                                      \
-    X("acl", WORDS("binding-rule", "read"), 1, 1, 0, cmd_acl_binding_rule_read, "ID",              \
+    X("acl", WORDS("binding-rule", "read"), 1, 1, NO_FLAGS, cmd_acl_binding_rule_read, "ID",       \
       "Show a binding rule.")                                                                      \
-    X("acl", WORDS("binding-rule", "update"), 1, 3, ARGS_DESCRIPTION | ARGS_SELECTOR,              \
+    X("acl", WORDS("binding-rule", "update"), 1, 3, ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR),    \
       cmd_acl_binding_rule_update, "ID [TYPE NAME] [--selector EXPRESSION] [--description TEXT]",  \
       "Change a binding rule. Existing tokens keep their permissions.")                            \
-    X("acl", "bootstrap", 0, 0, ARGS_NO_TOKEN | ARGS_INSECURE_PEERS, cmd_acl_bootstrap,            \
+    X("acl", "bootstrap", 0, 0, ARGS_LIST(ARGS_NO_TOKEN, ARGS_INSECURE_PEERS), cmd_acl_bootstrap,  \
       "[--insecure-peers]",                                                                        \
       "Create the first ACL token, which has full privileges, and print its secret.")              \
-    X("acl", WORDS("policy", "create"), 2, 2, ARGS_DESCRIPTION, cmd_acl_policy_create,             \
+    X("acl", WORDS("policy", "create"), 2, 2, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_policy_create,  \
       "NAME {FILE | -} [--description TEXT]",                                                      \
       "Create an ACL policy from a file of HCL or JSON rules.")                                    \
-    X("acl", WORDS("policy", "delete"), 1, 1, 0, cmd_acl_policy_delete, "NAME",                    \
+    X("acl", WORDS("policy", "delete"), 1, 1, NO_FLAGS, cmd_acl_policy_delete, "NAME",             \
       "Delete an ACL policy. Tokens lose the permissions that the policy granted.")                \
-    X("acl", WORDS("policy", "list"), 0, 0, 0, cmd_acl_policy_list, "", "List all ACL policies.")  \
-    X("acl", WORDS("policy", "read"), 1, 1, 0, cmd_acl_policy_read, "NAME",                        \
+    X("acl", WORDS("policy", "list"), 0, 0, NO_FLAGS, cmd_acl_policy_list, "",                     \
+      "List all ACL policies.")                                                                    \
+    X("acl", WORDS("policy", "read"), 1, 1, NO_FLAGS, cmd_acl_policy_read, "NAME",                 \
       "Print the rules of an ACL policy.")                                                         \
-    X("acl", WORDS("policy", "update"), 1, 2, ARGS_DESCRIPTION, cmd_acl_policy_update,             \
+    X("acl", WORDS("policy", "update"), 1, 2, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_policy_update,  \
       "NAME [FILE | -] [--description TEXT]",                                                      \
       "Replace the rules or the description of an ACL policy.")                                    \
-    X("acl", WORDS("role", "create"), 1, 1, ARGS_OF_GRANTS, cmd_acl_role_create,                   \
+    X("acl", WORDS("role", "create"), 1, 1, ARGS_LIST(ARGS_OF_GRANTS), cmd_acl_role_create,        \
       "NAME [--policy NAME]... [--service-identity NAME]... [--node-identity NAME:DC]... "         \
       "[--description TEXT]",                                                                      \
       "Create an ACL role, which is a named set of policies and identities.")                      \
-    X("acl", WORDS("role", "delete"), 1, 1, 0, cmd_acl_role_delete, "NAME",                        \
+    X("acl", WORDS("role", "delete"), 1, 1, NO_FLAGS, cmd_acl_role_delete, "NAME",                 \
       "Delete an ACL role. Tokens lose the permissions that the role granted.")                    \
-    X("acl", WORDS("role", "list"), 0, 0, 0, cmd_acl_role_list, "", "List all ACL roles.")         \
-    X("acl", WORDS("role", "read"), 1, 1, 0, cmd_acl_role_read, "NAME", "Show an ACL role.")       \
-    X("acl", WORDS("role", "update"), 1, 1, ARGS_OF_NEW_GRANTS, cmd_acl_role_update,               \
+    X("acl", WORDS("role", "list"), 0, 0, NO_FLAGS, cmd_acl_role_list, "", "List all ACL roles.")  \
+    X("acl", WORDS("role", "read"), 1, 1, NO_FLAGS, cmd_acl_role_read, "NAME",                     \
+      "Show an ACL role.")                                                                         \
+    X("acl", WORDS("role", "update"), 1, 1, ARGS_LIST(ARGS_OF_NEW_GRANTS), cmd_acl_role_update,    \
       "NAME [--policy NAME]... [--no-policies] [--service-identity NAME]... [--node-identity "     \
       "NAME:DC]... [--no-identities] [--description TEXT]",                                        \
       "Replace the policies, identities or description of an ACL role.")                           \
-    X("acl", WORDS("token", "clone"), 1, 1, ARGS_DESCRIPTION, cmd_acl_token_clone,                 \
+    X("acl", WORDS("token", "clone"), 1, 1, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_token_clone,      \
       "ACCESSOR [--description TEXT]", "Create a copy of an ACL token and print its new secret.")  \
-    X("acl", WORDS("token", "create"), 0, 0, ARGS_OF_GRANTS | ARGS_ROLE | ARGS_EXPIRES_IN,         \
-      cmd_acl_token_create,                                                                        \
+    X("acl", WORDS("token", "create"), 0, 0,                                                       \
+      ARGS_LIST(ARGS_OF_GRANTS, ARGS_ROLE, ARGS_EXPIRES_IN), cmd_acl_token_create,                 \
       "[--policy NAME]... [--role NAME]... [--service-identity NAME]... [--node-identity "         \
       "NAME:DC]... [--description TEXT] [--expires-in TIME]",                                      \
       "Create an ACL token and print its secret, which cannot be retrieved later.")                \
-    X("acl", WORDS("token", "delete"), 1, 1, 0, cmd_acl_token_delete, "ACCESSOR",                  \
+    X("acl", WORDS("token", "delete"), 1, 1, NO_FLAGS, cmd_acl_token_delete, "ACCESSOR",           \
       "Delete an ACL token.")                                                                      \
-    X("acl", WORDS("token", "list"), 0, 0, 0, cmd_acl_token_list, "",                              \
+    X("acl", WORDS("token", "list"), 0, 0, NO_FLAGS, cmd_acl_token_list, "",                       \
       "List all ACL tokens, without their secrets.")                                               \
-    X("acl", WORDS("token", "read"), 0, 1, 0, cmd_acl_token_read, "[ACCESSOR | anonymous]",        \
+    X("acl", WORDS("token", "read"), 0, 1, NO_FLAGS, cmd_acl_token_read, "[ACCESSOR | anonymous]", \
       "Show an ACL token. Without an argument, show your own token.")                              \
-    X("acl", WORDS("token", "update"), 1, 1, ARGS_OF_NEW_GRANTS | ARGS_ROLE | ARGS_NO_ROLES,       \
-      cmd_acl_token_update,                                                                        \
+    X("acl", WORDS("token", "update"), 1, 1,                                                       \
+      ARGS_LIST(ARGS_OF_NEW_GRANTS, ARGS_ROLE, ARGS_NO_ROLES), cmd_acl_token_update,               \
       "{ACCESSOR | anonymous} [--policy NAME]... [--no-policies] [--role NAME]... [--no-roles] "   \
       "[--service-identity NAME]... [--node-identity NAME:DC]... [--no-identities] "               \
       "[--description TEXT]",                                                                      \
       "Replace the policies, roles, identities or description of an ACL token.")                   \
-    X("completion", NULL, 1, 1, ARGS_OFFLINE, cmd_completion, "bash | zsh | fish",                 \
+    X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
-      ARGS_OF_KEY_WATCH | ARGS_ONCE | ARGS_SIGNAL | ARGS_UPCASE | ARGS_SANITIZE | ARGS_PRISTINE,   \
+      ARGS_LIST(ARGS_OF_KEY_WATCH, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE,             \
+                ARGS_PRISTINE),                                                                    \
       cmd_env,                                                                                     \
       "PREFIX [--once | --signal SIGNAL] [--upcase] [--sanitize] -- COMMAND [ARGUMENT]...",        \
       "Run a command with the keys under PREFIX as environment variables, and restart the "        \
       "command when the keys change.")                                                             \
-    X("help", NULL, 0, 3, ARGS_OFFLINE, cmd_help, "[COMMAND]",                                     \
+    X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE), cmd_help, "[COMMAND]",                          \
       "Show the usage and flags of a command.")                                                    \
-    X("kv", "get", 1, 1, ARGS_RECURSE | ARGS_STALE | ARGS_CONSISTENT, cmd_kv_get,                  \
+    X("kv", "get", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_STALE, ARGS_CONSISTENT), cmd_kv_get,         \
       "KEY [--recurse] [--stale | --consistent]", "Print the value of a key.")                     \
-    X("kv", "put", 1, 2, ARGS_CAS | ARGS_FLAGS | ARGS_TTL, cmd_kv_put,                             \
+    X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL), cmd_kv_put,                    \
       "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME]",                                \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
-    X("kv", "delete", 1, 1, ARGS_CAS | ARGS_RECURSE, cmd_kv_delete, "KEY [--cas N | --recurse]",   \
-      "Delete a key, or all keys with a given prefix.")                                            \
-    X("kv", "rename", 2, 2, ARGS_CAS, cmd_kv_rename, "KEY NEW_KEY [--cas N]",                      \
+    X("kv", "delete", 1, 1, ARGS_LIST(ARGS_CAS, ARGS_RECURSE), cmd_kv_delete,                      \
+      "KEY [--cas N | --recurse]", "Delete a key, or all keys with a given prefix.")               \
+    X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS), cmd_kv_rename, "KEY NEW_KEY [--cas N]",           \
       "Rename a key atomically. The command fails if NEW_KEY already exists.")                     \
-    X("kv", "list", 0, 1, ARGS_STALE | ARGS_CONSISTENT | ARGS_LIMIT | ARGS_START_AFTER,            \
+    X("kv", "list", 0, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER),    \
       cmd_kv_list, "[PREFIX] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
       "List the keys that start with PREFIX, one per line.")                                       \
-    X("kv", "export", 0, 1, ARGS_STALE | ARGS_CONSISTENT, cmd_kv_export,                           \
+    X("kv", "export", 0, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_kv_export,                 \
       "[PREFIX] [--stale | --consistent]",                                                         \
       "Print the keys that start with PREFIX, with their values, as JSON that `raftkv kv import` " \
       "can read.")                                                                                 \
-    X("kv", "import", 0, 1, 0, cmd_kv_import, "[FILE | -]",                                        \
+    X("kv", "import", 0, 1, NO_FLAGS, cmd_kv_import, "[FILE | -]",                                 \
       "Import keys from a file created by `raftkv kv export`.")                                    \
-    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_OF_KEY_WATCH, cmd_kv_watch,                           \
+    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_KEY_WATCH), cmd_kv_watch,                \
       "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                                     \
       "Print each change to the keys that start with PREFIX, or run a command when they "          \
       "change.")                                                                                   \
-    X("inspect", NULL, 0, 0, ARGS_DATA_DIR | ARGS_OFFLINE, cmd_inspect, "--data-dir DIR",          \
-      "Print the Raft log, term, vote and snapshots of a stopped node as JSON.")                   \
-    X("leader", "transfer", 0, 1, 0, cmd_leader_transfer, "[NODE_ID]",                             \
+    X("inspect", NULL, 0, 0, ARGS_LIST(ARGS_DATA_DIR, ARGS_OFFLINE), cmd_inspect,                  \
+      "--data-dir DIR", "Print the Raft log, term, vote and snapshots of a stopped node as JSON.") \
+    X("leader", "transfer", 0, 1, NO_FLAGS, cmd_leader_transfer, "[NODE_ID]",                      \
       "Transfer leadership to the given voter (default: the most up-to-date voter).")              \
-    X("lock", NULL, 1, ARGS_WORDS_MAX, ARGS_TTL | ARGS_FENCE_ENV | ARGS_TRY | ARGS_WAIT, cmd_lock, \
+    X("lock", NULL, 1, ARGS_WORDS_MAX, ARGS_LIST(ARGS_TTL, ARGS_FENCE_ENV, ARGS_TRY, ARGS_WAIT),   \
+      cmd_lock,                                                                                    \
       "NAME [--try | --wait TIME] [--ttl TIME] [--fence-env VARIABLE] -- COMMAND [ARGUMENT]...",   \
       "Run a command while holding a distributed lock, and stop the command if the lock is "       \
       "lost.")                                                                                     \
-    X("login", NULL, 2, 2, ARGS_NO_TOKEN | ARGS_META, cmd_login,                                   \
+    X("login", NULL, 2, 2, ARGS_LIST(ARGS_NO_TOKEN, ARGS_META), cmd_login,                         \
       "METHOD {FILE | -} [--meta KEY=VALUE]...",                                                   \
       "Exchange the JWT in a file for an ACL token, and print the token's secret.")                \
-    X("logout", NULL, 0, 0, 0, cmd_logout, "",                                                     \
+    X("logout", NULL, 0, 0, NO_FLAGS, cmd_logout, "",                                              \
       "Delete your own ACL token, which a login must have created.")                               \
-    X("member", "add", 2, 2, ARGS_LEARNER | ARGS_TIMEOUT, cmd_member_add,                          \
+    X("member", "add", 2, 2, ARGS_LIST(ARGS_LEARNER, ARGS_TIMEOUT), cmd_member_add,                \
       "NODE_ID PEER_ADDR [--learner] [--timeout TIME]",                                            \
       "Add a node to the cluster and wait until it has caught up and become a voter.")             \
-    X("member", "list", 0, 0, ARGS_STALE, cmd_member_list, "[--stale]",                            \
+    X("member", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_member_list, "[--stale]",                 \
       "List the cluster members and their replication progress.")                                  \
-    X("member", "promote", 1, 1, 0, cmd_member_promote, "NODE_ID",                                 \
+    X("member", "promote", 1, 1, NO_FLAGS, cmd_member_promote, "NODE_ID",                          \
       "Promote a learner (a non-voting member) to a voter.")                                       \
-    X("member", "repair", 1, 1, 0, cmd_member_repair, "NODE_ID",                                   \
+    X("member", "repair", 1, 1, NO_FLAGS, cmd_member_repair, "NODE_ID",                            \
       "Rebuild a diverged member's state from the leader's data.")                                 \
-    X("member", "remove", 1, 1, 0, cmd_member_remove, "NODE_ID",                                   \
+    X("member", "remove", 1, 1, NO_FLAGS, cmd_member_remove, "NODE_ID",                            \
       "Remove a member from the cluster. You can also remove the leader.")                         \
-    X("member", "replace", 3, 3, ARGS_TIMEOUT, cmd_member_replace,                                 \
+    X("member", "replace", 3, 3, ARGS_LIST(ARGS_TIMEOUT), cmd_member_replace,                      \
       "OLD NEW PEER_ADDR [--timeout TIME]",                                                        \
       "Replace member OLD with node NEW, and wait until NEW is a voter and OLD is removed.")       \
-    X("member", "update", 2, 2, 0, cmd_member_update, "NODE_ID PEER_ADDR",                         \
+    X("member", "update", 2, 2, NO_FLAGS, cmd_member_update, "NODE_ID PEER_ADDR",                  \
       "Change the peer address of a member.")                                                      \
     X("migrate", "consul", 0, 0,                                                                   \
-      ARGS_FROM | ARGS_OF_SOURCE | ARGS_DRY_RUN | ARGS_OVERWRITE | ARGS_FOLLOW,                    \
+      ARGS_LIST(ARGS_FROM, ARGS_OF_SOURCE, ARGS_DRY_RUN, ARGS_OVERWRITE, ARGS_FOLLOW),             \
       cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
-    X("recover", NULL, 0, 0, ARGS_DATA_DIR | ARGS_CLUSTER_ID | ARGS_OFFLINE, cmd_recover,          \
+    X("recover", NULL, 0, 0, ARGS_LIST(ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE), cmd_recover, \
       "--data-dir DIR --cluster-id ID",                                                            \
       "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \
-    X("reload", NULL, 0, 0, 0, cmd_reload, "",                                                     \
+    X("reload", NULL, 0, 0, NO_FLAGS, cmd_reload, "",                                              \
       "Make each node in `--addr` reload its TLS configuration and DNS token file.")               \
-    X("service", "deregister", 0, 1, ARGS_NODE | ARGS_FILE | ARGS_DRY_RUN, cmd_service_deregister, \
-      "ID [--node NODE] | --file PATH [--dry-run]",                                                \
+    X("service", "deregister", 0, 1, ARGS_LIST(ARGS_NODE, ARGS_FILE, ARGS_DRY_RUN),                \
+      cmd_service_deregister, "ID [--node NODE] | --file PATH [--dry-run]",                        \
       "Deregister a service instance, or those in Consul definition files.")                       \
     X("service", "instances", 1, 1,                                                                \
-      ARGS_PASSING | ARGS_TAG | ARGS_TAGS | ARGS_STALE | ARGS_CONSISTENT, cmd_service_instances,   \
-      "NAME [--passing] [--tag TAG]... [--stale | --consistent]",                                  \
+      ARGS_LIST(ARGS_PASSING, ARGS_TAG, ARGS_TAGS, ARGS_STALE, ARGS_CONSISTENT),                   \
+      cmd_service_instances, "NAME [--passing] [--tag TAG]... [--stale | --consistent]",           \
       "List the instances of a service with their addresses and health.")                          \
-    X("service", "list", 0, 0, ARGS_STALE | ARGS_CONSISTENT, cmd_service_list,                     \
+    X("service", "list", 0, 0, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_service_list,           \
       "[--stale | --consistent]", "List all services and their tags.")                             \
-    X("service", "maintenance", 1, 3, ARGS_NODE | ARGS_HOST | ARGS_ALL | ARGS_FOR,                 \
+    X("service", "maintenance", 1, 3, ARGS_LIST(ARGS_NODE, ARGS_HOST, ARGS_ALL, ARGS_FOR),         \
       cmd_service_maintenance,                                                                     \
       "{ID | --host | --all NAME} {on [REASON] [--for TIME] | off} [--node NODE]",                 \
       "Turn maintenance mode on or off for an instance, a host or a whole service.")               \
-    X("service", "register", 0, 1, ARGS_OF_INSTANCE | ARGS_FILE | ARGS_DRY_RUN,                    \
+    X("service", "register", 0, 1, ARGS_LIST(ARGS_OF_INSTANCE, ARGS_FILE, ARGS_DRY_RUN),           \
       cmd_service_register,                                                                        \
       "NAME [--port N] [--tag TAG]... [--check CHECK]... | --file PATH [--dry-run]",               \
       "Register a service instance, or those in Consul definition files.")                         \
-    X("service", "run", 2, ARGS_WORDS_MAX, ARGS_OF_INSTANCE | ARGS_TTL | ARGS_KILL_TIMEOUT,        \
-      cmd_service_run, "NAME --port N [--tag TAG]... [--check CHECK]... -- COMMAND [ARGUMENT]...", \
+    X("service", "run", 2, ARGS_WORDS_MAX,                                                         \
+      ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT), cmd_service_run,                   \
+      "NAME --port N [--tag TAG]... [--check CHECK]... -- COMMAND [ARGUMENT]...",                  \
       "Run a command and keep it registered as a service instance until it exits.")                \
-    X("service", "watch", 1, 1, ARGS_PASSING | ARGS_TAG | ARGS_TAGS, cmd_service_watch,            \
+    X("service", "watch", 1, 1, ARGS_LIST(ARGS_PASSING, ARGS_TAG, ARGS_TAGS), cmd_service_watch,   \
       "NAME [--passing] [--tag TAG]...",                                                           \
       "Print the instances of a service, then print each change until interrupted.")               \
-    X("session", "destroy", 1, 1, 0, cmd_session_destroy, "ID",                                    \
+    X("session", "destroy", 1, 1, NO_FLAGS, cmd_session_destroy, "ID",                             \
       "Destroy a session and release its locks.")                                                  \
-    X("session", "info", 1, 1, 0, cmd_session_info, "ID", "Show one session.")                     \
-    X("session", "list", 0, 0, 0, cmd_session_list, "", "List all sessions.")                      \
-    X("snapshot", "inspect", 1, 1, ARGS_OFFLINE, cmd_snapshot_inspect, "FILE | -",                 \
+    X("session", "info", 1, 1, NO_FLAGS, cmd_session_info, "ID", "Show one session.")              \
+    X("session", "list", 0, 0, NO_FLAGS, cmd_session_list, "", "List all sessions.")               \
+    X("snapshot", "inspect", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_snapshot_inspect, "FILE | -",      \
       "Verify a backup file and summarize its contents, without contacting a node.")               \
-    X("snapshot", "restore", 1, 1, ARGS_TIMEOUT | ARGS_KEEP_TOKENS, cmd_snapshot_restore,          \
-      "FILE | - [--keep-tokens] [--timeout TIME]",                                                 \
+    X("snapshot", "restore", 1, 1, ARGS_LIST(ARGS_TIMEOUT, ARGS_KEEP_TOKENS),                      \
+      cmd_snapshot_restore, "FILE | - [--keep-tokens] [--timeout TIME]",                           \
       "Replace the entire state of the cluster with a backup.")                                    \
-    X("snapshot", "save", 1, 1, ARGS_STALE | ARGS_CONSISTENT, cmd_snapshot_save,                   \
+    X("snapshot", "save", 1, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_snapshot_save,         \
       "FILE | - [--stale | --consistent]", "Save a backup of the entire state of the cluster.")    \
-    X("snapshot", "verify", 1, 1, ARGS_OFFLINE, cmd_snapshot_verify, "FILE | -",                   \
+    X("snapshot", "verify", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_snapshot_verify, "FILE | -",        \
       "Check the integrity of a backup file, without contacting a node.")                          \
-    X("stages", NULL, 0, 0, 0, cmd_stages, "",                                                     \
+    X("stages", NULL, 0, 0, NO_FLAGS, cmd_stages, "",                                              \
       "Show how much time a node spends in each stage of request processing.")                     \
-    X("status", NULL, 0, 0, ARGS_CHECK | ARGS_WATCH, cmd_status, "[--check | --watch]",            \
+    X("status", NULL, 0, 0, ARGS_LIST(ARGS_CHECK, ARGS_WATCH), cmd_status, "[--check | --watch]",  \
       "Show the role and replication state of each cluster member.")                               \
-    X("tls", "cert", 1, ARGS_WORDS_MAX, ARGS_OFFLINE | ARGS_DIR | ARGS_DAYS | ARGS_CLIENT,         \
+    X("tls", "cert", 1, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DAYS, ARGS_CLIENT), \
       cmd_tls_cert, "NAME[=HOST,...]... [--client] [--dir DIR] [--days N]",                        \
       "Create a CA-signed certificate (NAME.pem) and key (NAME-key.pem) for each node or "         \
       "client.")                                                                                   \
-    X("tls", "init", 0, 0, ARGS_OFFLINE | ARGS_DIR | ARGS_DAYS, cmd_tls_init,                      \
+    X("tls", "init", 0, 0, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DAYS), cmd_tls_init,             \
       "[--dir DIR] [--days N]",                                                                    \
       "Create a certificate authority (CA) for a cluster: ca.pem and ca-key.pem.")                 \
-    X("tls", "renew", 1, ARGS_WORDS_MAX, ARGS_OFFLINE | ARGS_DIR | ARGS_DAYS, cmd_tls_renew,       \
-      "NAME... [--dir DIR] [--days N]",                                                            \
+    X("tls", "renew", 1, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DAYS),             \
+      cmd_tls_renew, "NAME... [--dir DIR] [--days N]",                                             \
       "Replace NAME.pem with a new certificate for the same names and key.")                       \
-    X("top", NULL, 0, 0, 0, cmd_top, "",                                                           \
+    X("top", NULL, 0, 0, NO_FLAGS, cmd_top, "",                                                    \
       "Show a live dashboard of cluster problems, members and throughput. Press q to quit.")       \
-    X("txn", NULL, 1, 1, 0, cmd_txn, "FILE | -",                                                   \
+    X("txn", NULL, 1, 1, NO_FLAGS, cmd_txn, "FILE | -",                                            \
       "Run the operations in a JSON file as one atomic transaction, and print the results.")       \
-    X("version", NULL, 0, 0, ARGS_OFFLINE, cmd_version, "", "Print the version.")
+    X("version", NULL, 0, 0, ARGS_LIST(ARGS_OFFLINE), cmd_version, "", "Print the version.")
 
 #endif

@@ -16,7 +16,7 @@ struct command {
     const char *words[COMMAND_WORDS_MAX + 1]; /* NULL behind the last */
     uint32_t operands_min;
     uint32_t operands_max;
-    uint64_t flags; /* the bits of those that it takes */
+    const enum args_flag *flags; /* those that it accepts */
     enum cli_exit (*run)(struct cli *cli, const struct args *args);
     const char *operands; /* for people */
     const char *help;

@@ -111,22 +111,22 @@ static const struct flag_type a_list = {list_store,
                                         "accepted: the flag can be given at most 64 times"};
 
 #define FIELD(type, field) &(type), offsetof(struct args, field)
-#define BIT_ONLY           NULL, 0
+#define NO_VALUE           NULL, 0
 
 static const struct args_flag_row flags[] = {
     {"cas", "N", ARGS_CAS, FIELD(a_number, cas),
      "Make the change only if the key's modify index is N. With 0, the key must not exist."},
     {"flags", "N", ARGS_FLAGS, FIELD(a_number, flags),
      "Store the unsigned 64-bit integer N with the value, for use by applications."},
-    {"recurse", NULL, ARGS_RECURSE, BIT_ONLY,
+    {"recurse", NULL, ARGS_RECURSE, NO_VALUE,
      "Treat KEY as a prefix and include every key that starts with it."},
-    {"stale", NULL, ARGS_STALE, BIT_ONLY,
+    {"stale", NULL, ARGS_STALE, NO_VALUE,
      "Read the contacted node's local state, which may be out of date. Stale reads work even when "
      "the cluster has no leader."},
-    {"consistent", NULL, ARGS_CONSISTENT, BIT_ONLY,
+    {"consistent", NULL, ARGS_CONSISTENT, NO_VALUE,
      "Make the leader confirm its leadership with a quorum before the read, even if lease reads "
      "are enabled. Default reads are also linearizable."},
-    {"learner", NULL, ARGS_LEARNER, BIT_ONLY,
+    {"learner", NULL, ARGS_LEARNER, NO_VALUE,
      "Add the node as a non-voting member and return immediately."},
     {"timeout", "TIME", ARGS_TIMEOUT, FIELD(a_time, timeout_ms),
      "Maximum time to wait. The default is 5m for `member add` and `member replace`, and 1h for "
@@ -142,11 +142,11 @@ static const struct args_flag_row flags[] = {
     {"limit", "N", ARGS_LIMIT, FIELD(a_number, limit), "List at most N keys."},
     {"start-after", "KEY", ARGS_START_AFTER, FIELD(a_text, start_after),
      "List only the keys that sort after KEY."},
-    {"try", NULL, ARGS_TRY, BIT_ONLY,
+    {"try", NULL, ARGS_TRY, NO_VALUE,
      "Exit with status 75 instead of waiting if another client holds the lock."},
     {"wait", "TIME", ARGS_WAIT, FIELD(a_time, wait_ms),
      "Exit with status 75 if the lock is not acquired within TIME (default: no limit)."},
-    {"check", NULL, ARGS_CHECK, BIT_ONLY,
+    {"check", NULL, ARGS_CHECK, NO_VALUE,
      "Only test whether the contacted node is ready to serve requests."},
     {"port", "N", ARGS_PORT, FIELD(a_port, port), "Port on which the service instance listens."},
     {"address", "HOST", ARGS_ADDRESS, FIELD(a_text, address),
@@ -170,20 +170,20 @@ static const struct args_flag_row flags[] = {
     {"file", "PATH", ARGS_FILE, FIELD(a_list, files),
      "Consul service definition file in JSON or HCL, a directory of such files, or `-` for "
      "standard input. May be repeated."},
-    {"passing", NULL, ARGS_PASSING, BIT_ONLY,
+    {"passing", NULL, ARGS_PASSING, NO_VALUE,
      "Include only instances whose health checks are all passing."},
-    {"host", NULL, ARGS_HOST, BIT_ONLY,
+    {"host", NULL, ARGS_HOST, NO_VALUE,
      "Change maintenance mode for all instances on the local host, or on the catalog node given by "
      "`--node`."},
-    {"all", NULL, ARGS_ALL, BIT_ONLY,
+    {"all", NULL, ARGS_ALL, NO_VALUE,
      "Change maintenance mode for all instances of the service NAME, on every host."},
     {"for", "TIME", ARGS_FOR, FIELD(a_time, for_ms),
      "End maintenance mode automatically after TIME."},
-    {"once", NULL, ARGS_ONCE, BIT_ONLY, "Read the keys once instead of watching them for changes."},
-    {"upcase", NULL, ARGS_UPCASE, BIT_ONLY, "Convert variable names to upper case."},
-    {"sanitize", NULL, ARGS_SANITIZE, BIT_ONLY,
+    {"once", NULL, ARGS_ONCE, NO_VALUE, "Read the keys once instead of watching them for changes."},
+    {"upcase", NULL, ARGS_UPCASE, NO_VALUE, "Convert variable names to upper case."},
+    {"sanitize", NULL, ARGS_SANITIZE, NO_VALUE,
      "In variable names, replace everything except letters and digits with underscores."},
-    {"pristine", NULL, ARGS_PRISTINE, BIT_ONLY,
+    {"pristine", NULL, ARGS_PRISTINE, NO_VALUE,
      "Do not pass the existing environment variables to the command."},
     {"signal", "SIGNAL", ARGS_SIGNAL, FIELD(a_signal, signal),
      "When the keys change, send SIGNAL to the command instead of restarting it. SIGNAL is one "
@@ -204,11 +204,11 @@ static const struct args_flag_row flags[] = {
      "Client certificate to present to the source (default: `CONSUL_CLIENT_CERT`)."},
     {"from-key", "FILE", ARGS_FROM_KEY, FIELD(a_text, from_key),
      "Private key of that certificate (default: `CONSUL_CLIENT_KEY`)."},
-    {"dry-run", NULL, ARGS_DRY_RUN, BIT_ONLY, "Report what would be done, and write nothing."},
-    {"overwrite", NULL, ARGS_OVERWRITE, BIT_ONLY,
+    {"dry-run", NULL, ARGS_DRY_RUN, NO_VALUE, "Report what would be done, and write nothing."},
+    {"overwrite", NULL, ARGS_OVERWRITE, NO_VALUE,
      "Replace data in the target that differs from the source. With `--follow`, this applies only "
      "to the initial copy."},
-    {"follow", NULL, ARGS_FOLLOW, BIT_ONLY,
+    {"follow", NULL, ARGS_FOLLOW, NO_VALUE,
      "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, make a "
      "final pass and exit."},
     {"data-dir", "DIR", ARGS_DATA_DIR, FIELD(a_directory, data_dir),
@@ -221,22 +221,22 @@ static const struct args_flag_row flags[] = {
     {"days", "N", ARGS_DAYS, FIELD(a_day_count, days),
      "Validity period in days, from 1 to 36500 (default: 3650 for a CA, 730 for other "
      "certificates)."},
-    {"client", NULL, ARGS_CLIENT, BIT_ONLY,
+    {"client", NULL, ARGS_CLIENT, NO_VALUE,
      "Create a client certificate. Its holder cannot act as a cluster member."},
-    {"watch", NULL, ARGS_WATCH, BIT_ONLY,
+    {"watch", NULL, ARGS_WATCH, NO_VALUE,
      "Refresh the output every second until you press q or Ctrl-C."},
     {"policy", "NAME", ARGS_POLICY, FIELD(a_policy, policies),
      "Name or ID of an ACL policy to attach. May be repeated."},
-    {"no-policies", NULL, ARGS_NO_POLICIES, BIT_ONLY, "Detach all policies."},
+    {"no-policies", NULL, ARGS_NO_POLICIES, NO_VALUE, "Detach all policies."},
     {"role", "NAME", ARGS_ROLE, FIELD(a_role, roles),
      "Name or ID of an ACL role to attach. May be repeated."},
-    {"no-roles", NULL, ARGS_NO_ROLES, BIT_ONLY, "Detach all roles."},
+    {"no-roles", NULL, ARGS_NO_ROLES, NO_VALUE, "Detach all roles."},
     {"service-identity", "NAME", ARGS_SERVICE_IDENTITY, FIELD(an_identity, service_identities),
      "Grant the permissions that the service NAME needs. Append `:DC1,DC2` to limit them to "
      "datacenters. May be repeated."},
     {"node-identity", "NAME:DC", ARGS_NODE_IDENTITY, FIELD(an_identity, node_identities),
      "Grant the permissions that the catalog node NAME needs in datacenter DC. May be repeated."},
-    {"no-identities", NULL, ARGS_NO_IDENTITIES, BIT_ONLY,
+    {"no-identities", NULL, ARGS_NO_IDENTITIES, NO_VALUE,
      "Remove all existing service and node identities."},
     {"description", "TEXT", ARGS_DESCRIPTION, FIELD(a_description, description),
      "Free-form description of the ACL object."},
@@ -249,31 +249,31 @@ static const struct args_flag_row flags[] = {
      "Apply the rule only to logins whose attributes match EXPRESSION (default: all logins)."},
     {"meta", "KEY=VALUE", ARGS_META, FIELD(a_list, meta),
      "Metadata to include in the token's description. May be repeated."},
-    {"insecure-peers", NULL, ARGS_INSECURE_PEERS, BIT_ONLY,
+    {"insecure-peers", NULL, ARGS_INSECURE_PEERS, NO_VALUE,
      "Allow the bootstrap without `peer-tls = require`. Anyone who can reach a peer port can "
      "then bypass ACLs."},
-    {"keep-tokens", NULL, ARGS_KEEP_TOKENS, BIT_ONLY,
+    {"keep-tokens", NULL, ARGS_KEEP_TOKENS, NO_VALUE,
      "Keep the cluster's current tokens and other ACL objects instead of restoring those in the "
      "backup."},
-    {"addr", "URL", 0, FIELD(a_text, addr),
+    {"addr", "URL", ARGS_NONE, FIELD(a_text, addr),
      "Node to contact, or a comma-separated list of nodes to try in order (default: "
      "`RAFTKV_ADDR`, otherwise 127.0.0.1:8500)."},
-    {"ca", "FILE", 0, FIELD(a_text, ca),
+    {"ca", "FILE", ARGS_NONE, FIELD(a_text, ca),
      "Use TLS and trust the CAs in this PEM file instead of the system's CAs (default: "
      "`RAFTKV_CA`)."},
-    {"cert", "FILE", 0, FIELD(a_text, cert),
+    {"cert", "FILE", ARGS_NONE, FIELD(a_text, cert),
      "Client certificate to present to nodes (default: `RAFTKV_CERT`)."},
-    {"key", "FILE", 0, FIELD(a_text, key),
+    {"key", "FILE", ARGS_NONE, FIELD(a_text, key),
      "Private key of the client certificate (default: `RAFTKV_KEY`)."},
-    {"token", "SECRET", 0, FIELD(a_text, token),
+    {"token", "SECRET", ARGS_NONE, FIELD(a_text, token),
      "ACL token to send (default: `RAFTKV_TOKEN`). Prefer `--token-file`, because other users "
      "can see the command line."},
-    {"token-file", "FILE", 0, FIELD(a_text, token_file),
+    {"token-file", "FILE", ARGS_NONE, FIELD(a_text, token_file),
      "File that contains the ACL token (default: `RAFTKV_TOKEN_FILE`)."},
-    {"json", NULL, 0, FIELD(a_switch, json), "Print the response as JSON."},
-    {"help", NULL, 0, FIELD(a_switch, want_help),
+    {"json", NULL, ARGS_NONE, FIELD(a_switch, json), "Print the response as JSON."},
+    {"help", NULL, ARGS_NONE, FIELD(a_switch, want_help),
      "Show the usage and flags of a command. The short form is `-h`."},
-    {"version", NULL, 0, FIELD(a_switch, want_version), "Print the version."},
+    {"version", NULL, ARGS_NONE, FIELD(a_switch, want_version), "Print the version."},
 };
 
 const struct args_flag_row *args_flag_rows(uint32_t *ret_count)
@@ -282,13 +282,13 @@ const struct args_flag_row *args_flag_rows(uint32_t *ret_count)
     return flags;
 }
 
-const char *args_flag_name(uint64_t bit)
+const char *args_flag_name(enum args_flag id)
 {
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
-        if (flags[i].bit == bit) {
+        if (flags[i].id == id) {
             return flags[i].name;
         }
     }
-    RK_ASSERT(bit != bit);
+    RK_ASSERT(id != id);
     return "";
 }

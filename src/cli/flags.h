@@ -16,8 +16,8 @@ struct flag_type {
 struct args_flag_row {
     const char *name;
     const char *value;            /* what it takes, for people; NULL: nothing */
-    uint64_t bit;                 /* 0: a flag of all commands */
-    const struct flag_type *type; /* NULL: the bit says it all */
+    enum args_flag id;            /* ARGS_NONE: a global flag */
+    const struct flag_type *type; /* NULL: nothing is stored */
     size_t field_offset;
     const char *help;
 };
@@ -25,6 +25,6 @@ struct args_flag_row {
 const struct args_flag_row *args_flag_rows(uint32_t *ret_count);
 
 /* The name of a single flag, without its dashes. */
-const char *args_flag_name(uint64_t bit);
+const char *args_flag_name(enum args_flag id);
 
 #endif

@@ -28,16 +28,16 @@ static void command_print(FILE *file, const char *prefix, const struct command *
     rk_wrap_print(file, RK_WRAP_INDENT, command->help);
 }
 
-/* Prints the flags whose bits are in `wanted`, or the global flags if `wanted` is 0. The heading is
+/* Prints the flags in `wanted`, or the global flags if `wanted` is NULL. The heading is
  * left out if no flag matches. */
-static void flags_print(FILE *file, const char *heading, uint64_t wanted)
+static void flags_print(FILE *file, const char *heading, const enum args_flag *wanted)
 {
     uint32_t count = 0;
     const struct args_flag_row *rows = args_flag_rows(&count);
 
     for (uint32_t i = 0; i < count; i++) {
         char name[40];
-        if (wanted == 0 ? rows[i].bit != 0 : (rows[i].bit & wanted) == 0) {
+        if (wanted == NULL ? rows[i].id != ARGS_NONE : !args_list_contains(wanted, rows[i].id)) {
             continue;
         }
         fputs(heading, file);
@@ -51,7 +51,7 @@ static void flags_print(FILE *file, const char *heading, uint64_t wanted)
 
 static void global_flags_print(FILE *file)
 {
-    flags_print(file, "\nGlobal flags:\n", 0);
+    flags_print(file, "\nGlobal flags:\n", NULL);
     rk_wrap_entry(file, "--",
                   "Treat all remaining arguments as operands, even if they start with a dash.");
 }
@@ -99,9 +99,7 @@ bool help_print(FILE *file, const struct args *args)
         all_print(file);
     } else if (count == 1) {
         command_print(file, "usage: ", last);
-        if (last->flags != 0) {
-            flags_print(file, "\nFlags:\n", last->flags);
-        }
+        flags_print(file, "\nFlags:\n", last->flags);
         global_flags_print(file);
     } else {
         for (uint32_t i = 0; i < commands_count; i++) {

@@ -8,7 +8,7 @@ enum cli_exit cmd_inspect(struct cli *cli, const struct args *args)
 {
     char message[MESSAGE_SIZE];
 
-    if ((args->given & ARGS_DATA_DIR) == 0) {
+    if (!args_has(args, ARGS_DATA_DIR)) {
         fputs("raftkv: inspect needs --data-dir\n", cli->err);
         return CLI_USAGE;
     }

@@ -90,7 +90,7 @@ static void table_print(const struct cli *cli, const json_t *members)
 
 enum cli_exit cmd_member_list(struct cli *cli, const struct args *args)
 {
-    const bool is_stale = (args->given & ARGS_STALE) != 0;
+    const bool is_stale = args_has(args, ARGS_STALE);
     struct client_response response;
     enum cli_exit result = CLI_DONE;
 
@@ -314,8 +314,7 @@ static enum cli_exit newcomer_take(struct watch *watch, const struct client_resp
 static enum cli_exit newcomer_run(const struct cli *cli, const struct args *args,
                                   const struct change *asked, bool waits)
 {
-    const uint64_t timeout_ms =
-        (args->given & ARGS_TIMEOUT) != 0 ? args->timeout_ms : WAIT_DEFAULT_MS;
+    const uint64_t timeout_ms = args_has(args, ARGS_TIMEOUT) ? args->timeout_ms : WAIT_DEFAULT_MS;
     struct watch watch = {.cli = cli,
                           .what = asked->what,
                           .is_quiet = args->json,
@@ -363,7 +362,7 @@ static enum cli_exit body_check(const struct cli *cli, const char *what, const s
 enum cli_exit cmd_member_add(struct cli *cli, const struct args *args)
 {
     static const char what[] = "member add";
-    const bool is_learner = (args->given & ARGS_LEARNER) != 0;
+    const bool is_learner = args_has(args, ARGS_LEARNER);
     enum cli_exit result = operands_check(cli, args, what);
     struct rk_buf body;
     struct rk_json json;

@@ -56,7 +56,7 @@ enum cli_exit cmd_recover(struct cli *cli, const struct args *args)
     char message[RECOVER_MESSAGE_SIZE];
     struct recovered recovered;
 
-    if ((args->given & (ARGS_DATA_DIR | ARGS_CLUSTER_ID)) != (ARGS_DATA_DIR | ARGS_CLUSTER_ID)) {
+    if (!args_has(args, ARGS_DATA_DIR) || !args_has(args, ARGS_CLUSTER_ID)) {
         fputs("raftkv: recover needs --data-dir and --cluster-id\n", cli->err);
         return CLI_USAGE;
     }

@@ -214,9 +214,9 @@ static void fetch(const struct cli *cli, const struct args *args, struct saving 
     char url[64];
     const char *query = "";
 
-    if ((args->given & ARGS_STALE) != 0) {
+    if (args_has(args, ARGS_STALE)) {
         query = "?stale";
-    } else if ((args->given & ARGS_CONSISTENT) != 0) {
+    } else if (args_has(args, ARGS_CONSISTENT)) {
         query = "?consistent";
     }
     (void)snprintf(url, sizeof(url), "/v1/snapshot%s", query);
@@ -307,7 +307,7 @@ static size_t restore_bytes(void *context, uint8_t *to, size_t size)
 static enum cli_exit restore_send(const struct cli *cli, const struct args *args,
                                   struct restoring *restoring, const struct backup_summary *summary)
 {
-    const bool keeps_tokens = (args->given & ARGS_KEEP_TOKENS) != 0;
+    const bool keeps_tokens = args_has(args, ARGS_KEEP_TOKENS);
     const char *url = keeps_tokens ? "/v1/snapshot/restore?keep-tokens" : "/v1/snapshot";
     struct client_response response;
     enum cli_exit result = CLI_DONE;
@@ -316,7 +316,7 @@ static enum cli_exit restore_send(const struct cli *cli, const struct args *args
     progress_begin(&restoring->progress, cli->err, "sending", NULL, restoring->disk.size);
     client_send(&(struct client_upload){.url = url,
                                         .size = restoring->disk.size,
-                                        .timeout_ms = (args->given & ARGS_TIMEOUT) != 0
+                                        .timeout_ms = args_has(args, ARGS_TIMEOUT)
                                                           ? (uint32_t)args->timeout_ms
                                                           : RESTORE_TIMEOUT_MS,
                                         .read = restore_bytes,

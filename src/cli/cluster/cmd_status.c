@@ -247,9 +247,9 @@ enum cli_exit cmd_status(struct cli *cli, const struct args *args)
 {
     static struct status status;
     const struct screen_view view = {.refresh = refresh, .render = render, .context = &status};
-    const bool is_watch = (args->given & ARGS_WATCH) != 0;
+    const bool is_watch = args_has(args, ARGS_WATCH);
 
-    if ((args->given & ARGS_CHECK) != 0) {
+    if (args_has(args, ARGS_CHECK)) {
         return check(cli);
     }
     status.cli = cli;

@@ -59,7 +59,7 @@ static bool change_await(struct env *env)
 /* Returns whether the command was told to end so that it can be started again. */
 static bool changes_follow(struct env *env)
 {
-    while ((env->args->given & ARGS_ONCE) == 0 && change_await(env)) {
+    while (!args_has(env->args, ARGS_ONCE) && change_await(env)) {
         const bool is_restart = env->args->signal == 0;
         fprintf(env->child.cli->err, "raftkv: env: the keys have changed; %s %s\n",
                 is_restart ? "restarting" : "signalling", env->child.command.argv[0]);
@@ -107,11 +107,11 @@ static enum cli_exit env_run(struct env *env)
 
 enum cli_exit cmd_env(struct cli *cli, const struct args *args)
 {
-    const bool is_once = (args->given & ARGS_ONCE) != 0;
+    const bool is_once = args_has(args, ARGS_ONCE);
     const struct guard_command command = {.what = "env",
                                           .argv = args_command(args, 2),
                                           .leftovers = is_once ? GUARD_LEAVE : GUARD_END};
-    struct env env = {.args = args, .variables = {.err = cli->err, .flags = args->given}};
+    struct env env = {.args = args, .variables = {.err = cli->err, .args = args}};
 
     if (command.argv == NULL) {
         return cli_usage(cli, args);

@@ -106,7 +106,7 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
     struct rk_buf url;
     enum cli_exit result = CLI_REFUSED;
 
-    if (kv_operand(args, 0)[0] == '\0' && (args->given & ARGS_RECURSE) == 0) {
+    if (kv_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
         fputs("raftkv: kv delete: the key is empty\n", cli->err);
         return CLI_USAGE;
     }

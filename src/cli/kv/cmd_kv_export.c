@@ -156,9 +156,9 @@ enum cli_exit cmd_kv_export(struct cli *cli, const struct args *args)
     rk_buf_append_text(&url, "/v1/kv/");
     client_append_key(&url, prefix);
     rk_buf_append_text(&url, "?recurse");
-    rk_buf_append_text(&url, (args->given & ARGS_STALE) != 0        ? "&stale"
-                             : (args->given & ARGS_CONSISTENT) != 0 ? "&consistent"
-                                                                    : "");
+    rk_buf_append_text(&url, args_has(args, ARGS_STALE)        ? "&stale"
+                             : args_has(args, ARGS_CONSISTENT) ? "&consistent"
+                                                               : "");
     rk_buf_append_byte(&url, '\0');
     if (rk_buf_status(&url) == RK_OK) {
         result = export_run(cli, prefix, (const char *)url.data);

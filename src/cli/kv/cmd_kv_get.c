@@ -60,7 +60,7 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
                                 const struct client_response *response)
 {
     if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
-        if ((args->given & ARGS_RECURSE) != 0) {
+        if (args_has(args, ARGS_RECURSE)) {
             fputs(args->json ? "[]\n" : "", cli->out); /* nothing below it is an answer too */
             return CLI_DONE;
         }
@@ -70,7 +70,7 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
     if (response->status != STATUS_OK) {
         return cli_refused(cli, "kv get", response);
     }
-    if ((args->given & ARGS_RECURSE) != 0 && !args->json) {
+    if (args_has(args, ARGS_RECURSE) && !args->json) {
         return tree_print(cli, rk_buf_bytes(&response->body));
     }
     output_bytes(cli->out, rk_buf_bytes(&response->body));
@@ -86,21 +86,21 @@ enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
     struct rk_buf url;
     enum cli_exit result = CLI_REFUSED;
 
-    if (kv_operand(args, 0)[0] == '\0' && (args->given & ARGS_RECURSE) == 0) {
+    if (kv_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
         fputs("raftkv: kv get: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
     client_response_init(&response);
     kv_url_begin(&url, kv_operand(args, 0));
     kv_url_flags(&url, args);
-    if (!args->json && (args->given & ARGS_RECURSE) == 0) {
+    if (!args->json && !args_has(args, ARGS_RECURSE)) {
         kv_url_flag(&url, "raw");
     }
     if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
         (void)readable_require(cli, kv_operand(args, 0), &response);
         result = get_answer(cli, args, &response);
     }
-    if (result == CLI_DONE && (args->given & ARGS_RECURSE) != 0) {
+    if (result == CLI_DONE && args_has(args, ARGS_RECURSE)) {
         cli_omission_tell(cli, "kv get", &response);
     }
     client_response_done(&response);

@@ -196,7 +196,7 @@ static bool is_usable(const struct args *args)
 
 static uint64_t wait_until(const struct args *args)
 {
-    return (args->given & ARGS_WAIT) != 0 ? rk_boottime_ms() + args->wait_ms : UINT64_MAX;
+    return args_has(args, ARGS_WAIT) ? rk_boottime_ms() + args->wait_ms : UINT64_MAX;
 }
 
 enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
@@ -204,9 +204,9 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
     char *argv[ARGS_WORDS_MAX + 1] = {NULL};
     struct waiting waiting = {.cli = cli,
                               .ttl = args->ttl != NULL ? args->ttl : "15s (the default)",
-                              .is_try = (args->given & ARGS_TRY) != 0,
+                              .is_try = args_has(args, ARGS_TRY),
                               .until_ms = wait_until(args)};
-    const char *variable = (args->given & ARGS_FENCE_ENV) != 0 ? args->fence_env : "RAFTKV_FENCE";
+    const char *variable = args_has(args, ARGS_FENCE_ENV) ? args->fence_env : "RAFTKV_FENCE";
 
     if (!is_usable(args)) {
         fputs("raftkv: lock: usage: lock NAME [--try | --wait TIME] -- COMMAND [ARGUMENT]...\n",
@@ -221,7 +221,7 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
         return CLI_REFUSED;
     }
     lock_init(&waiting.lock, args->words[1],
-              (args->given & ARGS_TTL) != 0 ? args->ttl_ms : TTL_DEFAULT_MS);
+              args_has(args, ARGS_TTL) ? args->ttl_ms : TTL_DEFAULT_MS);
     waiting.lock.interrupts[0] = waiting.signals.fd;
     const int result = lock_run(&waiting, variable, argv);
     lock_done(&waiting.lock);

@@ -20,7 +20,7 @@ enum cli_exit cmd_kv_watch(struct cli *cli, const struct args *args)
                                              .query = "",
                                              .cells_append = key_cells_append};
 
-    if (args->words_count > 3 || (args->given & ARGS_OF_KEY_WATCH) != 0) {
+    if (args->words_count > 3 || args_has(args, ARGS_OF_KEY_WATCH)) {
         return watch_handler_run(cli, args);
     }
     return event_stream_print(cli, args, &keys);

@@ -27,29 +27,29 @@ void kv_url_begin(struct rk_buf *url, const char *key)
 
 void kv_url_flags(struct rk_buf *url, const struct args *args)
 {
-    if ((args->given & ARGS_CAS) != 0) {
+    if (args_has(args, ARGS_CAS)) {
         url_number(url, "cas", args->cas, "");
     }
-    if ((args->given & ARGS_FLAGS) != 0) {
+    if (args_has(args, ARGS_FLAGS)) {
         url_number(url, "flags", args->flags, "");
     }
-    if ((args->given & ARGS_TTL) != 0) {
+    if (args_has(args, ARGS_TTL)) {
         url_number(url, "ttl", args->ttl_ms, "ms");
     }
-    if ((args->given & ARGS_LIMIT) != 0) {
+    if (args_has(args, ARGS_LIMIT)) {
         url_number(url, "limit", args->limit, "");
     }
-    if ((args->given & ARGS_START_AFTER) != 0) {
+    if (args_has(args, ARGS_START_AFTER)) {
         kv_url_flag(url, "start-after=");
         client_append_key(url, args->start_after);
     }
-    if ((args->given & ARGS_RECURSE) != 0) {
+    if (args_has(args, ARGS_RECURSE)) {
         kv_url_flag(url, "recurse");
     }
-    if ((args->given & ARGS_STALE) != 0) {
+    if (args_has(args, ARGS_STALE)) {
         kv_url_flag(url, "stale");
     }
-    if ((args->given & ARGS_CONSISTENT) != 0) {
+    if (args_has(args, ARGS_CONSISTENT)) {
         kv_url_flag(url, "consistent");
     }
 }

@@ -62,9 +62,9 @@ static bool is_shell_name(const uint8_t *name, size_t size)
 static bool name_append(const struct variables *variables, struct rk_bytes key, struct rk_buf *text)
 {
     for (size_t i = variables->prefix_size; i < key.size; i++) {
-        const bool is_replaced = (variables->flags & ARGS_SANITIZE) != 0 && !is_plain(key.data[i]);
+        const bool is_replaced = args_has(variables->args, ARGS_SANITIZE) && !is_plain(key.data[i]);
         const uint8_t byte = is_replaced ? '_' : key.data[i];
-        const bool is_raised = (variables->flags & ARGS_UPCASE) != 0 && byte >= 'a' && byte <= 'z';
+        const bool is_raised = args_has(variables->args, ARGS_UPCASE) && byte >= 'a' && byte <= 'z';
         if (byte == '=' || byte < ' ') {
             return false;
         }
@@ -182,7 +182,7 @@ static size_t inherited_count(const struct variables *variables)
 {
     size_t count = 0;
 
-    while ((variables->flags & ARGS_PRISTINE) == 0 && environ[count] != NULL) {
+    while (!args_has(variables->args, ARGS_PRISTINE) && environ[count] != NULL) {
         count++;
     }
     return count;

@@ -14,7 +14,7 @@
 
 struct variables {
     FILE *err;
-    uint64_t flags; /* args.given */
+    const struct args *args;
     size_t prefix_size;
     json_t *by_name; /* "NAME=value" of each; NULL: none were taken yet */
     json_t *warned;  /* by key, what was wrong with it in the last listing */

@@ -24,7 +24,7 @@ static enum cli_exit source_choose(struct migration *migration, const struct arg
     struct endpoint *source = &migration->source;
 
     if (!is_address(args->from)) {
-        if ((args->given & (ARGS_FOLLOW | ARGS_OF_SOURCE)) == 0) {
+        if (!args_has(args, ARGS_FOLLOW, ARGS_OF_SOURCE)) {
             return CLI_DONE;
         }
         (void)report_error(&migration->report,
@@ -65,7 +65,7 @@ static enum cli_exit migrate(struct migration *migration, const struct args *arg
                     CLI_REFUSED);
     }
     const enum cli_exit result = report_totals(&migration->report);
-    return (args->given & ARGS_FOLLOW) != 0 ? follow_run(migration) : result;
+    return args_has(args, ARGS_FOLLOW) ? follow_run(migration) : result;
 }
 
 enum cli_exit cmd_migrate_consul(struct cli *cli, const struct args *args)
@@ -77,8 +77,8 @@ enum cli_exit cmd_migrate_consul(struct cli *cli, const struct args *args)
     }
     migration_init(&migration, cli);
     migration.report.is_json = args->json;
-    migration.report.is_dry_run = (args->given & ARGS_DRY_RUN) != 0;
-    migration.want_overwrite = (args->given & ARGS_OVERWRITE) != 0;
+    migration.report.is_dry_run = args_has(args, ARGS_DRY_RUN);
+    migration.want_overwrite = args_has(args, ARGS_OVERWRITE);
     enum cli_exit result = source_choose(&migration, args);
     if (result == CLI_DONE) {
         result = migrate(&migration, args);

@@ -37,24 +37,24 @@ json_t *acl_grants_apply(const struct args *args, json_t *object)
 {
     const struct {
         const char *member;
-        uint64_t flags;
+        const enum args_flag *flags;
         const struct args_list *values;
         json_t *(*make)(const char *text);
     } lists[] = {
-        {"Policies", ARGS_POLICY | ARGS_NO_POLICIES, &args->policies, link_make},
-        {"Roles", ARGS_ROLE | ARGS_NO_ROLES, &args->roles, link_make},
-        {"ServiceIdentities", ARGS_SERVICE_IDENTITY | ARGS_NO_IDENTITIES, &args->service_identities,
-         service_make},
-        {"NodeIdentities", ARGS_NODE_IDENTITY | ARGS_NO_IDENTITIES, &args->node_identities,
-         node_make},
+        {"Policies", ARGS_LIST(ARGS_POLICY, ARGS_NO_POLICIES), &args->policies, link_make},
+        {"Roles", ARGS_LIST(ARGS_ROLE, ARGS_NO_ROLES), &args->roles, link_make},
+        {"ServiceIdentities", ARGS_LIST(ARGS_SERVICE_IDENTITY, ARGS_NO_IDENTITIES),
+         &args->service_identities, service_make},
+        {"NodeIdentities", ARGS_LIST(ARGS_NODE_IDENTITY, ARGS_NO_IDENTITIES),
+         &args->node_identities, node_make},
     };
 
     acl_set_text(object, "Description", args->description);
-    if ((args->given & ARGS_NO_IDENTITIES) != 0) {
+    if (args_has(args, ARGS_NO_IDENTITIES)) {
         (void)json_object_del(object, "TemplatedPolicies");
     }
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-        if ((args->given & lists[i].flags) == 0) {
+        if (!args_has_any(args, lists[i].flags)) {
             continue;
         }
         json_t *array = json_array();

@@ -102,7 +102,7 @@ enum cli_exit cmd_acl_auth_method_update(struct cli *cli, const struct args *arg
                             .path = method_path,
                             .name = args->words[3]};
 
-    if (args->given == 0 && args->words[4] == NULL) {
+    if (args_has_none(args) && args->words[4] == NULL) {
         return cli_usage(cli, args);
     }
     call.body = acl_ask(cli, &call);

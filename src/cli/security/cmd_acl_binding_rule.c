@@ -101,7 +101,7 @@ enum cli_exit cmd_acl_binding_rule_update(struct cli *cli, const struct args *ar
                             .path = rule_path,
                             .name = args->words[3]};
 
-    if (args->words[4] != NULL ? args->words[5] == NULL : args->given == 0) {
+    if (args->words[4] != NULL ? args->words[5] == NULL : args_has_none(args)) {
         return cli_usage(cli, args);
     }
     call.body = acl_ask(cli, &call);

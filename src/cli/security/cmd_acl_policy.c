@@ -126,7 +126,7 @@ enum cli_exit cmd_acl_policy_update(struct cli *cli, const struct args *args)
     struct acl_call call = {
         .what = "acl policy update", .method = "PUT", .path = policy_path, .name = id};
 
-    if (args->given == 0 && args->words[4] == NULL) {
+    if (args_has_none(args) && args->words[4] == NULL) {
         return cli_usage(cli, args);
     }
     call.body = policy_find(cli, call.what, args->words[3], id);

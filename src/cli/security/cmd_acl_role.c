@@ -73,7 +73,7 @@ enum cli_exit cmd_acl_role_update(struct cli *cli, const struct args *args)
     struct acl_call call = {
         .what = "acl role update", .method = "PUT", .path = role_path, .name = id};
 
-    if (args->given == 0) {
+    if (args_has_none(args)) {
         return cli_usage(cli, args);
     }
     json_t *role = role_find(cli, call.what, args->words[3], id);

@@ -49,7 +49,7 @@ static json_t *flags_apply(const struct args *args, json_t *token)
 {
     char ttl[32];
 
-    if ((args->given & ARGS_EXPIRES_IN) != 0) {
+    if (args_has(args, ARGS_EXPIRES_IN)) {
         (void)snprintf(ttl, sizeof(ttl), "%llums", (unsigned long long)args->expires_in_ms);
         acl_set_text(token, "ExpirationTTL", ttl);
     }
@@ -58,7 +58,7 @@ static json_t *flags_apply(const struct args *args, json_t *token)
 
 enum cli_exit cmd_acl_bootstrap(struct cli *cli, const struct args *args)
 {
-    const bool is_insecure = (args->given & ARGS_INSECURE_PEERS) != 0;
+    const bool is_insecure = args_has(args, ARGS_INSECURE_PEERS);
     const struct acl_call call = {.what = "acl bootstrap",
                                   .method = "PUT",
                                   .path = is_insecure ? "/v1/acl/bootstrap?insecure-peers"
@@ -77,7 +77,7 @@ enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
                                   .print = secret_print};
     const enum cli_exit result = acl_run(cli, args, &call);
 
-    if (result == CLI_DONE && (args->given & ~(ARGS_DESCRIPTION | ARGS_EXPIRES_IN)) == 0) {
+    if (result == CLI_DONE && args_has_only(args, ARGS_DESCRIPTION, ARGS_EXPIRES_IN)) {
         fputs("raftkv: acl token create: without --policy the token grants nothing; `raftkv acl "
               "token update` adds one\n",
               cli->err);
@@ -124,7 +124,7 @@ enum cli_exit cmd_acl_token_update(struct cli *cli, const struct args *args)
     struct acl_call call = {
         .what = "acl token update", .method = "GET", .path = token_path, .name = accessor_of(args)};
 
-    if (args->given == 0) {
+    if (args_has_none(args)) {
         return cli_usage(cli, args);
     }
     json_t *token = acl_ask(cli, &call);

@@ -96,7 +96,7 @@ static const char *order_parse(const struct args *args, const char *word, struct
         return "a name must be 1 to 64 letters, digits, dots, dashes and underscores";
     }
     ret->request = (struct certificate_request){
-        .kind = (args->given & ARGS_CLIENT) != 0 ? CERTIFICATE_CLIENT : CERTIFICATE_NODE,
+        .kind = args_has(args, ARGS_CLIENT) ? CERTIFICATE_CLIENT : CERTIFICATE_NODE,
         .name = name,
         .days = args->days > 0 ? args->days : CERT_DAYS};
     certificate_files_name(args->dir, name, &ret->files);

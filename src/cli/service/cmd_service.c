@@ -15,7 +15,7 @@ enum { STATUS_NOT_FOUND = 404 };
 static void query_begin(const struct args *args, struct rk_buf *query)
 {
     rk_buf_init(query, CLIENT_URL_SIZE_MAX);
-    if ((args->given & ARGS_ALL) == 0) {
+    if (!args_has(args, ARGS_ALL)) {
         registration_node_append(args, query);
     }
 }
@@ -23,7 +23,7 @@ static void query_begin(const struct args *args, struct rk_buf *query)
 static enum cli_exit service_ask(const struct cli *cli, const struct args *args,
                                  const struct change *change)
 {
-    const bool is_of_instance = change->member != NULL && (args->given & ARGS_ALL) == 0;
+    const bool is_of_instance = change->member != NULL && !args_has(args, ARGS_ALL);
     struct client_response response;
 
     client_response_init(&response);
@@ -62,7 +62,7 @@ static bool name_is_given(const struct args *args)
 {
     char hint[DEFINITION_MESSAGE_SIZE];
 
-    if (args->words_count < 3 || (args->given & ARGS_DRY_RUN) != 0) {
+    if (args->words_count < 3 || args_has(args, ARGS_DRY_RUN)) {
         return false;
     }
     if (definition_file_exists(args->words[2])) {
@@ -83,7 +83,7 @@ enum cli_exit cmd_service_register(struct cli *cli, const struct args *args)
     struct rk_buf query;
     struct rk_buf body;
 
-    if ((args->given & ARGS_FILE) != 0) {
+    if (args_has(args, ARGS_FILE)) {
         return definition_requests_run(cli, args, DEFINITION_REGISTER);
     }
     if (!name_is_given(args)) {
@@ -106,7 +106,7 @@ enum cli_exit cmd_service_deregister(struct cli *cli, const struct args *args)
         .what = "service deregister", .path = DEREGISTRATION_PATH, .member = args->words[2]};
     struct rk_buf query;
 
-    if ((args->given & ARGS_FILE) != 0) {
+    if (args_has(args, ARGS_FILE)) {
         return definition_requests_run(cli, args, DEFINITION_DEREGISTER);
     }
     if (!name_is_given(args)) {
@@ -120,9 +120,9 @@ static struct change maintenance_target(const struct args *args)
 {
     struct change change = {.what = "service maintenance", .path = "/v1/agent/maintenance"};
 
-    if ((args->given & ARGS_HOST) == 0) {
-        change.path = (args->given & ARGS_ALL) != 0 ? "/v1/catalog/maintenance/"
-                                                    : "/v1/agent/service/maintenance/";
+    if (!args_has(args, ARGS_HOST)) {
+        change.path = args_has(args, ARGS_ALL) ? "/v1/catalog/maintenance/"
+                                               : "/v1/agent/service/maintenance/";
         change.member = args->words[2];
     }
     return change;
@@ -146,7 +146,7 @@ static void maintenance_query(const struct args *args, bool is_on, const char *r
 
 enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
 {
-    const uint32_t at = (args->given & ARGS_HOST) != 0 ? 2 : 3; /* of "on" or "off" */
+    const uint32_t at = args_has(args, ARGS_HOST) ? 2 : 3; /* of "on" or "off" */
     const bool is_on = at < args->words_count && strcmp(args->words[at], "on") == 0;
     struct rk_buf query;
 
@@ -158,7 +158,7 @@ enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
                 args->words[at]);
         return CLI_USAGE;
     }
-    if (is_on && (args->given & ARGS_HOST) != 0 &&
+    if (is_on && args_has(args, ARGS_HOST) &&
         service_node_is_unknown(cli, args, "service maintenance")) {
         return CLI_REFUSED;
     }

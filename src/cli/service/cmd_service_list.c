@@ -17,7 +17,7 @@ enum { CELL_SIZE = 1024, TABLE_SIZE_MAX = 64 << 20 };
 static enum cli_exit judge(const struct cli *cli, const struct args *args,
                            const struct change *change, const json_t *answer, bool is_filtered)
 {
-    const bool is_chosen = (args->given & (ARGS_PASSING | ARGS_TAG | ARGS_TAGS)) != 0;
+    const bool is_chosen = args_has(args, ARGS_PASSING, ARGS_TAG, ARGS_TAGS);
 
     if (!(change->member != NULL ? json_is_array(answer) : json_is_object(answer))) {
         fprintf(cli->err, "raftkv: %s: the response is not a list of services\n", change->what);
@@ -98,11 +98,11 @@ static void query_add(struct rk_buf *query, const char *text)
 /* What the flags say that have no value. */
 static void query_begin(struct rk_buf *query, const struct args *args)
 {
-    static const uint64_t flags[] = {ARGS_PASSING, ARGS_STALE, ARGS_CONSISTENT};
+    static const enum args_flag flags[] = {ARGS_PASSING, ARGS_STALE, ARGS_CONSISTENT};
 
     rk_buf_init(query, CLIENT_URL_SIZE_MAX);
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
-        if ((args->given & flags[i]) != 0) {
+        if (args_has(args, flags[i])) {
             query_add(query, args_flag_name(flags[i]));
         }
     }

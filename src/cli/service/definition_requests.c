@@ -84,7 +84,7 @@ static bool request_send(struct run *run, const struct kind *kind, const json_t 
 
 static void done_print(const struct run *run, const struct kind *kind, const json_t *request)
 {
-    const bool is_dry = (run->args->given & ARGS_DRY_RUN) != 0;
+    const bool is_dry = args_has(run->args, ARGS_DRY_RUN);
     const char *past = run->is_registering ? "Registered" : "Deregistered";
     const char *planned = run->is_registering ? "Would register" : "Would deregister";
     struct rk_buf id;
@@ -104,8 +104,7 @@ static void list_send(struct run *run, const struct kind *kind, const json_t *li
         json_t *request = json_copy(definition);
         (void)json_object_del(request, "Source");
         (void)json_object_del(request, "Token");
-        if ((run->args->given & ARGS_DRY_RUN) != 0 ||
-            request_send(run, kind, definition, request)) {
+        if (args_has(run->args, ARGS_DRY_RUN) || request_send(run, kind, definition, request)) {
             run->done_count++;
             if (run->args->json) {
                 (void)json_array_append_new(run->report, json_pack("{sO}", kind->name, request));
@@ -150,7 +149,7 @@ enum cli_exit definition_requests_run(struct cli *cli, const struct args *args,
     enum cli_exit result = CLI_USAGE;
 
     run.what = run.is_registering ? "service register" : "service deregister";
-    if (args->words_count > 2 || (args->given & ~(ARGS_FILE | ARGS_NODE | ARGS_DRY_RUN)) != 0) {
+    if (args->words_count > 2 || !args_has_only(args, ARGS_FILE, ARGS_NODE, ARGS_DRY_RUN)) {
         fprintf(cli->err,
                 "raftkv: %s: --file cannot be combined with a name or with flags that describe an "
                 "instance; repeat --file for each file\n",

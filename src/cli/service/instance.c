@@ -57,7 +57,7 @@ static const char *args_take(struct instance *instance, const struct args *args)
     if (args->words[2][0] == '\0') {
         return "the service's name is empty";
     }
-    if ((args->given & ARGS_PORT) == 0) {
+    if (!args_has(args, ARGS_PORT)) {
         return "--port is missing (use 0 if the command does not listen on a port)";
     }
     if (!ids_make(instance, args) ||
