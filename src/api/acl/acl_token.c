@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/le.h"
 #include "base/text/parse.h"
+#include "base/text/rfc3339.h"
 
 enum { NS_PER_MS = 1000000 };
 
@@ -61,7 +62,7 @@ static bool expiry_read(struct acl_form *form, uint64_t *ret_ms)
         *ret_ms = rk_wall_ms() + (uint64_t)ttl_ns / NS_PER_MS;
     }
     return acl_value_is_empty(&end) ||
-           (ttl_ns == 0 && timestamp_parse(acl_word_of(&end, word), ret_ms) &&
+           (ttl_ns == 0 && rk_rfc3339_parse(acl_word_of(&end, word), ret_ms) &&
             *ret_ms > rk_wall_ms()) ||
            record_fault(
                form->response, "ExpirationTime",
@@ -147,7 +148,7 @@ static bool new_take(struct acl_form *form, uint64_t expires_ms)
     uint64_t created_ms = 0;
 
     if (!form->call->parameters.keep_id ||
-        !timestamp_parse(acl_word_of(&created, word), &created_ms) || created_ms > rk_wall_ms()) {
+        !rk_rfc3339_parse(acl_word_of(&created, word), &created_ms) || created_ms > rk_wall_ms()) {
         created_ms = rk_wall_ms();
     }
     if (is_local(form)) {

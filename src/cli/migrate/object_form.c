@@ -1,9 +1,9 @@
 #include "cli/migrate/object_form.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
+#include "base/text/rfc3339.h"
 
 enum { MEMBERS_MAX = 12, UNCOMPARED_MAX = 3 };
 
@@ -35,24 +35,18 @@ static const struct {
 };
 
 /* Seconds since 1970 of an RFC 3339 time; 0 if it is missing, invalid or earlier. */
-static int64_t time_parse(const char *text)
+static uint64_t time_parse(const char *text)
 {
-    struct tm parts = {.tm_year = 0};
-    struct tm zone = {.tm_year = 0};
-    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
+    uint64_t time_ms = 0;
 
-    if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &zone) == NULL) {
-        return 0;
-    }
-    const int64_t time_s = (int64_t)timegm(&parts) - zone.tm_gmtoff;
-    return time_s > 0 ? time_s : 0;
+    return rk_rfc3339_parse(text, &time_ms) ? time_ms / 1000 : 0;
 }
 
 bool object_form_is_expired(const json_t *object)
 {
-    const int64_t end_s = time_parse(member_text(object, "ExpirationTime"));
+    const uint64_t end_s = time_parse(member_text(object, "ExpirationTime"));
 
-    return end_s > 0 && (uint64_t)end_s <= rk_wall_ms() / 1000;
+    return end_s > 0 && end_s <= rk_wall_ms() / 1000;
 }
 
 /* Consul and RaftKV differ in which of Go's zero values they omit. */
