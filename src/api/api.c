@@ -143,7 +143,7 @@ static bool parameters_are_good(struct api_call *call, struct http_response *res
 
     return (call->route->finish_read == NULL || rest_check(call, response)) &&
            parameters_check(call, PARAMETERS_READ, response) && rest_check(call, response) &&
-           parameters_check(call, UINT64_MAX, response);
+           parameters_check(call, call->route->parameters, response);
 }
 
 /* A fault is told before anybody waits for what would have been listed. */
@@ -562,7 +562,7 @@ void api_finish_relayed(struct api_call *call, const struct api_relayed *relayed
 void api_append_identity(const struct api_call *call, struct rk_buf *buf)
 {
     /* How long a read waited does not show in its answer, nor what nobody looks at. */
-    const uint64_t shown = call->route->parameters & ~(PARAMETER(index) | PARAMETER(wait_ns));
+    const parameter_set shown = call->route->parameters & ~(PARAMETER(index) | PARAMETER(wait_ns));
 
     if (call->access != NULL) {
         access_append_identity(call->access, buf);

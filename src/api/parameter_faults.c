@@ -94,14 +94,15 @@ static const struct fault {
     [API_PARAMETER_passing] = {.status = 400, .text = "Invalid value for ?passing"},
 };
 
-bool parameters_check(const struct api_call *call, uint64_t which, struct http_response *response)
+bool parameters_check(const struct api_call *call, parameter_set which,
+                      struct http_response *response)
 {
-    const uint64_t wrong = call->parameters.faults & which;
+    const parameter_set wrong = call->parameters.faults & which;
 
     if (wrong == 0) {
         return true;
     }
-    const enum api_parameter first = (enum api_parameter)__builtin_ctzll(wrong);
+    const enum api_parameter first = parameter_set_first(wrong);
     const char *value = request_parameter(call, first);
     if (faults[first].text != NULL) {
         answer_text(response, faults[first].status, faults[first].text);

@@ -71,12 +71,12 @@ void parameter_append_legal(enum api_parameter parameter, struct rk_buf *buf)
     rk_buf_append_byte(buf, ']');
 }
 
-enum api_parameter parameter_find(uint64_t declared, const char *name)
+enum api_parameter parameter_find(parameter_set declared, const char *name)
 {
-    for (uint64_t rest = declared; rest != 0; rest &= rest - 1) {
-        const int at = __builtin_ctzll(rest);
+    for (parameter_set rest = declared; rest != 0; rest &= rest - 1) {
+        const enum api_parameter at = parameter_set_first(rest);
         if (*parameters[at].name == *name && strcmp(parameters[at].name, name) == 0) {
-            return (enum api_parameter)at;
+            return at;
         }
     }
     return API_PARAMETERS_COUNT;
@@ -159,19 +159,19 @@ static bool value_take(const struct parameter *parameter, const char *text, stru
 }
 
 /* What parameters are to each other. */
-static uint64_t faults_together(const struct api_parameters *given)
+static parameter_set faults_together(const struct api_parameters *given)
 {
     static const struct {
-        uint64_t one;
-        uint64_t others;
+        parameter_set one;
+        parameter_set others;
     } exclusive[] = {
         {PARAMETER(consistent), PARAMETER(stale) | PARAMETER(cached)},
         {PARAMETER(acquire), PARAMETER(release) | PARAMETER(cas) | PARAMETER(ttl_ns)},
         {PARAMETER(release), PARAMETER(cas) | PARAMETER(ttl_ns)},
         {PARAMETER(recurse), PARAMETER(cas)},
     };
-    const uint64_t all = given->given | (given->max_stale_ns > 0 ? PARAMETER(stale) : 0);
-    uint64_t faults = given->faults;
+    const parameter_set all = given->given | (given->max_stale_ns > 0 ? PARAMETER(stale) : 0);
+    parameter_set faults = given->faults;
 
     for (size_t i = 0; i < sizeof(exclusive) / sizeof(exclusive[0]); i++) {
         if ((all & exclusive[i].one) != 0 && (all & exclusive[i].others) != 0) {
@@ -190,7 +190,7 @@ void parameters_take(struct api_call *call)
     *given = (struct api_parameters){.given = 0};
     for (uint32_t i = 0; i < call->fields_count; i++) {
         const enum api_parameter at = parameter_find(call->route->parameters, call->fields[i].name);
-        const uint64_t bit = at == API_PARAMETERS_COUNT ? 0 : UINT64_C(1) << at;
+        const parameter_set bit = at == API_PARAMETERS_COUNT ? 0 : (parameter_set)1 << at;
         if ((bit & ~given->given) != 0) {
             given->given |= bit;
             given->faults |= value_take(&parameters[at], call->fields[i].value, call) ? 0 : bit;

@@ -99,10 +99,19 @@ enum api_parameter {
 #undef API_ROW
         API_PARAMETERS_COUNT
 };
-_Static_assert(API_PARAMETERS_COUNT <= 64, "a set of them is 64 bits");
 
-/* Sets of parameters: PARAMETER(raw) | PARAMETER(keys). */
-#define PARAMETER(member) (UINT64_C(1) << API_PARAMETER_##member)
+/* A set of parameters, such as PARAMETER(raw) | PARAMETER(keys). */
+__extension__ typedef unsigned __int128 parameter_set __attribute__((aligned(8)));
+_Static_assert(API_PARAMETERS_COUNT <= 128, "a set has one bit for each parameter");
+
+/* The lowest member of a set that is not empty. */
+static inline enum api_parameter parameter_set_first(parameter_set set)
+{
+    return (enum api_parameter)((uint64_t)set != 0 ? __builtin_ctzll((uint64_t)set)
+                                                   : 64 + __builtin_ctzll((uint64_t)(set >> 64)));
+}
+
+#define PARAMETER(member) ((parameter_set)1 << API_PARAMETER_##member)
 #define PARAMETERS_LOCAL  (PARAMETER(dc) | PARAMETER(token))
 #define PARAMETERS_FRESHNESS                                                            \
     (PARAMETER(stale) | PARAMETER(consistent) | PARAMETER(leader) | PARAMETER(cached) | \
@@ -127,8 +136,8 @@ _Static_assert(API_PARAMETERS_COUNT <= 64, "a set of them is 64 bits");
 
 /* What the request does not have, or its route does not declare, is false, 0 or NULL. */
 struct api_parameters {
-    uint64_t given;  /* the set of those that the request has */
-    uint64_t faults; /* of these, the set of those that are malformed or exclude each other */
+    parameter_set given;  /* the set of those that the request has */
+    parameter_set faults; /* of these, the set of those that are malformed or exclude each other */
 #define API_ROW(member, name, type) API_MEMBER_##type member;
     API_PARAMETERS(API_ROW)
 #undef API_ROW
@@ -142,10 +151,11 @@ struct http_response;
 void parameters_take(struct api_call *call);
 
 /* False: one of the set `which` is at fault, and the response says so. */
-bool parameters_check(const struct api_call *call, uint64_t which, struct http_response *response);
+bool parameters_check(const struct api_call *call, parameter_set which,
+                      struct http_response *response);
 
 /* The parameter of `declared` that has this name, or API_PARAMETERS_COUNT. */
-enum api_parameter parameter_find(uint64_t declared, const char *name);
+enum api_parameter parameter_find(parameter_set declared, const char *name);
 
 /* Whether the parameter is a FLAG and `value` looks like an attempt to turn it off. */
 bool parameter_is_false_flag(enum api_parameter parameter, const char *value);

@@ -31,8 +31,8 @@ struct api_route {
     bool rest_is_key;         /* decode the rest into call->key; slashes before it are left out */
     bool rest_is_name;        /* the same of a name, which is all of the rest */
     enum sm_topic_kind topic; /* what a read with ?index waits for, where that is no key */
-    uint64_t parameters;      /* those that mean something here; checked before `begin` */
-    uint64_t
+    parameter_set parameters; /* those that mean something here; checked before `begin` */
+    parameter_set
         ignored; /* those of `parameters` that are validated but have no effect: api/warning.h */
     const char *filter; /* what ?filter= may ask of the items: one of api/catalog/filter_shapes.h */
     /* Says what the request needs; without it that is a root to read. */

@@ -109,10 +109,10 @@ static bool warns_about_near(const char *path, const char *near)
 }
 
 /* The parameters that the route declares, but that have no effect on this request. */
-static uint64_t ineffective_parameters(const struct api_call *call)
+static parameter_set ineffective_parameters(const struct api_call *call)
 {
     const struct api_parameters *given = &call->parameters;
-    uint64_t set = call->route->ignored;
+    parameter_set set = call->route->ignored;
 
     if (call->route->method != HTTP_GET) {
         set |= PARAMETER(index);
@@ -151,15 +151,15 @@ static void check_value(struct api_call *call, enum api_parameter parameter, con
 
 static void check_parameters(struct api_call *call)
 {
-    const uint64_t honored = call->parameters.given & ~ineffective_parameters(call);
-    uint64_t seen = 0;
+    const parameter_set honored = call->parameters.given & ~ineffective_parameters(call);
+    parameter_set seen = 0;
 
     for (uint32_t i = 0; i < call->fields_count; i++) {
         const struct http_field *field = &call->fields[i];
         const enum api_parameter parameter = parameter_find(honored, field->name);
         if (parameter != API_PARAMETERS_COUNT) {
             check_value(call, parameter, field->value, (seen >> parameter & 1) != 0);
-            seen |= UINT64_C(1) << parameter;
+            seen |= (parameter_set)1 << parameter;
         } else if (!is_satisfied(call, field)) {
             warning_ignored_parameter(call, field->name);
         }

@@ -90,7 +90,7 @@ static enum api_action rename_begin(struct api_call *call, struct http_response 
                                                   .new_key = given->rename,
                                                   .has_cas = (given->given & PARAMETER(cas)) != 0,
                                                   .cas = given->cas}};
-    const uint64_t others =
+    const parameter_set others =
         PARAMETER(flags) | PARAMETER(acquire) | PARAMETER(release) | PARAMETER(ttl_ns);
 
     if ((given->given & others) != 0 || call->request->body.size > 0) {
