@@ -303,12 +303,31 @@ enum api_action api_begin(struct api_call *call, const struct api_options *optio
                           const struct http_request *request, const struct node_view *node,
                           struct http_response *response)
 {
+    return api_begin_at(call, NULL, true, options, request, node, response);
+}
+
+static enum api_action refresh(struct api_call *call)
+{
+    call->wants_refresh = true;
+    call->consistency = API_CONSISTENT;
+    call->topic.kind = SM_TOPIC_NONE;
+    return API_READ;
+}
+
+enum api_action api_begin_at(struct api_call *call, const struct sm_root *root, bool is_fresh,
+                             const struct api_options *options, const struct http_request *request,
+                             const struct node_view *node, struct http_response *response)
+{
     RK_ASSERT(options->key_size_max <= RK_KEY_SIZE_MAX);
     RK_ASSERT(options->value_size_max <= RK_VALUE_SIZE_MAX);
     call_init(call, options, request);
     call->access = NULL;
+    call->root = root;
+    call->is_fresh = is_fresh;
     http_response_init(response, ANSWER_BODY_SIZE_MAX);
-    call->action = begin(call, node, response);
+    const enum api_action action = begin(call, node, response);
+    call->action = call->wants_refresh ? refresh(call) : action;
+    call->root = NULL;
     if (call->action == API_RESPOND) {
         seal(call, response);
     }
@@ -323,14 +342,6 @@ static void access_init(struct api_access *access)
     access->token.exists = false;
     rk_buf_init(&access->why, 2 * RK_TARGET_SIZE_MAX);
     rk_buf_init(&access->jwks_source, JWKS_SOURCE_SIZE_MAX);
-}
-
-static enum api_action refresh(struct api_call *call)
-{
-    call->wants_refresh = true;
-    call->consistency = API_CONSISTENT;
-    call->topic.kind = SM_TOPIC_NONE;
-    return API_READ;
 }
 
 void api_refresh_before_forwarding(struct api_call *call)
@@ -383,9 +394,12 @@ enum api_action api_begin_as(struct api_call *call, struct api_access *access,
 {
     call_init(call, options, request);
     call->access = access;
+    call->root = access->root;
+    call->is_fresh = access->is_fresh;
     access_init(access);
     http_response_init(response, ANSWER_BODY_SIZE_MAX);
     call->action = judged_action(call, begin(call, node, response), response);
+    call->root = NULL;
     return call->action;
 }
 

@@ -70,8 +70,12 @@ struct api_call {
     const struct http_request *request;
     const struct api_route *route;
     struct api_access *access; /* borrowed; NULL: nothing is judged */
-    bool is_proposal;          /* `frame` holds one, even if it is refused */
-    bool wants_refresh;        /* API_READ: once the root is fresh, the request is to begin again */
+    /* This node's latest state, which may lag behind the leader's. It is set only while the route's `begin`
+     * function runs, and is NULL after api_begin(). */
+    const struct sm_root *root;
+    bool is_fresh;      /* `root` has everything that was committed before the request arrived */
+    bool is_proposal;   /* `frame` holds one, even if it is refused */
+    bool wants_refresh; /* API_READ: once the root is fresh, the request is to begin again */
     enum api_action action;
     enum api_consistency consistency;
     struct sm_topic topic; /* API_READ: not before this has an index above `after` ... */
@@ -109,6 +113,11 @@ struct api_call {
 enum api_action api_begin(struct api_call *call, const struct api_options *options,
                           const struct http_request *request, const struct node_view *node,
                           struct http_response *response);
+
+/* The same with a root, which writes to keys need. The caller holds `root` until this returns. */
+enum api_action api_begin_at(struct api_call *call, const struct sm_root *root, bool is_fresh,
+                             const struct api_options *options, const struct http_request *request,
+                             const struct node_view *node, struct http_response *response);
 
 /* The same, judged by the request's token. A root that is not fresh refuses nothing, for it may lag behind a
  * new token, and lets nothing pass that changes the cluster without being judged again: see wants_refresh.

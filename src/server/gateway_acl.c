@@ -56,13 +56,10 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
     const struct gateway *gateway = loop->gateway;
     const struct api_options *options = gateway->api_options;
 
-    if (loop->guard == NULL) {
-        return api_begin(&call->api, options, request, view, response);
-    }
     const bool has_caught_up = call->is_fresh || node_has_caught_up(gateway->node);
     const bool knows_tokens = has_caught_up || node_has_applied_committed(gateway->node);
     const struct sm_root *root = root_acquire(gateway->board, loop->slots_first);
-    const bool is_enforced = enforces(gateway, has_caught_up, root);
+    const bool is_enforced = loop->guard != NULL && enforces(gateway, has_caught_up, root);
     note_enforced(loop, is_enforced);
     if (is_enforced) {
         (void)api_begin_as(&call->api, access_of(call, root), options, request, view, response);
@@ -72,11 +69,12 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
             api_refresh_before_reading(&call->api);
         }
     } else {
-        (void)api_begin(&call->api, options, request, view, response);
+        (void)api_begin_at(&call->api, root, call->is_fresh, options, request, view, response);
     }
     root_release(gateway->board, loop->slots_first);
-    /* A new or wiped member knows nothing of the cluster's tokens yet, and the leader trusts what it forwards. */
-    if (!is_enforced && !knows_tokens) {
+    /* A new or wiped member knows nothing of the cluster's tokens yet, and the leader trusts what it forwards.
+     * Nor does it know whether the history needs the author of a write. */
+    if (!is_enforced && !knows_tokens && (loop->guard != NULL || call->api.action == API_PROPOSE)) {
         api_refresh_before_forwarding(&call->api);
     }
     return call->api.action;

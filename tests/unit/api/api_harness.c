@@ -154,7 +154,9 @@ const struct answer *send_bytes(const char *method, const char *target, struct r
 
     memcpy(request.peer, harness.peer, sizeof(request.peer));
     answer_drop();
-    harness.answer.action = api_begin(&call, &harness.options, &request, &harness.node, response);
+    const struct sm_root root = sm_publish(harness.sm);
+    harness.answer.action =
+        api_begin_at(&call, &root, true, &harness.options, &request, &harness.node, response);
     if (harness.answer.action == API_PROPOSE) {
         write_do(&call, response);
     } else if (harness.answer.action == API_READ) {
