@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "acl/store.h"
 #include "base/buf.h"
@@ -78,6 +79,13 @@
     X(SM_COMMAND_CATALOG_DEREGISTER, 63, sm_kind_catalog_deregister)         \
     X(SM_COMMAND_TXN_NODES, 64, sm_kind_txn_nodes)                           \
     X(SM_COMMAND_SESSION_CREATE_REMOTE, 43, sm_kind_session_create_remote)   \
+    X(SM_COMMAND_ANNOTATED, 80, sm_kind_annotated)                           \
+    X(SM_COMMAND_VERSIONS_CONFIG, 81, sm_kind_versions_config)               \
+    X(SM_COMMAND_VERSIONS_TRIM, 82, sm_kind_versions_trim)                   \
+    X(SM_COMMAND_KV_FORGET, 83, sm_kind_kv_forget)                           \
+    X(SM_COMMAND_KV_REVERT, 84, sm_kind_kv_revert)                           \
+    X(SM_COMMAND_RESTORE_BEGIN_7, 85, sm_kind_restore_begin_7)               \
+    X(SM_COMMAND_RESTORE_BEGIN_7_KEEP, 86, sm_kind_restore_begin_7_keep)     \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
@@ -96,7 +104,8 @@ enum sm_command_type { SM_COMMAND_TABLE(SM_COMMAND_ENUM) };
     X(SM_CAUSE_EXPIRE, "expire") /* of what had a time to live */  \
     X(SM_CAUSE_TXN, "txn")                                         \
     X(SM_CAUSE_CHECK, "check") /* a check of its session failed */ \
-    X(SM_CAUSE_RENAME, "rename")
+    X(SM_CAUSE_RENAME, "rename")                                   \
+    X(SM_CAUSE_REVERT, "revert")
 
 #define SM_CAUSE_ENUM(cause, text) cause,
 enum sm_cause { SM_CAUSE_NONE, SM_CAUSE_TABLE(SM_CAUSE_ENUM) SM_CAUSES_END };
@@ -258,14 +267,17 @@ struct sm_command_restore {
 
 static inline bool sm_restore_keeps_tokens(enum sm_command_type type)
 {
-    return type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS || type == SM_COMMAND_RESTORE_BEGIN_6_KEEP;
+    return type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS ||
+           type == SM_COMMAND_RESTORE_BEGIN_6_KEEP || type == SM_COMMAND_RESTORE_BEGIN_7_KEEP;
 }
 
-/* RESTORE_BEGIN_6 is for a backup of a cluster at feature level 6, whose rows older members may be unable to read. */
+/* RESTORE_BEGIN_6 and RESTORE_BEGIN_7 are for backups of clusters at those feature levels, whose rows older members
+ * may be unable to read. */
 static inline bool sm_command_begins_restore(enum sm_command_type type)
 {
     return type == SM_COMMAND_RESTORE_BEGIN || type == SM_COMMAND_RESTORE_BEGIN_REGISTRY ||
-           type == SM_COMMAND_RESTORE_BEGIN_6 || sm_restore_keeps_tokens(type);
+           type == SM_COMMAND_RESTORE_BEGIN_6 || type == SM_COMMAND_RESTORE_BEGIN_7 ||
+           sm_restore_keeps_tokens(type);
 }
 
 /* Refused, where it must exist: SM_NODE_UNKNOWN, SM_SERVICE_UNKNOWN, SM_CHECK_UNKNOWN. */
@@ -306,9 +318,117 @@ struct sm_command_guarded {
     struct rk_bytes command; /* encoded; or empty, for who appends it behind this one's encoding */
 };
 
-/* Of a legal encoding: the command inside, if it is a guarded one; else itself. */
+/* -- key history (versions/versions.h) -- */
+
+enum {
+    SM_VERSIONS_LEVEL = 7, /* the feature level of these commands */
+    SM_AUTHOR_ADDRESS_SIZE_MAX = 64,
+    SM_AUTHOR_DESCRIPTION_SIZE_MAX = 256,
+    SM_AUTHOR_MESSAGE_SIZE_MAX = 1024,
+    SM_ANNOTATED_FIXED_SIZE = 42, /* without the strings; fits around the largest transaction */
+};
+#define SM_WALL_MS_MAX UINT64_C(253402300799999) /* the end of the year 9999 */
+
+/* Who made a write, and why. Any part may be empty. The strings are arbitrary bytes. */
+struct sm_author {
+    bool has_accessor;
+    struct rk_uuid accessor;
+    struct rk_bytes description; /* of the ACL token at the time of the write */
+    struct rk_bytes address;     /* of the client */
+    struct rk_bytes message;
+};
+uint32_t sm_author_size(const struct sm_author *author);
+void sm_author_encode(const struct sm_author *author, struct rk_buf *buf);
+/* Decodes the start of `bytes`, into which *ret points. Errors: RK_CORRUPT. */
+RK_MUST_USE enum rk_status sm_author_decode(struct rk_bytes bytes, struct sm_author *ret);
+
+/* The outermost wrapper: ANNOTATED(GUARDED(ONCE(command))). It also works while history is disabled. It never raises
+ * the cluster's feature level: below SM_VERSIONS_LEVEL the leader removes it. */
+struct sm_command_annotated {
+    struct sm_author author;
+    uint64_t wall_ms;           /* Unix time at the node that received the request */
+    raft_index validated_index; /* of the state whose schemas the values satisfied; 0: none */
+    struct rk_bytes command;    /* encoded; or empty, if the caller appends it */
+};
+/* Whether this type of command can change keys, and so may be the innermost command of the wrapper. */
+bool sm_command_may_be_annotated(enum sm_command_type type);
+/* Returns the command inside a valid SM_COMMAND_ANNOTATED, and any other bytes unchanged. */
+struct rk_bytes sm_command_unannotated(struct rk_bytes command);
+
+enum sm_versions_field {
+    SM_VERSIONS_FIELD_ENABLED = 1,
+    SM_VERSIONS_FIELD_SIZE = 2,
+    SM_VERSIONS_FIELD_VERSIONS = 4,
+    SM_VERSIONS_FIELD_AGE = 8,
+    SM_VERSIONS_FIELD_EXCLUDES = 16,
+    SM_VERSIONS_FIELD_LOCKS = 32,
+    SM_VERSIONS_FIELD_TTL = 64,
+    SM_VERSIONS_FIELDS_ALL = 127,
+};
+enum {
+    SM_VERSIONS_SIZE_MIN = 16 << 10,
+    SM_VERSIONS_SIZE_DEFAULT = 32 << 20,
+    SM_VERSIONS_SIZE_MAX = 256 << 20,
+    SM_VERSIONS_PER_KEY_DEFAULT = 1000,
+    SM_VERSIONS_PER_KEY_MAX = 1000000,
+    SM_VERSIONS_AGE_MS_MIN = 1000,
+    SM_VERSIONS_EXCLUDES_MAX = 64,
+};
+
+/* Changes the settings in `fields`. Disabling history discards it, and excluding a prefix discards the history of
+ * that prefix. Never rejected. */
+struct sm_command_versions_config {
+    uint8_t fields; /* a set of enum sm_versions_field */
+    bool is_enabled;
+    bool includes_locks;
+    bool includes_ttl;
+    uint64_t max_size;        /* SM_VERSIONS_SIZE_MIN .. SM_VERSIONS_SIZE_MAX bytes */
+    uint64_t max_versions;    /* of one key, 2 .. SM_VERSIONS_PER_KEY_MAX; 0: no limit */
+    uint64_t max_age_ms;      /* SM_VERSIONS_AGE_MS_MIN .. SM_KEY_TTL_MS_MAX; 0: no limit */
+    struct rk_bytes excludes; /* up to SM_VERSIONS_EXCLUDES_MAX prefixes, none of them empty */
+    uint64_t wall_ms;         /* the current Unix time */
+};
+bool sm_versions_config_is_legal(const struct sm_command_versions_config *config);
+void sm_versions_exclude_append(struct rk_bytes prefix, struct rk_buf *buf);
+/* Removes the first prefix from `rest`. Returns false at the end. */
+bool sm_versions_exclude_next(struct rk_bytes *rest, struct rk_bytes *ret);
+
+/* A key that contains a NUL byte has no history. Only a transaction can create one. */
+static inline bool sm_versions_key_is_legal(struct rk_bytes key)
+{
+    return key.size <= RK_KEY_SIZE_MAX && (key.size == 0 || memchr(key.data, 0, key.size) == NULL);
+}
+
+/* Advances the history's clock and enforces the retention limits. Only the leader proposes it. */
+struct sm_command_versions_trim {
+    uint64_t wall_ms;
+    uint64_t size_cap; /* the room that max-state-size leaves, at most SM_VERSIONS_SIZE_MAX */
+};
+
+/* Discards the history of a key or prefix. The live keys stay. Rejection: SM_HISTORY_DISABLED. */
+struct sm_command_forget {
+    struct rk_bytes key; /* sm_versions_key_is_legal(); only a prefix may be empty */
+    bool is_prefix;
+};
+
+/* Executes the plan of versions/revert.h atomically. Rejections: SM_HISTORY_DISABLED, SM_HISTORY_GONE (any other
+ * failure of sm_versions_check()), SM_STALE_INDEX (the guard), SM_RESULT_TOO_LARGE (the plan exceeds a limit of
+ * revert.h and `limit` is 0). */
+struct sm_command_revert {
+    struct rk_bytes key; /* as for a forget */
+    bool is_prefix;
+    raft_index to;
+    raft_index guard;      /* the keys must have no recorded write after this index */
+    struct rk_bytes after; /* only keys after this one; sm_versions_key_is_legal() */
+    uint32_t limit;        /* makes this a batch of at most so many changes; 0: all or nothing */
+};
+
+/* Returns a valid command without its SM_COMMAND_ANNOTATED and SM_COMMAND_GUARDED wrappers. */
 static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
 {
+    if (*command.data == SM_COMMAND_ANNOTATED) {
+        command = sm_command_unannotated(command);
+    }
     const uint32_t skip = *command.data == SM_COMMAND_GUARDED ? SM_GUARDED_FIXED_SIZE : 0;
 
     return (struct rk_bytes){.data = command.data + skip, .size = command.size - skip};
@@ -359,6 +479,11 @@ struct sm_command {
         struct sm_command_rename rename;
         struct sm_command_extra extra;
         struct sm_command_guarded guarded;
+        struct sm_command_annotated annotated;
+        struct sm_command_versions_config versions_config;
+        struct sm_command_versions_trim versions_trim;
+        struct sm_command_forget forget;
+        struct sm_command_revert revert;
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
         /* Refused: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, SM_SERVICE_UNKNOWN: in the result's body

@@ -36,6 +36,12 @@ uint32_t feature_level_of_command(struct rk_bytes command)
 {
     uint32_t level = level_of_unguarded(command);
 
+    if (level != 0 && command.data[0] == SM_COMMAND_ANNOTATED) {
+        const struct rk_bytes inner = sm_command_unannotated(command);
+        const uint32_t inside =
+            *inner.data == SM_COMMAND_ANNOTATED ? 0 : feature_level_of_command(inner);
+        return inside == 0 || inside > level ? inside : level;
+    }
     if (level == 0 || command.data[0] != SM_COMMAND_GUARDED) {
         return level;
     }

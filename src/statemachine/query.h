@@ -24,6 +24,18 @@ struct sm_history_view {
     raft_index floor;   /* of the last event that was given up */
 };
 
+/* The settings and counters of the key history (versions/versions.h). All zero until it is first configured. */
+struct sm_versions_state {
+    bool is_configured;
+    bool is_enabled;
+};
+
+struct sm_versions_root {
+    const struct omap_node *records; /* versions/rows.h describes both maps */
+    const struct omap_node *notes;
+    struct sm_versions_state state;
+};
+
 /* One immutable version of everything the state machine holds. */
 struct sm_root {
     const struct omap_node *kv;
@@ -48,6 +60,7 @@ struct sm_root {
     raft_index acl_index;      /* of the last change of a token or policy; 0: never bootstrapped */
     uint64_t lineage;          /* differs once another state has taken this one's place in memory */
     struct sm_history_view history;
+    struct sm_versions_root versions;
 };
 
 struct sm_kv_entry {

@@ -37,6 +37,8 @@ enum sm_reason {
     SM_TOO_MANY_SERVICES = 22, /* or checks: registry/registry.h */
     SM_CHECK_HAS_NO_TTL = 23,
     SM_DENIED = 24, /* to the ACL token: access/authorize.h */
+    SM_HISTORY_DISABLED = 25,
+    SM_HISTORY_GONE = 26, /* a version that a revert needs */
     SM_REASONS_COUNT,
 };
 

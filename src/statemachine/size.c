@@ -175,9 +175,50 @@ static void decode(struct rk_bytes bytes, struct sm_command *ret)
     RK_ASSERT(status == RK_OK);
 }
 
+/* Wrappers and the commands that must work in a full cluster. Restores are measured before they begin. */
+#define CASES_WITHOUT_GROWTH                   \
+    case SM_COMMAND_KV_DELETE:                 \
+    case SM_COMMAND_KV_DELETE_PREFIX:          \
+    case SM_COMMAND_SESSION_DESTROY:           \
+    case SM_COMMAND_SESSION_RENEW:             \
+    case SM_COMMAND_DEREGISTER:                \
+    case SM_COMMAND_DEREGISTER_IF:             \
+    case SM_COMMAND_CATALOG_DEREGISTER:        \
+    case SM_COMMAND_CHECK_SET:                 \
+    case SM_COMMAND_CHECK_REPORT:              \
+    case SM_COMMAND_TTL_CLOCK:                 \
+    case SM_COMMAND_QUERY_DELETE:              \
+    case SM_COMMAND_ACL_BOOTSTRAP:             \
+    case SM_COMMAND_ACL_SET:                   \
+    case SM_COMMAND_ACL_DELETE:                \
+    case SM_COMMAND_ACL_PUT_BASIC:             \
+    case SM_COMMAND_ACL_PUT:                   \
+    case SM_COMMAND_ACL_REMOVE:                \
+    case SM_COMMAND_ACL_PURGE:                 \
+    case SM_COMMAND_EXPIRE:                    \
+    case SM_COMMAND_EXPIRE_KEYS:               \
+    case SM_COMMAND_FEATURE_LEVEL:             \
+    case SM_COMMAND_NODE_SET:                  \
+    case SM_COMMAND_NODE_CLEAR:                \
+    case SM_COMMAND_RESTORE_BEGIN:             \
+    case SM_COMMAND_RESTORE_BEGIN_REGISTRY:    \
+    case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS: \
+    case SM_COMMAND_RESTORE_BEGIN_6:           \
+    case SM_COMMAND_RESTORE_BEGIN_6_KEEP:      \
+    case SM_COMMAND_RESTORE_RECORD:            \
+    case SM_COMMAND_RESTORE_END:               \
+    case SM_COMMAND_RESTORE_BEGIN_7:           \
+    case SM_COMMAND_RESTORE_BEGIN_7_KEEP:      \
+    case SM_COMMAND_VERSIONS_CONFIG:           \
+    case SM_COMMAND_VERSIONS_TRIM:             \
+    case SM_COMMAND_KV_FORGET:                 \
+    case SM_COMMAND_KV_REVERT:                 \
+    case SM_COMMAND_ANNOTATED:                 \
+    case SM_COMMAND_ONCE:                      \
+    case SM_COMMAND_GUARDED:
+
 /* A rename counts, or a put of the old name after it would pass as an overwrite. Commands with a growth of 0 are
- * never refused. Among them are restores, which are measured before they begin, and wrappers, which the caller has
- * removed. The switch has no default, so that a new command must be classified. */
+ * never refused. The switch has no default, so that a new command must be classified. */
 static uint64_t command_growth(const struct sm_root *root, const struct sm_command *command,
                                uint32_t encoded_size)
 {
@@ -211,38 +252,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_QUERY_CREATE_EXTENDED:
     case SM_COMMAND_QUERY_UPDATE_EXTENDED:
         return new_row;
-    case SM_COMMAND_KV_DELETE:
-    case SM_COMMAND_KV_DELETE_PREFIX:
-    case SM_COMMAND_SESSION_DESTROY:
-    case SM_COMMAND_SESSION_RENEW:
-    case SM_COMMAND_DEREGISTER:
-    case SM_COMMAND_DEREGISTER_IF:
-    case SM_COMMAND_CATALOG_DEREGISTER:
-    case SM_COMMAND_CHECK_SET:
-    case SM_COMMAND_CHECK_REPORT:
-    case SM_COMMAND_TTL_CLOCK:
-    case SM_COMMAND_QUERY_DELETE:
-    case SM_COMMAND_ACL_BOOTSTRAP:
-    case SM_COMMAND_ACL_SET:
-    case SM_COMMAND_ACL_DELETE:
-    case SM_COMMAND_ACL_PUT_BASIC:
-    case SM_COMMAND_ACL_PUT:
-    case SM_COMMAND_ACL_REMOVE:
-    case SM_COMMAND_ACL_PURGE:
-    case SM_COMMAND_EXPIRE:
-    case SM_COMMAND_EXPIRE_KEYS:
-    case SM_COMMAND_FEATURE_LEVEL:
-    case SM_COMMAND_NODE_SET:
-    case SM_COMMAND_NODE_CLEAR:
-    case SM_COMMAND_RESTORE_BEGIN:
-    case SM_COMMAND_RESTORE_BEGIN_REGISTRY:
-    case SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS:
-    case SM_COMMAND_RESTORE_BEGIN_6:
-    case SM_COMMAND_RESTORE_BEGIN_6_KEEP:
-    case SM_COMMAND_RESTORE_RECORD:
-    case SM_COMMAND_RESTORE_END:
-    case SM_COMMAND_ONCE:
-    case SM_COMMAND_GUARDED:
+        CASES_WITHOUT_GROWTH
         break;
     }
     return 0;

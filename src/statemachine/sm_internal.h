@@ -41,6 +41,7 @@ struct sm {
     uint64_t lineage;          /* the version that it took over at */
     struct sm_known_rights *known_rights; /* owned, may be NULL: command_guarded.c */
     const struct acl_rights *caller; /* of the command being applied; NULL: it is not ACL-checked */
+    raft_index validated_index;      /* of the command being applied: struct sm_command_annotated */
     struct sm_restore *restore;      /* under way; NULL: none */
     struct sm *successor;            /* made by an end, not taken yet */
     struct sm *discarded;            /* gathered in vain, not taken yet */

@@ -93,6 +93,16 @@ enum rk_status feature_admit(struct node_feature *feature, const struct node_con
     return RK_BEHIND;
 }
 
+static void remove_annotation(struct rk_buf *frame)
+{
+    const struct rk_bytes command = rk_frame_body(rk_buf_bytes(frame));
+    const struct rk_bytes inner = sm_command_unannotated(command);
+
+    memmove(frame->data + (command.data - frame->data), inner.data, inner.size);
+    frame->size -= command.size - inner.size + RK_FRAME_CHECK_SIZE;
+    rk_frame_end(frame, 0);
+}
+
 void feature_fall_back(const struct node_context *context, const struct node_peers *peers,
                        struct rk_buf *frame)
 {
@@ -105,6 +115,14 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
     }
     const uint32_t level = feature_level_of_command(command);
     if (level <= cluster_level) {
+        return;
+    }
+    if (*command.data == SM_COMMAND_ANNOTATED && cluster_level < SM_VERSIONS_LEVEL) {
+        if (context->view.role == RAFT_LEADER ||
+            reported_level(peers, context->view.leader) < SM_VERSIONS_LEVEL) {
+            remove_annotation(frame);
+            feature_fall_back(context, peers, frame);
+        }
         return;
     }
     const bool is_readable = context->view.role == RAFT_LEADER

@@ -28,7 +28,8 @@ RK_MUST_USE enum rk_status feature_admit(struct node_feature *feature,
                                          uint32_t *ret_raise);
 
 /* Changes the command in `frame` to its fallback type, if it has one and cannot be written as it is: on
- * the leader because the level cannot be raised now, on a follower because the leader is too old. */
+ * the leader because the level cannot be raised now, on a follower because the leader is too old. Also removes
+ * an SM_COMMAND_ANNOTATED wrapper that the cluster's level does not permit. */
 void feature_fall_back(const struct node_context *context, const struct node_peers *peers,
                        struct rk_buf *frame);
 

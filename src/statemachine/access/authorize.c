@@ -42,6 +42,11 @@ static bool may_write_all(const struct sm_authorizer *auth, enum acl_resource re
            acl_refuse(auth->rights, resource, prefix, ACL_WRITE, auth->why);
 }
 
+static bool may_write_keys(const struct sm_authorizer *auth, struct rk_bytes key, bool is_prefix)
+{
+    return is_prefix ? may_write_all(auth, ACL_KEY, key) : may_write(auth, ACL_KEY, key);
+}
+
 /* The keys that a get-tree returns are authorized one by one, in sm_authorize_result(). */
 static bool authorize_op(const struct sm_authorizer *auth, const struct sm_kv_op *op)
 {
@@ -141,6 +146,10 @@ static bool is_logout(const struct sm_authorizer *auth, const struct sm_command 
 #define CASES_WITHOUT_TOKEN                    \
     case SM_COMMAND_ONCE:                      \
     case SM_COMMAND_GUARDED:                   \
+    case SM_COMMAND_ANNOTATED:                 \
+    case SM_COMMAND_VERSIONS_TRIM:             \
+    case SM_COMMAND_RESTORE_BEGIN_7:           \
+    case SM_COMMAND_RESTORE_BEGIN_7_KEEP:      \
     case SM_COMMAND_ACL_BOOTSTRAP:             \
     case SM_COMMAND_ACL_LOGIN:                 \
     case SM_COMMAND_ACL_PURGE:                 \
@@ -173,6 +182,12 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     case SM_COMMAND_KV_RENAME:
         return may_write(auth, ACL_KEY, command->rename.key) &&
                may_write(auth, ACL_KEY, command->rename.new_key);
+    case SM_COMMAND_KV_FORGET:
+        return may_write_keys(auth, command->forget.key, command->forget.is_prefix);
+    case SM_COMMAND_KV_REVERT:
+        return may_write_keys(auth, command->revert.key, command->revert.is_prefix);
+    case SM_COMMAND_VERSIONS_CONFIG:
+        return may_write(auth, ACL_OPERATOR, nothing);
     case SM_COMMAND_KV_OP:
         return authorize_op(auth, &command->op);
     case SM_COMMAND_TXN:

@@ -226,7 +226,7 @@ static void bootstrap_apply(struct sm *sm, const struct sm_place *place,
 
 bool sm_command_shows_tokens(struct rk_bytes command)
 {
-    const uint8_t type = command.size > 0 ? *command.data : 0;
+    const uint8_t type = command.size > 0 ? *sm_command_unannotated(command).data : 0;
     struct sm_command decoded;
     struct omap_entry row;
 

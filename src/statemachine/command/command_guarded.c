@@ -39,7 +39,8 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         return RK_CORRUPT;
     }
     const struct rk_bytes command = sm_command_unguarded(bytes);
-    if (*command.data == SM_COMMAND_GUARDED || sm_command_decode(command, &inner) != RK_OK) {
+    if (*command.data == SM_COMMAND_GUARDED || *command.data == SM_COMMAND_ANNOTATED ||
+        sm_command_decode(command, &inner) != RK_OK) {
         return RK_CORRUPT;
     }
     ret->type = SM_COMMAND_GUARDED;
