@@ -12,6 +12,7 @@ struct scan {
     struct rk_bytes rest;
     const char *reason; /* NULL: no fault yet */
     uint32_t depth;
+    uint32_t depth_max;
     uint32_t element; /* of the outermost array, from 1 */
 };
 
@@ -262,7 +263,7 @@ static bool scan_members(struct scan *scan, bool is_object, const char *end)
 
 static bool scan_nested(struct scan *scan, bool is_object)
 {
-    if (scan->depth == RK_JSON_READ_DEPTH_MAX) {
+    if (scan->depth == scan->depth_max) {
         return fail_here(scan, "nested too deep");
     }
     scan->depth++;
@@ -337,10 +338,10 @@ uint32_t rk_json_line(struct rk_bytes document, const uint8_t *place)
     return line;
 }
 
-enum rk_status rk_json_check(struct rk_bytes document, struct rk_bytes *ret,
+enum rk_status rk_json_check(struct rk_bytes document, uint32_t depth_max, struct rk_bytes *ret,
                              struct rk_json_fault *fault)
 {
-    struct scan scan = {.rest = document};
+    struct scan scan = {.rest = document, .depth_max = depth_max};
     struct rk_bytes text = document;
     bool is_good = scan_encoding(&scan);
 

@@ -1,4 +1,4 @@
-/* json_check.h -- whether a document is JSON; only for json_read.c, which says what that means.
+/* json_check.h -- checks the syntax of a JSON document, as json_read.h defines it.
  *
  * Thread: any; no state.
  */
@@ -9,7 +9,7 @@
 
 /* Gives the text of the document's value, without what stands around it. Errors: RK_INVALID, *fault says
  * why; *ret is then untouched. */
-RK_MUST_USE enum rk_status rk_json_check(struct rk_bytes document, struct rk_bytes *ret,
-                                         struct rk_json_fault *fault);
+RK_MUST_USE enum rk_status rk_json_check(struct rk_bytes document, uint32_t depth_max,
+                                         struct rk_bytes *ret, struct rk_json_fault *fault);
 
 #endif

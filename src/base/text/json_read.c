@@ -97,7 +97,7 @@ enum rk_status rk_json_read(struct rk_bytes document, struct rk_json_value *ret,
                             struct rk_json_fault *fault)
 {
     struct rk_bytes text;
-    const enum rk_status status = rk_json_check(document, &text, fault);
+    const enum rk_status status = rk_json_check(document, RK_JSON_READ_DEPTH_MAX, &text, fault);
 
     if (status == RK_OK) {
         *ret = (struct rk_json_value){.kind = kind_of(*text.data), .text = text};

@@ -1,0 +1,26 @@
+/* parse.h -- the JSON and YAML parsers. On success, the root is the builder's last node. */
+#ifndef RK_SCHEMA_PARSE_H
+#define RK_SCHEMA_PARSE_H
+
+#include "schema/builder.h"
+
+/* `text` has no byte-order mark. */
+bool parse_json(struct builder *builder, struct rk_bytes text);
+bool parse_yaml(struct builder *builder, struct rk_bytes text);
+
+/* Moves the line and column of `position` from offset `from` to offset `to`. A line ends with LF, CR LF or CR. */
+static inline void parse_advance(struct document_node *position, struct rk_bytes text,
+                                 uint32_t from, uint32_t to)
+{
+    for (uint32_t i = from; i < to; i++) {
+        const uint8_t byte = text.data[i];
+        if (byte == '\n' || (byte == '\r' && (i + 1 == text.size || text.data[i + 1] != '\n'))) {
+            position->line++;
+            position->column = 1;
+        } else if ((byte & 0xc0) != 0x80) {
+            position->column++;
+        }
+    }
+}
+
+#endif

@@ -1,0 +1,89 @@
+/* parse_json.c -- builds the tree of a JSON document. rk_json_check() verifies the syntax first, so this file only
+ * has to find the tokens. */
+#include "base/assert.h"
+#include "base/text/json_check.h"
+#include "schema/parse.h"
+
+enum { BYTE_STEPS = 2 };
+
+static bool is_delimiter(uint8_t byte)
+{
+    return byte <= ' ' || byte == ',' || byte == ':' || byte == ']' || byte == '}';
+}
+
+static uint32_t scalar_end(struct rk_bytes text, uint32_t start)
+{
+    uint32_t at = start + 1;
+
+    if (text.data[start] == '"') {
+        while (text.data[at] != '"') {
+            at += text.data[at] == '\\' ? 2 : 1;
+        }
+        return at + 1;
+    }
+    while (at < text.size && !is_delimiter(text.data[at])) {
+        at++;
+    }
+    return at;
+}
+
+/* Decoding never makes a string longer. */
+static struct rk_bytes decode_string(struct arena *arena, struct rk_bytes token)
+{
+    const struct rk_json_value value = {.kind = RK_JSON_TEXT, .text = token};
+    struct rk_buf buf;
+
+    rk_buf_init(&buf, token.size);
+    rk_buf_lend(&buf, arena_alloc(arena, token.size), token.size);
+    const enum rk_status status = rk_json_read_text(&value, &buf);
+    RK_ASSERT(status == RK_OK);
+    return (struct rk_bytes){.data = buf.data, .size = (uint32_t)buf.size};
+}
+
+static bool add_scalar(struct builder *builder, struct document_node node, struct rk_bytes token)
+{
+    const uint8_t first = token.data[0];
+
+    if (first == '"') {
+        node.kind = DOCUMENT_STRING;
+        node.text = decode_string(builder->arena, token);
+    } else {
+        node.kind = first == 'n'                   ? DOCUMENT_NULL
+                    : first == 't' || first == 'f' ? DOCUMENT_BOOLEAN
+                                                   : DOCUMENT_NUMBER;
+        node.text = arena_copy(builder->arena, token);
+    }
+    return builder_add(builder, &node);
+}
+
+bool parse_json(struct builder *builder, struct rk_bytes text)
+{
+    struct document_node position = {.line = 1, .column = 1};
+    struct rk_json_fault fault;
+    struct rk_bytes value;
+    bool is_ok = true;
+
+    if (!builder_spend(builder, &position, (uint64_t)text.size * BYTE_STEPS)) {
+        return false;
+    }
+    if (rk_json_check(text, DOCUMENT_DEPTH_MAX, &value, &fault) != RK_OK) {
+        parse_advance(&position, text, 0, fault.offset);
+        return builder_fail(builder, &position, "invalid JSON: %s", fault.reason);
+    }
+    for (uint32_t at = 0, end = 0; is_ok && at < text.size; at = end) {
+        const uint8_t byte = text.data[at];
+        end = at + 1;
+        if (byte == '[' || byte == '{') {
+            position.kind = byte == '[' ? DOCUMENT_ARRAY : DOCUMENT_OBJECT;
+            is_ok = builder_open(builder, &position);
+        } else if (byte == ']' || byte == '}') {
+            is_ok = builder_close(builder);
+        } else if (!is_delimiter(byte) && text.data + at >= value.data) {
+            end = scalar_end(text, at);
+            is_ok = add_scalar(builder, position,
+                               (struct rk_bytes){.data = text.data + at, .size = end - at});
+        }
+        parse_advance(&position, text, at, end);
+    }
+    return is_ok;
+}

@@ -1,0 +1,348 @@
+/* parse_yaml.c -- builds the tree of a YAML document from libyaml's events. libyaml only parses the syntax. This file
+ * resolves types, tags and aliases. */
+#include <search.h>
+#include <yaml.h>
+
+#include "base/heap.h"
+#include "schema/number.h"
+#include "schema/parse.h"
+#include "schema/report.h"
+#include "schema/text.h"
+
+enum {
+    START_STEPS = 200,
+    BYTE_STEPS = 2,
+    EVENT_STEPS = 24,
+    ANCHOR_STEPS = 40,
+    NODE_WEIGHT = 8,
+    TAG_DIRECTIVES_MAX = 64,
+};
+
+/* The size of a subtree after alias expansion. */
+struct extent {
+    uint64_t weight; /* see DOCUMENT_EXPANSION_MAX */
+    uint32_t height; /* levels of arrays and objects */
+};
+
+struct anchor {
+    struct rk_bytes name;
+    struct document_node node;
+    struct extent extent;
+    bool is_complete;
+};
+
+struct level {
+    struct anchor *anchor; /* may be NULL */
+    struct extent extent;  /* of the children so far */
+};
+
+struct reader {
+    struct builder *builder;
+    void *anchors; /* a tsearch() tree; the anchors themselves are in the arena */
+    uint64_t expansion;
+    bool has_document;
+    struct level levels[DOCUMENT_DEPTH_MAX + 1]; /* indexed by the builder's depth */
+};
+
+static struct document_node node_at(yaml_mark_t mark)
+{
+    return (struct document_node){.line = (uint32_t)mark.line + 1,
+                                  .column = (uint32_t)mark.column + 1};
+}
+
+/* ---- anchors ---- */
+
+static int compare_anchors(const void *a, const void *b)
+{
+    return text_compare(((const struct anchor *)a)->name, ((const struct anchor *)b)->name);
+}
+
+static void keep_anchor(void *anchor)
+{
+    (void)anchor;
+}
+
+/* Returns NULL if `name` is NULL. A new anchor hides an earlier one with the same name. */
+static struct anchor *define_anchor(struct reader *reader, const yaml_char_t *name)
+{
+    struct arena *arena = reader->builder->arena;
+
+    if (name == NULL) {
+        return NULL;
+    }
+    struct anchor *anchor = arena_alloc(arena, sizeof(*anchor));
+    *anchor = (struct anchor){.name = arena_copy(arena, text_of((const char *)name))};
+    struct anchor **slot = tsearch(anchor, &reader->anchors, compare_anchors);
+    if (slot == NULL) {
+        rk_heap_exhausted("YAML anchors");
+    }
+    *slot = anchor;
+    (void)schema_budget_spend(reader->builder->budget, ANCHOR_STEPS);
+    return anchor;
+}
+
+/* Records the extent of a node in its parent and in its anchor, which may be NULL. */
+static void complete_node(struct reader *reader, struct anchor *anchor,
+                          const struct document_node *node, struct extent extent)
+{
+    struct extent *parent = &reader->levels[reader->builder->depth].extent;
+
+    parent->weight += extent.weight;
+    parent->height = extent.height > parent->height ? extent.height : parent->height;
+    if (anchor != NULL) {
+        anchor->node = *node;
+        anchor->extent = extent;
+        anchor->is_complete = true;
+    }
+}
+
+static bool read_alias(struct reader *reader, const yaml_event_t *event)
+{
+    struct builder *builder = reader->builder;
+    const struct document_node at = node_at(event->start_mark);
+    const struct anchor wanted = {.name = text_of((const char *)event->data.alias.anchor)};
+    struct anchor *const *slot = tfind(&wanted, &reader->anchors, compare_anchors);
+
+    if (slot == NULL) {
+        return builder_fail(builder, &at,
+                            "the alias has no anchor; quote a string that starts with *");
+    }
+    const struct anchor *anchor = *slot;
+    if (!anchor->is_complete) {
+        return builder_fail(builder, &at, "the alias refers to a node that contains it");
+    }
+    reader->expansion += anchor->extent.weight;
+    if (reader->expansion > DOCUMENT_EXPANSION_MAX) {
+        return builder_fail(builder, &at, "aliases expand to more than %d MiB",
+                            DOCUMENT_EXPANSION_MAX >> 20);
+    }
+    struct document_node node = anchor->node;
+    node.line = at.line;
+    node.column = at.column;
+    complete_node(reader, NULL, &node, anchor->extent);
+    /* The expansion is charged because later stages may walk the whole tree. */
+    return builder_spend(builder, &at, ANCHOR_STEPS + anchor->extent.weight / 16) &&
+           builder_check_height(builder, &at, anchor->extent.height) && builder_add(builder, &node);
+}
+
+/* ---- types ---- */
+
+static enum document_kind resolve_plain(struct rk_bytes text)
+{
+    if (text.size == 0 || text_is(text, "~") || text_is(text, "null") || text_is(text, "Null") ||
+        text_is(text, "NULL")) {
+        return DOCUMENT_NULL;
+    }
+    if (text_is(text, "true") || text_is(text, "True") || text_is(text, "TRUE") ||
+        text_is(text, "false") || text_is(text, "False") || text_is(text, "FALSE")) {
+        return DOCUMENT_BOOLEAN;
+    }
+    return number_is_valid(text) ? DOCUMENT_NUMBER : DOCUMENT_STRING;
+}
+
+static bool is_string_tag(const yaml_char_t *tag)
+{
+    return strcmp((const char *)tag, "!") == 0 || strcmp((const char *)tag, YAML_STR_TAG) == 0;
+}
+
+static bool check_tag(struct builder *builder, const struct document_node *node,
+                      const yaml_char_t *tag)
+{
+    static const struct {
+        const char *name;
+        enum document_kind kind;
+    } tags[] = {
+        {YAML_NULL_TAG, DOCUMENT_NULL},  {YAML_BOOL_TAG, DOCUMENT_BOOLEAN},
+        {YAML_INT_TAG, DOCUMENT_NUMBER}, {YAML_FLOAT_TAG, DOCUMENT_NUMBER},
+        {YAML_STR_TAG, DOCUMENT_STRING}, {YAML_SEQ_TAG, DOCUMENT_ARRAY},
+        {YAML_MAP_TAG, DOCUMENT_OBJECT},
+    };
+
+    if (tag == NULL || strcmp((const char *)tag, "!") == 0) {
+        return true;
+    }
+    for (size_t i = 0; i < sizeof(tags) / sizeof(tags[0]); i++) {
+        if (strcmp((const char *)tag, tags[i].name) == 0) {
+            return node->kind == tags[i].kind ||
+                   builder_fail(builder, node, "the value does not match its tag !!%s",
+                                strrchr(tags[i].name, ':') + 1);
+        }
+    }
+    return builder_fail(builder, node,
+                        "unsupported tag: only !!str, !!int, !!float, !!bool, !!null, !!seq and "
+                        "!!map are allowed; quote a string that starts with !");
+}
+
+/* ---- events ---- */
+
+static bool read_scalar(struct reader *reader, const yaml_event_t *event)
+{
+    struct builder *builder = reader->builder;
+    const yaml_char_t *tag = event->data.scalar.tag;
+    const bool is_plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+    const struct rk_bytes text = {.data = event->data.scalar.value,
+                                  .size = (uint32_t)event->data.scalar.length};
+    const bool is_merge =
+        is_plain && tag == NULL && text_is(text, "<<") && builder_expects_key(builder);
+    const bool is_string = tag == NULL ? !is_plain : is_string_tag(tag);
+    struct document_node node = node_at(event->start_mark);
+
+    /* libyaml would make the invisible character a part of the first key of the second file. */
+    if (is_plain && memmem(text.data, text.size, "\xef\xbb\xbf", 3) != NULL) {
+        return builder_fail(builder, &node,
+                            "a byte-order mark that is not at the beginning: were files joined?");
+    }
+    node.kind = is_string ? DOCUMENT_STRING : resolve_plain(text);
+    node.text = arena_copy(builder->arena, text);
+    complete_node(reader, define_anchor(reader, event->data.scalar.anchor), &node,
+                  (struct extent){.weight = NODE_WEIGHT + text.size});
+    return check_tag(builder, &node, tag) && builder_add(builder, &node) &&
+           (!is_merge || builder_mark_merge(builder));
+}
+
+static bool read_start(struct reader *reader, const yaml_event_t *event)
+{
+    const bool is_array = event->type == YAML_SEQUENCE_START_EVENT;
+    const yaml_char_t *tag =
+        is_array ? event->data.sequence_start.tag : event->data.mapping_start.tag;
+    const yaml_char_t *anchor =
+        is_array ? event->data.sequence_start.anchor : event->data.mapping_start.anchor;
+    struct document_node node = node_at(event->start_mark);
+
+    node.kind = is_array ? DOCUMENT_ARRAY : DOCUMENT_OBJECT;
+    if (!check_tag(reader->builder, &node, tag) || !builder_open(reader->builder, &node)) {
+        return false;
+    }
+    reader->levels[reader->builder->depth] =
+        (struct level){.anchor = define_anchor(reader, anchor)};
+    return true;
+}
+
+static bool read_end(struct reader *reader)
+{
+    const struct level level = reader->levels[reader->builder->depth];
+
+    if (!builder_close(reader->builder)) {
+        return false;
+    }
+    complete_node(reader, level.anchor, builder_last(reader->builder),
+                  (struct extent){.weight = level.extent.weight + NODE_WEIGHT,
+                                  .height = level.extent.height + 1});
+    return true;
+}
+
+static bool read_event(struct reader *reader, const yaml_event_t *event)
+{
+    struct builder *builder = reader->builder;
+    const struct document_node at = node_at(event->start_mark);
+    const struct document_node null = {.line = 1, .column = 1, .text = text_of("")};
+
+    /* For each token, libyaml scans a stack that has one entry for each level. */
+    if (!builder_spend(builder, &at, EVENT_STEPS + builder->depth)) {
+        return false;
+    }
+    switch (event->type) {
+    case YAML_DOCUMENT_START_EVENT:
+        if (reader->has_document) {
+            return builder_fail(builder, &at, "a second YAML document follows the first");
+        }
+        reader->has_document = true;
+        return true;
+    case YAML_STREAM_END_EVENT:
+        return reader->has_document || builder_add(builder, &null);
+    case YAML_ALIAS_EVENT:
+        return read_alias(reader, event);
+    case YAML_SCALAR_EVENT:
+        return read_scalar(reader, event);
+    case YAML_SEQUENCE_START_EVENT:
+    case YAML_MAPPING_START_EVENT:
+        return read_start(reader, event);
+    case YAML_SEQUENCE_END_EVENT:
+    case YAML_MAPPING_END_EVENT:
+        return read_end(reader);
+    case YAML_NO_EVENT:
+    case YAML_STREAM_START_EVENT:
+    case YAML_DOCUMENT_END_EVENT:
+        break;
+    }
+    return true;
+}
+
+/* ---- the stream ---- */
+
+static bool fail_parser(struct builder *builder, const yaml_parser_t *parser, struct rk_bytes text)
+{
+    struct document_node at = node_at(parser->problem_mark);
+
+    if (parser->error == YAML_MEMORY_ERROR) {
+        rk_heap_exhausted("the YAML parser");
+    }
+    const char *problem = parser->problem != NULL ? parser->problem : "syntax error";
+    if (parser->error == YAML_READER_ERROR) {
+        parse_advance(&at, text, 0, (uint32_t)parser->problem_offset);
+        return builder_fail(builder, &at, "invalid YAML: %s; the input must be UTF-8 text",
+                            problem);
+    }
+    if (strstr(problem, "cannot start any token") != NULL) {
+        return builder_fail(builder, &at,
+                            "invalid YAML: unexpected character; indent with spaces instead of "
+                            "tabs, and quote a string that starts with @, ` or %%");
+    }
+    if (parser->context == NULL) {
+        return builder_fail(builder, &at, "invalid YAML: %s", problem);
+    }
+    return builder_fail(builder, &at, "invalid YAML: %s %s that starts on line %zu", problem,
+                        parser->context, parser->context_mark.line + 1);
+}
+
+/* libyaml compares each %TAG directive with all earlier ones before it returns an event. Counting the word wherever
+ * it follows a line break does not need a parser. The last bytes of the non-ASCII line breaks are above 0x7f. */
+static bool has_too_many_directives(struct rk_bytes text)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 1; i + 4 < text.size; i++) {
+        const uint8_t before = text.data[i - 1];
+        if (text.data[i] == '%' && (before == '\n' || before == '\r' || before > 0x7f) &&
+            memcmp(text.data + i, "%TAG", 4) == 0 && text.data[i + 4] <= ' ') {
+            count++;
+        }
+    }
+    return count > TAG_DIRECTIVES_MAX;
+}
+
+bool parse_yaml(struct builder *builder, struct rk_bytes text)
+{
+    const struct document_node start = {.line = 1, .column = 1};
+    struct reader reader = {.builder = builder};
+    yaml_parser_t parser;
+    bool is_ok = true;
+
+    if (!builder_spend(builder, &start, START_STEPS + (uint64_t)text.size * BYTE_STEPS)) {
+        return false;
+    }
+    if (text_take(&text, "\xff\xfe") || text_take(&text, "\xfe\xff")) {
+        return builder_fail(builder, &start, "the input is UTF-16: save it as UTF-8");
+    }
+    if (has_too_many_directives(text)) {
+        return builder_fail(builder, &start, "more than %d %%TAG directives", TAG_DIRECTIVES_MAX);
+    }
+    if (yaml_parser_initialize(&parser) == 0) {
+        rk_heap_exhausted("the YAML parser");
+    }
+    yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);
+    yaml_parser_set_input_string(&parser, text.size > 0 ? text.data : text_of("").data, text.size);
+    for (bool is_end = false; is_ok && !is_end;) {
+        yaml_event_t event;
+        if (yaml_parser_parse(&parser, &event) == 0) {
+            is_ok = fail_parser(builder, &parser, text);
+            break;
+        }
+        is_end = event.type == YAML_STREAM_END_EVENT;
+        is_ok = read_event(&reader, &event);
+        yaml_event_delete(&event);
+    }
+    yaml_parser_delete(&parser);
+    tdestroy(reader.anchors, keep_anchor);
+    return is_ok;
+}

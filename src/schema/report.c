@@ -1,0 +1,131 @@
+#include "schema/report.h"
+
+#include <stdio.h>
+
+#include "base/utf8.h"
+#include "schema/text.h"
+
+enum { ESCAPE_SIZE = sizeof("\\u0000") };
+
+/* Writes the printable form of the first character of `text`, and returns the size of that character. */
+static uint32_t escape(struct rk_bytes text, bool is_pointer, char ret[ESCAPE_SIZE])
+{
+    const uint32_t size = rk_utf8_size(text.data, text.size);
+    const uint8_t first = text.data[0];
+
+    if (size == 0 || first < 0x20 || first == 0x7f) {
+        (void)snprintf(ret, ESCAPE_SIZE, "\\u%04x", first);
+        return 1;
+    }
+    if (first == 0xc2 && text.data[1] < 0xa0) {
+        (void)snprintf(ret, ESCAPE_SIZE, "\\u%04x", text.data[1]);
+    } else if (is_pointer && (first == '~' || first == '/')) {
+        memcpy(ret, first == '~' ? "~0" : "~1", sizeof("~0"));
+    } else {
+        memcpy(ret, text.data, size);
+        ret[size] = '\0';
+    }
+    return size;
+}
+
+/* Appends to the string `to`. Once the string is nearly full, it gets an ellipsis and stops growing. */
+static void append(char *to, size_t capacity, struct rk_bytes text, bool is_pointer)
+{
+    const size_t full_size = capacity - ESCAPE_SIZE - strlen("...");
+    size_t size = strlen(to);
+
+    while (text.size > 0 && size < full_size) {
+        const uint32_t taken = escape(text, is_pointer, to + size);
+        size += strlen(to + size);
+        text.data += taken;
+        text.size -= taken;
+    }
+    if (text.size > 0 && strcmp(to + size - strlen("..."), "...") != 0) {
+        memcpy(to + size, "...", sizeof("..."));
+    }
+}
+
+struct excerpt excerpt_of(struct rk_bytes text)
+{
+    struct excerpt excerpt = {""};
+
+    append(excerpt.text, sizeof(excerpt.text), text, false);
+    return excerpt;
+}
+
+void report_list(struct schema_violation *violation, const struct document_node *at,
+                 const char *rule, const char *format, va_list arguments)
+{
+    char message[SCHEMA_MESSAGE_SIZE];
+
+    (void)vsnprintf(message, sizeof(message), format, arguments);
+    *violation = (struct schema_violation){.line = at->line, .column = at->column, .rule = rule};
+    append(violation->message, sizeof(violation->message), text_of(message), false);
+}
+
+void report_exhausted_budget(struct schema_violation *violation, const struct document_node *at)
+{
+    *violation = (struct schema_violation){
+        .line = at->line,
+        .column = at->column,
+        .rule = "limit",
+        .message = "the input is too large or too complex to check within the work limit"};
+}
+
+void report_path_key(struct schema_violation *violation, struct rk_bytes key)
+{
+    append(violation->path, sizeof(violation->path), text_of("/"), false);
+    append(violation->path, sizeof(violation->path), key, true);
+}
+
+void report_path_index(struct schema_violation *violation, uint32_t index)
+{
+    char digits[sizeof("4294967295")];
+
+    (void)snprintf(digits, sizeof(digits), "%u", index);
+    report_path_key(violation, text_of(digits));
+}
+
+/* Stores the index of each step from `node` to `target` in `route`. Returns the number of steps, or -1. */
+static int find_route(const struct document_node *node, const struct document_node *target,
+                      uint32_t *route)
+{
+    if (node == target) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < node->count; i++) {
+        const bool is_array = node->kind == DOCUMENT_ARRAY;
+        const struct document_node *child = is_array ? &node->items[i] : &node->members[i].value;
+        const bool is_key = !is_array && &node->members[i].key == target;
+        const int count = is_key ? 0 : find_route(child, target, route + 1);
+        if (count >= 0) {
+            *route = i;
+            return count + 1;
+        }
+    }
+    return -1;
+}
+
+void report_path_to(struct schema_violation *violation, const struct document_node *root,
+                    const struct document_node *target)
+{
+    uint32_t route[DOCUMENT_DEPTH_MAX] = {0};
+    const int count = find_route(root, target, route);
+    const struct document_node *node = root;
+
+    violation->path[0] = '\0';
+    for (int i = 0; i < count; i++) {
+        if (node->kind == DOCUMENT_ARRAY) {
+            report_path_index(violation, route[i]);
+            node = &node->items[route[i]];
+        } else {
+            report_path_key(violation, node->members[route[i]].key.text);
+            node = &node->members[route[i]].value;
+        }
+    }
+}
+
+enum rk_status report_status(const struct schema_violation *violation)
+{
+    return strcmp(violation->rule, "limit") == 0 ? RK_TOO_LARGE : RK_INVALID;
+}

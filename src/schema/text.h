@@ -1,0 +1,41 @@
+/* text.h -- comparisons of byte strings. */
+#ifndef RK_SCHEMA_TEXT_H
+#define RK_SCHEMA_TEXT_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+static inline struct rk_bytes text_of(const char *string)
+{
+    return (struct rk_bytes){.data = (const uint8_t *)string, .size = (uint32_t)strlen(string)};
+}
+
+/* Shorter strings sort first, so that most comparisons do not read the bytes. */
+static inline int text_compare(struct rk_bytes a, struct rk_bytes b)
+{
+    if (a.size != b.size) {
+        return a.size < b.size ? -1 : 1;
+    }
+    return a.size == 0 ? 0 : memcmp(a.data, b.data, a.size);
+}
+
+static inline bool text_is(struct rk_bytes text, const char *string)
+{
+    return text_compare(text, text_of(string)) == 0;
+}
+
+/* Removes `prefix` from the start of `text` if it is there. */
+static inline bool text_take(struct rk_bytes *text, const char *prefix)
+{
+    const uint32_t size = (uint32_t)strlen(prefix);
+
+    if (text->size < size || memcmp(text->data, prefix, size) != 0) {
+        return false;
+    }
+    text->data += size;
+    text->size -= size;
+    return true;
+}
+
+#endif
