@@ -48,7 +48,7 @@ static enum rk_status flag_parse(int argc, char **argv, int *at, struct args *ar
                                  size_t message_size)
 {
     const char *argument = argv[(*at)++];
-    const char *name = argument + 2;
+    const char *name = strcmp(argument, "-m") == 0 ? "message" : argument + 2;
     const size_t name_size = strcspn(name, "=");
     const char *value = name[name_size] == '=' ? name + name_size + 1 : NULL;
     const struct args_flag_row *flag = flag_find(args, name, name_size);
@@ -90,7 +90,7 @@ enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message
         } else if (is_flag && strcmp(argument, "-h") == 0) {
             args.want_help = true;
             at++;
-        } else if (is_flag && argument[1] != '-') {
+        } else if (is_flag && argument[1] != '-' && strcmp(argument, "-m") != 0) {
             return flag_unknown(argument, message, message_size);
         } else if (is_flag) {
             if (flag_parse(argc, argv, &at, &args, message, message_size) != RK_OK) {

@@ -15,6 +15,7 @@
 enum {
     ARGS_WORDS_MAX = 1024, /* some take a whole command */
     ARGS_REPEATS_MAX = 64,
+    ARGS_MESSAGE_SIZE_MAX = 1024,
 };
 
 /* The flags that only some commands accept, in alphabetical order. */
@@ -22,6 +23,7 @@ enum args_flag {
     ARGS_NONE, /* ends a list of flags */
     ARGS_ADDRESS,
     ARGS_ALL,
+    ARGS_BATCHES,
     ARGS_CAS,
     ARGS_CHECK,
     ARGS_CLIENT,
@@ -54,6 +56,7 @@ enum args_flag {
     ARGS_LEARNER,
     ARGS_LIMIT,
     ARGS_MAX_TOKEN_TTL,
+    ARGS_MESSAGE,
     ARGS_META,
     ARGS_NODE,
     ARGS_NODE_IDENTITY,
@@ -82,6 +85,7 @@ enum args_flag {
     ARGS_UPCASE,
     ARGS_WAIT,
     ARGS_WATCH,
+    ARGS_YES,
 
     /* These are properties of a command, not flags that a user can give. */
     ARGS_NO_TOKEN, /* sends no token, because its output may be the file that is to hold one */
@@ -117,6 +121,7 @@ struct args {
     const char *ttl;                       /* the same as it was typed */
     uint64_t wait_ms;                      /* of ARGS_WAIT */
     uint64_t limit;                        /* of ARGS_LIMIT */
+    const char *message;                   /* of ARGS_MESSAGE */
     const char *fence_env;                 /* of ARGS_FENCE_ENV */
     const char *start_after;               /* of ARGS_START_AFTER */
     uint64_t port;                         /* of ARGS_PORT */

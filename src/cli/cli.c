@@ -134,6 +134,7 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
     }
     warning_begin(cli->err);
     client_choose(&cli->nodes, &cli->credentials);
+    client_set_message(args->message);
     return CLI_DONE;
 }
 

@@ -81,6 +81,9 @@ extern const int client_no_interrupts[CLIENT_INTERRUPTS_MAX];
 /* Who is asked from now on, and with what; borrowed. The token file is reread for each request. */
 void client_choose(struct nodes *chosen, struct credentials *shown);
 
+/* Sends `text` as X-Raftkv-Message with every write from now on. The text is borrowed; NULL sends none. */
+void client_set_message(const char *text);
+
 void client_response_init(struct client_response *response);
 void client_response_reset(struct client_response *response); /* to what init makes */
 void client_response_done(struct client_response *response);

@@ -109,13 +109,14 @@
       "Show the usage and flags of a command.")                                                    \
     X("kv", "get", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_STALE, ARGS_CONSISTENT), cmd_kv_get,         \
       "KEY [--recurse] [--stale | --consistent]", "Print the value of a key.")                     \
-    X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL), cmd_kv_put,                    \
-      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME]",                                \
+    X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_MESSAGE), cmd_kv_put,      \
+      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [-m TEXT]",                      \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
-    X("kv", "delete", 1, 1, ARGS_LIST(ARGS_CAS, ARGS_RECURSE), cmd_kv_delete,                      \
-      "KEY [--cas N | --recurse]", "Delete a key, or all keys with a given prefix.")               \
-    X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS), cmd_kv_rename, "KEY NEW_KEY [--cas N]",           \
+    X("kv", "delete", 1, 1, ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_MESSAGE), cmd_kv_delete,        \
+      "KEY [--cas N | --recurse] [-m TEXT]", "Delete a key, or all keys with a given prefix.")     \
+    X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS, ARGS_MESSAGE), cmd_kv_rename,                      \
+      "KEY NEW_KEY [--cas N] [-m TEXT]",                                                           \
       "Rename a key atomically. The command fails if NEW_KEY already exists.")                     \
     X("kv", "list", 0, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER),    \
       cmd_kv_list, "[PREFIX] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
@@ -124,7 +125,7 @@
       "[PREFIX] [--stale | --consistent]",                                                         \
       "Print the keys that start with PREFIX, with their values, as JSON that `raftkv kv import` " \
       "can read.")                                                                                 \
-    X("kv", "import", 0, 1, NO_FLAGS, cmd_kv_import, "[FILE | -]",                                 \
+    X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_kv_import, "[FILE | -] [-m TEXT]",        \
       "Import keys from a file created by `raftkv kv export`.")                                    \
     X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_KEY_WATCH), cmd_kv_watch,                \
       "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                                     \
@@ -222,7 +223,7 @@
       "Replace NAME.pem with a new certificate for the same names and key.")                       \
     X("top", NULL, 0, 0, NO_FLAGS, cmd_top, "",                                                    \
       "Show a live dashboard of cluster problems, members and throughput. Press q to quit.")       \
-    X("txn", NULL, 1, 1, NO_FLAGS, cmd_txn, "FILE | -",                                            \
+    X("txn", NULL, 1, 1, ARGS_LIST(ARGS_MESSAGE), cmd_txn, "{FILE | -} [-m TEXT]",                 \
       "Run the operations in a JSON file as one atomic transaction, and print the results.")       \
     X("version", NULL, 0, 0, ARGS_LIST(ARGS_OFFLINE), cmd_version, "", "Print the version.")
 

@@ -82,12 +82,18 @@ static bool utf8_store(const char *value, void *field)
     return input_is_text(output_text(value)) && text_store(value, field);
 }
 
+static bool message_store(const char *value, void *field)
+{
+    return strlen(value) <= ARGS_MESSAGE_SIZE_MAX && utf8_store(value, field);
+}
+
 static bool policy_store(const char *value, void *field)
 {
     return *value != '\0' && input_is_text(output_text(value)) && list_store(value, field);
 }
 
 static const struct flag_type a_description = {utf8_store, "text in UTF-8"};
+static const struct flag_type a_message = {message_store, "UTF-8 text of at most 1024 bytes"};
 static const struct flag_type a_policy = {policy_store,
                                           "the name or id of one of up to 64 policies"};
 static const struct flag_type a_role = {policy_store, "the name or id of one of up to 64 roles"};
@@ -120,6 +126,11 @@ static const struct args_flag_row flags[] = {
      "Store the unsigned 64-bit integer N with the value, for use by applications."},
     {"recurse", NULL, ARGS_RECURSE, NO_VALUE,
      "Treat KEY as a prefix and include every key that starts with it."},
+    {"message", "TEXT", ARGS_MESSAGE, FIELD(a_message, message),
+     "Record TEXT in the history as the reason for the change. The short form is `-m`."},
+    {"yes", NULL, ARGS_YES, NO_VALUE, "Do not ask for confirmation."},
+    {"batches", NULL, ARGS_BATCHES, NO_VALUE,
+     "If the change is too large to apply atomically, apply it in several steps."},
     {"stale", NULL, ARGS_STALE, NO_VALUE,
      "Read the contacted node's local state, which may be out of date. Stale reads work even when "
      "the cluster has no leader."},

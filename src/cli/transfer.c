@@ -27,11 +27,17 @@ enum {
 
 static struct nodes *nodes;
 static struct credentials *credentials;
+static const char *message;
 
 void client_choose(struct nodes *chosen, struct credentials *shown)
 {
     nodes = chosen;
     credentials = shown;
+}
+
+void client_set_message(const char *text)
+{
+    message = text;
 }
 
 size_t transfer_body_take(char *data, size_t size, size_t count, void *context)
@@ -160,6 +166,22 @@ static void credentials_set(struct transfer *transfer)
     }
 }
 
+static void message_set(struct transfer *transfer)
+{
+    struct rk_buf header;
+
+    if (!transfer->is_write || message == NULL || *message == '\0') {
+        return;
+    }
+    rk_buf_init(&header, 3 * ARGS_MESSAGE_SIZE_MAX + 32);
+    rk_buf_append_text(&header, "X-Raftkv-Message: ");
+    client_append_key(&header, message);
+    rk_buf_append_byte(&header, '\0');
+    RK_ASSERT(rk_buf_status(&header) == RK_OK);
+    transfer->headers = curl_slist_append(transfer->headers, (const char *)header.data);
+    rk_buf_done(&header);
+}
+
 void transfer_begin(struct transfer *transfer, const struct client_request *request,
                     struct client_response *response)
 {
@@ -178,6 +200,7 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     }
     url_set(transfer);
     credentials_set(transfer);
+    message_set(transfer);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);

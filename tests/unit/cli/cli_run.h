@@ -34,6 +34,8 @@ void kv_file_tests_add(TCase *tcase);
 void help_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_blame.c. */
 void blame_tests_add(TCase *tcase);
+/* Adds the tests of test_cli_message.c. */
+void message_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_nodes.c. */
 void nodes_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_member.c. */

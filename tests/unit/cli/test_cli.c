@@ -545,6 +545,7 @@ TEST_SUITE(cli)
     kv_file_tests_add(tcase);
     blame_tests_add(tcase);
     member_tests_add(tcase);
+    message_tests_add(tcase);
     nodes_tests_add(tcase);
     lock_tests_add(tcase);
     terminal_tests_add(tcase);
