@@ -86,6 +86,7 @@
     X(SM_COMMAND_KV_REVERT, 84, sm_kind_kv_revert)                           \
     X(SM_COMMAND_RESTORE_BEGIN_7, 85, sm_kind_restore_begin_7)               \
     X(SM_COMMAND_RESTORE_BEGIN_7_KEEP, 86, sm_kind_restore_begin_7_keep)     \
+    X(SM_COMMAND_SCHEMA, 90, sm_kind_schema)                                 \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
@@ -255,7 +256,7 @@ struct sm_command_node {
 
 /* A part of a restore. Another type of record than these needs a begin of its own, as the registry has:
  * all members must be able to read what is in the log. */
-enum { SM_RESTORE_TYPE_MAX = 13 };
+enum { SM_RESTORE_TYPE_MAX = 14 };
 #define SM_RESTORE_RECORDS_MAX (UINT64_C(1) << 40)
 struct sm_command_restore {
     uint64_t id;          /* drawn by who restores: the same in all parts */
@@ -307,6 +308,16 @@ struct sm_command_check {
 struct sm_command_extra {
     struct rk_bytes name;
     struct rk_bytes record;
+};
+
+/* Sets the schema of a prefix (schemas.h), or deletes it if `text` is empty. Rejections: SM_STALE_INDEX,
+ * SM_KEY_MISSING (nothing to delete), SM_TOO_MANY_SERVICES (the table is full). */
+struct sm_command_schema {
+    struct rk_bytes prefix; /* 1 .. SM_SCHEMA_PREFIX_SIZE_MAX bytes */
+    struct rk_bytes text;   /* at most SM_SCHEMA_SIZE_MAX bytes */
+    bool is_yaml;
+    bool has_cas;
+    uint64_t cas; /* 0: the prefix must have no schema */
 };
 
 /* Another command, in the name of an ACL token. Refused: SM_DENIED, with the reason as text in the body. */
@@ -478,6 +489,7 @@ struct sm_command {
         struct sm_command_node node;
         struct sm_command_rename rename;
         struct sm_command_extra extra;
+        struct sm_command_schema schema;
         struct sm_command_guarded guarded;
         struct sm_command_annotated annotated;
         struct sm_command_versions_config versions_config;

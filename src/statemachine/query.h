@@ -45,6 +45,7 @@ struct sm_root {
     const struct omap_node *tokens;
     const struct omap_node *ttls;
     const struct omap_node *catalog;        /* see catalog.c */
+    const struct omap_node *schemas;        /* see schemas.h */
     struct registry_root registry;          /* what clients registered */
     const struct omap_node *tombstones;     /* the younger ones; see kv.c */
     const struct omap_node *tombstones_old; /* given up together, next */

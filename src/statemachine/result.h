@@ -38,7 +38,8 @@ enum sm_reason {
     SM_CHECK_HAS_NO_TTL = 23,
     SM_DENIED = 24, /* to the ACL token: access/authorize.h */
     SM_HISTORY_DISABLED = 25,
-    SM_HISTORY_GONE = 26, /* a version that a revert needs */
+    SM_HISTORY_GONE = 26,        /* a version that a revert needs */
+    SM_VALIDATION_OUTDATED = 27, /* schemas.h */
     SM_REASONS_COUNT,
 };
 

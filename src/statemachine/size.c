@@ -23,6 +23,7 @@ static uint64_t table_weight(uint32_t type)
 {
     switch (type) {
     case SM_IMAGE_KV:
+    case SM_IMAGE_SCHEMAS:
         return 1;
     case SM_IMAGE_LOCKS:
     case SM_IMAGE_DELAYS:
@@ -238,6 +239,10 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_REGISTER_DISPLACING:
     case SM_COMMAND_CATALOG_REGISTER:
         return registration_growth(root, command);
+    case SM_COMMAND_SCHEMA:
+        return command->schema.text.size > 0
+                   ? row_growth(root->schemas, command->schema.prefix, command->schema.text.size)
+                   : 0;
     case SM_COMMAND_MAINTENANCE:
         return command->maintenance.record.size > 0 ? new_row : 0;
     case SM_COMMAND_KV_RENAME:

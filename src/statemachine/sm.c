@@ -7,6 +7,7 @@
 #include "base/heap.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/feature.h"
+#include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"
 
@@ -28,6 +29,7 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
         &sm->registry.rows,
         &sm->registry.orders,
         &sm->ties,
+        &sm->schemas,
     };
     return maps[i];
 }
@@ -83,6 +85,13 @@ void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct 
 {
     const struct sm_command_kind *kind = sm_command_kind((uint8_t)command->type);
 
+    if (sm->schemas.root != NULL) {
+        const struct sm_root root = sm_view(sm);
+        if (sm_validation_is_outdated(&root, command, sm->validated_index)) {
+            ret->reason = SM_VALIDATION_OUTDATED;
+            return;
+        }
+    }
     sm->cause = kind->cause;
     kind->apply(sm, place, command, ret);
 }
@@ -138,6 +147,7 @@ struct sm_root sm_view(const struct sm *sm)
         .tokens = sm->tokens.root,
         .ttls = sm->ttls.root,
         .catalog = sm->catalog.root,
+        .schemas = sm->schemas.root,
         .registry = registry_view(&sm->registry),
         .tombstones = sm->tombstones.young.root,
         .tombstones_old = sm->tombstones.old.root,

@@ -27,6 +27,7 @@ struct sm {
     struct omap tokens;
     struct omap ttls;
     struct omap catalog; /* see catalog.c */
+    struct omap schemas; /* a prefix: its schema; flags: 1 if the values are YAML */
     struct registry registry;
     struct sm_tombstones tombstones;
     raft_index last_applied;
@@ -62,7 +63,7 @@ struct sm {
 };
 
 /* sm.c: all the maps there are, one by one. */
-enum { SM_MAPS_COUNT = 15 };
+enum { SM_MAPS_COUNT = 16 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */

@@ -44,6 +44,7 @@ void sm_table_totals(const struct sm_root *root, struct omap_total ret[SM_IMAGE_
         [SM_IMAGE_TTLS] = omap_total(root->ttls),
         [SM_IMAGE_CATALOG] = omap_total(root->catalog),
         [SM_IMAGE_REGISTRY] = omap_total(root->registry.rows),
+        [SM_IMAGE_SCHEMAS] = omap_total(root->schemas),
     };
 
     memcpy(ret, totals, sizeof(totals));

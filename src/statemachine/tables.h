@@ -26,8 +26,9 @@ enum sm_image_type {
     SM_IMAGE_FEATURE_LEVEL = 11,
     SM_IMAGE_HISTORY = 12,
     SM_IMAGE_REGISTRY = 13,
+    SM_IMAGE_SCHEMAS = 14,
 
-    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_REGISTRY, /* from SM_IMAGE_KV on these hold entries, but for
+    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_SCHEMAS, /* from SM_IMAGE_KV on these hold entries, but for
                                                     the level and the history */
 };
 

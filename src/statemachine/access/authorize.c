@@ -187,6 +187,7 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     case SM_COMMAND_KV_REVERT:
         return may_write_keys(auth, command->revert.key, command->revert.is_prefix);
     case SM_COMMAND_VERSIONS_CONFIG:
+    case SM_COMMAND_SCHEMA:
         return may_write(auth, ACL_OPERATOR, nothing);
     case SM_COMMAND_KV_OP:
         return authorize_op(auth, &command->op);

@@ -119,6 +119,10 @@ static bool key_command_add(struct rk_buf *texts, const struct sm_command *it)
         add(texts, "rename-from", it->rename.key, nothing);
         add(texts, "rename-to", it->rename.new_key, nothing);
         break;
+    case SM_COMMAND_SCHEMA:
+        add(texts, it->schema.text.size > 0 ? "schema-set" : "schema-delete", it->schema.prefix,
+            nothing);
+        break;
     case SM_COMMAND_KV_FORGET:
         add(texts, it->forget.is_prefix ? "forget-prefix" : "forget", it->forget.key, nothing);
         break;

@@ -154,7 +154,9 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     sm->answer_cost_max = SM_ONCE_COST_MAX;
     sm_apply_command(sm, place, &inner, ret);
     sm->answer_cost_max = SM_TXN_COST_MAX;
-    keep(sm, place, once, ret);
+    if (ret->reason != SM_VALIDATION_OUTDATED) { /* that write is validated and sent again */
+        keep(sm, place, once, ret);
+    }
 }
 
 void sm_once_rebuild(struct sm *sm)

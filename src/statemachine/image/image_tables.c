@@ -3,6 +3,7 @@
 #include "base/le.h"
 #include "statemachine/catalog.h"
 #include "statemachine/feature.h"
+#include "statemachine/schemas.h"
 
 static bool kv_is_legal(const struct omap_entry *entry)
 {
@@ -62,6 +63,13 @@ static bool ttl_is_legal(const struct omap_entry *entry)
     return entry->key.size > 0 && entry->value.size == 0 && entry->flags > 0 &&
            entry->create_index == entry->modify_index && entry->lock_index > 0 &&
            entry->lock_index <= SM_KEY_TTL_MS_MAX;
+}
+
+static bool schema_is_legal(const struct omap_entry *entry)
+{
+    return entry->key.size > 0 && entry->key.size <= SM_SCHEMA_PREFIX_SIZE_MAX &&
+           entry->value.size > 0 && entry->value.size <= SM_SCHEMA_SIZE_MAX && entry->flags <= 1 &&
+           entry->lock_index == 0;
 }
 
 static void feature_level_append(struct rk_buf *buf, const struct sm_root *root)
@@ -126,6 +134,10 @@ const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT] = {
      .root_offset = offsetof(struct sm_root, registry.rows),
      .map_offset = offsetof(struct sm, registry.rows),
      .is_legal = registry_row_is_legal},
+    {.type = SM_IMAGE_SCHEMAS,
+     .root_offset = offsetof(struct sm_root, schemas),
+     .map_offset = offsetof(struct sm, schemas),
+     .is_legal = schema_is_legal},
 };
 
 const struct omap_node *sm_image_table_root(const struct sm_image_table *table,

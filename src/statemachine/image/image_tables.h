@@ -14,7 +14,7 @@ enum {
     IMAGE_NUMBERS_COUNT = 6,
     IMAGE_NUMBERS_SIZE = 8 + IMAGE_NUMBERS_COUNT * 8,
     IMAGE_ENTRY_FIXED_SIZE = 40,
-    IMAGE_TABLES_COUNT = 11,
+    IMAGE_TABLES_COUNT = 12,
 };
 
 /* One map of the state machine, or what is one record. */

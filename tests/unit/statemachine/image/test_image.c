@@ -235,11 +235,17 @@ static void random_node(struct sm_command *ret)
 
 static enum sm_command_type random_type(void)
 {
-    static const uint8_t others[] = {
-        SM_COMMAND_FEATURE_LEVEL,      SM_COMMAND_NODE_SET,    SM_COMMAND_NODE_CLEAR,
-        SM_COMMAND_REGISTER,           SM_COMMAND_DEREGISTER,  SM_COMMAND_TXN_REGISTRY,
-        SM_COMMAND_CHECK_REPORT,       SM_COMMAND_MAINTENANCE, SM_COMMAND_SESSION_CREATE_TIED,
-        SM_COMMAND_REGISTER_DISPLACING};
+    static const uint8_t others[] = {SM_COMMAND_FEATURE_LEVEL,
+                                     SM_COMMAND_NODE_SET,
+                                     SM_COMMAND_NODE_CLEAR,
+                                     SM_COMMAND_REGISTER,
+                                     SM_COMMAND_DEREGISTER,
+                                     SM_COMMAND_TXN_REGISTRY,
+                                     SM_COMMAND_CHECK_REPORT,
+                                     SM_COMMAND_MAINTENANCE,
+                                     SM_COMMAND_SESSION_CREATE_TIED,
+                                     SM_COMMAND_REGISTER_DISPLACING,
+                                     SM_COMMAND_SCHEMA};
     const uint64_t type = 1 + rk_prng_below(&prng, SM_COMMAND_EXPIRE_KEYS + sizeof(others));
 
     return (enum sm_command_type)(
@@ -247,7 +253,7 @@ static enum sm_command_type random_type(void)
 }
 
 /* So that none can be left out of the image. */
-_Static_assert(SM_MAPS_COUNT == 15, "a new table needs a command here that fills it");
+_Static_assert(SM_MAPS_COUNT == 16, "a new table needs a command here that fills it");
 
 static void random_command(struct sm_command *ret, struct name *name)
 {
@@ -269,6 +275,11 @@ static void random_command(struct sm_command *ret, struct name *name)
         ret->delete = (struct sm_command_delete){.key = random_name(name, 1),
                                                  .has_cas = rk_prng_below(&prng, 4) == 0,
                                                  .cas = random_cas()};
+        break;
+    case SM_COMMAND_SCHEMA: /* of a prefix that no key has, so that it rejects no write */
+        ret->schema = (struct sm_command_schema){.prefix = bytes_of("validated/"),
+                                                 .text = random_name(name, 0),
+                                                 .is_yaml = rk_prng_below(&prng, 2) == 0};
         break;
     case SM_COMMAND_KV_DELETE_PREFIX:
         ret->delete_prefix.prefix = random_name(name, 2);
