@@ -24,6 +24,7 @@ enum args_flag {
     ARGS_ADDRESS,
     ARGS_ALL,
     ARGS_BATCHES,
+    ARGS_CACHE,
     ARGS_CAS,
     ARGS_CHECK,
     ARGS_CLIENT,
@@ -75,6 +76,7 @@ enum args_flag {
     ARGS_SELECTOR,
     ARGS_SERVICE_IDENTITY,
     ARGS_SIGNAL,
+    ARGS_SPLAY,
     ARGS_STALE,
     ARGS_START_AFTER,
     ARGS_TAG,
@@ -83,6 +85,8 @@ enum args_flag {
     ARGS_TRY,
     ARGS_TTL,
     ARGS_UPCASE,
+    ARGS_VALIDATE,
+    ARGS_VALIDATE_TIMEOUT,
     ARGS_WAIT,
     ARGS_WATCH,
     ARGS_YES,
@@ -143,6 +147,10 @@ struct args {
     uint64_t kill_timeout_ms;              /* of ARGS_KILL_TIMEOUT */
     uint64_t for_ms;                       /* of ARGS_FOR */
     uint64_t debounce_ms;                  /* of ARGS_DEBOUNCE */
+    uint64_t splay_ms;                     /* of ARGS_SPLAY */
+    const char *validate;                  /* of ARGS_VALIDATE */
+    uint64_t validate_timeout_ms;          /* of ARGS_VALIDATE_TIMEOUT */
+    const char *cache;                     /* of ARGS_CACHE */
     int signal;                            /* of ARGS_SIGNAL */
     const char *dir;                       /* of ARGS_DIR */
     uint64_t days;                         /* of ARGS_DAYS */

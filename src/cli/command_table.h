@@ -4,11 +4,11 @@
 #ifndef RK_CLI_COMMAND_TABLE_H
 #define RK_CLI_COMMAND_TABLE_H
 
-/* Flags shared by the commands that register an instance, and by those that watch keys. */
+/* Flags shared by the commands that register an instance, and by those that run a command on changes. */
 #define ARGS_OF_INSTANCE                                                                     \
     ARGS_PORT, ARGS_ADDRESS, ARGS_TAG, ARGS_TAGS, ARGS_HEALTH_CHECK, ARGS_INTERVAL, ARGS_ID, \
         ARGS_NODE
-#define ARGS_OF_KEY_WATCH ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT
+#define ARGS_OF_LISTING_WATCH ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT
 
 #define ARGS_OF_SOURCE     ARGS_FROM_TOKEN_FILE, ARGS_FROM_CA, ARGS_FROM_CERT, ARGS_FROM_KEY
 #define ARGS_OF_GRANTS     ARGS_POLICY, ARGS_SERVICE_IDENTITY, ARGS_NODE_IDENTITY, ARGS_DESCRIPTION
@@ -99,10 +99,11 @@
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
-      ARGS_LIST(ARGS_OF_KEY_WATCH, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE,             \
-                ARGS_PRISTINE),                                                                    \
+      ARGS_LIST(ARGS_OF_LISTING_WATCH, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE,         \
+                ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT, ARGS_CACHE),      \
       cmd_env,                                                                                     \
-      "PREFIX [--once | --signal SIGNAL] [--upcase] [--sanitize] -- COMMAND [ARGUMENT]...",        \
+      "PREFIX [--once | --signal SIGNAL] [--upcase] [--sanitize] [--splay TIME] [--validate "      \
+      "COMMAND] [--cache FILE] -- COMMAND [ARGUMENT]...",                                          \
       "Run a command with the keys under PREFIX as environment variables, and restart the "        \
       "command when the keys change.")                                                             \
     X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE), cmd_help, "[COMMAND]",                          \
@@ -127,7 +128,7 @@
       "can read.")                                                                                 \
     X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_kv_import, "[FILE | -] [-m TEXT]",        \
       "Import keys from a file created by `raftkv kv export`.")                                    \
-    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_KEY_WATCH), cmd_kv_watch,                \
+    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_LISTING_WATCH), cmd_kv_watch,            \
       "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                                     \
       "Print each change to the keys that start with PREFIX, or run a command when they "          \
       "change.")                                                                                   \
@@ -191,9 +192,11 @@
       ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT), cmd_service_run,                   \
       "NAME --port N [--tag TAG]... [--check CHECK]... -- COMMAND [ARGUMENT]...",                  \
       "Run a command and keep it registered as a service instance until it exits.")                \
-    X("service", "watch", 1, 1, ARGS_LIST(ARGS_PASSING, ARGS_TAG, ARGS_TAGS), cmd_service_watch,   \
-      "NAME [--passing] [--tag TAG]...",                                                           \
-      "Print the instances of a service, then print each change until interrupted.")               \
+    X("service", "watch", 1, ARGS_WORDS_MAX,                                                       \
+      ARGS_LIST(ARGS_PASSING, ARGS_TAG, ARGS_TAGS, ARGS_OF_LISTING_WATCH), cmd_service_watch,      \
+      "NAME [--passing] [--tag TAG]... [[--debounce TIME] -- COMMAND [ARGUMENT]...]",              \
+      "Print the instances of a service and each change to them, or run a command when they "      \
+      "change.")                                                                                   \
     X("session", "destroy", 1, 1, NO_FLAGS, cmd_session_destroy, "ID",                             \
       "Destroy a session and release its locks.")                                                  \
     X("session", "info", 1, 1, NO_FLAGS, cmd_session_info, "ID", "Show one session.")              \

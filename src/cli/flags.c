@@ -104,6 +104,8 @@ static const struct flag_type an_id = {name_store, "the id of an instance"};
 static const struct flag_type a_node = {name_store, "the name of a node"};
 static const struct flag_type a_source = {name_store, "a URL or a file"};
 static const struct flag_type a_directory = {name_store, "a directory"};
+static const struct flag_type a_cache_file = {name_store, "a file name"};
+static const struct flag_type a_shell_command = {name_store, "a shell command"};
 static const struct flag_type a_variable = {variable_store, "the name of a variable"};
 static const struct flag_type a_cluster_id = {
     cluster_id_store, "32 hexadecimal digits, as in `raftkv snapshot inspect` or /v1/status/node"};
@@ -141,8 +143,8 @@ static const struct args_flag_row flags[] = {
      "Add the node as a non-voting member and return immediately."},
     {"timeout", "TIME", ARGS_TIMEOUT, FIELD(a_time, timeout_ms),
      "Maximum time to wait. The default is 5m for `member add` and `member replace`, and 1h for "
-     "`snapshot restore`. For `env` and `kv watch`, TIME is how long to retry if the first read of "
-     "the keys fails (default: no retry)."},
+     "`snapshot restore`. For `env`, `kv watch` and `service watch`, TIME is how long to retry if "
+     "the first read fails (default: no retry)."},
     {"ttl", "TIME", ARGS_TTL, FIELD(a_time, ttl_ms),
      "Time to live of the key (`kv put`), the session (`lock`) or the TTL check (`service run`). "
      "The default for `lock` and `service run` is 15s. If a lock holder dies, its lock stays held "
@@ -200,8 +202,18 @@ static const struct args_flag_row flags[] = {
      "When the keys change, send SIGNAL to the command instead of restarting it. SIGNAL is one "
      "of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH."},
     {"debounce", "TIME", ARGS_DEBOUNCE, FIELD(a_time, debounce_ms),
-     "After a change, wait until the keys have stayed unchanged for TIME (default: 500ms). The "
+     "After a change, wait until nothing has changed for TIME (default: 500ms). The "
      "total wait is limited to ten times TIME."},
+    {"splay", "TIME", ARGS_SPLAY, FIELD(a_time, splay_ms),
+     "After a change, wait for a random time of up to TIME, so that the copies of a program do not "
+     "restart at once."},
+    {"validate", "COMMAND", ARGS_VALIDATE, FIELD(a_shell_command, validate),
+     "Shell command that checks new settings, which it receives as its environment. The settings "
+     "are used only if it exits with status 0."},
+    {"validate-timeout", "TIME", ARGS_VALIDATE_TIMEOUT, FIELD(a_time, validate_timeout_ms),
+     "Reject the settings if their validation takes longer than TIME (default: 30s)."},
+    {"cache", "FILE", ARGS_CACHE, FIELD(a_cache_file, cache),
+     "Save the accepted settings in FILE, and start with them if the cluster is unavailable."},
     {"kill-timeout", "TIME", ARGS_KILL_TIMEOUT, FIELD(a_time, kill_timeout_ms),
      "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s)."},
     {"from", "SOURCE", ARGS_FROM, FIELD(a_source, from),

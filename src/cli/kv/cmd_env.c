@@ -1,17 +1,22 @@
 /* raftkv env: runs a command with keys as its environment, and restarts or signals it when they change. */
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/heap.h"
 #include "base/limits.h"
-#include "cli/kv/key_watch.h"
+#include "cli/kv/env_cache.h"
 #include "cli/kv/variables.h"
+#include "cli/process/listing_watch.h"
+#include "cli/process/validator.h"
 
 struct env {
     const struct args *args;
     char prefix[RK_KEY_SIZE_MAX + 1];
     struct child child;
-    struct key_watch keys;
-    struct variables variables;
+    struct listing_watch keys;
+    struct variables latest;   /* of the last listing, valid or not */
+    struct variables accepted; /* with which the command is started */
+    struct env_cache cache;    /* path is NULL without --cache */
 };
 
 /* The prefix is a folder: `app` does not mean the keys of `apple`. False: it is too long. */
@@ -22,36 +27,100 @@ static bool prefix_take(struct env *env, const char *typed)
     const int size =
         snprintf(env->prefix, sizeof(env->prefix), "%s%s", path, lacks_slash ? "/" : "");
 
-    env->variables.prefix_size = (size_t)size;
+    env->latest.prefix_size = (size_t)size;
     return (size_t)size < sizeof(env->prefix);
 }
 
-static bool command_start(struct env *env)
+static bool settings_validate(struct env *env)
+{
+    if (env->args->validate == NULL) {
+        return true;
+    }
+    char **environment = variables_environment(&env->latest);
+    const bool is_valid = validator_run(&env->child, env->args, environment);
+    rk_heap_free((void *)environment);
+    return is_valid;
+}
+
+/* Makes the latest variables those of the command, if they pass validation. */
+static bool settings_accept(struct env *env)
 {
     if (json_array_size(env->keys.entries) == 0) {
         fprintf(env->child.cli->err, "raftkv: env: there are no keys under \"%s\"\n", env->prefix);
     }
-    (void)variables_take(&env->variables, env->keys.entries);
-    env->child.command.environment = variables_environment(&env->variables);
+    if (!settings_validate(env)) {
+        return false;
+    }
+    json_decref(env->accepted.by_name);
+    env->accepted.by_name = json_incref(env->latest.by_name);
+    /* There is no listing if the keys came from the cache. */
+    if (env->cache.path != NULL && env->keys.listing.size > 0) {
+        env_cache_save(&env->cache, rk_buf_bytes(&env->keys.listing));
+    }
+    return true;
+}
+
+/* Whether the keys yield variables that are neither in use nor were just rejected. */
+static bool settings_are_new(struct env *env)
+{
+    return variables_take(&env->latest, env->keys.entries) &&
+           !json_equal(env->latest.by_name, env->accepted.by_name);
+}
+
+static bool command_start(struct env *env)
+{
+    env->child.command.environment = variables_environment(&env->accepted);
     const bool is_started = child_start(&env->child);
     rk_heap_free(env->child.command.environment);
     env->child.command.environment = NULL;
     return is_started;
 }
 
-/* False: the command has ended, or was told to stop. */
+/* Passes pending signals on. Returns false if the command has ended, or was told to stop. */
+static bool command_continues(struct env *env)
+{
+    child_signals_pass(&env->child);
+    return env->child.stop_signal == 0 && !child_has_ended(&env->child);
+}
+
+/* Waits for a random part of the splay time and then rereads the keys. A copy whose turn comes after a bad change
+ * was reverted is thus never restarted. Returns whether the settings are still new. */
+static bool splay_wait(struct env *env)
+{
+    if (env->args->splay_ms == 0) {
+        return true;
+    }
+    const uint64_t until_ms = rk_boottime_ms() + (rk_random_u64() % env->args->splay_ms);
+    for (uint64_t now_ms = rk_boottime_ms(); now_ms < until_ms && command_continues(env);
+         now_ms = rk_boottime_ms()) {
+        (void)client_rest(env->child.interrupts, until_ms - now_ms);
+    }
+    if (command_continues(env)) {
+        listing_watch_refresh(&env->keys);
+    }
+    while (command_continues(env) && env->keys.changes > 0) { /* debounce a further change */
+        (void)listing_watch_next(&env->keys);
+    }
+    (void)variables_take(&env->latest, env->keys.entries);
+    return command_continues(env) && !json_equal(env->latest.by_name, env->accepted.by_name);
+}
+
+/* Returns when new settings were accepted. False: the command has ended, or was told to stop. */
 static bool change_await(struct env *env)
 {
-    struct child *child = &env->child;
-    bool has_changed = false;
-
-    while (child->stop_signal == 0 && !child_has_ended(child)) {
-        if (has_changed) {
-            return true;
+    while (command_continues(env)) {
+        if (!listing_watch_next(&env->keys) || !settings_are_new(env) || !splay_wait(env)) {
+            continue;
         }
-        has_changed =
-            key_watch_next(&env->keys) && variables_take(&env->variables, env->keys.entries);
-        child_signals_pass(child);
+        if (settings_accept(env)) {
+            return command_continues(env);
+        }
+        if (command_continues(env)) {
+            fprintf(env->child.cli->err,
+                    "raftkv: env: the settings at index %llu were rejected; %s keeps running with "
+                    "the previous ones\n",
+                    (unsigned long long)env->keys.index, env->child.command.argv[0]);
+        }
     }
     return false;
 }
@@ -71,11 +140,15 @@ static bool changes_follow(struct env *env)
     return false;
 }
 
-/* What has changed while the command shut down needs no second restart. False: a stop has come. */
+/* What has changed while the command shut down needs no second restart, unless that change must wait for
+ * validation or for its own splay time. False: a stop has come. */
 static bool restart_prepare(struct env *env)
 {
-    if (env->child.stop_signal == 0) {
-        key_watch_refresh(&env->keys);
+    if (env->child.stop_signal == 0 && !args_has(env->args, ARGS_VALIDATE, ARGS_SPLAY)) {
+        listing_watch_refresh(&env->keys);
+        if (settings_are_new(env)) {
+            (void)settings_accept(env);
+        }
     }
     while (child_signal_take(&env->child)) { /* there is nobody to pass it to */
     }
@@ -94,14 +167,46 @@ static int command_keep(struct env *env)
     return CLI_REFUSED;
 }
 
+/* Reads the keys, from the cache only during an outage. Returns CLI_DONE, or the status to exit with. */
+static int keys_begin(struct env *env)
+{
+    const int status = listing_watch_begin(&env->keys);
+
+    if (status != CLI_REFUSED || env->cache.path == NULL || !listing_watch_is_outage(&env->keys)) {
+        return status;
+    }
+    json_t *cached = env_cache_load(&env->cache);
+    if (cached == NULL) {
+        return CLI_REFUSED;
+    }
+    listing_watch_assume(&env->keys, cached);
+    return CLI_DONE;
+}
+
+static int first_settings_run(struct env *env)
+{
+    (void)variables_take(&env->latest, env->keys.entries);
+    if (settings_accept(env)) {
+        return command_keep(env);
+    }
+    if (env->child.stop_signal != 0) {
+        return child_signal_status(&env->child);
+    }
+    fprintf(env->child.cli->err, "raftkv: env: the settings were rejected; %s was not started\n",
+            env->child.command.argv[0]);
+    return CLI_REFUSED;
+}
+
 static enum cli_exit env_run(struct env *env)
 {
-    key_watch_init(&env->keys, &env->child, env->args, env->prefix);
-    const int begun = key_watch_begin(&env->keys);
-    const int status = begun == CLI_DONE ? command_keep(env) : begun;
+    listing_watch_init(&env->keys, &env->child, env->args,
+                       (struct listing_source){.name = env->prefix});
+    const int begun = keys_begin(env);
+    const int status = begun == CLI_DONE ? first_settings_run(env) : begun;
 
-    variables_done(&env->variables);
-    key_watch_done(&env->keys);
+    variables_done(&env->latest);
+    variables_done(&env->accepted);
+    listing_watch_done(&env->keys);
     return child_close(&env->child, status);
 }
 
@@ -111,10 +216,17 @@ enum cli_exit cmd_env(struct cli *cli, const struct args *args)
     const struct guard_command command = {.what = "env",
                                           .argv = args_command(args, 2),
                                           .leftovers = is_once ? GUARD_LEAVE : GUARD_END};
-    struct env env = {.args = args, .variables = {.err = cli->err, .args = args}};
+    struct env env = {.args = args,
+                      .latest = {.err = cli->err, .args = args},
+                      .accepted = {.args = args},
+                      .cache = {.err = cli->err, .path = args->cache, .prefix = env.prefix}};
 
     if (command.argv == NULL) {
         return cli_usage(cli, args);
+    }
+    if (args_has(args, ARGS_VALIDATE_TIMEOUT) && args->validate == NULL) {
+        fputs("raftkv: env: --validate-timeout requires --validate\n", cli->err);
+        return CLI_USAGE;
     }
     if (!prefix_take(&env, args->words[1])) {
         fputs("raftkv: env: the prefix is too long\n", cli->err);

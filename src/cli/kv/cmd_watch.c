@@ -1,7 +1,7 @@
 /* raftkv kv watch: every change below a prefix, a line each, until it is interrupted. */
 #include "cli/entry.h"
 #include "cli/event_stream.h"
-#include "cli/kv/watch_handler.h"
+#include "cli/process/watch_handler.h"
 
 static void key_cells_append(struct rk_buf *line, const json_t *object)
 {
@@ -20,8 +20,8 @@ enum cli_exit cmd_kv_watch(struct cli *cli, const struct args *args)
                                              .query = "",
                                              .cells_append = key_cells_append};
 
-    if (args->words_count > 3 || args_has(args, ARGS_OF_KEY_WATCH)) {
-        return watch_handler_run(cli, args);
+    if (args->words_count > 3 || args_has(args, ARGS_OF_LISTING_WATCH)) {
+        return watch_handler_run(cli, args, (struct listing_source){.name = args->words[2]});
     }
     return event_stream_print(cli, args, &keys);
 }

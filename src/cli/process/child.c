@@ -52,6 +52,11 @@ bool child_start(struct child *child)
     return true;
 }
 
+bool child_is_started(const struct child *child)
+{
+    return child->interrupts[1] != 0;
+}
+
 bool child_has_ended(const struct child *child)
 {
     return guard_has_ended(&child->guard);

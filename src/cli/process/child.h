@@ -1,4 +1,4 @@
-/* child.h -- the command that `service run`, `env` or `kv watch` runs: under a guard (guard.h), in this
+/* child.h -- the command that `service run`, `env` or a watch runs: under a guard (guard.h), in this
  * program's process group and at its terminal, with the signals that this program gets passed on.
  *
  * Thread: the main one.
@@ -32,6 +32,8 @@ enum cli_exit child_close(struct child *child, int status);
 
 /* False: nothing was started, which is said. Else child_wait() must follow. */
 RK_MUST_USE bool child_start(struct child *child);
+/* True from child_start() until child_wait() returns. */
+bool child_is_started(const struct child *child);
 bool child_has_ended(const struct child *child);
 /* Passes signals on until it has ended. Returns its status as a shell says it; CLI_REFUSED, with that said,
  * when its guard was killed. */

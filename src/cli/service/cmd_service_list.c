@@ -7,6 +7,7 @@
 #include "cli/event_stream.h"
 #include "cli/flags.h"
 #include "cli/output.h"
+#include "cli/process/watch_handler.h"
 #include "cli/reply.h"
 #include "cli/service/registration.h"
 #include "cli/service/service_row.h"
@@ -200,9 +201,15 @@ enum cli_exit cmd_service_watch(struct cli *cli, const struct args *args)
                                         .query = query_make(cli, args, &query),
                                         .is_of_service = true,
                                         .cells_append = event_cells_append};
-    const enum cli_exit result =
-        stream.query != NULL ? event_stream_print(cli, args, &stream) : CLI_USAGE;
+    const struct listing_source source = {
+        .name = args->words[2], .query = stream.query, .is_of_service = true};
+    const bool has_command = args->words_count > 3 || args_has(args, ARGS_OF_LISTING_WATCH);
+    enum cli_exit result = CLI_USAGE;
 
+    if (stream.query != NULL) {
+        result = has_command ? watch_handler_run(cli, args, source)
+                             : event_stream_print(cli, args, &stream);
+    }
     rk_buf_done(&query);
     return result;
 }

@@ -1,6 +1,8 @@
-/* raftkv env and kv watch with a command: what it is given, and when it runs. Part of test_cli. */
+/* raftkv env, and kv watch and service watch with a command: what it is given, and when it runs. Part of test_cli. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "unit/cli/cli_process.h"
 
@@ -215,6 +217,194 @@ START_TEST(env_that_is_stopped_in_a_restart_starts_nothing)
 }
 END_TEST
 
+#define NOT_2 "--validate", "echo check $a; [ $a != 2 ]"
+
+START_TEST(env_keeps_running_when_validation_fails)
+{
+    START(ENV, NOT_2, SERVER);
+    node_serve(READ, KEYS(1, A1));
+    process_prints("check 1\n1\n");
+    node_serve(WAIT(1), KEYS(2, A2));
+    node_serve(READ, KEYS(2, A2));
+    process_prints("check 2\n");
+    node_serve(WAIT(2), KEYS(3, A1)); /* a return to the running settings needs no restart */
+    node_serve(READ, KEYS(3, A1));
+    node_serve(WAIT(3), KEYS(4, A3));
+    node_serve(READ, KEYS(4, A3));
+    process_prints("check 3\n3\n");
+    server_end();
+    ck_assert_contains(err_text, "the settings at index 2 were rejected; sh keeps running");
+}
+END_TEST
+
+START_TEST(env_starts_nothing_when_validation_times_out)
+{
+    START(ENV, "--validate", "trap 'exit 0' TERM; tail -f /dev/null", "--validate-timeout=100ms",
+          SERVER);
+    node_serve(READ, KEYS(1, A1));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "the validation command timed out");
+}
+END_TEST
+
+START_TEST(env_can_be_stopped_during_validation)
+{
+    START(ENV, "--validate", "[ $a = 1 ] || { echo hangs; exec tail -f /dev/null; }",
+          "--validate-timeout=1h", SERVER);
+    begin();
+    node_serve(WAIT(1), KEYS(2, A2));
+    node_serve(READ, KEYS(2, A2));
+    process_prints("hangs\n");
+    process_signal(SIGTERM);
+    ck_assert_int_eq(process_end(), 128 + SIGTERM);
+}
+END_TEST
+
+START_TEST(env_skips_a_change_that_is_reverted_within_the_splay)
+{
+    START(ENV, "--splay=5ms", SERVER);
+    begin();
+    node_serve(WAIT(1), KEYS(2, A2));
+    node_serve(READ, KEYS(2, A2));
+    node_serve(READ, KEYS(3, A1));
+    node_serve(READ, KEYS(3, A1));
+    node_serve(WAIT(3), KEYS(4, A3));
+    node_serve(READ, KEYS(4, A3));
+    node_serve(READ, KEYS(4, A3));
+    process_prints("3\n");
+    server_end();
+}
+END_TEST
+
+static char directory[64];
+static char cache[96];
+
+static void cache_fill(void)
+{
+    struct stat info;
+
+    (void)snprintf(directory, sizeof(directory), "/tmp/raftkv-env-XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    (void)snprintf(cache, sizeof(cache), "%s/cache", directory);
+    START(ENV, NOT_2, "--cache", cache, SERVER);
+    node_serve(READ, KEYS(1, A1));
+    process_prints("check 1\n1\n");
+    node_serve(WAIT(1), KEYS(2, A2));
+    node_serve(READ, KEYS(2, A2));
+    process_prints("check 2\n");
+    (void)node_expect(WAIT(2));
+    server_end();
+    ck_assert(stat(cache, &info) == 0 && (info.st_mode & 0777) == 0600);
+}
+
+/* Fails if a temporary file was left behind. */
+static void cache_remove(void)
+{
+    ck_assert(unlink(cache) == 0 && rmdir(directory) == 0);
+}
+
+START_TEST(env_starts_from_the_cache_in_an_outage_and_catches_up)
+{
+    cache_fill();
+    START(ENV, "--cache", cache, SERVER);
+    node_serve(READ, _i == 0 ? "" : ANSWER("500") "No cluster leader");
+    process_prints("1\n");
+    for (int i = 0; i < 3; i++) {
+        node_serve(READ, KEYS(3, A3));
+    }
+    process_prints("3\n");
+    server_end();
+    ck_assert_contains(err_text, "using the keys that were cached");
+    cache_remove();
+}
+END_TEST
+
+static const struct {
+    const char *prefix;
+    const char *answer;
+    mode_t mode;
+    off_t size; /* to truncate to; 0 keeps the file intact */
+    const char *message;
+} unusable[] = {
+    {"app", LACKS, 0600, 0, "lacks permission"},
+    {"app", ANSWER("403") "ACL not found", 0600, 0, "ACL not found"},
+    {"app", "HTTP/1.1 404 X\r\nX-Raftkv-Readable: none key\r\nX-Consul-Index: 1\r\n\r\n", 0600, 0,
+     "lacks permission"},
+    {"app", KEYS(2, A2), 0600, 0, "the settings were rejected"},
+    {"app2", "", 0600, 0, "made for another prefix"},
+    {"app", "", 0666, 0, "writable by everyone"},
+    {"app", "", 0600, 50, "corrupt"},
+};
+
+START_TEST(env_does_not_start_from_the_cache_otherwise)
+{
+    cache_fill();
+    ck_assert_int_eq(chmod(cache, unusable[_i].mode), 0);
+    ck_assert(unusable[_i].size == 0 || truncate(cache, unusable[_i].size) == 0);
+    START("env", unusable[_i].prefix, "--validate", "[ $a != 2 ]", "--cache", cache, SERVER);
+    node_serve("GET /v1/kv/app", unusable[_i].answer);
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, unusable[_i].message);
+    cache_remove();
+}
+END_TEST
+
+START_TEST(env_does_not_overwrite_a_file_that_is_no_cache)
+{
+    struct stat info;
+
+    cache_fill();
+    ck_assert_int_eq(truncate(cache, 3), 0);
+    START(ENV, "--cache", cache, SERVER);
+    begin();
+    server_end();
+    ck_assert_contains(err_text, "cannot write the cache");
+    ck_assert(stat(cache, &info) == 0 && info.st_size == 3);
+    cache_remove();
+}
+END_TEST
+
+#define WEB "GET /v1/health/service/web?passing"
+#define INSTANCE(node, output) \
+    "{\"Node\":{\"Node\":\"" node "\"},\"Checks\":[{\"Output\":\"" output "\"}]}"
+#define WATCH_WEB "service", "watch", "web", "--passing", "--debounce=1ms", "--", "cat"
+
+START_TEST(service_watch_runs_the_command_unless_only_check_output_changes)
+{
+    START(WATCH_WEB);
+    node_serve(WEB " ", KEYS(1, INSTANCE("a", "1ms")));
+    process_prints("[" INSTANCE("a", "1ms") "]\n");
+    node_serve(WEB "&index=1&", KEYS(2, INSTANCE("a", "2ms")));
+    node_serve(WEB " ", KEYS(2, INSTANCE("a", "2ms")));
+    node_serve(WEB "&index=2&", KEYS(3, ""));
+    node_serve(WEB " ", KEYS(3, ""));
+    process_prints("[]\n");
+    (void)node_expect(WEB "&index=3&");
+    process_signal(SIGINT);
+    ck_assert_int_eq(process_end(), 128 + SIGINT);
+}
+END_TEST
+
+START_TEST(service_watch_keeps_an_instance_that_has_become_hidden)
+{
+    START(WATCH_WEB);
+    node_serve(WEB " ", KEYS(1, INSTANCE("a", "")));
+    process_prints("[" INSTANCE("a", "") "]\n");
+    node_serve(WEB "&index=1&", SOME(2, "01", ""));
+    node_serve("GET /v1/catalog/node/a ",
+               "HTTP/1.1 200 OK\r\nX-Raftkv-Readable: none node\r\n\r\nnull");
+    node_serve(WEB " ", SOME(2, "02", ""));
+    node_serve("GET /v1/catalog/node/a ",
+               ANSWER("200") "{}"); /* readable, so the instance is gone */
+    node_serve(WEB " ", SOME(2, "02", ""));
+    process_prints("[]\n");
+    (void)node_expect(WEB "&index=2&");
+    process_signal(SIGINT);
+    ck_assert_int_eq(process_end(), 128 + SIGINT);
+    ck_assert_contains(err_text, "'node:read' on \"a\"");
+}
+END_TEST
+
 START_TEST(watch_runs_the_command_for_each_state_though_it_fails)
 {
     START("kv", "watch", "app/", "--debounce=1ms", "--", "sh", "-c",
@@ -266,6 +456,16 @@ void env_tests_add(TCase *tcase)
     tcase_add_test(tcase, env_waits_for_the_cluster_when_told_to);
     tcase_add_test(tcase, env_signals_instead_of_restarting);
     tcase_add_test(tcase, env_that_is_stopped_in_a_restart_starts_nothing);
+    tcase_add_test(tcase, env_keeps_running_when_validation_fails);
+    tcase_add_test(tcase, env_starts_nothing_when_validation_times_out);
+    tcase_add_test(tcase, env_can_be_stopped_during_validation);
+    tcase_add_test(tcase, env_skips_a_change_that_is_reverted_within_the_splay);
+    tcase_add_test(tcase, env_does_not_overwrite_a_file_that_is_no_cache);
+    tcase_add_test(tcase, service_watch_runs_the_command_unless_only_check_output_changes);
+    tcase_add_test(tcase, service_watch_keeps_an_instance_that_has_become_hidden);
+    tcase_add_loop_test(tcase, env_starts_from_the_cache_in_an_outage_and_catches_up, 0, 2);
+    tcase_add_loop_test(tcase, env_does_not_start_from_the_cache_otherwise, 0,
+                        sizeof(unusable) / sizeof(unusable[0]));
     tcase_add_test(tcase, watch_runs_the_command_for_each_state_though_it_fails);
     tcase_add_test(tcase, watch_ends_when_there_is_no_such_command);
     tcase_add_test(tcase, watch_takes_a_lone_word_behind_dashes_for_the_prefix);

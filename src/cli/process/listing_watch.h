@@ -1,20 +1,27 @@
-/* key_watch.h -- the keys below a prefix, kept current by blocking reads, for a command that depends on them.
+/* listing_watch.h -- keeps a listing of keys or service instances current with blocking queries, for a command
+ * that depends on it.
  *
- * Each listing is one state of the store, so a command never sees half a transaction. A listing that lacks a key
+ * Each listing is one state of the store, so a command never sees half a transaction. A listing that lacks an entry
  * because the token may no longer read it counts as an outage, and the last listing stays.
  *
- * Thread: the main one. Memory: key_watch_done() frees.
+ * Thread: the main one. Memory: listing_watch_done() frees.
  */
-#ifndef RK_CLI_KV_KEY_WATCH_H
-#define RK_CLI_KV_KEY_WATCH_H
+#ifndef RK_CLI_PROCESS_LISTING_WATCH_H
+#define RK_CLI_PROCESS_LISTING_WATCH_H
 
 #include <jansson.h>
 
 #include "cli/process/child.h"
 
-struct key_watch {
+struct listing_source {
+    const char *name;  /* a key prefix or a service, at most RK_KEY_SIZE_MAX bytes */
+    const char *query; /* of a service: "" or "?..." with the filters, percent-encoded */
+    bool is_of_service;
+};
+
+struct listing_watch {
     struct child *child; /* whose interrupts end every wait */
-    const char *prefix;
+    struct listing_source source;
     uint64_t debounce_ms;
     uint64_t timeout_ms;   /* for the first listing */
     struct rk_buf listing; /* the last that was read: a JSON array, as the node wrote it */
@@ -30,20 +37,26 @@ struct key_watch {
     struct client_response answer;
 };
 
-/* `child` and `prefix` are borrowed; the latter has at most RK_KEY_SIZE_MAX bytes. */
-void key_watch_init(struct key_watch *watch, struct child *child, const struct args *args,
-                    const char *prefix);
-void key_watch_done(struct key_watch *watch);
+/* `child` and the strings of `source` are borrowed. */
+void listing_watch_init(struct listing_watch *watch, struct child *child, const struct args *args,
+                        struct listing_source source);
+void listing_watch_done(struct listing_watch *watch);
 
 /* Reads the first listing; while no node can serve it tries on for --timeout. Returns CLI_DONE, or the status
  * to end with: CLI_REFUSED, with the reason said, or that of a signal. */
-int key_watch_begin(struct key_watch *watch);
+int listing_watch_begin(struct listing_watch *watch);
+
+/* Whether listing_watch_begin() failed because no node could serve, and not because one refused the request. */
+bool listing_watch_is_outage(const struct listing_watch *watch);
+
+/* After such an outage, continues as if `entries` had been read. Takes over the reference. */
+void listing_watch_assume(struct listing_watch *watch, json_t *entries);
 
 /* Waits for a while, at most until an interrupt. True: the listing has changed, and has then been the same
  * for the debounce time, or has gone on changing for ten of them. An outage is said, and waited out. */
-bool key_watch_next(struct key_watch *watch);
+bool listing_watch_next(struct listing_watch *watch);
 
 /* Reads the listing now; if that fails, the last one stays. */
-void key_watch_refresh(struct key_watch *watch);
+void listing_watch_refresh(struct listing_watch *watch);
 
 #endif

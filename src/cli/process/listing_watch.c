@@ -1,11 +1,10 @@
-#include "cli/kv/key_watch.h"
+#include "cli/process/listing_watch.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text/parse.h"
-#include "cli/kv/kv_request.h"
 #include "cli/readable.h"
 
 enum {
@@ -20,37 +19,43 @@ enum {
     STATUS_NOT_FOUND = 404,
 };
 
-void key_watch_init(struct key_watch *watch, struct child *child, const struct args *args,
-                    const char *prefix)
+void listing_watch_init(struct listing_watch *watch, struct child *child, const struct args *args,
+                        struct listing_source source)
 {
-    *watch = (struct key_watch){.child = child, .prefix = prefix, .timeout_ms = args->timeout_ms};
+    *watch =
+        (struct listing_watch){.child = child, .source = source, .timeout_ms = args->timeout_ms};
     watch->debounce_ms = args->debounce_ms != 0 ? args->debounce_ms : DEBOUNCE_DEFAULT_MS;
     rk_buf_init(&watch->listing, LISTING_SIZE_MAX);
     rk_buf_init(&watch->answer.body, LISTING_SIZE_MAX);
 }
 
-void key_watch_done(struct key_watch *watch)
+void listing_watch_done(struct listing_watch *watch)
 {
     json_decref(watch->entries);
     rk_buf_done(&watch->listing);
     client_response_done(&watch->answer);
 }
 
-static void url_make(const struct key_watch *watch, bool is_blocking, struct rk_buf *url)
+static void url_make(const struct listing_watch *watch, bool is_blocking, struct rk_buf *url)
 {
-    kv_url_begin(url, watch->prefix);
-    kv_url_flag(url, "recurse");
+    const struct listing_source *source = &watch->source;
+    const char *query = source->is_of_service ? source->query : "?recurse";
+
+    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
+    rk_buf_append_text(url, source->is_of_service ? "/v1/health/service/" : "/v1/kv/");
+    client_append_key(url, source->name);
+    rk_buf_append_text(url, query);
     if (is_blocking) {
-        kv_url_flag(url, "index=");
+        rk_buf_append_text(url, *query == '\0' ? "?index=" : "&index=");
         rk_buf_append_u64(url, watch->index);
-        kv_url_flag(url, "wait=");
+        rk_buf_append_text(url, "&wait=");
         rk_duration_append(WAIT_MS, url);
     }
     rk_buf_append_byte(url, '\0');
     RK_ASSERT(rk_buf_status(url) == RK_OK);
 }
 
-static void ask(struct key_watch *watch, bool is_blocking)
+static void ask(struct listing_watch *watch, bool is_blocking)
 {
     struct client_request request = {.method = "GET",
                                      .timeout_ms = ANSWER_MS + (is_blocking ? WAIT_MS : 0),
@@ -64,14 +69,19 @@ static void ask(struct key_watch *watch, bool is_blocking)
     rk_buf_done(&url);
 }
 
-/* The keys of `entries`, as the names of an object. */
-static json_t *names_of(const json_t *entries)
+/* The keys of `entries`, or the catalog nodes of its instances, as the names of an object. */
+static json_t *names_of(const struct listing_watch *watch, const json_t *entries)
 {
     json_t *names = json_object();
     struct rk_buf name;
 
     for (size_t i = 0; i < json_array_size(entries); i++) {
-        readable_name_take(&name, json_array_get(entries, i), "Key");
+        const json_t *entry = json_array_get(entries, i);
+        if (watch->source.is_of_service) {
+            readable_name_take(&name, json_object_get(entry, "Node"), "Node");
+        } else {
+            readable_name_take(&name, entry, "Key");
+        }
         (void)json_object_set_new(names, (const char *)name.data, json_true());
         rk_buf_done(&name);
     }
@@ -79,7 +89,7 @@ static json_t *names_of(const json_t *entries)
 }
 
 /* Whether a key that the new listing lacks could be hidden. Without the header a node is of an older version. */
-static bool may_hide_more(const struct key_watch *watch)
+static bool may_hide_more(const struct listing_watch *watch)
 {
     const struct client_readable *now = &watch->answer.readable;
 
@@ -90,11 +100,12 @@ static bool may_hide_more(const struct key_watch *watch)
 }
 
 /* Requests each key that `entries` no longer has. False: one is hidden, exists again, or could not be requested;
- * watch->answer is then the response for that key. */
-static bool missing_are_deleted(struct key_watch *watch, const json_t *entries)
+ * watch->answer is then the response for that key. An instance is gone if its node is readable. */
+static bool missing_are_deleted(struct listing_watch *watch, const json_t *entries)
 {
-    json_t *before = names_of(watch->entries);
-    json_t *now = names_of(entries);
+    json_t *before = names_of(watch, watch->entries);
+    json_t *now = names_of(watch, entries);
+    const bool is_node = watch->source.is_of_service;
     struct client_response probe;
     bool are_deleted = true;
 
@@ -104,8 +115,8 @@ static bool missing_are_deleted(struct key_watch *watch, const json_t *entries)
         const char *name = json_object_iter_key(at);
         are_deleted =
             json_object_get(now, name) != NULL ||
-            (readable_probe(watch->child->cli, false, name, watch->child->interrupts, &probe) &&
-             probe.status == STATUS_NOT_FOUND);
+            (readable_probe(watch->child->cli, is_node, name, watch->child->interrupts, &probe) &&
+             (is_node || probe.status == STATUS_NOT_FOUND));
     }
     if (!are_deleted) {
         struct rk_buf body = watch->answer.body; /* it has the listing's size limit */
@@ -123,7 +134,7 @@ static bool missing_are_deleted(struct key_watch *watch, const json_t *entries)
 enum update { UPDATE_TAKEN, UPDATE_OUTDATED, UPDATE_FAILED };
 
 /* Numbers as reals: flags may be past what an integer of jansson's holds. */
-static enum update listing_replace(struct key_watch *watch, struct rk_bytes text)
+static enum update listing_replace(struct listing_watch *watch, struct rk_bytes text)
 {
     json_t *entries = json_loadb((const char *)text.data, text.size,
                                  JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
@@ -153,10 +164,10 @@ static struct rk_bytes listing_of(const struct client_response *answer)
     return answer->status == STATUS_OK ? rk_buf_bytes(&answer->body) : (struct rk_bytes){.size = 0};
 }
 
-static bool listing_read(struct key_watch *watch, bool is_blocking)
+static bool listing_read(struct listing_watch *watch, bool is_blocking)
 {
     ask(watch, is_blocking);
-    if (!readable_require(watch->child->cli, watch->prefix, &watch->answer)) {
+    if (!readable_require(watch->child->cli, watch->source.name, &watch->answer)) {
         return false;
     }
     const struct rk_bytes text = listing_of(&watch->answer);
@@ -172,26 +183,28 @@ static bool listing_read(struct key_watch *watch, bool is_blocking)
 }
 
 /* An outage is said when it begins and when it is over. A request that was interrupted is none. */
-static void outage_note(struct key_watch *watch, bool is_read)
+static void outage_note(struct listing_watch *watch, bool is_read)
 {
     const struct child *child = watch->child;
     const bool is_news = watch->answer.is_denied ? !watch->is_denied : !watch->is_failing;
+    const char *subject = watch->source.is_of_service ? "instances" : "keys";
     char what[80];
 
     if (is_read && watch->is_failing) {
-        fprintf(child->cli->err, "raftkv: %s: the keys can be read again\n", child->command.what);
+        fprintf(child->cli->err, "raftkv: %s: the %s can be read again\n", child->command.what,
+                subject);
         watch->is_failing = false;
         watch->is_denied = false;
     } else if (!is_read && is_news && client_rest(child->interrupts, 0)) {
-        (void)snprintf(what, sizeof(what), "%s: cannot read the keys, retrying",
-                       child->command.what);
+        (void)snprintf(what, sizeof(what), "%s: cannot read the %s, retrying", child->command.what,
+                       subject);
         (void)cli_refused(child->cli, what, &watch->answer);
         watch->is_failing = true;
         watch->is_denied = watch->answer.is_denied;
     }
 }
 
-static bool first_read(struct key_watch *watch)
+static bool first_read(struct listing_watch *watch)
 {
     const uint64_t until_ms = rk_boottime_ms() + watch->timeout_ms;
 
@@ -209,7 +222,7 @@ static bool first_read(struct key_watch *watch)
     return true;
 }
 
-int key_watch_begin(struct key_watch *watch)
+int listing_watch_begin(struct listing_watch *watch)
 {
     struct child *child = watch->child;
     const bool is_read = first_read(watch);
@@ -221,7 +234,20 @@ int key_watch_begin(struct key_watch *watch)
     return is_read ? CLI_DONE : (int)cli_refused(child->cli, child->command.what, &watch->answer);
 }
 
-static uint64_t rest_ms(const struct key_watch *watch)
+/* An empty node means that this program gave up on a response, for example because of its size. */
+bool listing_watch_is_outage(const struct listing_watch *watch)
+{
+    return client_may_pass(&watch->answer) && watch->answer.node[0] != '\0';
+}
+
+void listing_watch_assume(struct listing_watch *watch, json_t *entries)
+{
+    json_decref(watch->entries);
+    watch->entries = entries;
+    watch->is_failing = true;
+}
+
+static uint64_t rest_ms(const struct listing_watch *watch)
 {
     if (watch->is_failing) {
         return RETRY_MS;
@@ -230,7 +256,7 @@ static uint64_t rest_ms(const struct key_watch *watch)
 }
 
 /* After an outage no index is named: a cluster that was made anew counts from the start. */
-bool key_watch_next(struct key_watch *watch)
+bool listing_watch_next(struct listing_watch *watch)
 {
     const uint32_t before = watch->changes;
 
@@ -253,7 +279,7 @@ bool key_watch_next(struct key_watch *watch)
     return is_due;
 }
 
-void key_watch_refresh(struct key_watch *watch)
+void listing_watch_refresh(struct listing_watch *watch)
 {
     outage_note(watch, listing_read(watch, false));
 }

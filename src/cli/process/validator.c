@@ -1,0 +1,81 @@
+#include "cli/process/validator.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+enum { TIMEOUT_DEFAULT_MS = 30 * 1000, KILL_DELAY_MS = 1000 };
+
+/* On failure, errno is set. */
+static bool validator_start(struct guard *guard, const struct child *child, const struct args *args,
+                            char **environment)
+{
+    const char *argv[] = {"/bin/sh", "-c", args->validate, NULL};
+    const struct guard_command command = {.what = child->command.what,
+                                          .argv = (char **)(uintptr_t)argv,
+                                          .environment = environment,
+                                          .input = open("/dev/null", O_RDONLY | O_CLOEXEC),
+                                          .leftovers = GUARD_END};
+    const uint64_t term_ms =
+        rk_boottime_ms() +
+        (args->validate_timeout_ms != 0 ? args->validate_timeout_ms : TIMEOUT_DEFAULT_MS);
+    const struct guard_order order = {.term_ms = term_ms, .kill_ms = term_ms + KILL_DELAY_MS};
+
+    if (command.input < 0) {
+        return false;
+    }
+    const enum rk_status status = guard_start(guard, &command, &child->signals.before, &order);
+    (void)close(command.input);
+    return status == RK_OK;
+}
+
+static void validator_await(const struct guard *guard, struct child *child)
+{
+    const int interrupts[CLIENT_INTERRUPTS_MAX] = {child->signals.fd, guard->line};
+    bool is_stopping = false;
+
+    while (!guard_has_ended(guard)) {
+        (void)client_rest(interrupts, UINT64_MAX);
+        while (child_signal_take(child)) {
+            if (child_is_started(child)) {
+                child_signal_pass(child);
+            }
+        }
+        if (child->stop_signal != 0 && !is_stopping) {
+            const uint64_t now_ms = rk_boottime_ms();
+            guard_tell(guard,
+                       &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + KILL_DELAY_MS});
+            is_stopping = true;
+        }
+    }
+}
+
+bool validator_run(struct child *child, const struct args *args, char **environment)
+{
+    const char *what = child->command.what;
+    FILE *err = child->cli->err;
+    struct guard_report report;
+    struct guard guard;
+
+    if (!validator_start(&guard, child, args, environment)) {
+        fprintf(err, "raftkv: %s: cannot run the validation command: %s\n", what, strerror(errno));
+        return false;
+    }
+    validator_await(&guard, child);
+    const enum rk_status status = guard_end(&guard, &report);
+    if (child->stop_signal != 0) {
+        return false;
+    }
+    if (status != RK_OK) {
+        fprintf(err, "raftkv: %s: the validation command was killed\n", what);
+    } else if (report.was_cut) {
+        fprintf(err, "raftkv: %s: the validation command timed out\n", what);
+    } else if (report.status != 0) {
+        fprintf(err, "raftkv: %s: the validation command exited with status %d\n", what,
+                report.status);
+    }
+    return status == RK_OK && !report.was_cut && report.status == 0;
+}

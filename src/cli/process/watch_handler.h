@@ -1,0 +1,16 @@
+/* watch_handler.h -- `raftkv kv watch` and `raftkv service watch` with a command: runs the command at once and after
+ * changes, one run at a time, with the listing as JSON on its standard input and its index in RAFTKV_INDEX.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_PROCESS_WATCH_HANDLER_H
+#define RK_CLI_PROCESS_WATCH_HANDLER_H
+
+#include "cli/process/listing_watch.h"
+
+/* Returns after a signal, with its status; with CLI_USAGE or CLI_REFUSED, and the reason said; or with 126 or
+ * 127 when the command cannot be run the first time. */
+enum cli_exit watch_handler_run(struct cli *cli, const struct args *args,
+                                struct listing_source source);
+
+#endif
