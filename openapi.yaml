@@ -129,6 +129,13 @@ info:
     A client that half-closes the connection after sending a request, as `nc -N` does, still receives the response.
     After a half-close, a blocking query returns the current data immediately, and an event stream ends.
 
+    ## Compression
+
+    If a request has `Accept-Encoding: gzip`, the node compresses listings of 32 KiB or more and responds with
+    `Content-Encoding: gzip`. Clients must also accept an uncompressed response. The node does not compress ACL
+    objects, event streams, or listings that are too large for its response cache (usually 8 MiB). It also skips
+    compression while the data changes so often that compression would slow down the responses.
+
 servers:
   - url: http://127.0.0.1:8500
     description: The default value of the `client-listen` setting.
@@ -932,8 +939,8 @@ paths:
         `consul snapshot save` requires.
 
         The client must read at least 1 MiB every 15 seconds. The node disconnects a client that misses this minimum
-        twice in a row. The node aborts any download after one hour. Each HTTP thread sends at most 31 large
-        responses at a time and rejects further requests with status 429.
+        twice in a row. The node aborts any download after one hour. Each HTTP thread streams at most 55
+        backups and large listings at a time. Further requests wait.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"

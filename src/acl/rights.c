@@ -28,6 +28,8 @@ static void add_source(struct acl_rights *rights, struct sources *sources,
         rights->has_too_many = true;
     } else if (is_new) {
         rights->rules[rights->count++] = rules;
+        rights->rules_index =
+            item->modify_index > rights->rules_index ? item->modify_index : rights->rules_index;
     }
 }
 

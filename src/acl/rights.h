@@ -24,8 +24,9 @@ struct acl_rights {
         is_strict; /* also the checks of feature level 5, which older log entries are replayed without */
     bool has_too_many; /* rule sets: nothing is allowed, because an omitted one might deny */
     uint32_t count;
-    uint64_t version;    /* differs once the token or one of its roles or policies has changed */
-    uint64_t expires_ms; /* since 1970; 0: never. For who has a clock to look at */
+    uint64_t version;     /* differs once the token or one of its roles or policies has changed */
+    uint64_t rules_index; /* the latest modify index of the objects that `rules` are lent from */
+    uint64_t expires_ms;  /* since 1970; 0: never. For who has a clock to look at */
     struct rk_bytes rules[ACL_RULE_SETS_MAX];
 };
 

@@ -234,12 +234,15 @@ uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
     return left_ms < limit_ms ? left_ms : limit_ms;
 }
 
-/* At one root the same policies are at the same addresses. */
+/* Within a lineage, rules stay at their address until they change. An address can then be reused, but only by rules
+ * with a greater index. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf)
 {
     const struct acl_rights *rights = &access->token.rights;
 
     rk_buf_append_byte(buf, access->secret != NULL);
+    rk_buf_append_byte(buf, rights->has_too_many);
+    rk_buf_append_hex64(buf, rights->rules_index);
     rk_buf_append_byte(buf, (uint8_t)rights->count);
     for (uint32_t i = 0; i < rights->count; i++) {
         rk_buf_append_hex64(buf, (uintptr_t)rights->rules[i].data);

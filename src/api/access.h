@@ -119,7 +119,7 @@ static inline bool access_is_out_of_date(const struct api_access *access,
 }
 /* The same, for a ?stale read. A backup is exempt: it is how the data of a cluster without a quorum is saved. */
 bool access_is_too_stale(const struct api_call *call, const struct node_view *node);
-/* Appends what is equal for callers who are shown the same at one root. */
+/* Appends what is equal for callers who have the same rights, at any roots of one lineage. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf);
 
 #endif

@@ -80,12 +80,26 @@ void answer_read_headers(struct http_response *response, const struct node_view 
     answer_standing_headers(response, node);
 }
 
+static const char known_leader[] = "X-Consul-Knownleader";
+static const char last_contact[] = "X-Consul-Lastcontact";
+
 void answer_standing_headers(struct http_response *response, const struct node_view *node)
 {
-    http_response_header_static(response, "X-Consul-Knownleader",
-                                node->has_leader ? "true" : "false");
-    http_response_header_u64(response, "X-Consul-Lastcontact",
-                             contact_clamp(node->leader_contact_age_ms));
+    http_response_header_static(response, known_leader, node->has_leader ? "true" : "false");
+    http_response_header_u64(response, last_contact, contact_clamp(node->leader_contact_age_ms));
+}
+
+void answer_copy_head(struct http_response *response, const struct http_response *from,
+                      const struct node_view *node)
+{
+    response->status = from->status;
+    for (uint32_t i = 0; i < from->headers_count; i++) {
+        if (from->headers[i].name == known_leader) {
+            answer_standing_headers(response, node);
+        } else if (from->headers[i].name != last_contact) {
+            http_response_header_copy(response, from, i);
+        }
+    }
 }
 
 void answer_append_quoted(struct rk_buf *buf, const char *text)

@@ -34,6 +34,10 @@ void answer_read_headers(struct http_response *response, const struct node_view 
 /* The last two of them, for an answer without an index. */
 void answer_standing_headers(struct http_response *response, const struct node_view *node);
 
+/* Copies the status and the headers of an earlier response, and brings those about the leader up to date. */
+void answer_copy_head(struct http_response *response, const struct http_response *from,
+                      const struct node_view *node);
+
 /* Appends `text` in double quotes, with Go's escapes for what is not printable ASCII. */
 void answer_append_quoted(struct rk_buf *buf, const char *text);
 

@@ -575,9 +575,12 @@ void api_finish_relayed(struct api_call *call, const struct api_relayed *relayed
 /* The NULs keep what is beside each other apart: names, values and keys have none. */
 void api_append_identity(const struct api_call *call, struct rk_buf *buf)
 {
-    /* How long a read waited does not show in its answer, nor what nobody looks at. */
-    const parameter_set shown = call->route->parameters & ~(PARAMETER(index) | PARAMETER(wait_ns));
+    /* The response does not show how long a read waited, and the token counts only through its rights. */
+    const parameter_set shown =
+        call->route->parameters & ~(PARAMETER(index) | PARAMETER(wait_ns) | PARAMETER(token));
 
+    rk_buf_append_byte(buf, (uint8_t)call->consistency);
+    rk_buf_append_byte(buf, call->access != NULL);
     if (call->access != NULL) {
         access_append_identity(call->access, buf);
     }

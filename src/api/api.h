@@ -196,7 +196,7 @@ void api_finish_relayed(struct api_call *call, const struct api_relayed *relayed
                         struct http_response *response);
 
 /* Appends what the answer of a read depends on, beside the state and the moment: two reads with the
- * same have the same answer at one root. */
+ * same have the same answer at one root. That does not hold for ACL routes. See also api/data_index.h. */
 void api_append_identity(const struct api_call *call, struct rk_buf *buf);
 
 void api_end(struct api_call *call);

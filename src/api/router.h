@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "api/api.h"
+#include "api/data_index.h"
 #include "api/needs.h"
 #include "base/buf.h"
 #include "base/net/http.h"
@@ -31,6 +32,7 @@ struct api_route {
     bool rest_is_key;         /* decode the rest into call->key; slashes before it are left out */
     bool rest_is_name;        /* the same of a name, which is all of the rest */
     enum sm_topic_kind topic; /* what a read with ?index waits for, where that is no key */
+    enum api_data data;       /* what a cached response depends on */
     parameter_set parameters; /* those that mean something here; checked before `begin` */
     parameter_set
         ignored; /* those of `parameters` that are validated but have no effect: api/warning.h */

@@ -87,7 +87,7 @@ struct rk_meters_values {
     uint64_t busy_us[RK_METERS_MAX];
 };
 
-/* Single numbers. Each is written by one thread. */
+/* Single numbers. Each is written by one thread, unless noted. */
 enum rk_figure {
     /* the node's */
     RK_FIGURE_WATCHERS,
@@ -102,6 +102,10 @@ enum rk_figure {
     RK_FIGURE_PROBES_PASSING,
     RK_FIGURE_PROBES_WARNING,
     RK_FIGURE_PROBES_CRITICAL,
+    /* the sums of all HTTP loops: rk_figure_add() */
+    RK_FIGURE_CACHE_HITS,
+    RK_FIGURE_CACHE_MISSES,
+    RK_FIGURE_CACHE_BYTES,
     RK_FIGURES,
 };
 
@@ -167,6 +171,14 @@ static inline void rk_figure_raise(struct rk_meters *meters, enum rk_figure figu
 {
     if (meters != NULL) {
         rk_histogram_raise(&meters->figures[figure], 1);
+    }
+}
+
+/* For a figure that several threads write. A decrease is passed as its two's complement. */
+static inline void rk_figure_add(struct rk_meters *meters, enum rk_figure figure, uint64_t change)
+{
+    if (meters != NULL && change != 0) {
+        atomic_fetch_add_explicit(&meters->figures[figure], change, memory_order_relaxed);
     }
 }
 

@@ -36,7 +36,7 @@ static void stream_close(void *context)
 
 /* Takes body or stream out of *response. */
 static struct MHD_Response *answer_of_body(struct http_response *response,
-                                           struct rk_bytes *ret_body)
+                                           struct http_answer *answer)
 {
     static char nothing[1];
     struct http_stream *stream = response->stream;
@@ -50,12 +50,18 @@ static struct MHD_Response *answer_of_body(struct http_response *response,
         return MHD_create_response_from_buffer(0, nothing, MHD_RESPMEM_PERSISTENT);
     }
     struct rk_buf body = response->body;
+    if (response->body_owner != NULL) {
+        answer->body = rk_buf_bytes(&body);
+        answer->body_owner = response->body_owner;
+        response->body_owner = NULL;
+        return MHD_create_response_from_buffer(body.size, body.data, MHD_RESPMEM_PERSISTENT);
+    }
     if (body.is_lent) {
         body.data = memcpy(rk_heap_alloc(body.size), body.data, body.size);
     } else {
         rk_buf_init(&response->body, body.size_max);
     }
-    *ret_body = (struct rk_bytes){body.data, (uint32_t)body.size};
+    answer->body = (struct rk_bytes){body.data, (uint32_t)body.size};
     return MHD_create_response_from_buffer_with_free_callback(body.size, body.data, rk_heap_free);
 }
 
@@ -68,10 +74,9 @@ struct http_answer *http_answer_new(struct http_response *response, bool closes_
         .status = response->status,
         .is_bulk = response->is_bulk,
         .is_stream = is_stream,
-        .holders = 1,
         .head_size = OWN_HEAD_SIZE_MAX,
     };
-    answer->mhd = answer_of_body(response, &answer->body);
+    answer->mhd = answer_of_body(response, answer);
     RK_ASSERT(answer->mhd != NULL);
     for (uint32_t i = 0; i < response->headers_count; i++) {
         answer->head_size += (uint32_t)(strlen(response->headers[i].name) +
@@ -89,24 +94,16 @@ struct http_answer *http_answer_new(struct http_response *response, bool closes_
     return answer;
 }
 
-struct http_answer *http_answer_hold(struct http_answer *answer)
-{
-    RK_ASSERT(answer->holders > 0 && !answer->is_pooled);
-    answer->holders++;
-    return answer;
-}
-
 void http_answer_drop(struct http_answer *answer)
 {
     if (answer == NULL) {
         return;
     }
-    RK_ASSERT(answer->holders > 0);
-    answer->holders--;
-    if (answer->holders == 0) {
-        MHD_destroy_response(answer->mhd); /* those who send it hold it on their own */
-        rk_heap_free(answer);
+    MHD_destroy_response(answer->mhd);
+    if (answer->body_owner != NULL) {
+        answer->body_owner->release(answer->body_owner);
     }
+    rk_heap_free(answer);
 }
 
 static void write_status(uint32_t status, struct rk_buf *buf)

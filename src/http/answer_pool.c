@@ -138,7 +138,6 @@ static struct spare_answer *spare_new(const struct http_response *response)
     spare->body_size = (uint32_t)body_size;
     spare->answer = (struct http_answer){
         .mhd = MHD_create_response_from_buffer(body_size, spare->body, MHD_RESPMEM_PERSISTENT),
-        .holders = 1,
         .is_pooled = true,
         .body = {spare->body, (uint32_t)body_size},
     };
@@ -206,7 +205,6 @@ void http_answer_pool_put_back(struct http_answer_pool *pool, struct http_answer
     struct spare_answer *spare = (struct spare_answer *)(void *)answer;
     const uint32_t place = place_of(spare->body_size, spare->headers_count);
 
-    RK_ASSERT(answer->holders == 1);
     if (pool->spares_count == SPARES_MAX) {
         drop_one(pool);
     }

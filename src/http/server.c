@@ -57,9 +57,14 @@ struct http_server *http_exchange_server(const struct http_exchange *exchange)
     return exchange->connection->server;
 }
 
+bool http_exchange_is_orphan(const struct http_exchange *exchange)
+{
+    return exchange->connection->mhd == NULL;
+}
+
 /* ---- answers ---- */
 
-void http_exchange_answer(struct http_exchange *exchange, struct http_answer *answer)
+static void answer_set(struct http_exchange *exchange, struct http_answer *answer)
 {
     RK_ASSERT(exchange->state == EXCHANGE_HANDED);
     exchange->answer =
@@ -73,9 +78,9 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     const bool closes = response->close_connection || server->is_draining;
 
     /* The pool rewrites the body of an existing response, which the library's API does not provide for. */
-    http_exchange_answer(exchange, http_compat_is_legacy()
-                                       ? http_answer_pool_make(&server->answers, response, closes)
-                                       : http_answer_new(response, closes));
+    answer_set(exchange, http_compat_is_legacy()
+                             ? http_answer_pool_make(&server->answers, response, closes)
+                             : http_answer_new(response, closes));
 }
 
 enum MHD_Result http_server_send(struct http_exchange *exchange)

@@ -25,7 +25,6 @@
 #include "tls/state.h"
 
 struct http_server;
-struct http_answer;   /* answer.h */
 struct http_exchange; /* one request, from its last byte to its answer */
 
 struct http_server_options {
@@ -107,10 +106,6 @@ struct http_server *http_exchange_server(const struct http_exchange *exchange);
  * now). A header that HTTP cannot carry (a line break in its value) is left out. */
 void http_exchange_respond(struct http_exchange *exchange, struct http_response *response);
 
-/* The same with an answer that others may be given too; the caller's hold is taken over. Those that
- * were made before the draining do not say that their connection is closed. */
-void http_exchange_answer(struct http_exchange *exchange, struct http_answer *answer);
-
 /* The answer comes later: exactly one http_server_complete() must follow. Suspend before handing
  * the request on to another thread. */
 void http_exchange_suspend(struct http_exchange *exchange);
@@ -119,6 +114,8 @@ void http_exchange_suspend(struct http_exchange *exchange);
  * takes longer is suspended after all. If the peer is gone meanwhile, the request's fields are, too;
  * target and body stay. A hangup cannot be watched. */
 void http_exchange_hold(struct http_exchange *exchange);
+/* Whether the peer went away while the exchange was held. */
+bool http_exchange_is_orphan(const struct http_exchange *exchange);
 
 /* For a stream, in its read(), that has nothing to send now and returns HTTP_STREAM_WAIT: the exchange
  * goes on when http_server_complete() has come. on_complete then answers nothing: it returns, and

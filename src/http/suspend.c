@@ -271,6 +271,11 @@ static void abandon_one(struct http_server *server, struct http_watch *watch)
     unwatch_hangup(connection);
     wait_end(exchange);
     exchange->state = exchange->state == EXCHANGE_PAUSED ? EXCHANGE_SENDING : EXCHANGE_CUT_OFF;
+    /* The handler must learn of it now, because it could otherwise still complete the exchange. */
+    if (exchange->state == EXCHANGE_CUT_OFF && server->options.on_end != NULL) {
+        exchange->was_handed = false;
+        server->options.on_end(server->options.context, exchange);
+    }
     if (connection->mhd == NULL) {
         orphan_end(connection);
         return;

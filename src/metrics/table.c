@@ -84,6 +84,12 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
         "Connections and requests rejected before routing as malformed or over a limit.")},
     [METRIC_TIMED_OUT] = {COUNTER("raftkv_http_timeouts_total", WHOLE,
                                   "Connections closed because they were slow or idle.")},
+    [METRIC_CACHE_HITS] = {COUNTER("raftkv_response_cache_hits_total", WHOLE,
+                                   "Reads that reused a rendered response.")},
+    [METRIC_CACHE_MISSES] = {COUNTER("raftkv_response_cache_misses_total", WHOLE,
+                                     "Cacheable reads whose response had to be rendered.")},
+    [METRIC_CACHE_BYTES] = {GAUGE("raftkv_response_cache_bytes", WHOLE,
+                                  "Memory used by the cache of rendered responses.")},
     [METRIC_CERTIFICATE_EXPIRY_S] = {GAUGE(
         "raftkv_tls_certificate_expiry_timestamp_seconds", WHOLE,
         "Earliest expiry of the certificates in use and their CAs, in Unix time.")},

@@ -7,7 +7,6 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log_file.h"
-#include "http/answer.h"
 #include "server/gateway_internal.h"
 
 enum {
@@ -15,8 +14,6 @@ enum {
     JITTER_SHARE = 16,        /* at most this part of a wait is added to it */
     JITTER_FROM_US = 1000000, /* longer waits only: the short ones are meant */
 };
-
-_Static_assert(GATEWAY_SLOTS_PER_LOOP <= 32, "slots_used has a bit for each");
 
 static struct call *call_new(struct gateway_loop *loop)
 {
@@ -31,6 +28,7 @@ static struct call *call_new(struct gateway_loop *loop)
     }
     call->request = (struct client_request){0};
     sm_result_init(&call->request.result);
+    call->read = (struct call_read){.ready_version = UINT64_MAX};
     call->give_up = NULL;
     call->completions_due = 0;
     call->is_streaming = false;
@@ -47,6 +45,7 @@ static void call_free(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
 
+    gateway_read_end(call);
     api_end(&call->api);
     rk_heap_free(call->give_up);
     if (loop->gateway->is_audited) {
@@ -69,90 +68,6 @@ static void call_free(struct call *call)
     loop->pool_count++;
 }
 
-/* -- roots -- */
-
-/* Slot 0 when every other one is streaming: a read that then turns out large is refused. */
-static uint32_t slot_choose(const struct gateway_loop *loop)
-{
-    for (uint32_t i = 1; i < GATEWAY_SLOTS_PER_LOOP; i++) {
-        if ((loop->slots_used & (UINT32_C(1) << i)) == 0) {
-            return i;
-        }
-    }
-    return 0;
-}
-
-static void finish_read_from(struct call *call, uint32_t slot, const struct sm_root *root,
-                             struct http_response *response)
-{
-    struct gateway_loop *loop = call->loop;
-    struct root_board *board = loop->gateway->board;
-    bool streams = false;
-
-    (void)gateway_acl_adopt(call, root);
-    api_finish_read(&call->api, root, &loop->view, response, &streams);
-    if (call->api.is_backup && slot != 0) {
-        response->stream = gateway_backup_new(call, root);
-        response->is_bulk = true;
-    }
-    if ((streams || call->api.is_backup) && slot != 0) {
-        gateway_held_begin(loop, slot, response);
-        return;
-    }
-    if (call->api.events != NULL) {
-        response->stream = gateway_events_new(call);
-    }
-    if (streams || call->api.is_backup) {
-        http_response_done(response);
-        http_response_init(response, RK_REQUEST_SIZE_MAX);
-        api_fail_read(&call->api, RK_BUSY, &loop->view, response);
-    }
-    root_release(board, loop->slots_first + slot);
-}
-
-static void finish_read(struct call *call, struct http_response *response)
-{
-    struct gateway_loop *loop = call->loop;
-    const uint32_t slot = slot_choose(loop);
-
-    finish_read_from(call, slot, root_acquire(loop->gateway->board, loop->slots_first + slot),
-                     response);
-}
-
-/* First the root, then the question whether it may be answered (pitfall 107). */
-static bool finish_leased_read(struct call *call, struct http_response *response)
-{
-    struct gateway_loop *loop = call->loop;
-    struct root_board *board = loop->gateway->board;
-    const uint32_t slot = slot_choose(loop);
-    const struct sm_root *root = root_acquire(board, loop->slots_first + slot);
-
-    if (!node_lease_holds(loop->gateway->node, root->last_applied)) {
-        root_release(board, loop->slots_first + slot);
-        return false;
-    }
-    finish_read_from(call, slot, root, response);
-    return true;
-}
-
-/* Without the node's help, where no promise or a lease allows it. */
-static bool finish_read_at_once(struct call *call, struct http_response *response)
-{
-    switch (call->api.consistency) {
-    case API_CONSISTENT:
-        return false;
-    case API_DEFAULT:
-        return call->loop->gateway->options->lease_reads && finish_leased_read(call, response);
-    case API_STALE:
-        break;
-    }
-    if (!node_has_caught_up(call->loop->gateway->node)) {
-        return false;
-    }
-    finish_read(call, response);
-    return true;
-}
-
 /* -- the handler -- */
 
 static void seal_refusal_denying(enum http_method method, struct http_response *response)
@@ -161,15 +76,14 @@ static void seal_refusal_denying(enum http_method method, struct http_response *
     api_say_default_deny(response);
 }
 
-static void respond(struct call *call, struct http_exchange *exchange,
-                    struct http_response *response)
+void gateway_respond(struct call *call, struct http_response *response)
 {
     rk_meter_answered(call->loop->meter, call->api.route, response->status);
     if (call->loop->gateway->is_audited) {
         gateway_audit_end(call, response);
     }
     gateway_acl_say_default(call->loop, response);
-    http_exchange_respond(exchange, response);
+    http_exchange_respond(call->request.exchange, response);
 }
 
 /* The hot path needs no judged view; what is not a key gets one. */
@@ -207,62 +121,15 @@ static void answer_admin(struct call *call, struct http_response *response)
     api_finish_admin(&call->api, &admin->outcome, &loop->judged, response);
 }
 
-static void make_shared(struct call *call, struct http_exchange *exchange,
-                        struct http_response *response, uint64_t version)
-{
-    struct gateway_loop *loop = call->loop;
-    const bool closes = http_server_is_draining(http_exchange_server(exchange));
-    const bool is_answer = response->status == 200 || response->status == 404;
-
-    http_response_gather(response, SHARED_ANSWER_SIZE_MAX);
-    if (response->stream != NULL || !is_answer) {
-        respond(call, exchange, response);
-        return;
-    }
-    gateway_acl_say_default(loop, response);
-    struct http_answer *made = http_answer_new(response, closes);
-    shared_answer_keep(&loop->shared, rk_buf_bytes(&loop->identity), version, rk_monotonic_ms(),
-                       made);
-    rk_meter_answered(loop->meter, call->api.route, made->status);
-    http_exchange_answer(exchange, made);
-}
-
-/* Those who waited for the same are answered with the same. */
-static void answer_wait(struct call *call, struct http_exchange *exchange)
-{
-    struct gateway_loop *loop = call->loop;
-    const uint32_t slot = slot_choose(loop);
-    const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first + slot);
-    const uint64_t version = root->version;
-    struct http_response response;
-
-    (void)gateway_acl_adopt(call, root);
-    const bool is_allowed = api_is_still_allowed(&call->api, root, &loop->view);
-    rk_buf_reset(&loop->identity);
-    api_append_identity(&call->api, &loop->identity);
-    struct http_answer *shared = shared_answer_find(&loop->shared, rk_buf_bytes(&loop->identity),
-                                                    version, rk_monotonic_ms());
-    if (shared != NULL && is_allowed) {
-        root_release(loop->gateway->board, loop->slots_first + slot);
-        rk_meter_answered(loop->meter, call->api.route, shared->status);
-        http_exchange_answer(exchange, shared);
-        return;
-    }
-    http_response_init(&response, RK_REQUEST_SIZE_MAX);
-    finish_read_from(call, slot, root, &response);
-    make_shared(call, exchange, &response, version);
-}
-
-static void answer(struct call *call, struct http_exchange *exchange)
+static void answer(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
     struct http_response response;
 
     gateway_note_answered(loop, &call->request);
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
-    if (call->request.status == RK_OK && call->request.wait.topic.kind != SM_TOPIC_NONE &&
-        !api_waits_by_content(&call->api)) {
-        answer_wait(call, exchange);
+    if (call->request.kind == CLIENT_READ && call->request.status == RK_OK) {
+        gateway_read(call);
         return;
     }
     http_response_init(&response, RK_REQUEST_SIZE_MAX);
@@ -274,12 +141,10 @@ static void answer(struct call *call, struct http_exchange *exchange)
     } else if (call->request.kind == CLIENT_WRITE) {
         api_finish_write(&call->api, call->request.status, &call->request.result, &loop->view,
                          &response);
-    } else if (call->request.status != RK_OK) {
-        api_fail_read(&call->api, call->request.status, &loop->view, &response);
     } else {
-        finish_read(call, &response);
+        api_fail_read(&call->api, call->request.status, &loop->view, &response);
     }
-    respond(call, exchange, &response);
+    gateway_respond(call, &response);
 }
 
 /* Together: the node wakes once for them, and takes them in one turn. */
@@ -307,9 +172,7 @@ static void on_run_end(void *context)
     if (loop->answered_count > 0 || loop->local_count > 0) {
         gateway_measure_sent(loop, rk_monotonic_us());
     }
-    if (loop->slots_used != 0) {
-        gateway_held_limit_memory(loop);
-    }
+    gateway_reads_run_end(loop);
 }
 
 static void submit(struct call *call, struct http_exchange *exchange, enum client_kind kind)
@@ -422,15 +285,14 @@ static void on_hangup(void *context, struct http_exchange *exchange)
     call->completions_due++;
 }
 
-static void refuse(struct call *call, struct http_exchange *exchange, uint32_t status,
-                   const char *text)
+static void refuse(struct call *call, uint32_t status, const char *text)
 {
     struct http_response response;
 
     http_response_init(&response, 128);
     http_response_text(&response, status, text);
     api_seal_refusal(call->api.request->method, &response);
-    respond(call, exchange, &response);
+    gateway_respond(call, &response);
 }
 
 static void restore(struct call *call, struct http_exchange *exchange)
@@ -438,7 +300,7 @@ static void restore(struct call *call, struct http_exchange *exchange)
     if (gateway_restore_begin(call, http_exchange_request(exchange)->sink)) {
         submit(call, exchange, CLIENT_RESTORE);
     } else {
-        refuse(call, exchange, 429, "This node has only just learned of the token; retry");
+        refuse(call, 429, "This node has only just learned of the token; retry");
     }
 }
 
@@ -487,24 +349,20 @@ static void begin(struct call *call, struct http_exchange *exchange,
     }
     if (call->api.is_monitor && !gateway_monitor_open(call, &response)) {
         http_response_done(&response);
-        refuse(call, exchange, 429, "Too many log monitors: at most 16 per node");
+        refuse(call, 429, "Too many log monitors: at most 16 per node");
         return;
     }
     if (action == API_RESPOND) {
-        respond(call, exchange, &response);
+        gateway_respond(call, &response);
         return;
     }
-    if (action == API_READ && call->api.topic.kind == SM_TOPIC_NONE) {
-        rk_buf_lend(&response.body, loop->body_room, sizeof(loop->body_room));
-        if (finish_read_at_once(call, &response)) {
-            loop->local_count++;
-            respond(call, exchange, &response);
-            return;
-        }
-    }
     http_response_done(&response);
+    if (action == API_READ && call->api.topic.kind == SM_TOPIC_NONE && gateway_read_at_once(call)) {
+        loop->local_count++;
+        return;
+    }
     if (http_server_is_draining(call->request.server)) {
-        refuse(call, exchange, 500, "this node is stopping; ask another one");
+        refuse(call, 500, "this node is stopping; ask another one");
         return;
     }
     begin_to_wait(call, exchange, action);
@@ -550,6 +408,10 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         gateway_events_complete(call, exchange);
         return;
     }
+    if (call->read.is_waiting) {
+        gateway_read_continue(call);
+        return;
+    }
     if (call->completions_due > 0) {
         http_exchange_suspend(exchange);
         return;
@@ -559,7 +421,7 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     } else if (call->request.status == RK_BEHIND && api_fall_back(&call->api)) {
         submit_fallback(call, exchange);
     } else if (!may_wait_again(call) || !wait_again(call, exchange)) {
-        answer(call, exchange);
+        answer(call);
     }
 }
 
@@ -615,8 +477,7 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
         gateway->loops[i].meter = rk_meter_of(node_meters(node), RK_METER_HTTP, i);
         gateway->loops[i].slots_first = i * GATEWAY_SLOTS_PER_LOOP;
         rk_prng_seed(&gateway->loops[i].prng, rk_random_u64());
-        shared_answer_init(&gateway->loops[i].shared);
-        rk_buf_init(&gateway->loops[i].identity, 2 * RK_TARGET_SIZE_MAX);
+        gateway_reads_init(&gateway->loops[i]);
     }
     return gateway;
 }
@@ -639,8 +500,7 @@ void gateway_free(struct gateway *gateway)
     for (uint32_t i = 0; i < gateway->loops_count; i++) {
         pool_free(&gateway->loops[i]);
         rk_heap_free(gateway->loops[i].guard);
-        shared_answer_done(&gateway->loops[i].shared);
-        rk_buf_done(&gateway->loops[i].identity);
+        gateway_reads_done(&gateway->loops[i]);
     }
     gateway_audit_tick(gateway);
     rk_log_file_close(gateway->audit_file);

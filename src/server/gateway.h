@@ -13,8 +13,9 @@
 #include "node/node.h"
 #include "options/options.h"
 
-/* A loop uses one root for a moment per request, and holds one per large answer being streamed. */
-enum { GATEWAY_SLOTS_PER_LOOP = 32 };
+/* A loop uses one root for a moment per request, and holds one for each large response that it is rendering or
+ * streaming. */
+enum { GATEWAY_SLOTS_PER_LOOP = 64 };
 
 struct gateway;
 

@@ -2,10 +2,38 @@
  *
  * Nothing that is replaced can be freed while an older root is held, and max-state-size does not
  * count that memory. A stream is therefore aborted before a slow reader can exhaust the memory. */
+#include "base/assert.h"
+#include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
 #include "options/memory.h"
 #include "server/gateway_internal.h"
+
+enum { STALLED_MS = 3000 };
+
+_Static_assert(GATEWAY_SLOTS_PER_LOOP <= 64, "slots_used has a bit for each");
+
+uint32_t gateway_slot_choose(const struct gateway_loop *loop)
+{
+    for (uint32_t i = 1; i < GATEWAY_SLOTS_PER_LOOP; i++) {
+        if ((loop->slots_used & (UINT64_C(1) << i)) == 0) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+void gateway_slot_hold(struct gateway_loop *loop, uint32_t slot)
+{
+    RK_ASSERT(slot != 0);
+    loop->slots_used |= UINT64_C(1) << slot;
+}
+
+void gateway_slot_release(struct gateway_loop *loop, uint32_t slot)
+{
+    root_release(loop->gateway->board, loop->slots_first + slot);
+    loop->slots_used &= ~(UINT64_C(1) << slot);
+}
 
 struct held_stream {
     struct http_stream stream; /* first */
@@ -13,12 +41,15 @@ struct held_stream {
     struct gateway_loop *loop;
     uint32_t slot;
     uint64_t memory_at_start;
+    uint64_t read_ms; /* when its connection last took data */
+    bool is_backup;
 };
 
 static size_t held_read(struct http_stream *stream, uint8_t *data, size_t size)
 {
     struct held_stream *held = (struct held_stream *)(void *)stream;
 
+    held->read_ms = rk_monotonic_ms();
     return held->inner != NULL ? held->inner->read(held->inner, data, size) : HTTP_STREAM_BROKEN;
 }
 
@@ -28,8 +59,8 @@ static void held_release(struct held_stream *held)
 
     held->inner->close(held->inner);
     held->inner = NULL;
-    root_release(loop->gateway->board, loop->slots_first + held->slot);
-    loop->slots_used &= ~(UINT32_C(1) << held->slot);
+    gateway_slot_release(loop, held->slot);
+    loop->streams.free_count++;
     loop->held[held->slot] = NULL;
 }
 
@@ -43,8 +74,9 @@ static void held_close(struct http_stream *stream)
     rk_heap_free(held);
 }
 
-void gateway_held_begin(struct gateway_loop *loop, uint32_t slot, struct http_response *response)
+void gateway_held_begin(struct call *call, uint32_t slot, struct http_response *response)
 {
+    struct gateway_loop *loop = call->loop;
     struct held_stream *held = rk_heap_zalloc(1, sizeof(*held));
 
     held->stream = (struct http_stream){.read = held_read, .close = held_close};
@@ -52,9 +84,35 @@ void gateway_held_begin(struct gateway_loop *loop, uint32_t slot, struct http_re
     held->loop = loop;
     held->slot = slot;
     held->memory_at_start = node_state_bytes(loop->gateway->node);
-    loop->slots_used |= UINT32_C(1) << slot;
+    held->read_ms = rk_monotonic_ms();
+    held->is_backup = call->api.is_backup;
+    call->read.turn = NULL; /* the stream may outlive the call */
+    gateway_slot_hold(loop, slot);
     loop->held[slot] = held;
     response->stream = &held->stream;
+}
+
+/* Backups are exempt, because the HTTP server enforces a minimum rate for them. */
+void gateway_held_make_room(struct gateway_loop *loop)
+{
+    struct held_stream *slowest = NULL;
+
+    if (TAILQ_EMPTY(&loop->streams.waiters) || loop->streams.free_count > 0) {
+        return;
+    }
+    for (uint32_t slot = 0; slot < GATEWAY_SLOTS_PER_LOOP; slot++) {
+        struct held_stream *held = loop->held[slot];
+        if (held != NULL && !held->is_backup &&
+            (slowest == NULL || held->read_ms < slowest->read_ms)) {
+            slowest = held;
+        }
+    }
+    const uint64_t stalled_ms = slowest == NULL ? 0 : rk_monotonic_ms() - slowest->read_ms;
+    if (stalled_ms >= STALLED_MS) {
+        rk_log(RK_LOG_WARN, "quota", "stalled_response_aborted", RK_U64("stalled_ms", stalled_ms),
+               RK_END);
+        held_release(slowest);
+    }
 }
 
 /* A low max-state-size on a large machine is no reason to abort a backup. */

@@ -7,19 +7,43 @@
 #include "base/prng.h"
 #include "node/common/client_request.h"
 #include "server/gateway.h"
-#include "server/shared_answer.h"
+#include "server/response_cache.h"
 
 enum { GATEWAY_SUBMITTED_MAX = 64, GATEWAY_ANSWERED_MAX = 256, GATEWAY_BODY_ROOM_SIZE = 2048 };
 enum { GATEWAY_WARNING_SLOTS = 32 };
 
 struct gateway_loop;
 struct held_stream;
+struct gzip_packer;
 struct monitor;
+
+/* Limits how many reads do one kind of work at a time. The others wait in the order of their arrival. */
+struct gateway_turns {
+    uint32_t free_count;
+    bool is_paused; /* until the end of this iteration of the loop */
+    struct call_queue waiters;
+};
+
+/* The progress of a read that may be served. */
+struct call_read {
+    uint64_t ready_version;   /* of the root at the first attempt; UINT64_MAX before that */
+    bool must_stream;         /* the response does not fit in the cache */
+    bool is_waiting;          /* the next completion is for gateway_read_continue() */
+    struct call_queue *queue; /* that it waits in, or NULL */
+    TAILQ_ENTRY(call) in_queue;
+    struct gateway_turns *turn;    /* of which it has one, or NULL */
+    struct cached_response *entry; /* a reference to its response, or NULL */
+    struct http_stream *source;    /* owned; not NULL while this call renders `entry` */
+    uint32_t slot;                 /* holds the root of `source` */
+    struct gzip_packer *gzip;      /* owned; not NULL while this call compresses `entry` */
+    uint32_t gzip_offset;          /* bytes of the body that were compressed */
+};
 
 /* One request on its way. */
 struct call {
     struct client_request request; /* first: the completion is the call */
     struct api_call api;
+    struct call_read read;
     struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* it has begun again, after api.wants_refresh */
@@ -43,14 +67,22 @@ struct answered {
 struct gateway_loop {
     struct gateway *gateway;
     uint32_t slots_first;
-    uint32_t slots_used;   /* bit i: slot i; slot 0 is for the moment of a request */
+    uint64_t slots_used;   /* bit i: slot i; slot 0 is for the moment of a request */
     struct node_view view; /* for the hot path */
     uint64_t view_version;
     struct node_view judged; /* for status and health */
     struct api_guard *guard; /* owned; NULL with acl = off */
     bool denies_by_default;
     struct rk_prng prng;
-    struct shared_answer shared;
+    struct response_cache cache;
+    uint64_t cache_hits; /* these two since the metrics were last updated */
+    uint64_t cache_misses;
+    size_t cache_size_published;
+    struct gateway_turns renderings;
+    struct gateway_turns streams;
+    uint64_t render_us;    /* spent on new renderings in this iteration */
+    uint64_t gzip_paid_us; /* the time at which past compression no longer counts */
+    uint32_t gzips_count;
     struct rk_buf identity;                    /* scratch: of a question */
     uint8_t body_room[GATEWAY_BODY_ROOM_SIZE]; /* scratch: of an answer until it is given away */
     struct held_stream *held[GATEWAY_SLOTS_PER_LOOP]; /* by slot; NULL if it is not in use */
@@ -81,6 +113,40 @@ struct gateway {
     uint32_t loops_count;
     struct gateway_loop *loops;
 };
+
+/* gateway.c: counts, audits and sends the response. */
+void gateway_respond(struct call *call, struct http_response *response);
+
+/* gateway_read.c */
+void gateway_reads_init(struct gateway_loop *loop);
+void gateway_reads_done(struct gateway_loop *loop);
+void gateway_reads_run_end(struct gateway_loop *loop);
+/* Answers a read for which the current root is recent enough, or suspends it until it can be answered. */
+void gateway_read(struct call *call);
+/* The same for a stale read or a read under a lease. Returns false if the read needs the node thread. */
+bool gateway_read_at_once(struct call *call);
+void gateway_read_continue(struct call *call);
+void gateway_read_end(struct call *call);
+
+/* gateway_render.c. The first three send call->read.entry, or suspend the call. */
+/* Fills the new entry from `response`, whose stream reads the root in `slot`. Takes over both. */
+void gateway_render_begin(struct call *call, uint32_t slot, struct http_response *response);
+/* The same for a response that is complete. */
+void gateway_render_keep(struct call *call, struct http_response *response);
+void gateway_render_continue(struct call *call);
+void gateway_render_end(struct call *call);
+
+/* gateway_turns.c */
+/* Suspends the read until it is woken from `queue`, or with NULL until the next iteration of the loop. */
+void gateway_wait(struct call *call, struct call_queue *queue);
+void gateway_wait_cancel(struct call *call);
+void gateway_wake_all(struct call_queue *queue);
+void gateway_turns_init(struct gateway_turns *turns, uint32_t count);
+/* Returns false if the read has to wait. It then has its turn when it continues. */
+bool gateway_turn_take(struct call *call, struct gateway_turns *turns);
+void gateway_turn_end(struct call *call);
+/* Gives the free turns to waiting reads, at the end of an iteration. */
+void gateway_turns_grant(struct gateway_turns *turns);
 
 /* gateway_measure.c: the run's requests go to the node; its answers have left; one more is among them. */
 void gateway_measure_submitted(struct gateway_loop *loop, uint64_t now_us);
@@ -113,8 +179,15 @@ void gateway_acl_say_default(const struct gateway_loop *loop, struct http_respon
 bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request);
 
 /* gateway_held.c */
-/* Makes the stream of `response` release the root in `slot` when it is closed. */
-void gateway_held_begin(struct gateway_loop *loop, uint32_t slot, struct http_response *response);
+/* Returns a free slot. A read that has a turn never gets slot 0, which cannot be held. */
+uint32_t gateway_slot_choose(const struct gateway_loop *loop);
+/* Keeps the root in `slot` beyond the current handler. */
+void gateway_slot_hold(struct gateway_loop *loop, uint32_t slot);
+void gateway_slot_release(struct gateway_loop *loop, uint32_t slot);
+/* Makes the stream of `response` release the root in `slot`, and the call's turn, when it is closed. */
+void gateway_held_begin(struct call *call, uint32_t slot, struct http_response *response);
+/* Aborts a stream whose client has stopped reading, if another request is waiting for its turn. */
+void gateway_held_make_room(struct gateway_loop *loop);
 /* Returns the size of the largest state that this node is expected to hold: about a third of its memory. */
 uint64_t gateway_held_memory_share(const struct options *options);
 /* Aborts the streams whose roots keep too much memory from being freed. */

@@ -103,6 +103,9 @@ static void read_figures(const struct rk_meters *meters, uint64_t *values)
         [RK_FIGURE_PROBES_PASSING] = METRIC_PROBES_PASSING,
         [RK_FIGURE_PROBES_WARNING] = METRIC_PROBES_WARNING,
         [RK_FIGURE_PROBES_CRITICAL] = METRIC_PROBES_CRITICAL,
+        [RK_FIGURE_CACHE_HITS] = METRIC_CACHE_HITS,
+        [RK_FIGURE_CACHE_MISSES] = METRIC_CACHE_MISSES,
+        [RK_FIGURE_CACHE_BYTES] = METRIC_CACHE_BYTES,
     };
 
     for (uint32_t i = 0; i < RK_FIGURES; i++) {

@@ -320,6 +320,7 @@ const struct api_route kv_routes[] = {
      .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
                    PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
                    PARAMETER(start_after),
+     .data = API_DATA_KEYS,
      .begin = get_begin,
      .finish_read = get_finish},
     {.method = HTTP_PUT,

@@ -4,7 +4,6 @@
 
 #include "base/ascii.h"
 #include "base/assert.h"
-#include "base/heap.h"
 
 static const char content_type[] = "Content-Type";
 
@@ -42,6 +41,7 @@ void http_response_init(struct http_response *response, size_t body_size_max)
     response->status = 200;
     response->headers_count = 0;
     response->arena_size = 0;
+    response->body_owner = NULL;
     response->stream = NULL;
     response->close_connection = false;
     response->is_bulk = false;
@@ -62,6 +62,19 @@ void http_response_done(struct http_response *response)
     close_stream(response);
     rk_buf_done(&response->long_value);
     rk_buf_done(&response->body);
+    if (response->body_owner != NULL) {
+        response->body_owner->release(response->body_owner);
+        response->body_owner = NULL;
+    }
+}
+
+void http_response_share_body(struct http_response *response, const struct rk_buf *body,
+                              struct http_body_owner *owner)
+{
+    RK_ASSERT(response->body.data == NULL);
+    response->body = *body;
+    response->body.is_lent = true;
+    response->body_owner = owner;
 }
 
 void http_response_header_static(struct http_response *response, const char *name,
@@ -100,6 +113,23 @@ void http_response_header_u64(struct http_response *response, const char *name, 
     http_response_header(response, name, text);
 }
 
+void http_response_header_copy(struct http_response *response, const struct http_response *from,
+                               uint32_t place)
+{
+    const struct http_field *header = &from->headers[place];
+    struct rk_buf value;
+
+    if (header->value == (const char *)from->long_value.data) {
+        rk_buf_init(&value, from->long_value.size);
+        rk_buf_append_text(&value, header->value);
+        http_response_header_long(response, header->name, &value);
+    } else if ((uintptr_t)header->value - (uintptr_t)from->arena < sizeof(from->arena)) {
+        http_response_header(response, header->name, header->value);
+    } else {
+        http_response_header_static(response, header->name, header->value);
+    }
+}
+
 /* The type of a body that is given up for a text would be wrong for the text. */
 static void set_content_type(struct http_response *response, const char *value)
 {
@@ -119,68 +149,4 @@ void http_response_text(struct http_response *response, uint32_t status, const c
     set_content_type(response, "text/plain; charset=utf-8");
     rk_buf_reset(&response->body);
     rk_buf_append_text(&response->body, text);
-}
-
-/* --- gathering --- */
-
-enum { GATHER_STEP_SIZE = 16 * 1024 };
-
-/* A stream of which the beginning was read ahead. */
-struct resumed_stream {
-    struct http_stream stream; /* first */
-    struct http_stream *rest;
-    struct rk_buf head;
-    size_t head_sent;
-};
-
-static size_t resumed_read(struct http_stream *stream, uint8_t *data, size_t size)
-{
-    struct resumed_stream *resumed = (struct resumed_stream *)(void *)stream;
-    const size_t step = rk_buf_read(&resumed->head, &resumed->head_sent, data, size);
-
-    return step > 0 ? step : resumed->rest->read(resumed->rest, data, size);
-}
-
-static void resumed_close(struct http_stream *stream)
-{
-    struct resumed_stream *resumed = (struct resumed_stream *)(void *)stream;
-
-    resumed->rest->close(resumed->rest);
-    rk_buf_done(&resumed->head);
-    rk_heap_free(resumed);
-}
-
-static void resume(struct http_response *response, struct rk_buf *head)
-{
-    struct resumed_stream *resumed = rk_heap_zalloc(1, sizeof(*resumed));
-
-    resumed->stream = (struct http_stream){.read = resumed_read, .close = resumed_close};
-    resumed->rest = response->stream;
-    resumed->head = *head;
-    response->stream = &resumed->stream;
-}
-
-void http_response_gather(struct http_response *response, size_t size_max)
-{
-    struct rk_buf body;
-    size_t filled = GATHER_STEP_SIZE;
-
-    if (response->stream == NULL) {
-        return;
-    }
-    rk_buf_init(&body, size_max + GATHER_STEP_SIZE);
-    /* A single byte is a sign of life, of who looks for more: that may take many turns. */
-    while (filled > 1 && filled < HTTP_STREAM_BROKEN && body.size <= size_max) {
-        uint8_t *place = rk_buf_extend(&body, GATHER_STEP_SIZE);
-        RK_ASSERT(place != NULL);
-        filled = response->stream->read(response->stream, place, GATHER_STEP_SIZE);
-        body.size -= GATHER_STEP_SIZE - (filled < HTTP_STREAM_BROKEN ? filled : 0);
-    }
-    if (filled > 0) {
-        resume(response, &body);
-        return;
-    }
-    close_stream(response);
-    rk_buf_done(&response->body);
-    response->body = body;
 }

@@ -76,6 +76,11 @@ struct http_stream {
 #define HTTP_STREAM_WAIT   SIZE_MAX
 #define HTTP_STREAM_BROKEN (SIZE_MAX - 1)
 
+/* Keeps a body alive that several responses share. */
+struct http_body_owner {
+    void (*release)(struct http_body_owner *owner);
+};
+
 enum { HTTP_RESPONSE_HEADERS_MAX = 16, HTTP_RESPONSE_ARENA_SIZE = 1024 };
 
 struct http_response {
@@ -84,11 +89,12 @@ struct http_response {
     uint32_t headers_count;
     char arena[HTTP_RESPONSE_ARENA_SIZE]; /* holds the header values that are not static text */
     uint32_t arena_size;
-    struct rk_buf long_value;   /* owned: a header value that the arena would not hold */
-    struct rk_buf body;         /* owned; ignored when stream is set */
-    struct http_stream *stream; /* owned; NULL: body */
-    bool close_connection;      /* the connection may not be used again */
-    bool is_bulk;               /* who takes too little of it at a time is cut off */
+    struct rk_buf long_value;           /* owned: a header value that the arena would not hold */
+    struct rk_buf body;                 /* owned; ignored when stream is set */
+    struct http_body_owner *body_owner; /* see http_response_share_body(); usually NULL */
+    struct http_stream *stream;         /* owned; NULL: body */
+    bool close_connection;              /* the connection may not be used again */
+    bool is_bulk;                       /* who takes too little of it at a time is cut off */
 };
 
 /* An empty 200 without headers; `body_size_max` is the body's ceiling. */
@@ -104,10 +110,13 @@ void http_response_header_static(struct http_response *response, const char *nam
 void http_response_header_long(struct http_response *response, const char *name,
                                struct rk_buf *value);
 void http_response_header_u64(struct http_response *response, const char *name, uint64_t value);
-/* Reads what the stream yields into the body, if that is at most `size_max` bytes: the response then
- * has a body and no stream. Else, also where it waits, breaks or yields a single byte meanwhile, the stream
- * begins with what was read. */
-void http_response_gather(struct http_response *response, size_t size_max);
+/* Adds the header at `place` of another response. */
+void http_response_header_copy(struct http_response *response, const struct http_response *from,
+                               uint32_t place);
+/* Makes `body` the body of a response that has none, without copying it. owner->release() is called once, when
+ * the response no longer needs the bytes. The body must not be changed afterwards. */
+void http_response_share_body(struct http_response *response, const struct rk_buf *body,
+                              struct http_body_owner *owner);
 /* Sets status and a text/plain body in one. */
 void http_response_text(struct http_response *response, uint32_t status, const char *text);
 

@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
-#include "http/answer.h"
 #include "sim/node/world.h"
 
 enum exchange_state {
@@ -474,54 +473,10 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     http_response_done(response);
 }
 
-/* -- answers that are given to many -- */
-
-struct held_answer {
-    struct http_answer answer; /* first */
-    struct http_response response;
-};
-
-struct http_answer *http_answer_new(struct http_response *response, bool closes_connection)
+bool http_exchange_is_orphan(const struct http_exchange *exchange)
 {
-    struct held_answer *held = rk_heap_zalloc(1, sizeof(*held));
-
-    (void)closes_connection;
-    held->answer.status = response->status;
-    held->answer.holders = 1;
-    held->response = *response;
-    for (uint32_t i = 0; i < response->headers_count; i++) {
-        const char *value = response->headers[i].value;
-        if (value >= response->arena && value < response->arena + sizeof(response->arena)) {
-            held->response.headers[i].value = held->response.arena + (value - response->arena);
-        }
-    }
-    return &held->answer;
-}
-
-struct http_answer *http_answer_hold(struct http_answer *answer)
-{
-    answer->holders++;
-    return answer;
-}
-
-void http_answer_drop(struct http_answer *answer)
-{
-    struct held_answer *held = (struct held_answer *)answer;
-
-    if (answer == NULL) {
-        return;
-    }
-    answer->holders--;
-    if (answer->holders == 0) {
-        http_response_done(&held->response);
-        rk_heap_free(held);
-    }
-}
-
-void http_exchange_answer(struct http_exchange *exchange, struct http_answer *answer)
-{
-    respond(exchange, &((struct held_answer *)answer)->response);
-    http_answer_drop(answer);
+    (void)exchange;
+    return false;
 }
 
 bool http_server_is_draining(const struct http_server *server)

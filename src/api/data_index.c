@@ -1,0 +1,62 @@
+#include "api/data_index.h"
+
+#include "api/access.h"
+#include "api/request.h"
+#include "api/router.h"
+#include "registry/check.h"
+#include "registry/names.h"
+
+static raft_index registry_data_index(const struct sm_root *root)
+{
+    const raft_index catalog = sm_catalog_index(root);
+    const raft_index checks = sm_checks_index(root);
+
+    return catalog > checks ? catalog : checks;
+}
+
+/* The members' own instances are not registered, so changes to their nodes do not raise the service's index. */
+static raft_index service_data_index(const struct api_call *call, const struct sm_root *root)
+{
+    const struct rk_bytes name = request_key(call);
+
+    if (registry_equal_in_any_case(name, REGISTRY_BYTES(SM_SERVICE_OF_MEMBERS))) {
+        return registry_data_index(root);
+    }
+    return access_index(call->access, root, SM_TOPIC_SERVICE_LOOKUP, name);
+}
+
+/* Only the listed parameters are known to read nothing but the current keys. A single key is rendered faster than
+ * it is found in the cache, so it is cached only for blocking queries, which wake in crowds. */
+static raft_index keys_data_index(const struct api_call *call, const struct sm_root *root)
+{
+    const parameter_set known = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) |
+                                PARAMETER(keys) | PARAMETER(separator) | PARAMETER(seperator) |
+                                PARAMETER(limit) | PARAMETER(start_after);
+
+    if ((call->parameters.given & ~known) != 0) {
+        return 0;
+    }
+    if (call->parameters.recurse || call->parameters.keys) {
+        return access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call));
+    }
+    return call->topic.kind != SM_TOPIC_NONE ? sm_kv_index_of_key(root, request_key(call)) : 0;
+}
+
+raft_index data_index_of(const struct api_call *call, const struct sm_root *root)
+{
+    switch (call->route->data) {
+    case API_DATA_KEYS:
+        return keys_data_index(call, root);
+    case API_DATA_SERVICE:
+        return service_data_index(call, root);
+    case API_DATA_NODES:
+        return sm_nodes_index(root);
+    case API_DATA_CATALOG:
+        return sm_catalog_index(root);
+    case API_DATA_REGISTRY:
+        return registry_data_index(root);
+    case API_DATA_NOT_CACHED:
+        break;
+    }
+    return 0;
+}

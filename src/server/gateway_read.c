@@ -1,0 +1,323 @@
+/* gateway_read.c -- answers a read that may be served now: from the response cache, or by rendering it.
+ *
+ * The cache does not affect consistency. A read arrives here after its read index or lease was confirmed, is
+ * authorized at the current root, and only then uses an entry that is equivalent to that root. */
+#include "api/data_index.h"
+#include "api/router.h"
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/min.h"
+#include "server/gateway_internal.h"
+
+enum {
+    CACHE_SIZE_MAX = 32 << 20, /* for each loop */
+    RENDERINGS_MAX = 8,
+    STREAMS_MAX = GATEWAY_SLOTS_PER_LOOP - 1 - RENDERINGS_MAX,
+    RUN_RENDER_US = 4000, /* then further renderings wait for the next iteration of the loop */
+    CROWD_MS = 10,
+    STATUS_CLIENT_GONE = 499,
+};
+
+/* A root that is held for one read, and the place of that read in the cache. */
+struct reading {
+    struct call *call;
+    uint32_t slot;
+    const struct sm_root *root;
+    struct rk_bytes identity; /* empty: the response is not shared */
+    uint64_t data_index;
+    uint64_t expires_ms;
+};
+
+/* --- the cache --- */
+
+/* Blocking queries wake in crowds, so they share a response even if their route has no data index. Such a
+ * response is used only at the same root, and only briefly, because it may depend on the time. ACL routes are
+ * excluded because tokens with equal rights get different responses from /v1/acl/token/self. */
+static bool is_of_crowd(const struct api_call *api)
+{
+    return api->topic.kind != SM_TOPIC_NONE && !api_waits_by_content(api) && !api->route->is_of_acl;
+}
+
+static void identify(struct reading *reading)
+{
+    struct api_call *api = &reading->call->api;
+    struct gateway_loop *loop = reading->call->loop;
+
+    if (!api_is_still_allowed(api, reading->root, &loop->view)) {
+        return;
+    }
+    reading->data_index = data_index_of(api, reading->root);
+    if (reading->data_index == 0) {
+        if (!is_of_crowd(api)) {
+            return;
+        }
+        reading->expires_ms = rk_monotonic_ms() + CROWD_MS;
+    }
+    rk_buf_reset(&loop->identity);
+    api_append_identity(api, &loop->identity);
+    RK_ASSERT(rk_buf_status(&loop->identity) == RK_OK);
+    reading->identity = rk_buf_bytes(&loop->identity);
+}
+
+/* Any state that was current since the read became ready is linearizable. Accepting all of them lets waiting
+ * reads share a rendering even if the data changes faster than it can be rendered. */
+static bool is_current(const struct reading *reading, const struct cached_response *entry)
+{
+    return entry->lineage == reading->root->lineage &&
+           (entry->root_version >= reading->call->read.ready_version ||
+            (entry->data_index != 0 && entry->data_index == reading->data_index));
+}
+
+static void root_let_go(const struct reading *reading)
+{
+    gateway_slot_release(reading->call->loop, reading->slot);
+}
+
+/* Returns whether the read was answered or is waiting. */
+static bool cache_serve(struct reading *reading)
+{
+    struct call *call = reading->call;
+    struct cached_response *entry = response_cache_find(&call->loop->cache, reading->identity);
+
+    if (entry == NULL || (entry->state != CACHED_RENDERING && entry->expires_ms != UINT64_MAX &&
+                          entry->expires_ms < rk_monotonic_ms())) {
+        return false;
+    }
+    if (entry->state == CACHED_TOO_LARGE) {
+        call->read.must_stream = true;
+        return false;
+    }
+    const bool is_hit = is_current(reading, entry);
+    if (!is_hit && entry->state != CACHED_RENDERING) {
+        return false;
+    }
+    root_let_go(reading);
+    gateway_turn_end(call);
+    if (is_hit) {
+        call->loop->cache_hits++;
+        call->read.entry = response_cache_hold(entry);
+        gateway_render_continue(call);
+    } else {
+        gateway_wait(call, &entry->waiters); /* one rendering of a response at a time */
+    }
+    return true;
+}
+
+static void entry_add(const struct reading *reading)
+{
+    struct cached_response *entry =
+        response_cache_add(&reading->call->loop->cache, reading->identity);
+
+    entry->root_version = reading->root->version;
+    entry->lineage = reading->root->lineage;
+    entry->data_index = reading->data_index;
+    entry->expires_ms = reading->expires_ms;
+    reading->call->read.entry = entry;
+}
+
+/* --- rendering --- */
+
+static bool turn_take(const struct reading *reading)
+{
+    struct call *call = reading->call;
+
+    return gateway_turn_take(call, call->read.must_stream ? &call->loop->streams
+                                                          : &call->loop->renderings);
+}
+
+/* The response goes on reading the root. Without a turn it is discarded, and rendered again later. */
+static void finish_large(const struct reading *reading, struct http_response *response)
+{
+    struct call *call = reading->call;
+
+    call->read.must_stream |= call->api.is_backup;
+    if (!turn_take(reading)) {
+        http_response_done(response);
+        call->api.is_backup = false;
+        root_let_go(reading);
+        return;
+    }
+    if (!call->read.must_stream) {
+        entry_add(reading);
+        gateway_render_begin(call, reading->slot, response);
+        return;
+    }
+    if (call->api.is_backup) {
+        response->stream = gateway_backup_new(call, reading->root);
+        response->is_bulk = true;
+    }
+    gateway_held_begin(call, reading->slot, response);
+    gateway_respond(call, response);
+}
+
+static void render(const struct reading *reading)
+{
+    struct call *call = reading->call;
+    struct gateway_loop *loop = call->loop;
+    struct http_response response;
+    bool streams = false;
+
+    http_response_init(&response, RK_REQUEST_SIZE_MAX);
+    rk_buf_lend(&response.body, loop->body_room, sizeof(loop->body_room));
+    api_finish_read(&call->api, reading->root, &loop->view, &response, &streams);
+    if (streams || call->api.is_backup) {
+        finish_large(reading, &response);
+        return;
+    }
+    gateway_turn_end(call);
+    if (reading->identity.size > 0 && (response.status == 200 || response.status == 404)) {
+        entry_add(reading);
+        root_let_go(reading);
+        gateway_render_keep(call, &response);
+        return;
+    }
+    if (call->api.events != NULL) {
+        response.stream = gateway_events_new(call);
+    }
+    root_let_go(reading);
+    gateway_respond(call, &response);
+}
+
+static void render_in_turn(const struct reading *reading)
+{
+    struct gateway_loop *loop = reading->call->loop;
+
+    if (!turn_take(reading)) {
+        root_let_go(reading);
+        return;
+    }
+    const uint64_t began_us = rk_monotonic_us();
+    loop->cache_misses += reading->identity.size > 0;
+    render(reading);
+    loop->render_us += rk_monotonic_us() - began_us;
+    loop->renderings.is_paused = loop->render_us >= RUN_RENDER_US;
+}
+
+static void read_from(struct call *call, uint32_t slot, const struct sm_root *root)
+{
+    struct reading reading = {.call = call, .slot = slot, .root = root, .expires_ms = UINT64_MAX};
+
+    call->read.ready_version = rk_min_u64(call->read.ready_version, root->version);
+    (void)gateway_acl_adopt(call, root);
+    identify(&reading);
+    if (reading.identity.size == 0 && !call->read.must_stream) {
+        render(&reading);
+    } else if (call->read.must_stream || !cache_serve(&reading)) {
+        render_in_turn(&reading);
+    }
+}
+
+/* --- reads --- */
+
+/* The token is part of the request's headers, which are freed with the connection. */
+void gateway_read(struct call *call)
+{
+    struct gateway_loop *loop = call->loop;
+    struct http_response response;
+
+    if (http_exchange_is_orphan(call->request.exchange)) {
+        http_response_init(&response, 0);
+        response.status = STATUS_CLIENT_GONE;
+        http_exchange_respond(call->request.exchange, &response);
+        return;
+    }
+    const uint32_t slot = gateway_slot_choose(loop);
+    read_from(call, slot, root_acquire(loop->gateway->board, loop->slots_first + slot));
+}
+
+/* The lease must be checked after the root was acquired (pitfall 107). */
+static bool read_under_lease(struct call *call)
+{
+    struct gateway_loop *loop = call->loop;
+    struct root_board *board = loop->gateway->board;
+    const uint32_t slot = gateway_slot_choose(loop);
+    const struct sm_root *root = root_acquire(board, loop->slots_first + slot);
+
+    if (!node_lease_holds(loop->gateway->node, root->last_applied)) {
+        root_release(board, loop->slots_first + slot);
+        return false;
+    }
+    read_from(call, slot, root);
+    return true;
+}
+
+bool gateway_read_at_once(struct call *call)
+{
+    switch (call->api.consistency) {
+    case API_CONSISTENT:
+        return false;
+    case API_DEFAULT:
+        return call->loop->gateway->options->lease_reads && read_under_lease(call);
+    case API_STALE:
+        break;
+    }
+    if (!node_has_caught_up(call->loop->gateway->node)) {
+        return false;
+    }
+    gateway_read(call);
+    return true;
+}
+
+void gateway_read_continue(struct call *call)
+{
+    struct gateway_loop *loop = call->loop;
+
+    call->read.is_waiting = false;
+    node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
+    if (call->read.entry != NULL) {
+        gateway_render_continue(call);
+    } else {
+        gateway_read(call);
+    }
+}
+
+void gateway_read_end(struct call *call)
+{
+    gateway_wait_cancel(call);
+    gateway_turn_end(call);
+    gateway_render_end(call);
+}
+
+/* --- the loop --- */
+
+/* All caches together take at most a quarter of the memory that the state may take. */
+void gateway_reads_init(struct gateway_loop *loop)
+{
+    const struct gateway *gateway = loop->gateway;
+
+    response_cache_init(
+        &loop->cache, rk_min_u64(CACHE_SIZE_MAX, gateway->memory_share / 4 / gateway->loops_count));
+    rk_buf_init(&loop->identity, 2 * RK_TARGET_SIZE_MAX);
+    gateway_turns_init(&loop->renderings, RENDERINGS_MAX);
+    gateway_turns_init(&loop->streams, STREAMS_MAX);
+}
+
+void gateway_reads_done(struct gateway_loop *loop)
+{
+    response_cache_done(&loop->cache);
+    rk_buf_done(&loop->identity);
+}
+
+static void figures_publish(struct gateway_loop *loop)
+{
+    struct rk_meters *meters = node_meters(loop->gateway->node);
+
+    rk_figure_add(meters, RK_FIGURE_CACHE_HITS, loop->cache_hits);
+    rk_figure_add(meters, RK_FIGURE_CACHE_MISSES, loop->cache_misses);
+    rk_figure_add(meters, RK_FIGURE_CACHE_BYTES, loop->cache.size - loop->cache_size_published);
+    loop->cache_hits = 0;
+    loop->cache_misses = 0;
+    loop->cache_size_published = loop->cache.size;
+}
+
+void gateway_reads_run_end(struct gateway_loop *loop)
+{
+    if (loop->slots_used != 0) {
+        gateway_held_limit_memory(loop);
+        gateway_held_make_room(loop);
+    }
+    loop->render_us = 0;
+    gateway_turns_grant(&loop->renderings);
+    gateway_turns_grant(&loop->streams);
+    figures_publish(loop);
+}

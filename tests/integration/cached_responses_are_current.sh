@@ -1,0 +1,11 @@
+#!/bin/bash
+# A cached response equals a freshly rendered one, is linearizable, and reaches only callers with the same rights.
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "$0")/lib.sh"
+
+cluster_new 3 --http-threads 1 --acl on
+cluster_start
+leader_wait
+follower_find
+python3 -B "$(dirname "$0")/listings.py" cache "${CLIENT[$LEADER]}" "${CLIENT[$FOLLOWER]}" || fail "listings.py"
+finish
