@@ -20,8 +20,11 @@ export class ApiError extends Error {
   }
 }
 
+/** @param {unknown} error @param {number} status */
+export const hasStatus = (error, status) => error instanceof ApiError && error.status === status;
+
 /** @param {unknown} error */
-export const isDenied = (error) => error instanceof ApiError && error.status === 403;
+export const isDenied = (error) => hasStatus(error, 403);
 
 /** @param {unknown} error */
 export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
@@ -45,7 +48,7 @@ export function deadline(ms) {
  */
 export async function request(path, options = {}) {
   const isWrite = options.method !== undefined;
-  const headers = new Headers(token.get() ? { 'X-Consul-Token': token.get() } : {});
+  const headers = new Headers({ ...token.get() && { 'X-Consul-Token': token.get() }, ...options.headers });
   // Identifies the page's own writes where a reverse proxy has replaced the Host header.
   headers.set('X-Raftkv-Page', '1');
   const signal = options.signal || deadline(TIMEOUT_MS).signal;
@@ -67,14 +70,20 @@ export const read = (path) => request(link.isReady ? path : `${path}${path.inclu
 export const readJson = async (path) => (await read(path)).json();
 
 /**
- * False: a compare-and-set was lost.
- * @param {string} method @param {string} path @param {string} [body]
+ * Sends a write, and makes the current section reload. `message` is recorded in the history of the changed keys.
+ * @param {string} method @param {string} path @param {string} [body] @param {string} [message]
  */
-export async function write(method, path, body) {
-  const response = await request(path, { method, body });
+export async function send(method, path, body, message) {
+  const response = await request(path, { method, body, headers: message ? { 'X-Raftkv-Message': encodeURIComponent(message) } : {} });
   dispatchEvent(new Event('outdated'));
-  return (await response.text()).trim() !== 'false';
+  return response;
 }
+
+/**
+ * Like send(). Returns false if a check-and-set failed.
+ * @param {Parameters<typeof send>} request
+ */
+export const write = async (...request) => (await (await send(...request)).text()).trim() !== 'false';
 
 /** @param {string} path */
 async function indexOf(path) {

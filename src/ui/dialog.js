@@ -17,15 +17,42 @@ export function toast(text, tone = 'good') {
 }
 
 /**
- * Without a field the question is about a loss, and the focus starts on Cancel.
- * @param {string} title @param {string} text @param {string} verb @param {HTMLInputElement} [field]
- * @returns {Promise<boolean>}
+ * Opens a modal form, and returns whether the user confirmed it. If `submit` throws, the dialog stays open and shows
+ * the error, so that the user's input is not lost.
+ * @param {{title: string, verb: string, isDanger?: boolean, canCancel?: boolean, size?: string,
+ *   submit?: () => Promise<unknown>}} options
+ * @param {...Child} children @returns {Promise<boolean>}
  */
-export function ask(title, text, verb, field) {
-  const confirm = h('button', { class: field ? 'primary' : 'danger', value: 'yes' }, verb);
-  const dialog = h('dialog', { 'aria-label': title });
-  dialog.append(h('form', { method: 'dialog' }, h('h2', {}, title), h('p', {}, text), field,
-    div('buttons', button('Cancel', () => dialog.close()), confirm)));
+export function openDialog({ title, verb, isDanger = false, canCancel = true, size = '', submit }, ...children) {
+  const confirm = h('button', { class: isDanger ? 'danger' : 'primary' }, verb);
+  const errors = h('div', { class: 'failure', role: 'alert' });
+  const dialog = h('dialog', { 'aria-label': title, class: size });
+  let isBusy = false;
+  const onSubmit = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    if (isBusy) {
+      return;
+    }
+    isBusy = true;
+    try {
+      await (submit && submit());
+      dialog.close('yes');
+    } catch (error) {
+      fill(errors, notice('bad', messageOf(error)));
+      errors.scrollIntoView({ block: 'nearest' });
+    }
+    isBusy = false;
+  };
+  const onKey = (/** @type {KeyboardEvent} */ event) => {
+    if ((event.ctrlKey || event.metaKey) && event.key === 'Enter' && !isDanger) {
+      event.preventDefault();
+      confirm.click();
+    }
+  };
+  // A request that was sent cannot be cancelled, and its result (such as a new secret) must not be lost.
+  dialog.addEventListener('cancel', (event) => isBusy && event.preventDefault());
+  dialog.append(h('form', { submit: onSubmit, keydown: onKey }, h('h2', {}, title), ...children, errors,
+    div('buttons', canCancel && button('Cancel', () => isBusy || dialog.close()), confirm)));
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => dialog.addEventListener('close', () => {
@@ -33,6 +60,12 @@ export function ask(title, text, verb, field) {
     resolve(dialog.returnValue === 'yes');
   }));
 }
+
+/**
+ * Without a field the question is about a loss, and the focus starts on Cancel.
+ * @param {string} title @param {string} text @param {string} verb @param {HTMLInputElement} [field]
+ */
+export const ask = (title, text, verb, field) => openDialog({ title, verb, isDanger: !field }, h('p', {}, text), field);
 
 export async function askToken(reason = '') {
   const field = h('input', { type: 'password', 'aria-label': 'Secret ID', placeholder: 'Secret ID',
@@ -81,17 +114,17 @@ export function report(work, done) {
  * Over plain HTTP there is no navigator.clipboard.
  * @param {string} text
  */
-export function copy(text) {
+export function copy(text, name = text) {
   const supply = (/** @type {ClipboardEvent} */ event) => {
     /** @type {DataTransfer} */ (event.clipboardData).setData('text/plain', text);
     event.preventDefault();
   };
   if (navigator.clipboard) {
-    report(navigator.clipboard.writeText(text), `Copied ${text}`);
+    report(navigator.clipboard.writeText(text), `Copied ${name}`);
     return;
   }
   document.addEventListener('copy', supply);
   const isCopied = document.execCommand('copy');
   document.removeEventListener('copy', supply);
-  toast(isCopied ? `Copied ${text}` : 'The browser refused to copy.', isCopied ? 'good' : 'bad');
+  toast(isCopied ? `Copied ${name}` : 'The browser refused to copy.', isCopied ? 'good' : 'bad');
 }

@@ -1,4 +1,5 @@
 // Building elements. Strings only ever become text nodes, so nothing that users stored can become markup.
+import { visible } from './format.js';
 
 /**
  * @template {keyof HTMLElementTagNameMap} T
@@ -52,12 +53,22 @@ export const state = (tone, word) => span(`state ${tone}`, word);
 /** @param {Tone} tone @param {...Child} children */
 export const notice = (tone, ...children) => div(`notice ${tone}`, ...children);
 
-/** @param {string} label @param {() => unknown} input */
-export function searchBox(label, input) {
-  return h('input', { type: 'search', placeholder: label, 'aria-label': label, spellcheck: 'false', input });
+/** @param {string[]} labels */
+export function tags(labels, limit = Infinity) {
+  return labels.length > 0 && div('tags', ...labels.slice(0, limit).map((label) => span('tag', visible(label))),
+    labels.length > limit && span('muted', `+${labels.length - limit}`));
 }
 
-/** @param {string} title @param {Child} summary @param {...Child} tools */
+/** @param {string} label @param {HTMLElement} control */
+export const labelled = (label, control) => h('label', { class: 'field' }, label, control);
+
+/**
+ * Explains why a view has nothing to show.
+ * @param {string} title @param {...Child} children
+ */
+export const emptyState = (title, ...children) => div('empty', h('h2', {}, title), ...children);
+
+/** @param {Child} title @param {Child} summary @param {...Child} tools */
 export function heading(title, summary, ...tools) {
   return div('heading', h('h1', {}, title), summary, div('tools', ...tools));
 }

@@ -1,9 +1,10 @@
 // One key. It follows the store until it is edited; from then on another's change is shown beside the edit,
 // and can be overwritten only by the button under that very version.
-import { ask, explain, toast } from './dialog.js';
+import { ask, explain, openDialog, toast } from './dialog.js';
+import { diffView } from './diff_view.js';
 import { button, div, fill, h, notice, span } from './dom.js';
-import { bytesOf, hexDump, number, textOf, visible } from './format.js';
-import { highlight, jsonFault } from './highlight.js';
+import { bytesOf, number, textOf, visible } from './format.js';
+import { jsonFault } from './highlight.js';
 import { readEntry, remove, save, versionOf } from './kv.js';
 import { ValueField } from './value.js';
 
@@ -18,15 +19,7 @@ function factsOf(entry) {
 }
 
 /** @param {Entry | null} entry */
-function theirChange(entry) {
-  if (!entry) {
-    return [' The key was deleted.'];
-  }
-  const bytes = bytesOf(entry.Value);
-  const text = textOf(bytes);
-  return [` Its value at index ${number(entry.ModifyIndex)} is:`,
-    h('pre', { class: 'output' }, ...text === null ? [`(binary) ${hexDump(bytes)}`] : highlight(text || '(empty)'))];
-}
+const valueOf = (entry) => entry && bytesOf(entry.Value);
 
 export class Editor {
   /** @param {string} key */
@@ -96,13 +89,15 @@ export class Editor {
 
   /** @param {Entry | null} entry */
   adopt(entry) {
-    this.field.load(entry && entry.Value);
+    this.field.loadBytes(bytesOf(entry && entry.Value));
     this.rebase(entry);
   }
 
   /** @param {Entry | null} theirs */
   showConflict(theirs) {
-    fill(this.conflict, notice('warn', h('strong', {}, 'Another client changed this key.'), ...theirChange(theirs),
+    fill(this.conflict, notice('warn', h('strong', {}, `Another client ${theirs ? 'changed' : 'deleted'} this key.`),
+      diffView({ label: 'When you began editing', bytes: valueOf(this.base) },
+        { label: theirs ? `Now, at index ${number(theirs.ModifyIndex)}` : 'Now', bytes: valueOf(theirs) }),
       div('buttons', button('Discard my changes', () => this.adopt(theirs)),
         button('Overwrite with mine', () => this.save(theirs)))));
   }
@@ -111,8 +106,12 @@ export class Editor {
   async save(base) {
     const [text, typed] = [this.field.text(), this.field.area.value];
     const fault = jsonFault(text);
-    if (!fault || await ask('Save invalid JSON?', fault, 'Save anyway')) {
-      this.change(() => save(this.key, base, text), 'Saved', typed);
+    const message = h('input', { 'aria-label': 'Message', placeholder: 'Message (optional)', maxlength: '300', autofocus: true });
+    if (await openDialog({ title: `Save ${visible(this.key)}?`, verb: fault ? 'Save anyway' : 'Save', size: 'wide' },
+      fault && notice('warn', `This is not valid JSON: ${fault}`),
+      diffView({ label: 'Current value', bytes: valueOf(base) }, { label: 'New value', bytes: new TextEncoder().encode(text) }),
+      message)) {
+      this.change(() => save(this.key, base, text, message.value), 'Saved', typed);
     }
   }
 

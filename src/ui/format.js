@@ -8,6 +8,15 @@ export const count = (value, one, many = `${one}s`) => `${number(value)} ${value
 
 export const timeNow = () => new Date().toTimeString().slice(0, 8);
 
+/**
+ * Formats an RFC 3339 time in the browser's time zone.
+ * @param {string} time
+ */
+export function dateTime(time) {
+  const date = new Date(time);
+  return new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 19).replace('T', ' ');
+}
+
 /** @param {number} ms */
 export function duration(ms) {
   const seconds = Math.floor(ms / 1000);
@@ -60,12 +69,4 @@ export function textOf(bytes, isCut = false) {
 export function hexDump(bytes) {
   const pairs = Array.from(bytes.subarray(0, 512), (byte) => byte.toString(16).padStart(2, '0'));
   return pairs.join(' ') + (bytes.length > pairs.length ? ' …' : '');
-}
-
-/** @param {string} folder */
-export const folderLink = (folder) => `#keys?${new URLSearchParams({ in: folder })}`;
-
-/** @param {string} key */
-export function keyLink(key, folder = key.slice(0, key.lastIndexOf('/') + 1)) {
-  return `#keys?${new URLSearchParams({ in: folder, key })}`;
 }

@@ -1,7 +1,6 @@
 // Colours for JSON, and for the `name = value` lines and comments of configuration files.
 import { span } from './dom.js';
 
-const COLOURED_SIZE_MAX = 32768; // beyond it typing would lag
 const JSON_TOKENS = /("(?:[^"\\\n]|\\.)*"(?=\s*:))|("(?:[^"\\\n]|\\.)*"?)|(-?\d[\d.eE+-]*|\b(?:true|false|null)\b)/g;
 const TEXT_TOKENS = /(^[ \t]*[\w.-]+(?= *(?:=|:\s)))|("[^"\n]*")|(\b(?:\d[\d.]*|true\b|false\b))|(^[ \t]*[#;].*)/gm;
 const CLASSES = ['name', 'string', 'literal', 'muted']; // by the group that matched
@@ -25,11 +24,11 @@ export function jsonFault(text) {
   }
 }
 
-/** @param {string} text @returns {Child[]} */
-export function highlight(text) {
+/** @param {string} text @param {boolean} isJson @returns {Child[]} */
+export function highlight(text, isJson) {
   const parts = [];
   let end = 0;
-  for (const match of text.slice(0, COLOURED_SIZE_MAX).matchAll(looksLikeJson(text) ? JSON_TOKENS : TEXT_TOKENS)) {
+  for (const match of text.matchAll(isJson ? JSON_TOKENS : TEXT_TOKENS)) {
     parts.push(text.slice(end, match.index), span(CLASSES[match.slice(1).findIndex(Boolean)], match[0]));
     end = (match.index || 0) + match[0].length;
   }

@@ -1,16 +1,18 @@
 // Keys: one page of a folder or of a search, beside the open key. The page never holds more names than that.
 import { ask, explain } from './dialog.js';
-import { button, div, fill, h, heading, searchBox, span } from './dom.js';
+import { button, div, fill, h, heading, span } from './dom.js';
 import { Editor } from './editor.js';
-import { count, folderLink, keyLink, visible } from './format.js';
+import { count, visible } from './format.js';
 import { listFolder, search } from './kv.js';
 import { Table } from './table.js';
+import { folderLink, keyLink, parameter, searchBox } from './url.js';
 
-/** @param {{name: string, folder: string, isOpen: boolean}} row */
-function cellsOf({ name, folder, isOpen }) {
+/** @param {{name: string, folder: string, query: string, isOpen: boolean}} row */
+function cellsOf({ name, folder, query, isOpen }) {
   const isFolder = name.endsWith('/') && name !== folder;
   return [h('a', { class: isFolder ? 'mono folder' : 'mono', 'aria-current': String(isOpen),
-    href: isFolder ? folderLink(name) : keyLink(name, folder) }, visible(name.slice(folder.length)) || '(this folder)')];
+    href: isFolder ? folderLink(name) : keyLink(name, { in: folder, q: query }) },
+  visible(name.slice(folder.length)) || '(this folder)')];
 }
 
 /** @param {string} folder */
@@ -24,6 +26,7 @@ export class Keys {
   /** @param {AbortSignal} signal */
   constructor(signal) {
     this.folder = '';
+    this.query = '';
     this.starts = ['']; // of the pages up to the one shown
     /** @type {import('./kv.js').Page} */
     this.page = { names: [], next: '' };
@@ -43,15 +46,13 @@ export class Keys {
     signal.addEventListener('abort', () => this.load++);
   }
 
-  /** @param {URLSearchParams} parameters */
-  navigate(parameters) {
-    const [folder, key] = [parameters.get('in') || '', parameters.get('key')];
+  navigate() {
+    const [folder, key] = [parameter('in'), parameter('key')];
     this.editor = key ? new Editor(key) : null;
     this.detail.replaceChildren(this.editor ? this.editor.element : div('blank', 'Choose a key to see and edit its value.'));
     fill(this.crumbs, ...crumbsOf(folder));
-    if (folder !== this.folder) {
+    if (folder !== this.folder || this.search.value !== this.query) {
       this.folder = folder;
-      this.search.value = '';
       this.turn(['']);
     } else if (this.page.names.length > 0) {
       this.show(this.page, '');
@@ -74,6 +75,7 @@ export class Keys {
 
   /** @param {string[]} starts */
   turn(starts) {
+    this.query = this.search.value;
     this.starts = starts.length > 0 ? starts : [''];
     this.table.element.scrollTop = 0;
     this.list().catch((error) => this.show({ names: [], next: '' }, explain(error)));
@@ -110,7 +112,7 @@ export class Keys {
   show(page, empty) {
     const open = this.editor && this.editor.key;
     this.page = page;
-    this.table.show(page.names.map((name) => ({ name, folder: this.folder, isOpen: name === open })), empty);
+    this.table.show(page.names.map((name) => ({ name, folder: this.folder, query: this.query, isOpen: name === open })), empty);
     this.previous.disabled = this.starts.length === 1;
     this.next.disabled = !page.next;
     this.previous.hidden = this.next.hidden = this.previous.disabled && this.next.disabled;

@@ -56,11 +56,11 @@ export const versionOf = (entry) => (entry ? entry.ModifyIndex : 0);
 
 /**
  * Keeps the flags and the time to live, which a plain write would drop. False: `base` is out of date.
- * @param {string} key @param {Entry | null} base @param {string} text
+ * @param {string} key @param {Entry | null} base @param {string} text @param {string} message
  */
-export function save(key, base, text) {
+export function save(key, base, text, message) {
   const ttl = base && base.TTL ? `&ttl=${encodeURIComponent(base.TTL)}` : '';
-  return write('PUT', `${pathOf(key)}?cas=${versionOf(base)}&flags=${base ? base.Flags : 0}${ttl}`, text);
+  return write('PUT', `${pathOf(key)}?cas=${versionOf(base)}&flags=${base ? base.Flags : 0}${ttl}`, text, message);
 }
 
 /**

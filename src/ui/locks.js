@@ -1,9 +1,10 @@
 // Locks and sessions: who holds what.
 import { readJson, write } from './api.js';
 import { ask, report } from './dialog.js';
-import { button, div, fill, h, heading, searchBox, span } from './dom.js';
-import { count, keyLink, matches, number, timeNow, visible } from './format.js';
+import { button, div, fill, h, heading, span } from './dom.js';
+import { count, matches, number, timeNow, visible } from './format.js';
 import { Table } from './table.js';
+import { keyLink, searchBox } from './url.js';
 
 // Any write may have moved a lock; long lists are read again less often.
 const REREAD_MS_PER_ROW = 2;
@@ -56,6 +57,12 @@ export class Locks {
     this.element = div('', heading('Locks and sessions', this.summary, this.search),
       this.lockTable.element, this.sessionTable.element);
     addEventListener('outdated', () => { this.rereadAt = 0; }, { signal });
+  }
+
+  navigate() {
+    if (this.refreshedAt) {
+      this.show();
+    }
   }
 
   /** @param {NodeStatus} _node @param {boolean} changed */

@@ -2,24 +2,26 @@
 //
 // A browser allows six connections to a host for all its tabs together, so the page holds no blocking queries.
 // It asks for the node's status, and reads more only if the node has applied something. A hidden tab asks nothing.
+import { Access } from './access.js';
 import { deadline, link, request, token } from './api.js';
 import { ask, askToken, askTokenOnce, explain } from './dialog.js';
 import { byId, fill, h, notice, state } from './dom.js';
 import { Keys } from './keys.js';
 import { Locks } from './locks.js';
+import { Nodes } from './nodes.js';
 import { Overview } from './overview.js';
 import { Services } from './services.js';
 import { onKey } from './shortcuts.js';
+import { displayed, fillSearchBoxes } from './url.js';
 import { Watch } from './watch.js';
 
 const PULSE_MS = 1500;
 const STATUS_TIMEOUT_MS = 6000;
 
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
-const VIEWS = { overview: Overview, services: Services, keys: Keys, locks: Locks, watch: Watch };
+const VIEWS = { overview: Overview, services: Services, keys: Keys, locks: Locks, watch: Watch, nodes: Nodes, access: Access };
 
 let shown = open(sectionName());
-let fragment = location.hash;
 let pulseTimer = 0;
 
 function sectionName() {
@@ -107,13 +109,18 @@ function reload() {
 }
 
 function route(isAfresh = false) {
+  const focused = document.activeElement;
   if (isAfresh || sectionName() !== shown.name) {
     shown.life.abort();
     shown = open(sectionName());
   }
-  fragment = location.hash;
+  displayed.fragment = location.hash;
+  fillSearchBoxes();
   if (shown.view.navigate) {
-    shown.view.navigate(new URLSearchParams(fragment.replace(/^[^?]*/, '')));
+    shown.view.navigate();
+  }
+  if (focused && !focused.isConnected && document.activeElement === document.body) {
+    byId('main').focus({ preventScroll: true });
   }
   reload();
 }
@@ -125,7 +132,7 @@ addEventListener('hashchange', async () => {
   if (!hasUnsaved() || await ask('Discard your changes?', 'The value that you edited is not saved.', 'Discard')) {
     route();
   } else {
-    history.replaceState(null, '', fragment);
+    history.replaceState(null, '', displayed.fragment);
   }
 });
 addEventListener('tokenchange', () => {

@@ -1,4 +1,4 @@
-// What can be done to an instance.
+// Maintenance mode and deregistration of instances and catalog nodes.
 import { write } from './api.js';
 import { ask, report } from './dialog.js';
 import { h } from './dom.js';
@@ -10,6 +10,9 @@ const nameOf = ({ Node, Service }) => visible(`${Service.ID} on ${Node.Node}`);
 /** @param {Instance} instance */
 const pathOf = ({ Node, Service }) =>
   `agent/service/maintenance/${encodeURIComponent(Service.ID)}?node=${encodeURIComponent(Node.Node)}`;
+
+/** @param {string} node */
+const nodePathOf = (node) => `agent/maintenance?node=${encodeURIComponent(node)}`;
 
 /** @param {Instance} instance */
 export async function startMaintenance(instance) {
@@ -28,7 +31,7 @@ export async function startMaintenance(instance) {
 export async function endMaintenance(instance, check) {
   const [node, service] = [instance.Node.Node, instance.Service.Service];
   const wider = new Map([
-    ['_node_maintenance', { scope: `on ${node}`, path: `agent/maintenance?node=${encodeURIComponent(node)}&` }],
+    ['_node_maintenance', { scope: `on ${node}`, path: `${nodePathOf(node)}&` }],
     ['_service_maintenance', { scope: `of ${service}`, path: `catalog/maintenance/${encodeURIComponent(service)}?` }],
   ]).get(check.CheckID);
   if (!wider || await ask('End maintenance?', `Maintenance ends for all instances ${visible(wider.scope)}.`, 'End')) {
@@ -42,5 +45,25 @@ export async function remove(instance) {
   if (await ask('Remove this instance?', text, 'Remove')) {
     const body = JSON.stringify({ Node: instance.Node.Node, ServiceID: instance.Service.ID });
     report(write('PUT', 'catalog/deregister', body), 'Instance removed');
+  }
+}
+
+/** @param {string} node */
+export async function startNodeMaintenance(node) {
+  const reason = h('input', { 'aria-label': 'Reason', placeholder: 'Reason (optional)' });
+  const text = `All instances on ${visible(node)} are reported as unhealthy until you end the maintenance.`;
+  if (await ask('Start maintenance', text, 'Start', reason)) {
+    report(write('PUT', `${nodePathOf(node)}&enable=true&reason=${encodeURIComponent(reason.value)}`), 'Maintenance started');
+  }
+}
+
+/** @param {string} node */
+export const endNodeMaintenance = (node) => report(write('PUT', `${nodePathOf(node)}&enable=false`), 'Maintenance ended');
+
+/** @param {string} node */
+export async function removeNode(node) {
+  const text = `${visible(node)} is deregistered with all its instances and checks. Running instances may register again.`;
+  if (await ask('Remove this node?', text, 'Remove')) {
+    report(write('PUT', 'catalog/deregister', JSON.stringify({ Node: node })), 'Node removed');
   }
 }

@@ -1,4 +1,4 @@
-// Keys beyond Tab and Enter: 1 to 5 for the sections, / to search, arrows in tables.
+// Keys beyond Tab and Enter: digits for the sections, / to search, arrows in tables.
 import { controlsOf } from './table.js';
 
 /** @param {HTMLElement} from @param {boolean} isDown */

@@ -22,7 +22,7 @@ export class Table {
     this.rows = new Map();
     this.body = h('tbody');
     this.foot = div('foot', 'Loading…');
-    const head = h('thead', {}, h('tr', {}, ...columns.map((title) => h('th', { scope: 'col' }, title))));
+    const head = h('thead', {}, h('tr', {}, ...columns.map((title) => h('th', { scope: 'col', 'data-label': title }, title))));
     this.element = div('card', h('table', { class: name, 'aria-label': name }, head, this.body), this.foot);
     this.showMore = () => {};
   }

@@ -13,7 +13,8 @@ interface Member {
   differs_at?: number; snapshot_size?: number; progress?: string;
 }
 
-interface Check { CheckID: string; Name: string; Status: string; Output: string; Notes: string }
+interface CatalogNode { Node: string; Address: string; Meta: Record<string, string> | null }
+interface Check { Node: string; CheckID: string; Name: string; Status: string; Output: string; Notes: string }
 
 interface Instance {
   Node: { Node: string; Address: string };
@@ -29,6 +30,17 @@ interface Entry { Value: string | null; Flags: string; ModifyIndex: number; Sess
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
 interface HeldLock { Key: string; Session: string; AcquireIndex: number }
 
+interface AclLink { ID: string; Name: string }
+
+/** A token, policy or role. */
+interface AclItem {
+  ID?: string; AccessorID?: string; Name?: string; Description: string; ModifyIndex?: number;
+  Rules?: string; Datacenters?: string[]; Policies?: AclLink[]; Roles?: AclLink[];
+  ServiceIdentities?: { ServiceName: string }[]; NodeIdentities?: { NodeName: string }[];
+  TemplatedPolicies?: { TemplateName: string; TemplateVariables: { name: string } }[];
+  CreateTime?: string; ExpirationTime?: string; AuthMethod?: string;
+}
+
 interface StreamEvent {
   type: string;
   data: { Key?: string; Prefix?: string; Value?: string | null; Index?: number; ModifyIndex?: number; Cause?: string };
@@ -43,7 +55,7 @@ interface View {
   element: HTMLElement;
   /** Called while the tab is visible, never twice at once. `changed`: the store may differ from the last call. */
   refresh(node: NodeStatus, changed: boolean): Promise<void>;
-  /** Takes what follows the `?` in the fragment. */
-  navigate?(parameters: URLSearchParams): void;
+  /** Called when the section opens and whenever its URL parameters change. */
+  navigate?(): void;
   hasUnsaved?(): boolean;
 }

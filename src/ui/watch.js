@@ -1,8 +1,9 @@
 // Watch: the changes of keys as they happen, the newest first.
-import { button, div, fill, h, heading, searchBox, span, state } from './dom.js';
-import { bytesOf, count, keyLink, matches, number, textOf, timeNow, visible } from './format.js';
+import { button, div, fill, h, heading, span, state } from './dom.js';
+import { bytesOf, count, matches, number, textOf, timeNow, visible } from './format.js';
 import { Stream } from './stream.js';
 import { Table } from './table.js';
+import { keyLink, searchBox } from './url.js';
 
 const KEPT_MAX = 1000;
 const PREVIEW_BASE64_SIZE = 160;
@@ -41,13 +42,21 @@ export class Watch {
     this.isPaused = false;
     this.stream = new Stream('', (event) => this.take(event));
     this.summary = span('muted');
-    this.prefix = h('input', { placeholder: 'Key prefix', 'aria-label': 'Key prefix', input: () => this.restart() });
+    this.prefix = searchBox('Key prefix', () => this.restart(), 'prefix', 'text');
     this.search = searchBox('Filter', () => this.show());
     this.pause = button('Pause', () => this.toggle());
     this.table = new Table('changes', ['Key', 'Change', 'Value', 'Index', 'Received'], ({ id }) => String(id), cellsOf);
     this.element = div('', heading('Watch', this.summary, this.prefix, this.search, this.pause), this.table.element);
     signal.addEventListener('abort', () => this.stream.close());
     document.addEventListener('visibilitychange', () => this.stream.close(), { signal });
+  }
+
+  navigate() {
+    if (this.prefix.value !== this.stream.prefix) {
+      this.restart();
+    } else if (this.seen > 0) {
+      this.show();
+    }
   }
 
   async refresh() {

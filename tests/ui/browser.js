@@ -51,6 +51,18 @@ class Page {
     return this.send('Page.navigate', { url: `${member.url}/ui/#${fragment}` });
   }
 
+  async openWithToken(member, fragment, secret) {
+    await this.send('Page.enable');
+    await this.send('Page.addScriptToEvaluateOnNewDocument', { source: `sessionStorage.setItem('raftkv-token', '${secret}')` });
+    await this.open(member, fragment);
+  }
+
+  async reload() {
+    await this.evaluate('window.isOld = true');
+    await this.send('Page.reload');
+    await until('the page has reloaded', () => this.evaluate('!window.isOld'));
+  }
+
   close() {
     return this.browser.send('Target.closeTarget', { targetId: this.targetId });
   }
@@ -89,6 +101,18 @@ class Page {
     await this.click(`${selector}:read-write`);
     await this.evaluate('document.activeElement.select()');
     await this.send('Input.insertText', { text });
+  }
+
+  // Saves the open key with the keyboard, confirming the diff.
+  async save(message = '') {
+    await this.press('Control+Enter');
+    await this.sees('dialog .diff');
+    await this.send('Input.insertText', { text: message });
+    await this.press('Enter');
+  }
+
+  texts(selector) {
+    return this.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map((one) => one.textContent)`);
   }
 
   async emulate(width, height, scheme) {

@@ -90,4 +90,15 @@ async function startCluster(size, flags = []) {
   return members;
 }
 
-module.exports = { startCluster };
+// A single node that denies by default. Its own requests use the management token.
+async function startSecured() {
+  const [node] = await startCluster(1, ['--acl', 'on']);
+  const { SecretID: manager } = await node.put('acl/bootstrap?insecure-peers');
+  Object.assign(node.headers, { 'X-Consul-Token': manager });
+  return { node, manager };
+}
+
+let secured;
+const securedNode = () => (secured = secured || startSecured());
+
+module.exports = { securedNode, startCluster, startSecured };

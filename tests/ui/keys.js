@@ -15,7 +15,8 @@ exports['a key is found and changed with the keyboard alone'] = async ({ page, n
   await page.sees('.keys tbody tr:only-child');
   await page.press('ArrowDown', 'Enter');
   await page.sees('textarea:read-write');
-  await page.press('Tab', ...'1/2', 'Control+Enter');
+  await page.press('Tab', ...'1/2');
+  await page.save();
   await stored(node, 'deep/down/zebra', '1/2');
 };
 
@@ -24,14 +25,16 @@ exports['a lost compare-and-set shows the other value and overwrites nothing'] =
   await page.open(node, 'keys?key=race');
   await page.type('textarea', 'mine');
   await node.put('kv/race', 'faster');
-  await page.press('Control+Enter');
-  await page.sees('.conflict pre', 'faster');
+  await page.save();
+  await page.sees('.conflict ins', 'faster');
   await page.sees('#toast', 'Not saved');
   await page.screenshot('conflict');
   assert.strictEqual(await node.value('race'), 'faster');
   await page.click('button', 'Overwrite with mine');
+  await page.sees('dialog del', 'faster');
+  await page.press('Enter');
   await stored(node, 'race', 'mine');
-  await page.misses('.conflict pre');
+  await page.misses('.conflict ins');
   await node.put('kv/race', 'followed live');
   await page.sees('.code', 'followed live');
 };
@@ -44,7 +47,7 @@ exports['saving keeps flags, time to live and line ends; binary is read-only'] =
   await page.sees('textarea:read-only');
   await page.click('.keys a', 'dos');
   await page.type('textarea', 'c\nd');
-  await page.click('button', 'Save');
+  await page.save();
   await stored(node, 'dos', 'c\r\nd');
   assert.match(await (await node.fetch('/v1/kv/dos')).text(), /"Flags":18446744073709551615,.*"TTL":"1h/);
 };
@@ -75,4 +78,69 @@ exports['a large folder comes in pages, and is searched to its end'] = async ({ 
   await page.sees('.keys tr:first-child', '10100');
   await page.type('input', '20999');
   await page.sees('.keys tr:only-child', '20999');
+};
+
+exports['a search survives opening a result, reloading and going back'] = async ({ page, node }) => {
+  await node.setAll(['url/a&b 1', 'url/a&b 2', 'url/other']);
+  await page.open(node, 'keys?in=url/');
+  await page.type('input', 'a&b');
+  await page.sees('.pager', 'Searched');
+  await page.click('.keys a', 'a&b 2');
+  await page.sees('.editor h2', 'a&b 2');
+  await page.reload();
+  await page.sees('.editor h2', 'a&b 2');
+  await page.sees('.keys tr:nth-child(2):last-child');
+  await page.click('.heading a', 'All keys');
+  await page.sees('.keys .folder', 'url/');
+  await page.evaluate('history.back()');
+  await page.sees('.keys tr:nth-child(2):last-child', 'a&b 2');
+  assert.strictEqual(await page.evaluate('document.querySelector("input").value'), 'a&b');
+};
+
+exports['saving shows only the changed lines first, and Cancel writes nothing'] = async ({ page, node }) => {
+  const lines = Array.from({ length: 40 }, (_, i) => `option${i + 1} = ${'long '.repeat(i === 5 ? 60 : 1)}`);
+  await node.put('kv/lines', lines.join('\n'));
+  await page.open(node, 'keys?key=lines');
+  const edited = ['# new', ...lines.slice(0, 38), 'option39 = short ', lines[39]];
+  await page.type('textarea', edited.join('\n'));
+  assert.deepStrictEqual(await page.texts('.code pre > div'), edited);
+  assert(await page.evaluate('{ const area = document.activeElement; area.scrollHeight === area.clientHeight }'));
+  await page.press('Control+Enter');
+  await page.sees('dialog ins[data-line="40"] mark', 'short');
+  assert.deepStrictEqual(await page.texts('dialog :is(del, ins)'), ['# new', lines[38], edited[39]]);
+  await page.misses('dialog', 'option20');
+  await page.click('dialog button', 'Show 32 unchanged lines');
+  await page.sees('dialog', 'option20');
+  await page.click('dialog button', 'Cancel');
+  await page.misses('dialog');
+  assert.strictEqual(await node.value('lines'), lines.join('\n'));
+};
+
+function longestCommonSubsequence(a, b) {
+  let row = Array(b.length + 1).fill(0);
+  for (const line of a) {
+    const above = row;
+    row = [0];
+    b.forEach((other, at) => row.push(line === other ? above[at] + 1 : Math.max(row[at], above[at + 1])));
+  }
+  return row[b.length];
+}
+
+exports['the diff lists every line once and is minimal'] = async ({ page, node }) => {
+  let seed = 23;
+  const random = (limit) => (seed = seed * 48271 % 2147483647) % limit;
+  const text = () => Array.from({ length: random(14) }, () => 'abc'[random(3)]);
+  const unrelated = ['a', 'b'].map((side) => Array.from({ length: 1500 }, (_, i) => side + i)); // over the edit limit
+  const pairs = [...Array.from({ length: 500 }, () => [text(), text()]), unrelated];
+  await page.open(node, 'keys');
+  await page.sees('.heading');
+  const results = await page.evaluate(`import('./diff.js').then(({ diffRows }) =>
+    ${JSON.stringify(pairs)}.map(([a, b]) => diffRows(a, b)))`);
+  pairs.forEach(([a, b], at) => {
+    const same = results[at].filter((row) => row.isSame);
+    assert.deepStrictEqual(results[at].map((row) => row.left).filter(Boolean), a.map((_, i) => i + 1));
+    assert.deepStrictEqual(results[at].map((row) => row.right).filter(Boolean), b.map((_, i) => i + 1));
+    assert(same.every(({ left, right }) => a[left - 1] === b[right - 1]));
+    assert.strictEqual(same.length, longestCommonSubsequence(a, b));
+  });
 };

@@ -1,49 +1,80 @@
-// Screenshots of a made-up shop, for people to look at.
+// Screenshots of a made-up shop with 60 services, 600 instances and 5,000 keys.
 'use strict';
 const assert = require('assert');
+const { startSecured } = require('./cluster');
 
-const CONFIG = { currency: 'EUR', retries: 3, providers: ['card', 'invoice'], sandbox: false };
-const INSTANCES = [
-  ['checkout', 8080, ['v2.4', 'public']],
-  ['checkout', 8080, ['v2.5', 'canary'], 'critical', 'GET /health: 503 Service Unavailable: connection pool exhausted'],
-  ['search', 9200, ['v8'], 'warning', 'GET /health: 429 Too Many Requests'],
-  ['postgres', 5432, ['primary']], ['postgres', 5432, ['replica']], ['storefront', 443, ['public']],
-];
+const CONFIG = { currency: 'EUR', retries: 3, timeout_ms: 2500, providers: ['card', 'invoice'], sandbox: false };
+const TEAMS = ['billing', 'cart', 'catalog', 'checkout', 'identity', 'mail', 'orders', 'reviews', 'search', 'shipping'];
+const SERVICES = TEAMS.flatMap((team) => ['api', 'cache', 'db', 'queue', 'web', 'worker'].map((part) => `${team}-${part}`));
+const FAULTS = {
+  181: ['critical', 'GET /health: 503 Service Unavailable: connection pool exhausted'],
+  184: ['critical', 'dial tcp: connection refused'], 187: ['warning', 'GET /health: 429 Too Many Requests'],
+  503: ['warning', 'replication lag is 42 s'],
+};
 
 async function registerShop(node) {
-  for (const [i, [Service, Port, Tags, status, output]] of INSTANCES.entries()) {
-    await node.register(`host-0${i + 1}`, { ID: `${Service}-${i + 1}`, Service, Port, Tags,
-      Address: `192.0.2.${11 + i}`, Meta: { zone: 'abc'[i % 3] } }, status, output);
-  }
+  await Promise.all(Array.from({ length: 40 }, async (_, host) => {
+    for (let i = host; i < 600; i += 40) {
+      const [Service, Address] = [SERVICES[Math.floor(i / 10)], `192.0.2.${11 + host}`];
+      const [ID, [Status, Output]] = [`${Service}-${i % 10}`, FAULTS[i] || ['passing', '']];
+      const Tags = [`v2.${Math.floor(i / 10) % 7}`, ...i % 70 === 44 ? ['canary'] : [], ...Service.endsWith('web') ? ['public'] : []];
+      await node.put('catalog/register', { Node: `host-${host + 1}`, Address, NodeMeta: { zone: 'abc'[host % 3] },
+        Service: { ID, Service, Port: 8000 + Math.floor(i / 10), Tags },
+        Check: { CheckID: ID, Name: 'HTTP', ServiceID: ID, Status, Output } });
+    }
+  }));
 }
 
 async function writeShop(node) {
-  await node.setAll(['shop/flags/banner', 'shop/limits/rate', 'shop/motd', 'shop/old', 'shop/search.ini']);
+  await node.put('acl/policy', { Name: 'shop-write', Description: 'Changes the settings of the shop',
+    Rules: 'key_prefix "shop/" { policy = "write" }' });
+  await node.put('acl/role', { Name: 'deployer', Description: 'Release pipelines', Policies: [{ Name: 'shop-write' }] });
+  await node.put('acl/token', { Description: 'Release pipeline', Roles: [{ Name: 'deployer' }], ExpirationTTL: '24h' });
+  await node.put('acl/token', { Description: 'Checkout service', ServiceIdentities: [{ ServiceName: 'checkout-api' }] });
+  for (let batch = 0; batch < 5; batch++) {
+    await node.setAll(Array.from({ length: 1000 }, (_, i) => `shop/${TEAMS[i % 10]}/setting-${batch * 1000 + i}`));
+  }
   await node.put('kv/shop/checkout.json', JSON.stringify(CONFIG, null, 2));
-  await node.call('DELETE', 'kv/shop/old');
   await node.lock('service/postgres/leader', 'patroni-1');
   await node.lock('jobs/invoices', 'nightly-billing');
 }
 
 async function portray(page, name) {
-  for (const [width, height] of [[360, 740], [768, 740], [1200, 480]]) {
-    for (const scheme of ['dark', 'light']) {
-      await page.emulate(width, height, scheme);
-      await page.screenshot(`${name}-${width}-${scheme}`);
-    }
+  for (const [width, height, scheme] of [[360, 740, 'light'], [768, 740, 'dark'], [1200, 720, 'dark'], [1200, 720, 'light']]) {
+    await page.emulate(width, height, scheme);
+    await page.screenshot(`${name}-${width}-${scheme}`);
     assert.strictEqual(await page.evaluate('document.documentElement.scrollWidth'), width, `${name} is too wide`);
   }
 }
 
-exports['every section fits three widths'] = async ({ page, node }) => {
-  await registerShop(node);
-  await page.open(node, 'watch');
+const PAGES = [
+  ['overview', 'overview', '2 health checks are failing'],
+  ['services', 'services', '600 instances of 60 services, 2 failing'],
+  ['instances', 'services?service=checkout-api', '10 instances, 2 failing'],
+  ['nodes', 'nodes', '41 nodes'],
+  ['node', 'nodes?node=host-22', '15 instances'],
+  ['locks', 'locks', '2 locks'],
+  ['tokens', 'access', '4 tokens'],
+  ['keys', 'keys?in=shop/&key=shop/checkout.json', 'Valid JSON'],
+];
+
+exports['every section fits three widths'] = async ({ page }) => {
+  const { node, manager } = await startSecured();
+  await Promise.all([registerShop(node), writeShop(node)]);
+  await page.openWithToken(node, 'watch', manager);
   await page.sees('.foot', 'Waiting');
-  await writeShop(node);
-  for (const [fragment, text] of [['watch', 'jobs/invoices'], ['overview', '1 health check is failing'],
-    ['services', '6 instances of 4 services'], ['keys?in=shop/&key=shop/checkout.json', 'Valid JSON'], ['locks', '2 locks']]) {
+  await node.put('kv/shop/motd', 'Free shipping this week');
+  await node.call('DELETE', 'kv/shop/cart/setting-1');
+  await page.sees('main', 'setting-1');
+  await portray(page, 'watch');
+  for (const [name, fragment, text] of PAGES) {
     await page.open(node, fragment);
     await page.sees('main', text);
-    await portray(page, fragment.split('?')[0]);
+    await portray(page, name);
   }
+  await page.type('textarea', JSON.stringify({ ...CONFIG, retries: 5, providers: ['card', 'invoice', 'wallet'] }, null, 2));
+  await page.press('Control+Enter');
+  await page.sees('dialog .diff');
+  await portray(page, 'save');
+  await node.kill();
 };

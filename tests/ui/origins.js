@@ -25,7 +25,7 @@ async function save(page, node, url) {
   await node.put('kv/origin', 'old');
   await page.open({ url }, 'keys?key=origin');
   await page.type('textarea', 'new');
-  await page.press('Control+Enter');
+  await page.save();
 }
 
 const savesThroughProxy = (headersFor) => ({ page, node }) => withProxy(node, headersFor(node), async (url) => {

@@ -5,8 +5,8 @@ const assert = require('assert');
 const { Browser } = require('./browser');
 const { startCluster } = require('./cluster');
 
-// The first shows a store that no other has written to; the last ends nodes.
-const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'failures'];
+// The last suite stops nodes.
+const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'failures'];
 
 async function passes(name, test, browser, members) {
   const page = await browser.newPage();

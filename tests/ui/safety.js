@@ -1,5 +1,6 @@
 'use strict';
 const assert = require('assert');
+const { securedNode } = require('./cluster');
 
 const HOSTILE = '"><img src=x onerror=window.pwned=1><script>window.pwned=1<\\script>&amp;?#%41';
 
@@ -35,11 +36,33 @@ exports['hostile texts stay text'] = async ({ page, node }) => {
   await staysText(page, '.keys a', '.heading a', 'h2', '.code');
   await page.open(node, 'locks');
   await staysText(page, '.locks a', '.sessions strong');
-  await page.open(node, 'services');
-  await page.sees('.services td');
-  await page.type('input', 'onerror');
+  await page.open(node, 'services?q=onerror');
+  await staysText(page, '.services .tag');
+  await page.click('.services a', 'odd');
+  await page.sees('.instances td');
   await page.click('button', 'Remove');
   await staysText(page, '.tag', '.output', 'dialog');
   await assert.rejects(page.evaluate('document.body.innerHTML = "<b>"'), /TrustedHTML/);
   page.excuse('TrustedHTML');
+};
+
+exports['markup in ACL descriptions, node metadata and URL parameters stays text'] = async ({ page }) => {
+  const { node, manager } = await securedNode();
+  await node.put('acl/policy', { Name: 'markup', Description: HOSTILE, Rules: `# ${HOSTILE}` });
+  await node.put('acl/token', { Description: HOSTILE });
+  await node.put('catalog/register', { Node: 'markup', Address: '192.0.2.1', NodeMeta: { a: HOSTILE } });
+  await page.emulate(360, 740, 'light');
+  await page.openWithToken(node, 'access?q=onerror', manager);
+  await staysText(page, '.tokens .title');
+  await page.click('button', 'Delete');
+  await staysText(page, 'dialog p');
+  await page.press('Escape');
+  await page.open(node, 'access?tab=policies');
+  await page.click('.policies .title', 'markup');
+  await staysText(page, '.policies td', 'dialog .code');
+  await page.press('Escape');
+  await page.open(node, 'nodes');
+  await staysText(page, '.nodes .tag');
+  await page.open(node, `nodes?node=${encodeURIComponent(HOSTILE)}`);
+  await staysText(page, 'h1');
 };

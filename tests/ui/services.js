@@ -9,6 +9,7 @@ exports['failing instances come first, are found by meta, copied and removed'] =
   await node.register('post', { ...mail, ID: 'alive' });
   await page.open(node, 'services');
   await page.type('input', 'rack=r7');
+  await page.click('.services tr:only-child a', 'mail');
   await page.sees('tbody tr:only-child', 'alive');
   await node.register('post', { ...mail, ID: 'ghost' }, 'critical', 'connection refused');
   await page.sees('tbody tr:first-child .output', 'connection refused');
@@ -27,8 +28,7 @@ exports['failing instances come first, are found by meta, copied and removed'] =
 
 exports['maintenance starts and ends, and the keyboard keeps its place'] = async ({ page, node }) => {
   await node.register('far', { Service: 'cache', ID: 'cache 1', Port: 1 });
-  await page.open(node, 'services');
-  await page.type('input', 'cache');
+  await page.open(node, 'services?service=cache');
   await page.click('button', 'Maintenance');
   await page.press(...'a&b', 'Enter');
   await page.sees('.output', 'a&b');
@@ -41,9 +41,44 @@ exports['maintenance starts and ends, and the keyboard keeps its place'] = async
 exports['the maintenance of a whole service ends after a question'] = async ({ page, node }) => {
   await node.register('far', { Service: 'queue', ID: 'queue' });
   await node.put('catalog/maintenance/queue?enable=true');
-  await page.open(node, 'services');
-  await page.type('input', 'queue');
+  await page.open(node, 'services?service=queue');
   await page.click('button', 'End maintenance');
   await page.click('dialog button', 'End');
   await page.sees('td', 'Passing');
+};
+
+exports['a service row counts its instances, and Back returns to the search'] = async ({ page, node }) => {
+  for (const [i, status] of ['passing', 'critical', 'passing', 'warning'].entries()) {
+    await node.register(`rack-${i % 2}`, { Service: 'ledger', ID: `ledger-${i}` }, status);
+  }
+  await node.register('rack-0', { Service: 'a-ledger', ID: 'a-ledger' });
+  await page.open(node, 'services');
+  await page.type('input', 'ledger');
+  await page.sees('.heading', '5 instances of 2 services');
+  assert.deepStrictEqual(await page.texts('.counts > *'), ['1 failing', '1 warning', '2 passing', '1 passing']);
+  await page.press('ArrowDown', 'Enter');
+  await page.sees('.instances tr:nth-child(4):last-child');
+  await page.click('.instances a', 'rack-1');
+  await page.sees('h1', 'Nodes / rack-1');
+  await page.sees('.instances tr:nth-child(2):last-child', 'ledger-3');
+  await page.evaluate('history.go(-2)');
+  await page.sees('.heading', '5 instances of 2 services');
+};
+
+exports['a node shows its own checks, enters maintenance and is removed'] = async ({ page, node }) => {
+  await node.register('shed', { Service: 'pump', ID: 'pump' }, 'critical', 'pump is dry');
+  await node.put('catalog/register', { Node: 'shed', Address: '192.0.2.1', NodeMeta: { room: 'b2' },
+    Check: { CheckID: 'disk', Name: 'Disk', Status: 'warning', Output: '91% full' } });
+  await page.open(node, 'nodes?q=room%3Db2');
+  await page.sees('.nodes tr:only-child .output', '91% full');
+  await page.misses('.output', 'pump is dry');
+  await page.click('button', 'Maintenance');
+  await page.press(...'move', 'Enter');
+  await page.sees('.output', 'move');
+  await page.click('button', 'End maintenance');
+  await page.misses('.output', 'move');
+  await page.click('button', 'Remove');
+  await page.click('dialog button', 'Remove');
+  await page.sees('.foot', 'No node matches');
+  assert.deepStrictEqual(await node.get('catalog/service/pump'), []);
 };

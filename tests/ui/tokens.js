@@ -1,15 +1,13 @@
 'use strict';
 const assert = require('assert');
-const { startCluster } = require('./cluster');
+const { startSecured } = require('./cluster');
 
 const RULES = `key_prefix "open/" { policy = "read" } service "open" { policy = "read" }
   node_prefix "" { policy = "read" } session_prefix "" { policy = "read" }`;
 
 // A node that denies by default, and a token that may read half of what it has.
 async function startClosed() {
-  const [node] = await startCluster(1, ['--acl', 'on']);
-  const { SecretID: manager } = await node.put('acl/bootstrap?insecure-peers');
-  Object.assign(node.headers, { 'X-Consul-Token': manager });
+  const { node, manager } = await startSecured();
   await node.put('acl/policy', { Name: 'half', Rules: RULES });
   for (const name of ['closed', 'open']) {
     await node.lock(`${name}/lock`, 'holder');
@@ -57,12 +55,13 @@ exports['a narrow token shows its part, and a refused edit is kept'] = async ({ 
   }
   await page.open(node, 'keys?key=open/lock');
   await page.type('textarea', 'edited');
-  await page.press('Control+Enter');
+  await page.save();
   await page.sees('#toast', 'Permission denied');
   await page.click('#token');
   await enter(page, manager);
   await page.misses('dialog');
   await page.click('button', 'Save');
+  await page.click('dialog button', 'Save');
   await page.sees('.primary:disabled');
   assert.strictEqual(await node.value('open/lock'), 'edited');
 };

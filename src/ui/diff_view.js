@@ -1,0 +1,97 @@
+// Two values side by side, with the differences marked.
+import { commonEnds, diffRows } from './diff.js';
+import { button, div, h } from './dom.js';
+import { count, hexDump, textOf, visible } from './format.js';
+
+const CONTEXT_LINES = 3;
+const ROWS_STEP = 500;
+
+/** @typedef {import('./diff.js').DiffRow} DiffRow */
+/** @typedef {{label: string, bytes: Uint8Array | null}} Side `bytes` is null if the key does not exist */
+
+/** @param {Uint8Array | null} bytes */
+function linesOf(bytes) {
+  const text = bytes && textOf(bytes);
+  if (bytes && text === null) {
+    return [`Binary value, ${count(bytes.length, 'byte')}`, ...hexDump(bytes).match(/.{1,48}/g) || []];
+  }
+  return text ? text.split('\n') : [];
+}
+
+/**
+ * Marks the part of `line` that differs from `other`, including a carriage return, which is otherwise invisible.
+ * @param {string} line @param {string | undefined} other
+ */
+function markChange(line, other) {
+  if (other === undefined) {
+    return [visible(line)];
+  }
+  const characters = [...line];
+  const [head, tail] = commonEnds(characters, [...other]);
+  const [before, changed, after] = [[0, head], [head, characters.length - tail], [characters.length - tail]]
+    .map((range) => visible(characters.slice(...range).join('')));
+  return [before, changed && h('mark', {}, changed.replaceAll('\r', '\\r')), after];
+}
+
+/** @param {DiffRow} row @param {string[]} a @param {string[]} b */
+function rowElement({ left, right, isSame }, a, b) {
+  /** @param {'del' | 'ins'} tag @param {number} line @param {string} text @param {string} other */
+  const cell = (tag, line, text, other) => (line === 0 ? div('absent')
+    : h(isSame ? 'div' : tag, { 'data-line': String(line) }, ...isSame ? [visible(text)] : markChange(text, other)));
+  return div(isSame ? 'pair same' : 'pair', cell('del', left, a[left - 1], b[right - 1]), cell('ins', right, b[right - 1], a[left - 1]));
+}
+
+/**
+ * A button that replaces itself with more rows.
+ * @param {string} label @param {() => HTMLElement[]} render
+ */
+function expander(label, render) {
+  const element = button(label, () => {
+    const view = /** @type {HTMLElement} */ (element.parentElement);
+    element.replaceWith(...render());
+    view.focus({ preventScroll: true });
+  }, 'quiet');
+  return element;
+}
+
+/**
+ * Renders at most ROWS_STEP rows. With `isFolded`, unchanged lines that are far from a change are collapsed.
+ * @param {DiffRow[]} rows @param {string[]} a @param {string[]} b @param {boolean} isFolded @returns {HTMLElement[]}
+ */
+function renderRows(rows, a, b, isFolded) {
+  const isFar = (/** @type {number} */ at) => isFolded && at < rows.length &&
+    rows.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).every((row) => row.isSame);
+  const elements = [];
+  let at = 0;
+  while (at < rows.length && elements.length < ROWS_STEP) {
+    const start = at;
+    while (isFar(at)) {
+      at++;
+    }
+    if (at - start > 1) {
+      const hidden = rows.slice(start, at);
+      elements.push(expander(`Show ${count(hidden.length, 'unchanged line')}`, () => renderRows(hidden, a, b, false)));
+    } else {
+      elements.push(rowElement(rows[start], a, b));
+      at = start + 1;
+    }
+  }
+  const rest = rows.slice(at);
+  return rest.length === 0 ? elements
+    : [...elements, expander(`Show more (${count(rest.length, 'line')})`, () => renderRows(rest, a, b, isFolded))];
+}
+
+/** @param {Side} side */
+const titleOf = ({ label, bytes }) => div('', label, bytes ? bytes.length === 0 && ' (empty)' : ' (does not exist)');
+
+/** @param {Side} before @param {Side} after */
+export function diffView(before, after) {
+  const [a, b] = [linesOf(before.bytes), linesOf(after.bytes)];
+  const rows = diffRows(a, b);
+  const looksSame = rows.every((row) => row.isSame);
+  const [x, y] = [before.bytes, after.bytes];
+  const note = looksSame && x && y && (x.length === y.length && x.every((byte, at) => byte === y[at])
+    ? 'The values are identical.' : 'The values differ after the bytes shown.');
+  return h('div', { class: 'diff', role: 'group', 'aria-label': 'Differences', tabindex: '0' },
+    div('pair titles', titleOf(before), titleOf(after)), note && h('p', {}, note), ...renderRows(rows, a, b, !looksSame));
+}

@@ -1,0 +1,71 @@
+// The table of service instances, used for one service and for one node.
+import { readJson } from './api.js';
+import { healthLabel, rankOf, STATES } from './catalog.js';
+import { copy } from './dialog.js';
+import { button, div, h, span, tags } from './dom.js';
+import { matches, visible } from './format.js';
+import { isMaintenance } from './health.js';
+import { endMaintenance, remove, startMaintenance } from './service_actions.js';
+import { Table } from './table.js';
+import { linkTo } from './url.js';
+
+const COLUMNS = ['Instance', 'Health', 'Address', 'Node', 'Tags', 'Actions', 'Output'];
+
+/** Returns all instances, failing ones first. */
+export async function readInstances() {
+  /** @type {Instance[]} */
+  const instances = await readJson('health/instances');
+  return instances.sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** @param {Instance} instance */
+function addressOf({ Node, Service }) {
+  const host = Service.Address || Node.Address;
+  return Service.Port ? `${host.includes(':') ? `[${host}]` : host}:${Service.Port}` : host;
+}
+
+/** @param {Record<string, string> | null} meta */
+export const metaLabels = (meta) => Object.entries(meta || {}).map((pair) => pair.join('='));
+
+/** @param {Instance} instance */
+const labelsOf = ({ Service }) => [...Service.Tags || [], ...metaLabels(Service.Meta)];
+
+/** @param {Instance[]} instances @param {string} query */
+export function findInstances(instances, query) {
+  return instances.filter((one) => matches(query,
+    [one.Service.Service, one.Service.ID, one.Node.Node, addressOf(one), STATES[rankOf(one)].word, ...labelsOf(one)]));
+}
+
+/** @param {string} address */
+export function addressButton(address) {
+  return h('button', { class: 'copy mono', title: 'Copy', 'aria-label': `Copy ${address}`, click: () => copy(address) }, address);
+}
+
+/** @param {Check[]} checks */
+export function checkOutput(checks) {
+  const lines = checks.filter((check) => check.Status !== 'passing')
+    .map((check) => `${check.Name}: ${(check.Output || check.Notes || check.Status).trim()}`);
+  return lines.length > 0 && h('pre', { class: 'output' }, lines.join('\n'));
+}
+
+/** @param {Instance} instance */
+function actionsOf(instance) {
+  const check = instance.Checks.find(isMaintenance);
+  return div('actions', check ? button('End maintenance', () => endMaintenance(instance, check), 'quiet')
+    : button('Maintenance', () => startMaintenance(instance), 'quiet'),
+  button('Remove', () => remove(instance), 'quiet'));
+}
+
+/** @param {Instance} instance @param {boolean} hasService */
+function cellsOf(instance, hasService) {
+  const [{ Service: service, ID: id }, node] = [instance.Service, instance.Node.Node];
+  const name = hasService ? span('', h('a', { class: 'title', href: linkTo('services', { service }) }, visible(service)),
+    id !== service && span('muted', ` ${visible(id)}`)) : h('strong', {}, visible(id));
+  return [name, healthLabel(instance), addressButton(addressOf(instance)), h('a', { href: linkTo('nodes', { node }) }, visible(node)),
+    tags(labelsOf(instance)), actionsOf(instance), checkOutput(instance.Checks)];
+}
+
+/** @param {{hasService: boolean}} options whether each row names its service @returns {Table<Instance>} */
+export function instanceTable({ hasService }) {
+  return new Table('instances', COLUMNS, ({ Node, Service }) => `${Node.Node}\n${Service.ID}`, (one) => cellsOf(one, hasService));
+}
