@@ -8,27 +8,12 @@
 #include "filter/regexp_code.h"
 #include "filter/utf8.h"
 
-/* Instructions that are reached at one place of the text, each once. */
-struct places {
-    uint32_t *items;
-    uint32_t count;
-};
-
 struct regexp {
     struct regexp_instruction *code;
     struct regexp_range *ranges;
     uint32_t code_count;
-    uint32_t *seen;      /* for each instruction, in which round it was reached last */
-    uint32_t round;      /* one for each place of the text */
-    struct places now;   /* those that take a character */
-    struct places next;  /* where the text goes on behind it */
-    struct places stack; /* still to be followed */
+    uint32_t compile_steps;
 };
-
-static struct places places_new(uint32_t count)
-{
-    return (struct places){.items = rk_heap_alloc(count * sizeof(uint32_t))};
-}
 
 static struct regexp *regexp_of(const struct regexp_tree *tree,
                                 const struct regexp_instruction *code, uint32_t count)
@@ -41,10 +26,6 @@ static struct regexp *regexp_of(const struct regexp_tree *tree,
     regexp->ranges = rk_heap_alloc(ranges_size + 1);
     memcpy(regexp->ranges, tree->ranges, ranges_size);
     regexp->code_count = count;
-    regexp->seen = rk_heap_zalloc(count, sizeof(uint32_t));
-    regexp->now = places_new(count);
-    regexp->next = places_new(count + 1);
-    regexp->stack = places_new(count);
     return regexp;
 }
 
@@ -56,11 +37,13 @@ static struct regexp *compile(struct rk_bytes pattern, bool captures, const char
 
     *reason = regexp_parse(tree, pattern);
     if (*reason == NULL) {
-        const uint32_t count = regexp_write(tree, captures, code);
+        uint32_t steps = 0;
+        const uint32_t count = regexp_write(tree, captures, code, &steps);
         if (count == 0) {
             *reason = "expression too large";
         } else {
             regexp = regexp_of(tree, code, count);
+            regexp->compile_steps = steps + 4 * (count + pattern.size);
         }
     }
     rk_heap_free(code);
@@ -78,6 +61,11 @@ struct regexp *regexp_new_capturing(struct rk_bytes pattern, const char **reason
     return compile(pattern, true, reason);
 }
 
+uint32_t regexp_compile_steps(const struct regexp *regexp)
+{
+    return regexp->compile_steps;
+}
+
 void regexp_free(struct regexp *regexp)
 {
     if (regexp == NULL) {
@@ -85,10 +73,6 @@ void regexp_free(struct regexp *regexp)
     }
     rk_heap_free(regexp->code);
     rk_heap_free(regexp->ranges);
-    rk_heap_free(regexp->seen);
-    rk_heap_free(regexp->now.items);
-    rk_heap_free(regexp->next.items);
-    rk_heap_free(regexp->stack.items);
     rk_heap_free(regexp);
 }
 
@@ -156,85 +140,115 @@ static bool may_pass(const struct regexp_instruction *instruction, const struct 
     return true;
 }
 
-static void push(struct regexp *regexp, uint32_t at)
+/* Instructions that are reached at one place of the text, each once. */
+struct places {
+    uint32_t count;
+    uint16_t items[REGEXP_CODE_MAX];
+};
+
+/* The state of one match. It is separate from the expression so that threads can share the expression. */
+struct run {
+    const struct regexp *regexp;
+    uint32_t steps;                 /* work that has not been charged yet */
+    uint32_t round;                 /* one for each place of the text */
+    struct places now;              /* those that take a character */
+    struct places next;             /* where the text goes on behind it */
+    struct places stack;            /* still to be followed */
+    uint32_t seen[REGEXP_CODE_MAX]; /* for each instruction, in which round it was reached last */
+};
+
+static void push(struct run *run, uint32_t at)
 {
-    if (regexp->seen[at] != regexp->round) {
-        regexp->seen[at] = regexp->round;
-        regexp->stack.items[regexp->stack.count++] = at;
+    if (run->seen[at] != run->round) {
+        run->seen[at] = run->round;
+        run->steps++;
+        run->stack.items[run->stack.count++] = (uint16_t)at;
     }
 }
 
 /* Follows the program from there to all that take a character; true: it is found. */
-static bool follow(struct regexp *regexp, uint32_t from, const struct gap *gap)
+static bool follow(struct run *run, uint32_t from, const struct gap *gap)
 {
-    push(regexp, from);
-    while (regexp->stack.count > 0) {
-        const uint32_t at = regexp->stack.items[--regexp->stack.count];
-        const struct regexp_instruction *instruction = &regexp->code[at];
+    push(run, from);
+    while (run->stack.count > 0) {
+        const uint32_t at = run->stack.items[--run->stack.count];
+        const struct regexp_instruction *instruction = &run->regexp->code[at];
         if (instruction->op == OP_FOUND) {
-            regexp->stack.count = 0;
+            run->stack.count = 0;
             return true;
         }
         if (instruction->op == OP_CLASS) {
-            regexp->now.items[regexp->now.count++] = at;
+            run->now.items[run->now.count++] = (uint16_t)at;
             continue;
         }
         if (instruction->op != OP_JUMP && may_pass(instruction, gap)) {
-            push(regexp, instruction->to);
+            push(run, instruction->to);
         }
         if (instruction->op == OP_JUMP || instruction->op == OP_SPLIT) {
-            push(regexp, instruction->or_to);
+            push(run, instruction->or_to);
         }
     }
     return false;
 }
 
 /* All ways into the gap: those that go on, and one that begins here. */
-static bool enter(struct regexp *regexp, const struct gap *gap)
+static bool enter(struct run *run, const struct gap *gap)
 {
-    regexp->now.count = 0;
-    regexp->round++;
-    for (uint32_t i = 0; i < regexp->next.count; i++) {
-        if (follow(regexp, regexp->next.items[i], gap)) {
+    run->now.count = 0;
+    run->round++;
+    for (uint32_t i = 0; i < run->next.count; i++) {
+        if (follow(run, run->next.items[i], gap)) {
             return true;
         }
     }
-    return follow(regexp, 0, gap);
+    return follow(run, 0, gap);
 }
 
-static void step(struct regexp *regexp, uint32_t rune)
+static void step(struct run *run, uint32_t rune)
 {
-    regexp->next.count = 0;
-    for (uint32_t i = 0; i < regexp->now.count; i++) {
-        const struct regexp_instruction *instruction = &regexp->code[regexp->now.items[i]];
-        if (takes(regexp, &instruction->class, rune)) {
-            regexp->next.items[regexp->next.count++] = instruction->to;
+    run->next.count = 0;
+    for (uint32_t i = 0; i < run->now.count; i++) {
+        const struct regexp_instruction *instruction = &run->regexp->code[run->now.items[i]];
+        run->steps += instruction->class.count / 4;
+        if (takes(run->regexp, &instruction->class, rune)) {
+            run->next.items[run->next.count++] = (uint16_t)instruction->to;
         }
     }
 }
 
-bool regexp_matches(struct regexp *regexp, struct rk_bytes text)
+bool regexp_matches_within(const struct regexp *regexp, struct rk_bytes text, int64_t *steps)
 {
     struct gap gap = {.before = REGEXP_NO_RUNE, .is_begin = true};
+    struct run run; /* too large to clear for each match */
 
-    regexp->next.count = 0;
-    memset(regexp->seen, 0, regexp->code_count * sizeof(regexp->seen[0]));
-    regexp->round = 0;
+    run.regexp = regexp;
+    run.steps = 2 + regexp->code_count / 64;
+    run.round = 0;
+    run.next.count = 0;
+    run.stack.count = 0;
+    memset(run.seen, 0, regexp->code_count * sizeof(run.seen[0]));
     for (;;) {
         uint32_t size = 0;
         gap.is_end = text.size == 0;
         gap.behind = gap.is_end ? REGEXP_NO_RUNE : utf8_rune(text, &size);
-        if (enter(regexp, &gap)) {
-            return true;
+        const bool is_found = enter(&run, &gap);
+        *steps -= run.steps;
+        if (is_found || gap.is_end || *steps < 0) {
+            return is_found;
         }
-        if (gap.is_end) {
-            return false;
-        }
-        step(regexp, gap.behind);
+        run.steps = 1;
+        step(&run, gap.behind);
         text.data += size;
         text.size -= size;
         gap = (struct gap){.before = gap.behind};
     }
+}
+
+bool regexp_matches(const struct regexp *regexp, struct rk_bytes text)
+{
+    int64_t steps = INT64_MAX;
+
+    return regexp_matches_within(regexp, text, &steps);
 }
 
 /* ---- capturing ---- */

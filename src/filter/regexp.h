@@ -4,7 +4,7 @@
  * \D \W \S, groups, `|`, the repetitions `* + ? {n} {n,} {n,m}` and their lazy forms, `^ $ \A \z`,
  * \b and \B, named groups (?P<name>...), the flags (?i) and (?s). Upper and lower case are those of ASCII. Text is UTF-8; of what is none
  * each byte is one character that only negated classes hold.
- * Pure: memory comes from rk_heap. Thread: one at a time.
+ * Pure: memory comes from rk_heap. Thread: any; a compiled expression is immutable.
  */
 #ifndef RK_FILTER_REGEXP_H
 #define RK_FILTER_REGEXP_H
@@ -28,7 +28,12 @@ struct regexp *regexp_new(struct rk_bytes pattern, const char **reason);
 void regexp_free(struct regexp *regexp); /* NULL: nothing */
 
 /* Whether any part of the text matches. */
-bool regexp_matches(struct regexp *regexp, struct rk_bytes text);
+bool regexp_matches(const struct regexp *regexp, struct rk_bytes text);
+/* Like regexp_matches(), but subtracts its work from *steps and gives up when that becomes negative. The result is
+ * then meaningless. A step takes at most about 10 ns. */
+bool regexp_matches_within(const struct regexp *regexp, struct rk_bytes text, int64_t *steps);
+/* The work that compiling the expression took, in the same unit. */
+uint32_t regexp_compile_steps(const struct regexp *regexp);
 
 /* Like regexp_new(), for an expression that is also used with regexp_capture(). */
 struct regexp *regexp_new_capturing(struct rk_bytes pattern, const char **reason);

@@ -93,6 +93,6 @@ struct regexp_instruction {
 
 /* Returns how many instructions `code` has; 0: it would be more than REGEXP_CODE_MAX. */
 uint32_t regexp_write(const struct regexp_tree *tree, bool captures,
-                      struct regexp_instruction *code);
+                      struct regexp_instruction *code, uint32_t *ret_steps);
 
 #endif

@@ -8,6 +8,7 @@ struct writer {
     struct regexp_instruction *code;
     uint32_t count;
     uint32_t steps;
+    uint32_t skips; /* pieces such as a{0}, which take time but write nothing */
     bool captures;
     bool is_full;
 };
@@ -91,6 +92,7 @@ static void write_some(struct writer *writer, const struct regexp_piece *piece, 
 
 static void write_piece(struct writer *writer, const struct regexp_piece *piece)
 {
+    writer->skips += piece->max == 0 ? 1 : 0;
     for (uint32_t i = 0; i < piece->min && !writer->is_full; i++) {
         writer->is_full = ++writer->steps > STEPS_MAX;
         write_atom(writer, piece);
@@ -130,11 +132,12 @@ static void write_branches(struct writer *writer, uint32_t branch)
 }
 
 uint32_t regexp_write(const struct regexp_tree *tree, bool captures,
-                      struct regexp_instruction *code)
+                      struct regexp_instruction *code, uint32_t *ret_steps)
 {
     struct writer writer = {.tree = tree, .code = code, .captures = captures};
 
     write_branches(&writer, 1);
     (void)write_one(&writer, OP_FOUND);
+    *ret_steps = writer.steps + writer.skips;
     return writer.is_full ? 0 : writer.count;
 }
