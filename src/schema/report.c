@@ -63,13 +63,20 @@ void report_list(struct schema_violation *violation, const struct document_node 
     append(violation->message, sizeof(violation->message), text_of(message), false);
 }
 
+void report(struct schema_violation *violation, const struct document_node *at, const char *rule,
+            const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    report_list(violation, at, rule, format, arguments);
+    va_end(arguments);
+}
+
 void report_exhausted_budget(struct schema_violation *violation, const struct document_node *at)
 {
-    *violation = (struct schema_violation){
-        .line = at->line,
-        .column = at->column,
-        .rule = "limit",
-        .message = "the input is too large or too complex to check within the work limit"};
+    report(violation, at, "limit",
+           "the input is too large or too complex to check within the work limit");
 }
 
 void report_path_key(struct schema_violation *violation, struct rk_bytes key)
@@ -84,6 +91,17 @@ void report_path_index(struct schema_violation *violation, uint32_t index)
 
     (void)snprintf(digits, sizeof(digits), "%u", index);
     report_path_key(violation, text_of(digits));
+}
+
+const struct document_node *report_path_child(struct schema_violation *violation,
+                                              const struct document_node *parent, uint32_t index)
+{
+    if (parent->kind == DOCUMENT_ARRAY) {
+        report_path_index(violation, index);
+        return &parent->items[index];
+    }
+    report_path_key(violation, parent->members[index].key.text);
+    return &parent->members[index].value;
 }
 
 /* Stores the index of each step from `node` to `target` in `route`. Returns the number of steps, or -1. */
@@ -115,13 +133,7 @@ void report_path_to(struct schema_violation *violation, const struct document_no
 
     violation->path[0] = '\0';
     for (int i = 0; i < count; i++) {
-        if (node->kind == DOCUMENT_ARRAY) {
-            report_path_index(violation, route[i]);
-            node = &node->items[route[i]];
-        } else {
-            report_path_key(violation, node->members[route[i]].key.text);
-            node = &node->members[route[i]].value;
-        }
+        node = report_path_child(violation, node, route[i]);
     }
 }
 

@@ -17,11 +17,16 @@ struct excerpt excerpt_of(struct rk_bytes text);
 void report_list(struct schema_violation *violation, const struct document_node *at,
                  const char *rule, const char *format, va_list arguments)
     __attribute__((format(printf, 4, 0)));
+void report(struct schema_violation *violation, const struct document_node *at, const char *rule,
+            const char *format, ...) __attribute__((format(printf, 4, 5)));
 void report_exhausted_budget(struct schema_violation *violation, const struct document_node *at);
 
 /* Append one step to the path. */
 void report_path_key(struct schema_violation *violation, struct rk_bytes key);
 void report_path_index(struct schema_violation *violation, uint32_t index);
+/* Appends the step to an item or member of `parent`, and returns that child's value. */
+const struct document_node *report_path_child(struct schema_violation *violation,
+                                              const struct document_node *parent, uint32_t index);
 
 /* Sets the path to the one that leads from `root` to `target`, which is a value or a key in that tree. */
 void report_path_to(struct schema_violation *violation, const struct document_node *root,

@@ -1,0 +1,453 @@
+#include "schema/validate.h"
+
+#include <stddef.h>
+
+#include "base/heap.h"
+#include "schema/compare.h"
+#include "schema/format.h"
+#include "schema/number.h"
+
+enum { SUBSCHEMA_STEPS = 2, RULE_STEPS = 2, ALTERNATIVE_STEPS = 3 };
+
+/* After a limit is reached, every check fails at once and validate() disregards the result. */
+struct validator {
+    struct schema_budget *budget;
+    struct failure *failure;
+    uint32_t depth;
+    bool is_too_deep;
+};
+
+static bool check(struct validator *validator, const struct subschema *subschema,
+                  const struct document_node *node);
+
+static bool spend(struct validator *validator, uint64_t steps)
+{
+    return schema_budget_spend(validator->budget, steps) && !validator->is_too_deep;
+}
+
+static bool fail_with(struct validator *validator, const struct rule *rule,
+                      const struct document_node *at, uint32_t first, uint32_t second)
+{
+    memset(validator->failure, 0, offsetof(struct failure, route));
+    validator->failure->rule = rule;
+    validator->failure->at = at;
+    validator->failure->numbers[0] = first;
+    validator->failure->numbers[1] = second;
+    return false;
+}
+
+static bool fail(struct validator *validator, const struct rule *rule,
+                 const struct document_node *at)
+{
+    return fail_with(validator, rule, at, 0, 0);
+}
+
+/* Records that the failure is in the item or member with this index. */
+static bool fail_in_child(struct validator *validator, uint32_t index)
+{
+    validator->failure->route[validator->failure->depth++] = index;
+    return false;
+}
+
+/* ---- scalars ---- */
+
+static bool has_type(struct validator *validator, uint32_t types, const struct document_node *node)
+{
+    struct number number;
+
+    if ((types & 1U << node->kind) != 0) {
+        return true;
+    }
+    if ((types & TYPES_INTEGER) == 0 || node->kind != DOCUMENT_NUMBER) {
+        return false;
+    }
+    number_parse(node->text, validator->budget, &number);
+    return number_is_integer(&number);
+}
+
+static bool number_satisfies(struct validator *validator, const struct rule *rule,
+                             const struct document_node *node)
+{
+    struct number number;
+    struct number bound;
+
+    number_parse(node->text, validator->budget, &number);
+    number_parse(rule->value->text, validator->budget, &bound);
+    if (rule->keyword == KEYWORD_MULTIPLE_OF) {
+        return spend(validator, number.count + (number.exponent - bound.exponent > 8 ? 64 : 8)) &&
+               number_is_multiple(&number, &bound);
+    }
+    const int order = number_compare(&number, &bound);
+    return number.class != NUMBER_NAN && (rule->keyword == KEYWORD_MINIMUM             ? order >= 0
+                                          : rule->keyword == KEYWORD_EXCLUSIVE_MINIMUM ? order > 0
+                                          : rule->keyword == KEYWORD_MAXIMUM           ? order <= 0
+                                                                                       : order < 0);
+}
+
+static bool check_size(struct validator *validator, const struct rule *rule,
+                       const struct document_node *node, bool is_minimum)
+{
+    uint32_t size = node->count;
+
+    if (node->kind == DOCUMENT_STRING && spend(validator, node->text.size / 8)) {
+        for (uint32_t i = 0; i < node->text.size; i++) {
+            size += (node->text.data[i] & 0xc0) != 0x80 ? 1 : 0;
+        }
+    }
+    return (is_minimum ? size >= rule->number : size <= rule->number) ||
+           fail_with(validator, rule, node, size, 0);
+}
+
+static bool matches(struct validator *validator, const struct regexp *regexp, struct rk_bytes text)
+{
+    return spend(validator, 1) && regexp_matches_within(regexp, text, &validator->budget->steps);
+}
+
+static bool has_format(struct validator *validator, const struct rule *rule, struct rk_bytes text)
+{
+    const uint32_t size_max = formats[rule->number].size_max;
+
+    return (size_max == 0 || text.size <= size_max) && matches(validator, rule->patterns[0], text);
+}
+
+/* ---- arrays ---- */
+
+static bool check_items(struct validator *validator, const struct subschema *subschema,
+                        const struct rule *rule, const struct document_node *node)
+{
+    const struct rule *items = subschema_rule(subschema, KEYWORD_ITEMS);
+    const bool is_tuple = items != NULL && items->value->kind == DOCUMENT_ARRAY;
+    const bool is_positional = is_tuple && rule == items;
+
+    if (rule != items && !is_tuple) {
+        return true;
+    }
+    for (uint32_t i = rule == items ? 0 : items->children_count;
+         i < node->count && (!is_positional || i < rule->children_count); i++) {
+        if (!check(validator, rule->children[is_positional ? i : 0], &node->items[i])) {
+            return fail_in_child(validator, i);
+        }
+    }
+    return true;
+}
+
+static bool contains(struct validator *validator, const struct rule *rule,
+                     const struct document_node *node)
+{
+    for (uint32_t i = 0; i < node->count && spend(validator, 1); i++) {
+        if (check(validator, rule->children[0], &node->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool check_unique(struct validator *validator, const struct rule *rule,
+                         const struct document_node *node)
+{
+    uint32_t *order = compare_sort(node, validator->budget);
+    bool is_unique = true;
+
+    for (uint32_t i = 1; is_unique && i < node->count && spend(validator, 1); i++) {
+        const struct document_node *item = &node->items[order[i]];
+        if (compare_nodes(&node->items[order[i - 1]], item, validator->budget) == 0) {
+            (void)fail_with(validator, rule, item, order[i - 1], order[i]);
+            is_unique = fail_in_child(validator, order[i]);
+        }
+    }
+    rk_heap_free(order);
+    return is_unique;
+}
+
+/* ---- objects ---- */
+
+static const struct document_member *find(struct validator *validator,
+                                          const struct document_node *object, struct rk_bytes key)
+{
+    const uint32_t levels = 32 - (uint32_t)__builtin_clz(object->count | 1);
+
+    return spend(validator, 1 + (uint64_t)levels * (1 + key.size / 64)) ? document_find(object, key)
+                                                                        : NULL;
+}
+
+/* Reports a forbidden property at its name instead of its value. */
+static bool check_member(struct validator *validator, const struct subschema *subschema,
+                         const struct document_node *node, uint32_t index)
+{
+    if (check(validator, subschema, &node->members[index].value)) {
+        return true;
+    }
+    if (validator->failure->rule == NULL) {
+        validator->failure->at = &node->members[index].key;
+        validator->failure->is_name = true;
+    }
+    return fail_in_child(validator, index);
+}
+
+static bool check_properties(struct validator *validator, const struct rule *rule,
+                             const struct document_node *node)
+{
+    for (uint32_t i = 0; i < node->count && spend(validator, 0); i++) {
+        const struct document_member *property =
+            find(validator, rule->value, node->members[i].key.text);
+        if (property != NULL &&
+            !check_member(validator, rule->children[property - rule->value->members], node, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_pattern_properties(struct validator *validator, const struct rule *rule,
+                                     const struct document_node *node)
+{
+    for (uint32_t i = 0; i < node->count && spend(validator, 1); i++) {
+        for (uint32_t k = 0; k < rule->children_count; k++) {
+            if (matches(validator, rule->patterns[k], node->members[i].key.text) &&
+                !check_member(validator, rule->children[k], node, i)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static bool check_additional_properties(struct validator *validator,
+                                        const struct subschema *subschema, const struct rule *rule,
+                                        const struct document_node *node)
+{
+    const struct rule *properties = subschema_rule(subschema, KEYWORD_PROPERTIES);
+    const struct rule *patterns = subschema_rule(subschema, KEYWORD_PATTERN_PROPERTIES);
+
+    for (uint32_t i = 0; i < node->count && spend(validator, 0); i++) {
+        const struct rk_bytes key = node->members[i].key.text;
+        bool is_declared = properties != NULL && find(validator, properties->value, key) != NULL;
+        for (uint32_t k = 0; !is_declared && patterns != NULL && k < patterns->children_count;
+             k++) {
+            is_declared = matches(validator, patterns->patterns[k], key);
+        }
+        if (!is_declared && !check_member(validator, rule->children[0], node, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_property_names(struct validator *validator, const struct rule *rule,
+                                 const struct document_node *node)
+{
+    for (uint32_t i = 0; i < node->count; i++) {
+        if (!check(validator, rule->children[0], &node->members[i].key)) {
+            validator->failure->is_name = true;
+            return fail_in_child(validator, i);
+        }
+    }
+    return true;
+}
+
+static bool check_required(struct validator *validator, const struct rule *rule,
+                           const struct document_node *names, const struct document_node *node)
+{
+    for (uint32_t i = 0; i < names->count; i++) {
+        if (find(validator, node, names->items[i].text) == NULL) {
+            (void)fail(validator, rule, node);
+            validator->failure->detail = &names->items[i];
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_dependencies(struct validator *validator, const struct rule *rule,
+                               const struct document_node *node)
+{
+    for (uint32_t i = 0; i < rule->children_count && spend(validator, 0); i++) {
+        const struct document_member *dependency = &rule->value->members[i];
+        if (find(validator, node, dependency->key.text) == NULL) {
+            continue;
+        }
+        if (rule->children[i] != NULL) {
+            if (!check(validator, rule->children[i], node)) {
+                return false;
+            }
+        } else if (!check_required(validator, rule, &dependency->value, node)) {
+            validator->failure->numbers[0] = i;
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- combinations ---- */
+
+static bool check_all(struct validator *validator, const struct rule *rule,
+                      const struct document_node *node)
+{
+    for (uint32_t i = 0; rule != NULL && i < rule->children_count; i++) {
+        if (!check(validator, rule->children[i], node)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum { CLOSENESS_FORBIDDEN, CLOSENESS_TYPE, CLOSENESS_CONST, CLOSENESS_ENUM, CLOSENESS_OTHER };
+
+/* Estimates how likely it is that the user meant the alternative with this failure. A wrong type, or a wrong constant
+ * in a property such as "kind", suggests another alternative. Otherwise the deeper failure has matched more. */
+static uint32_t closeness(const struct failure *failure)
+{
+    if (failure->rule == NULL) {
+        return CLOSENESS_FORBIDDEN;
+    }
+    const enum keyword keyword = failure->rule->keyword;
+    if (keyword == KEYWORD_TYPE && failure->depth == 0) {
+        return CLOSENESS_TYPE;
+    }
+    if ((keyword == KEYWORD_CONST || keyword == KEYWORD_ENUM) && failure->depth <= 1) {
+        return keyword == KEYWORD_CONST || failure->rule->value->count == 1 ? CLOSENESS_CONST
+                                                                            : CLOSENESS_ENUM;
+    }
+    return CLOSENESS_OTHER + (failure->is_name ? failure->depth - 1 : failure->depth);
+}
+
+static bool check_alternatives(struct validator *validator, const struct rule *rule,
+                               const struct document_node *node)
+{
+    struct failure *failure = validator->failure;
+    struct failure best = {.at = node};
+    uint32_t match = UINT32_MAX;
+
+    for (uint32_t i = 0; i < rule->children_count && spend(validator, ALTERNATIVE_STEPS); i++) {
+        if (check(validator, rule->children[i], node)) {
+            if (rule->keyword == KEYWORD_ANY_OF) {
+                return true;
+            }
+            if (match != UINT32_MAX) {
+                return fail_with(validator, rule, node, match, i);
+            }
+            match = i;
+        } else if (closeness(failure) > closeness(&best)) {
+            best = *failure;
+        } else if (closeness(failure) == CLOSENESS_TYPE && closeness(&best) == CLOSENESS_TYPE) {
+            best.numbers[0] |= failure->numbers[0];
+        }
+    }
+    if (match != UINT32_MAX) {
+        return true;
+    }
+    if (best.choice == NULL && closeness(&best) > CLOSENESS_TYPE) {
+        best.choice = rule;
+    }
+    *failure = best;
+    return false;
+}
+
+static bool check_rule(struct validator *validator, const struct subschema *subschema,
+                       const struct rule *rule, const struct document_node *node)
+{
+    const enum keyword keyword = rule->keyword;
+
+    switch ((int)keyword) {
+    case KEYWORD_TYPE:
+        return has_type(validator, rule->number, node) ||
+               fail_with(validator, rule, node, rule->number, 0);
+    case KEYWORD_CONST:
+        return compare_nodes(rule->value, node, validator->budget) == 0 ||
+               fail(validator, rule, node);
+    case KEYWORD_ENUM:
+        return compare_contains(rule->value, rule->order, node, validator->budget) ||
+               fail(validator, rule, node);
+    case KEYWORD_MINIMUM:
+    case KEYWORD_EXCLUSIVE_MINIMUM:
+    case KEYWORD_MAXIMUM:
+    case KEYWORD_EXCLUSIVE_MAXIMUM:
+    case KEYWORD_MULTIPLE_OF:
+        return number_satisfies(validator, rule, node) || fail(validator, rule, node);
+    case KEYWORD_MIN_LENGTH:
+    case KEYWORD_MIN_ITEMS:
+    case KEYWORD_MIN_PROPERTIES:
+        return check_size(validator, rule, node, true);
+    case KEYWORD_MAX_LENGTH:
+    case KEYWORD_MAX_ITEMS:
+    case KEYWORD_MAX_PROPERTIES:
+        return check_size(validator, rule, node, false);
+    case KEYWORD_PATTERN:
+        return matches(validator, rule->patterns[0], node->text) || fail(validator, rule, node);
+    case KEYWORD_FORMAT:
+        return has_format(validator, rule, node->text) || fail(validator, rule, node);
+    case KEYWORD_ITEMS:
+    case KEYWORD_ADDITIONAL_ITEMS:
+        return check_items(validator, subschema, rule, node);
+    case KEYWORD_CONTAINS:
+        return contains(validator, rule, node) || fail(validator, rule, node);
+    case KEYWORD_UNIQUE_ITEMS:
+        return !compare_is_true(rule->value) || check_unique(validator, rule, node);
+    case KEYWORD_PROPERTIES:
+        return check_properties(validator, rule, node);
+    case KEYWORD_PATTERN_PROPERTIES:
+        return check_pattern_properties(validator, rule, node);
+    case KEYWORD_ADDITIONAL_PROPERTIES:
+        return check_additional_properties(validator, subschema, rule, node);
+    case KEYWORD_PROPERTY_NAMES:
+        return check_property_names(validator, rule, node);
+    case KEYWORD_REQUIRED:
+        return check_required(validator, rule, rule->value, node);
+    case KEYWORD_DEPENDENCIES:
+        return check_dependencies(validator, rule, node);
+    case KEYWORD_ANY_OF:
+    case KEYWORD_ONE_OF:
+        return check_alternatives(validator, rule, node);
+    case KEYWORD_NOT:
+        return !check_all(validator, rule, node) || fail(validator, rule, node);
+    case KEYWORD_IF:
+        rule = subschema_rule(subschema,
+                              check_all(validator, rule, node) ? KEYWORD_THEN : KEYWORD_ELSE);
+        return check_all(validator, rule, node);
+    default: /* $ref and allOf */
+        return check_all(validator, rule, node);
+    }
+}
+
+static bool check(struct validator *validator, const struct subschema *subschema,
+                  const struct document_node *node)
+{
+    const uint32_t count = subschema_rules_count(subschema);
+    bool is_valid = true;
+
+    validator->is_too_deep |= validator->depth == SUBSCHEMA_DEPTH_MAX;
+    if (!spend(validator, SUBSCHEMA_STEPS + count / 2) ||
+        (subschema->node->kind == DOCUMENT_BOOLEAN && !compare_is_true(subschema->node))) {
+        return fail(validator, NULL, node);
+    }
+    validator->depth++;
+    for (uint32_t i = 0; is_valid && i < count; i++) {
+        const struct rule *rule = &subschema->rules[i];
+        if ((keywords[rule->keyword].types & 1U << node->kind) == 0) {
+            continue;
+        }
+        is_valid = spend(validator, RULE_STEPS) ? check_rule(validator, subschema, rule, node)
+                                                : fail(validator, NULL, node);
+        if (!is_valid && validator->failure->rule == NULL) {
+            validator->failure->rule = rule;
+            validator->failure->is_forbidden = true;
+        }
+    }
+    validator->depth--;
+    return is_valid;
+}
+
+enum validate_result validate(const struct subschema *schema, const struct document_node *root,
+                              struct schema_budget *budget, struct failure *failure)
+{
+    struct validator validator = {.budget = budget, .failure = failure};
+    const bool is_valid = check(&validator, schema, root);
+
+    if (validator.is_too_deep) {
+        return VALIDATE_TOO_DEEP;
+    }
+    if (budget->steps < 0) {
+        return VALIDATE_EXHAUSTED;
+    }
+    return is_valid ? VALIDATE_VALID : VALIDATE_INVALID;
+}
