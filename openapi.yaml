@@ -307,6 +307,7 @@ paths:
         Event streams report a `put` and a `delete` event, each with the index of the rename and the cause `rename`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/flags"
         - $ref: "#/components/parameters/cas"
@@ -366,6 +367,7 @@ paths:
         `key` deletes all keys in the store.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/cas"
@@ -521,6 +523,7 @@ paths:
         returns are limited to 4 MiB of JSON.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -685,6 +688,7 @@ paths:
         session does not exist.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
         - $ref: "#/components/parameters/session"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -5253,6 +5257,17 @@ components:
         minLength: 1
         maxLength: 128
       example: 5f0c2d6e-order-1138
+    X-Raftkv-Message:
+      name: X-Raftkv-Message
+      in: header
+      description: |
+        RaftKV extension. A message that the key history records with the write, as percent-encoded UTF-8 of at most
+        1,024 bytes after decoding. Spaces need no encoding, and `+` is a plus sign. If the message has an invalid
+        `%` escape, is not UTF-8, contains a NUL byte or is too long, the write is rejected with status 400. If key
+        history is disabled, the write succeeds with a warning.
+      schema:
+        type: string
+      example: Raise the pool size by 50%25
     key:
       name: key
       in: path

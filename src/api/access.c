@@ -72,6 +72,9 @@ static void look_up(const struct api_guard *guard, const char *secret, const str
                             (struct rk_bytes){.data = digest, .size = sizeof(digest)}, &item)) &&
                   acl_rights_of(rows, item.id, guard->allows_by_default, &ret->rights);
     ret->rights.is_strict = true;
+    if (ret->exists && (secret != NULL || acl_get(rows, ACL_TOKENS, acl_anonymous_id, &item))) {
+        ret->description = item.fields[ACL_DESCRIPTION];
+    }
 }
 
 /* Where the secret is remembered, or else where it is to be. */

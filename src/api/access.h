@@ -21,7 +21,8 @@ struct api_token {
     uint64_t lineage;
     raft_index acl_index;
     bool exists;
-    struct acl_rights rights; /* last: its end is mostly unused, and not copied */
+    struct rk_bytes description; /* lent, like the rules */
+    struct acl_rights rights;    /* last: its end is mostly unused, and not copied */
 };
 
 struct jwks_cache; /* auth/jwks_cache.h */

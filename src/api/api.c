@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/attribution.h"
 #include "api/browser.h"
 #include "api/error.h"
 #include "api/read_options.h"
@@ -33,10 +34,12 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->fields_count = 0;
     call->admin = NULL;
     call->token = NULL;
+    call->validated_index = 0;
     call->events = NULL;
     call->is_backup = false;
     call->is_monitor = false;
     call->body_usage = NULL;
+    rk_buf_init(&call->message, SM_AUTHOR_MESSAGE_SIZE_MAX);
     rk_buf_init(&call->warnings, WARNINGS_SIZE_MAX);
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
     rk_buf_init(&call->fallback_frame, RK_FRAME_SIZE_MAX);
@@ -232,7 +235,7 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     parameters_take(call);
     if (!is_admitted(call, node, response) || !browser_check(call, response) ||
         !token_check(call, response) || !parameters_are_good(call, response) ||
-        !filter_check(call, response)) {
+        !filter_check(call, response) || !attribution_message_take(call, response)) {
         return API_RESPOND;
     }
     warning_check_head(call);
@@ -611,6 +614,7 @@ void api_end(struct api_call *call)
     if (call->events != NULL) {
         call->events_free(call->events);
     }
+    rk_buf_done(&call->message);
     rk_buf_done(&call->warnings);
     rk_buf_done(&call->frame);
     rk_buf_done(&call->fallback_frame);

@@ -84,6 +84,9 @@ struct api_call {
     uint8_t
         *topic_key;    /* owned: the bytes of topic.key where the request has them not; else NULL */
     const char *token; /* Idempotency-Key of a write; NULL: none */
+    struct rk_buf message; /* the decoded X-Raftkv-Message of a write; usually empty */
+    /* If a handler sets this before propose(), the command carries it: see struct sm_command_annotated. */
+    raft_index validated_index;
     struct admin_request *admin; /* API_ADMIN: owned; else NULL */
     bool is_backup;  /* the body is a backup of the root, for the server to write; set by
                                     api_finish_read() */

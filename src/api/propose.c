@@ -3,10 +3,13 @@
 #include <string.h>
 
 #include "api/access.h"
+#include "api/attribution.h"
 #include "api/reserve.h"
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/frame.h"
 #include "base/le.h"
+#include "statemachine/versions/versions.h"
 
 /* Of a frame beside key and value, and what a token adds to that: no more, for the log keeps it. */
 enum { FRAME_FIXED_SIZE = 88, ONCE_FIXED_SIZE = 32 };
@@ -88,14 +91,50 @@ static void guard_encode(struct api_call *call, const struct sm_command *command
     sm_command_encode(&outer, &call->frame);
 }
 
+static bool needs_annotation(const struct api_call *call, const struct sm_command *command)
+{
+    return sm_command_may_be_annotated(command->type) &&
+           (call->validated_index != 0 ||
+            (call->root != NULL && sm_versions_want_annotation(call->root)));
+}
+
+/* Starts the frame with the outermost wrapper. An idempotent retry still matches, because the fingerprint is inside. */
+static size_t annotated_frame_begin(struct api_call *call, size_t bytes_size, size_t frame_size)
+{
+    char address[RK_IP_TEXT_SIZE];
+    struct sm_command outer;
+
+    outer.type = SM_COMMAND_ANNOTATED;
+    outer.annotated = (struct sm_command_annotated){
+        .author = attribution_author(call, SM_TXN_SIZE_MAX - bytes_size, address),
+        .wall_ms = rk_wall_ms(),
+        .validated_index = call->validated_index,
+    };
+    const struct sm_author *author = &outer.annotated.author;
+    buf_reserve(&call->frame, frame_size + SM_ANNOTATED_FIXED_SIZE + author->address.size +
+                                  author->description.size + author->message.size);
+    const size_t offset = rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
+    sm_command_encode(&outer, &call->frame);
+    return offset;
+}
+
+static size_t plain_frame_begin(struct api_call *call, size_t frame_size)
+{
+    buf_reserve(&call->frame, frame_size);
+    return rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
+}
+
 enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size)
 {
     const size_t token_size = call->token == NULL ? 0 : strlen(call->token) + ONCE_FIXED_SIZE;
     const bool is_guarded = call->access != NULL && command->type != SM_COMMAND_ACL_BOOTSTRAP &&
                             command->type != SM_COMMAND_ACL_LOGIN;
-    buf_reserve(&call->frame, bytes_size + FRAME_FIXED_SIZE + token_size +
-                                  (is_guarded ? SM_GUARDED_FIXED_SIZE : 0));
-    const size_t offset = rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
+    const size_t frame_size =
+        bytes_size + FRAME_FIXED_SIZE + token_size + (is_guarded ? SM_GUARDED_FIXED_SIZE : 0);
+    const size_t offset = needs_annotation(call, command)
+                              ? annotated_frame_begin(call, bytes_size, frame_size)
+                              : plain_frame_begin(call, frame_size);
+
     if (is_guarded) {
         guard_encode(call, command);
     }

@@ -24,10 +24,11 @@ struct api_route {
     bool takes_get;   /* a write that clients for Consul before 1.0 send as GET */
     const char *path; /* whole; or, with `rest`, up to and with the slash before the rest */
     struct api_needs needs;
-    bool is_of_acl;    /* 401 with acl = off; else a write begins at a fresh root */
-    bool has_raw_body; /* the body is used without body_read(): api/warning.h */
-    bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
-    const char *rest;  /* the name of the rest of the path: any bytes, may be empty */
+    bool is_of_acl;     /* 401 with acl = off; else a write begins at a fresh root */
+    bool has_raw_body;  /* the body is used without body_read(): api/warning.h */
+    bool takes_message; /* a write that can change keys: api/attribution.h */
+    bool is_rescue;     /* ?stale accepts a token however long the node has been without a leader */
+    const char *rest;   /* the name of the rest of the path: any bytes, may be empty */
     const char *rest_missing; /* what is answered, with 400, where the rest is empty */
     bool rest_is_key;         /* decode the rest into call->key; slashes before it are left out */
     bool rest_is_name;        /* the same of a name, which is all of the rest */

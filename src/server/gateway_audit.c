@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
-#include "api/catalog/host.h"
+#include "api/caller.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/frame.h"
@@ -241,7 +241,7 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
         rk_buf_reset(&call->subjects);
         key_add(&call->subjects, &call->api);
     }
-    host_caller(&call->api, from);
+    caller_text(&call->api, from);
     const char *outcome = outcome_of(call, response);
     struct rk_log_field fields[COMMON_COUNT + 5] = {
         RK_TEXT("accessor", accessor_of(call->api.access, accessor)),

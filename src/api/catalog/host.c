@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/caller.h"
 #include "api/name.h"
 #include "base/assert.h"
 
@@ -15,71 +16,6 @@ static bool is_loopback(const uint8_t address[RK_IP_SIZE])
                     {.address = {0}, .bits = 128}}}; /* the last: not known */
 
     return rk_networks_have(&own, address);
-}
-
-/* --- behind proxies --- */
-
-static bool is_forwarded_for(const char *name)
-{
-    static const char wanted[] = "x-forwarded-for";
-    size_t i = 0;
-
-    while (name[i] != '\0' && wanted[i] != '\0' && (name[i] | 0x20) == (wanted[i] | 0x20)) {
-        i++;
-    }
-    return name[i] == '\0' && wanted[i] == '\0';
-}
-
-/* Takes the last element off the first *size bytes of a list; blanks around it are left out. */
-static struct rk_bytes last_take(const char *list, size_t *size)
-{
-    size_t end = *size;
-    size_t begin = end;
-
-    while (begin > 0 && list[begin - 1] != ',') {
-        begin--;
-    }
-    *size = begin > 0 ? begin - 1 : 0;
-    while (begin < end && list[begin] == ' ') {
-        begin++;
-    }
-    while (end > begin && list[end - 1] == ' ') {
-        end--;
-    }
-    return (struct rk_bytes){.data = (const uint8_t *)list + begin,
-                             .size = (uint32_t)(end - begin)};
-}
-
-/* Goes back from proxy to proxy; `address` is where it came to. False: nothing that stands before it is to be
- * believed: it is no proxy's, or the one before it is no address. */
-static bool go_back(const struct rk_networks *proxies, const char *list,
-                    uint8_t address[RK_IP_SIZE])
-{
-    size_t size = strlen(list);
-
-    while (size > 0 && rk_networks_have(proxies, address)) {
-        const struct rk_bytes last = last_take(list, &size);
-        uint8_t found[RK_IP_SIZE];
-        if (!rk_ip_parse((const char *)last.data, last.size, found)) {
-            return false;
-        }
-        memcpy(address, found, sizeof(found));
-    }
-    return rk_networks_have(proxies, address);
-}
-
-/* Who speaks: the other side of the connection or, if that is a proxy, whom it speaks for. */
-static void caller_of(const struct api_call *call, uint8_t address[RK_IP_SIZE])
-{
-    const struct rk_networks *proxies = &call->options->trusted_proxies;
-    const struct http_request *request = call->request;
-
-    memcpy(address, request->peer, RK_IP_SIZE);
-    bool goes_on = rk_networks_have(proxies, address);
-    for (uint32_t i = request->headers_count; i > 0 && goes_on; i--) {
-        const struct http_field *field = &request->headers[i - 1];
-        goes_on = !is_forwarded_for(field->name) || go_back(proxies, field->value, address);
-    }
 }
 
 /* --- members --- */
@@ -165,7 +101,7 @@ void host_of(const struct api_call *call, const struct node_view *node, struct h
     uint8_t caller[RK_IP_SIZE];
 
     *ret = (struct host){.address = ""};
-    caller_of(call, caller);
+    caller_address(call, caller);
     if (is_loopback(caller)) {
         own_address(call, node, ret->address);
         neighbour_set(ret, node, named);
@@ -184,7 +120,7 @@ void host_origin(const struct api_call *call, const struct node_view *node,
 {
     uint8_t caller[RK_IP_SIZE];
 
-    caller_of(call, caller);
+    caller_address(call, caller);
     if (is_loopback(caller)) {
         own_address(call, node, ret);
     } else {
@@ -237,20 +173,12 @@ enum api_action host_read_begin(struct api_call *call, const struct node_view *n
     return host_find(call, node, response, &host) ? API_READ : API_RESPOND;
 }
 
-void host_caller(const struct api_call *call, char ret[RK_IP_TEXT_SIZE])
-{
-    uint8_t address[RK_IP_SIZE];
-
-    caller_of(call, address);
-    rk_ip_write(address, ret);
-}
-
 void host_source_header(const struct api_call *call, struct http_response *response)
 {
     char address[RK_IP_TEXT_SIZE];
 
     if (call->parameters.host != NULL) {
-        host_caller(call, address);
+        caller_text(call, address);
         http_response_header(response, "X-Raftkv-Source", address);
     }
 }

@@ -33,9 +33,6 @@ void host_origin(const struct api_call *call, const struct node_view *node,
 /* Whether the caller runs on another machine than the member that took the request. */
 bool host_is_remote(const struct api_call *call, const struct node_view *node);
 
-/* The caller's own address, behind trusted proxies too. */
-void host_caller(const struct api_call *call, char ret[RK_IP_TEXT_SIZE]);
-
 /* Adds X-Raftkv-Source, the caller's address, if the request names its host with `?node=`. Such a client cannot
  * otherwise tell that its address has changed. */
 void host_source_header(const struct api_call *call, struct http_response *response);

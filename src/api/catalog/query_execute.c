@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/caller.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/host.h"
 #include "api/catalog/query_json.h"
@@ -112,7 +113,7 @@ static void client_find(struct execution *it, const struct api_call *call,
                         const struct node_view *node)
 {
     host_of(call, node, &it->host);
-    host_caller(call, it->address);
+    caller_text(call, it->address);
     it->client = (struct query_client){.near = extra_bytes(call->parameters.near),
                                        .node = host_name(&it->host),
                                        .address = extra_bytes(it->address)};

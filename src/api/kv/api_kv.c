@@ -332,6 +332,7 @@ const struct api_route kv_routes[] = {
      .parameters = PARAMETERS_READ | PARAMETER(flags) | PARAMETER(cas) | PARAMETER(acquire) |
                    PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename),
      .has_raw_body = true,
+     .takes_message = true,
      .begin = put_begin,
      .finish_write = write_finish},
     {.method = HTTP_DELETE,
@@ -340,6 +341,7 @@ const struct api_route kv_routes[] = {
      .rest = "key",
      .rest_is_key = true,
      .parameters = PARAMETERS_READ | PARAMETER(recurse) | PARAMETER(cas),
+     .takes_message = true,
      .begin = delete_begin,
      .finish_write = write_finish},
     {.path = NULL},

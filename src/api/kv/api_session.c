@@ -574,6 +574,7 @@ const struct api_route session_routes[] = {
      .rest_is_key = true,
      .rest_missing = "Missing session",
      .parameters = PARAMETERS_WRITE,
+     .takes_message = true,
      .begin = session_destroy_begin,
      .finish_write = session_destroy_finish},
     {.method = HTTP_PUT,

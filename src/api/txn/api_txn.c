@@ -208,6 +208,10 @@ static enum api_action txn_begin(struct api_call *call, const struct node_view *
     host_origin(call, node, reading.parser.origin);
     rk_buf_init(&reading.ops, SM_TXN_SIZE_MAX);
     enum api_action action = txn_take(call, &reading, response);
+    if (action == API_PROPOSE && reading.ops.size + call->message.size > SM_TXN_SIZE_MAX) {
+        action = too_large(response, reading.ops.size + call->message.size);
+        rk_buf_append_text(&response->body, ", and the message");
+    }
     if (action == API_PROPOSE) {
         warn_about_empty_values(call, &reading);
         action = command_make(call, &reading);
@@ -464,6 +468,7 @@ const struct api_route txn_routes[] = {
      .path = "/v1/txn",
      .needs = NEEDS_TO_WRITE(KEY),
      .parameters = PARAMETERS_READ,
+     .takes_message = true,
      .begin = txn_begin,
      .finish_write = txn_write_finish,
      .finish_read = txn_read_finish},

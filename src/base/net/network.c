@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/buf.h"
 #include "base/text/parse.h"
 
 enum { MAPPED_SIZE = 12, BITS_MAX = 128 };
@@ -33,11 +34,16 @@ bool rk_ip_parse(const char *text, size_t size, uint8_t ret[RK_IP_SIZE])
 
 void rk_ip_write(const uint8_t address[RK_IP_SIZE], char text[RK_IP_TEXT_SIZE])
 {
-    const bool is_v4 = is_mapped(address);
-    const char *written = inet_ntop(is_v4 ? AF_INET : AF_INET6,
-                                    is_v4 ? address + MAPPED_SIZE : address, text, RK_IP_TEXT_SIZE);
-
-    RK_ASSERT(written != NULL);
+    if (!is_mapped(address)) {
+        const char *written = inet_ntop(AF_INET6, address, text, RK_IP_TEXT_SIZE);
+        RK_ASSERT(written != NULL);
+        return;
+    }
+    /* Every write to a key records its client's address, and inet_ntop() calls sprintf(). */
+    for (uint32_t i = MAPPED_SIZE; i < RK_IP_SIZE; i++) {
+        text += rk_u64_write(address[i], text);
+        *text++ = i + 1 < RK_IP_SIZE ? '.' : '\0';
+    }
 }
 
 /* The bits of an IPv4 network come behind those that map it. */

@@ -81,7 +81,8 @@ static bool command_of(struct rk_bytes bytes, struct rk_frame *frame, struct sm_
     const enum rk_status status = rk_frame_read(bytes, frame, &size);
 
     RK_ASSERT(status == RK_OK);
-    if (frame->type != RAFT_ENTRY_COMMAND || sm_command_decode(frame->body, ret) != RK_OK) {
+    if (frame->type != RAFT_ENTRY_COMMAND ||
+        sm_command_decode(sm_command_unannotated(frame->body), ret) != RK_OK) {
         return false;
     }
     if (ret->type == SM_COMMAND_ONCE) {

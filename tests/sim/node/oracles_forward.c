@@ -10,7 +10,7 @@ static const struct op *op_in(struct rk_bytes payload)
     struct sm_command command;
 
     if (rk_frame_read_payload(payload, &frame) != RK_OK || frame.type != RAFT_ENTRY_COMMAND ||
-        sm_command_decode(frame.body, &command) != RK_OK ||
+        sm_command_decode(sm_command_unannotated(frame.body), &command) != RK_OK ||
         (command.type == SM_COMMAND_ONCE &&
          sm_command_decode(command.once.command, &command) != RK_OK)) {
         return NULL;

@@ -128,6 +128,10 @@ static void route_words(const struct api_route *route)
         snprintf(text, sizeof(text), "%s Idempotency-Key", head);
         words_add(&routes, text);
     }
+    if (route->takes_message) {
+        snprintf(text, sizeof(text), "%s X-Raftkv-Message", head);
+        words_add(&routes, text);
+    }
     for (uint32_t i = 0; i < API_PARAMETERS_COUNT; i++) {
         if ((route->parameters >> i & 1) != 0) {
             snprintf(text, sizeof(text), "%s %s", head, parameter_name(i));
@@ -262,7 +266,8 @@ static void read_component_key(struct reader *reader, const char *line, size_t i
         problem(line, "name and key of a parameter differ");
     } else if (indent == 6 && strcmp(key, "in") == 0) {
         const bool in_path = !reader->in_query && is_in_path(reader->parameter);
-        const bool in_header = strcmp(reader->parameter, "Idempotency-Key") == 0;
+        const bool in_header = strcmp(reader->parameter, "Idempotency-Key") == 0 ||
+                               strcmp(reader->parameter, "X-Raftkv-Message") == 0;
         if (strcmp(value, in_header ? "header" : in_path ? "path" : "query") != 0) {
             problem(line, "a parameter in the wrong place");
         }

@@ -1,0 +1,86 @@
+#include "api/attribution.h"
+
+#include "api/access.h"
+#include "api/answer.h"
+#include "api/caller.h"
+#include "api/extra.h"
+#include "api/router.h"
+#include "api/warning.h"
+#include "base/assert.h"
+#include "base/text/parse.h"
+#include "base/utf8.h"
+#include "statemachine/versions/versions.h"
+
+_Static_assert((int)RK_IP_TEXT_SIZE <= (int)SM_AUTHOR_ADDRESS_SIZE_MAX, "any address is recorded");
+_Static_assert(SM_AUTHOR_MESSAGE_SIZE_MAX == 1024, "an error message states this limit");
+
+static bool is_text(struct rk_bytes bytes)
+{
+    for (uint32_t at = 0; at < bytes.size;) {
+        const uint32_t size = rk_utf8_size(bytes.data + at, bytes.size - at);
+        if (size == 0 || bytes.data[at] == '\0') {
+            return false;
+        }
+        at += size;
+    }
+    return true;
+}
+
+static const char *message_decode(const char *header, struct rk_buf *message)
+{
+    const enum rk_status status = rk_percent_decode(extra_bytes(header), false, message);
+
+    if (status == RK_TOO_LARGE) {
+        return "Invalid X-Raftkv-Message: the message is longer than 1024 bytes";
+    }
+    if (status != RK_OK) {
+        return "Invalid X-Raftkv-Message: the message must be percent-encoded, with %25 for a "
+               "percent sign";
+    }
+    return is_text(rk_buf_bytes(message))
+               ? NULL
+               : "Invalid X-Raftkv-Message: the message must be UTF-8 without NUL bytes";
+}
+
+bool attribution_message_take(struct api_call *call, struct http_response *response)
+{
+    const char *header =
+        call->route->takes_message ? http_request_header(call->request, "X-Raftkv-Message") : NULL;
+
+    if (header == NULL || *header == '\0') {
+        return true;
+    }
+    const char *fault = message_decode(header, &call->message);
+    if (fault != NULL) {
+        answer_text(response, 400, fault);
+        return false;
+    }
+    if (call->root != NULL && !sm_versions_want_annotation(call->root)) {
+        warning_add(call, "the message is not recorded, because key history is disabled");
+    }
+    return true;
+}
+
+struct sm_author attribution_author(const struct api_call *call, size_t room,
+                                    char address[RK_IP_TEXT_SIZE])
+{
+    struct sm_author author = {.message = rk_buf_bytes(&call->message)};
+
+    RK_ASSERT(author.message.size <= room);
+    room -= author.message.size;
+    caller_text(call, address);
+    if (strlen(address) <= room) {
+        author.address = extra_bytes(address);
+        room -= author.address.size;
+    }
+    if (call->access != NULL) {
+        const struct rk_bytes description = call->access->token.description;
+        const uint32_t size =
+            rk_utf8_prefix_size(description.data, description.size, SM_AUTHOR_DESCRIPTION_SIZE_MAX);
+        author.has_accessor = true;
+        author.accessor = call->access->token.rights.accessor;
+        author.description =
+            (struct rk_bytes){.data = description.data, .size = size <= room ? size : 0};
+    }
+    return author;
+}

@@ -1,0 +1,20 @@
+/* attribution.h -- the author and the message that the key history records with a write.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_ATTRIBUTION_H
+#define RK_API_ATTRIBUTION_H
+
+#include "api/api.h"
+#include "statemachine/command.h"
+
+/* Decodes the X-Raftkv-Message header into call->message, if the route takes one. Returns false, with a 400 in the
+ * response, if the message is malformed or too long. */
+bool attribution_message_take(struct api_call *call, struct http_response *response);
+
+/* Returns the author of the request, which points into the call and into `address`. If the strings exceed `room`
+ * bytes, the token's description and then the address are omitted. The message must fit. */
+struct sm_author attribution_author(const struct api_call *call, size_t room,
+                                    char address[RK_IP_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,13 @@
+/* caller.h -- the IP address of the client that sent a request. Behind trusted proxies, it comes from X-Forwarded-For.
+ *
+ * Thread: the HTTP loop that has the request.
+ */
+#ifndef RK_API_CALLER_H
+#define RK_API_CALLER_H
+
+#include "api/api.h"
+
+void caller_address(const struct api_call *call, uint8_t address[RK_IP_SIZE]);
+void caller_text(const struct api_call *call, char ret[RK_IP_TEXT_SIZE]);
+
+#endif
