@@ -31,7 +31,7 @@
 
 enum link_class {
     LINK_CONTROL,  /* votes, heartbeats, identity, read-index */
-    LINK_BULK,     /* appends, forwarded writes */
+    LINK_BULK,     /* appends, forwarded writes, monitoring of the leader */
     LINK_SNAPSHOT, /* pieces of snapshots */
     LINK_CLASSES,
 };
@@ -51,6 +51,7 @@ struct link_result {
     struct rk_bytes body;  /* with RK_OK; lent during the callback */
     uint64_t round_trip_us;
     enum link_lookup lookup; /* with RK_NOT_FOUND: whether the peer's name is the cause */
+    bool is_refused;         /* with RK_NOT_FOUND: the connection was refused, not timed out */
 };
 
 struct link_options {

@@ -9,6 +9,7 @@
  * connection was found dead in time). The count of bytes sent also tells RK_NOT_FOUND from
  * RK_UNKNOWN afterwards, whatever the error was. */
 #include <curl/curl.h>
+#include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
 
@@ -372,6 +373,14 @@ static bool is_whole(const struct request *request)
            (code == CURLE_OK && size == (curl_off_t)request->answer.size);
 }
 
+static bool is_refused(CURL *easy, CURLcode code)
+{
+    long error = 0;
+
+    return code == CURLE_COULDNT_CONNECT &&
+           curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &error) == CURLE_OK && error == ECONNREFUSED;
+}
+
 static struct link_result result_of(const struct request *request, CURLcode code)
 {
     struct link_result result = {.cookie = request->cookie, .lookup = request->lookup};
@@ -385,6 +394,7 @@ static struct link_result result_of(const struct request *request, CURLcode code
     if (code != CURLE_OK) {
         link_tls_report(&request->tls, request->route.address, code);
         result.status = has_sent(request->easy) ? RK_UNKNOWN : RK_NOT_FOUND;
+        result.is_refused = result.status == RK_NOT_FOUND && is_refused(request->easy, code);
         return result;
     }
     if (!is_whole(request)) {

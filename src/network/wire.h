@@ -119,6 +119,11 @@ void wire_encode_read_index(const struct wire_read_index *read_index, struct rk_
 RK_MUST_USE enum rk_status wire_decode_read_index(struct rk_bytes body, struct wire_read_index *ret,
                                                   const char **reason); /* RK_INVALID */
 
+/* POST /raft/monitor: the request is only an envelope, and the response is empty. */
+void wire_encode_monitor(const struct wire_envelope *envelope, struct rk_buf *buf);
+RK_MUST_USE enum rk_status wire_decode_monitor(struct rk_bytes body, struct wire_envelope *ret,
+                                               const char **reason); /* RK_INVALID */
+
 /* POST /raft/forward: a follower's clients' writes, as frame payloads without a header (type,
  * version, body, CRC), each after its u32 size; the answer carries one status and one result per
  * write, in order. */

@@ -106,6 +106,9 @@ static void put_heartbeat_request(struct rk_json *json,
 {
     wire_put_number(json, "commit", heartbeat->commit);
     wire_put_number(json, "round", heartbeat->round);
+    if (heartbeat->is_leaseless) {
+        wire_put_number(json, "no_lease", 1);
+    }
 }
 
 static void put_heartbeat_response(struct rk_json *json,
@@ -268,6 +271,7 @@ static void get_heartbeat_request(struct wire_line *line, struct raft_message *m
 {
     message->heartbeat_request.commit = WIRE_NUMBER(line, "commit");
     message->heartbeat_request.round = WIRE_NUMBER(line, "round");
+    message->heartbeat_request.is_leaseless = WIRE_OPTIONAL(line, "no_lease", 1) == 1;
 }
 
 static void get_heartbeat_response(struct wire_line *line, struct raft_message *message)

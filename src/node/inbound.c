@@ -19,6 +19,8 @@ static void dispatch(struct node *node, struct http_exchange *exchange,
     } else if (strcmp(path, "/raft/vote") == 0 || strcmp(path, "/raft/append") == 0 ||
                strcmp(path, "/raft/timeout-now") == 0) {
         receiver_request(&node->receiver, exchange);
+    } else if (strcmp(path, "/raft/monitor") == 0) {
+        monitor_request(&node->monitor, exchange);
     } else if (strcmp(path, "/raft/read-index") == 0) {
         reads_received(&node->reads, exchange);
     } else if (strcmp(path, "/raft/forward") == 0) {
@@ -81,6 +83,9 @@ void node_link_result(void *context, const struct link_result *result)
         break;
     case OUTGOING_FORWARD:
         forwards_answered(&node->writes.forwards, outgoing, result);
+        break;
+    case OUTGOING_MONITOR:
+        monitor_response(&node->monitor, outgoing, result);
         break;
     case OUTGOING_SNAPSHOT:
         sending_response(&node->snaps.env, outgoing, result);

@@ -14,6 +14,7 @@
 #include "node/common/identity.h"
 #include "node/consensus/apply.h"
 #include "node/consensus/consensus.h"
+#include "node/consensus/monitor.h"
 #include "node/consensus/receiver.h"
 #include "node/leader/announce.h"
 #include "node/leader/check_expiry.h"
@@ -51,6 +52,7 @@ struct node {
 
     struct consensus consensus;
     struct receiver receiver;
+    struct leader_monitor monitor;
     struct node_applier applier;
 
     struct node_status status; /* read by other threads */

@@ -15,6 +15,7 @@ static void answer_the_rest(struct node *node)
 {
     atomic_store(&node->is_closed, true);
     transport_stop(&node->transport);
+    monitor_stop(&node->monitor);
     writes_stop(&node->writes);
     node_deliver_results(node);
     reads_stop(&node->reads);

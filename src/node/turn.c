@@ -96,6 +96,7 @@ static void start_work(struct node *node)
 {
     consensus_turn(&node->consensus);
     receiver_turn(&node->receiver);
+    monitor_turn(&node->monitor);
     handshake_turn(&node->bootstrap);
     node_deliver_results(node);
     node_apply(node);
@@ -176,6 +177,7 @@ uint64_t node_deadline_ms(struct node *node)
         messages_deadline_ms(&node->transport),
         consensus_deadline_ms(&node->consensus),
         receiver_deadline_ms(&node->receiver),
+        monitor_deadline_ms(&node->monitor),
         expiry_deadline_ms(&node->expiry),
         check_expiry_deadline_ms(&node->check_expiry),
         health_deadline_ms(&node->health),

@@ -191,6 +191,9 @@ void raft_append_heartbeat(struct raft *raft, const struct raft_message *message
     const bool is_leader = raft_append_is_from_leader(raft, message);
     if (is_leader) {
         raft_election_heard(raft, message->from);
+        if (request->is_leaseless) {
+            raft->leaseless_term = message->term;
+        }
         const raft_index last = raft->trail.last_index;
         raft_commit_learn(raft, request->commit < last ? request->commit : last);
     }

@@ -13,6 +13,7 @@ void raft_election_heard(struct raft *raft, raft_node_id leader)
 {
     RK_ASSERT(raft->role != RAFT_LEADER);
     raft_become_follower(raft, raft->hard_state.term, leader);
+    raft_loss_hint_withdraw(raft);
     raft->heard = leader;
     raft->leader_contact_ms = raft->now_ms;
     raft->election_deadline_ms = raft->now_ms + raft->election_timeout_ms;
@@ -121,6 +122,7 @@ void raft_election_tally(struct raft *raft)
     if (raft->role == RAFT_PRE_CANDIDATE) {
         raft_election_campaign(raft, false);
     } else {
+        raft_loss_hint_withdraw(raft);
         raft_replicate_begin(raft);
     }
 }
@@ -152,10 +154,14 @@ void raft_election_timeout(struct raft *raft)
 
 /* While a leader is heard nobody else is wanted (4.2.3), unless it is the leader itself who asks:
  * then it knows that it no longer leads (pitfall 10). A newer term heard of meanwhile changes
- * nothing: the leader's lease counts on the promise, not on the term (6.4.1). */
+ * nothing: the leader's lease counts on the promise, not on the term (6.4.1).
+ *
+ * A hint overrides the silence after a restart too. This term's leader holds no lease, and was elected only
+ * after the leases of earlier terms had ended. */
 bool raft_election_is_sticky(const struct raft *raft, const struct raft_message *message)
 {
-    if (!raft->options.check_quorum || message->vote_request.transfer) {
+    if (!raft->options.check_quorum || message->vote_request.transfer ||
+        raft_loss_hint_is_active(raft)) {
         return false;
     }
     if (raft->role == RAFT_LEADER || raft->now_ms < raft->silent_until_ms) {
@@ -224,6 +230,11 @@ void raft_election_request(struct raft *raft, const struct raft_message *message
     }
     if (is_pre_vote) {
         stand_sooner(raft, message);
+    }
+    if (is_granted) {
+        raft_loss_hint_postpone(raft);
+    } else if (is_pre_vote && !is_up_to_date(raft, message->vote_request.last)) {
+        raft_loss_hint_skip_turn(raft, message->from);
     }
     struct raft_message *answer =
         raft_answer(raft, RAFT_VOTE_RESPONSE, message, is_granted && !is_pre_vote);

@@ -1,8 +1,8 @@
 /* internal.h -- the state of the core (Figure 3.1) and what its files offer one another.
  *
  * Only src/raft includes this. One file per concern: raft.c takes events apart and holds the term
- * rule; election.c, append.c, replicate.c, commit.c, read.c, lease.c, transfer.c and snapshot.c each
- * do what their name says; invariants.c states what holds between steps.
+ * rule; election.c, loss_hint.c, append.c, replicate.c, commit.c, read.c, lease.c, transfer.c and snapshot.c
+ * each do what their name says; invariants.c states what holds between steps.
  */
 #ifndef RK_RAFT_INTERNAL_H
 #define RK_RAFT_INTERNAL_H
@@ -36,6 +36,13 @@ struct raft_install {
     struct raft_message offer;     /* the latest question for it, not answered yet */
 };
 
+/* This node's own observation that the leader `heard` is gone. All zero: none. */
+struct raft_loss_hint {
+    uint64_t until_ms;    /* it expires then */
+    uint64_t campaign_ms; /* time of the next early campaign; 0: none */
+    uint32_t doublings;   /* of the delay between early campaigns */
+};
+
 struct raft {
     struct raft_options options;
     struct rk_prng prng;
@@ -63,6 +70,8 @@ struct raft {
     uint64_t election_timeout_ms;  /* drawn from [T, 2T), anew for every campaign */
     uint64_t election_deadline_ms; /* campaign then; no meaning for a leader */
     struct raft_install install;   /* on followers */
+    raft_term leaseless_term; /* the latest term whose leader has declared that it holds no lease */
+    struct raft_loss_hint hint;
 
     /* Volatile on candidates of either kind. */
     uint64_t campaign;       /* number of the latest try, rising */
@@ -133,6 +142,14 @@ bool raft_election_may_stand(const struct raft *raft);
 bool raft_election_is_sticky(const struct raft *raft, const struct raft_message *message);
 void raft_election_request(struct raft *raft, const struct raft_message *message);
 void raft_election_response(struct raft *raft, const struct raft_message *message);
+
+/* loss_hint.c */
+void raft_loss_hint_take(struct raft *raft, raft_node_id leader);
+void raft_loss_hint_withdraw(struct raft *raft);
+bool raft_loss_hint_is_active(const struct raft *raft);
+void raft_loss_hint_postpone(struct raft *raft); /* gives an election in progress time to finish */
+void raft_loss_hint_skip_turn(struct raft *raft, raft_node_id candidate); /* its log is behind */
+void raft_loss_hint_deadline(struct raft *raft); /* campaigns if it is this node's turn */
 
 /* append.c */
 /* False for a message of a former term, or of a second leader in this one. */

@@ -62,6 +62,7 @@ struct raft_append_response {
 struct raft_heartbeat_request {
     raft_index commit; /* at most the peer's match_index (pitfall 27) */
     uint64_t round;    /* read confirmation round of this leader and term (6.4), rising */
+    bool is_leaseless; /* the leader holds no lease at any time in this term */
 };
 
 struct raft_heartbeat_response {

@@ -247,6 +247,9 @@ static void receive(struct raft *raft, const struct raft_message *message)
         message->from == 0) {
         return;
     }
+    if (message->from == raft->heard) {
+        raft_loss_hint_withdraw(raft);
+    }
     apply_term_rule(raft, message);
     switch (message->type) {
     case RAFT_VOTE_REQUEST:
@@ -299,7 +302,10 @@ static void deadline(struct raft *raft)
     if (raft->role == RAFT_LEADER) {
         raft_replicate_deadline(raft);
     } else if (raft->now_ms >= raft->election_deadline_ms) {
+        raft_loss_hint_postpone(raft);
         raft_election_timeout(raft);
+    } else {
+        raft_loss_hint_deadline(raft);
     }
 }
 
@@ -359,6 +365,9 @@ static enum rk_status dispatch(struct raft *raft, const struct raft_event *event
     case RAFT_EVENT_INSTALL_FAILED:
         raft_snapshot_install_failed(raft, event->snapshot);
         break;
+    case RAFT_EVENT_LEADER_LOST:
+        raft_loss_hint_take(raft, event->peer);
+        break;
     }
     return RK_OK;
 }
@@ -369,7 +378,9 @@ static uint64_t next_deadline(const struct raft *raft)
         return raft->now_ms;
     }
     if (raft->role != RAFT_LEADER) {
-        return raft->election_deadline_ms;
+        const uint64_t early_ms = raft->hint.campaign_ms;
+        return early_ms != 0 && early_ms < raft->election_deadline_ms ? early_ms
+                                                                      : raft->election_deadline_ms;
     }
     if (raft->transfer_peer != 0 && raft->transfer_deadline_ms < raft->heartbeat_deadline_ms) {
         return raft->transfer_deadline_ms;
@@ -447,6 +458,9 @@ struct raft_view raft_view(const struct raft *raft)
         .config_index = raft->configs.index,
         .is_config_committed = raft->configs.index <= raft->commit_index,
         .lease_end_ms = raft_lease_end_ms(raft),
+        .is_leader_leaseless = raft->role == RAFT_FOLLOWER && raft->leader != 0 &&
+                               raft->leaseless_term == raft->hard_state.term,
+        .is_leader_lost = raft_loss_hint_is_active(raft),
         .is_recovering = raft_election_is_recovering(raft),
         .is_storage_stalled = raft_is_storage_stalled(raft),
     };

@@ -93,6 +93,8 @@ enum raft_event_type {
                                      state built of it is ready: when the step returns RK_OK it is
                                      in force, and the node swaps it in before it applies anything */
     RAFT_EVENT_INSTALL_FAILED, /* the snapshot named by `snapshot` cannot be had from there */
+    RAFT_EVENT_LEADER_LOST,    /* this node has observed that the process of its leader `peer` is
+                               gone. Only a hint: it may be false (loss_hint.c) */
 };
 
 struct raft_event {
@@ -185,8 +187,10 @@ struct raft_view {
      * known. A read of a state that has applied commit_index, of this view or a later one, is
      * linearizable if the clock is short of it after the state was looked at (pitfall 107). */
     uint64_t lease_end_ms;
-    bool is_recovering;      /* the durable log is short of options.recover_to */
-    bool is_storage_stalled; /* oldest pending write older than two election timeouts (F9) */
+    bool is_leader_leaseless; /* follower: its leader has declared that it holds no lease */
+    bool is_leader_lost;      /* a RAFT_EVENT_LEADER_LOST is in effect */
+    bool is_recovering;       /* the durable log is short of options.recover_to */
+    bool is_storage_stalled;  /* oldest pending write older than two election timeouts (F9) */
 };
 struct raft_view raft_view(const struct raft *raft);
 

@@ -169,6 +169,7 @@ void raft_replicate_heartbeat(struct raft *raft)
         message->heartbeat_request = (struct raft_heartbeat_request){
             .commit = match < raft->commit_index ? match : raft->commit_index,
             .round = raft->round,
+            .is_leaseless = raft->options.lease_ms == 0,
         };
         set_anchor(raft, progress);
     }

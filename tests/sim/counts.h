@@ -70,6 +70,11 @@
     X(lease_reads, true, "reads served by lease")                                        \
     X(lease_refused, true, "lease refused after a pause")                                \
     X(transfer_in_lease, true, "transfer in a lease")                                    \
+    X(hints_true, true, "hint accepted: the leader had crashed")                         \
+    X(hints_false, true, "hint accepted: the leader was running")                        \
+    X(hints_ignored, true, "hint ignored: the leader may hold a lease")                  \
+    X(hints_withdrawn, true, "hint withdrawn by a message from the leader")              \
+    X(hinted_elections, true, "leader elected early, on a hint")                         \
     X(liveness_checked, true, "runs that had to come to rest")                           \
     X(liveness_partial, true, "of them: with a node frozen for ever")                    \
     X(histories_proved, true, "histories proved linearizable by their indexes")          \

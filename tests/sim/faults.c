@@ -372,6 +372,48 @@ void sim_forget(struct sim *sim, struct sim_node *candidate)
     }
 }
 
+/* ---- hints ---- */
+
+static void hint_soon(struct sim *sim, const struct sim_node *node, raft_node_id lost,
+                      uint32_t mean_us)
+{
+    if (node->is_up && node->view.leader == lost && node->id != lost) {
+        sim_event_add(sim, sim->now_us + tape_around(sim->tape, TAPE_FAULT, mean_us), EVENT_HINT,
+                      node->id, (uint32_t)lost, node->life);
+    }
+}
+
+void sim_hint_others(struct sim *sim, const struct sim_node *crashed)
+{
+    for (uint32_t i = 0; i < sim->nodes_count && sim->knobs.hint_mean_us > 0; i++) {
+        hint_soon(sim, &sim->nodes[i], crashed->id, sim->knobs.hint_mean_us);
+    }
+}
+
+/* A firewall rejects connections to a running node, from one of the others or from many. It may block the
+ * node's own messages too, which would otherwise withdraw the hints. */
+static void false_hint(struct sim *sim, struct sim_node *node)
+{
+    const uint32_t others =
+        tape_draw(sim->tape, TAPE_FAULT, 1U << sim->nodes_count) | 1U << (any_node(sim)->id - 1);
+
+    if (tape_chance(sim->tape, TAPE_FAULT, 500000)) {
+        sim_cut_off(sim, node);
+    }
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        if ((others >> i & 1) != 0) {
+            hint_soon(sim, &sim->nodes[i], node->id, 1000);
+        }
+    }
+}
+
+void sim_hint(struct sim *sim, struct sim_node *node, raft_node_id lost)
+{
+    sim_tell(sim, node, "has a hint that node %llu is gone", (unsigned long long)lost);
+    (void)sim_node_step(sim, node,
+                        (struct raft_event){.type = RAFT_EVENT_LEADER_LOST, .peer = lost});
+}
+
 void sim_fault(struct sim *sim)
 {
     const enum sim_fault fault =
@@ -423,6 +465,9 @@ void sim_fault(struct sim *sim)
         break;
     case FAULT_FORGET:
         lose_leader(sim, any_node(sim));
+        break;
+    case FAULT_FALSE_HINT:
+        false_hint(sim, node);
         break;
     case FAULT_NONE:
     case FAULT_KINDS:

@@ -77,12 +77,12 @@ static void draw_machines(struct sim_knobs *knobs, struct tape *tape)
 static void draw_faults(struct sim_knobs *knobs, struct tape *tape)
 {
     static const uint32_t weights[FAULT_KINDS] = {
-        [FAULT_CRASH] = 6,       [FAULT_CRASH_ALL] = 1, [FAULT_PARTITION] = 6,
-        [FAULT_HEAL] = 3,        [FAULT_CLOG] = 2,      [FAULT_PAUSE] = 3,
-        [FAULT_SUSPEND] = 1,     [FAULT_STALL] = 2,     [FAULT_BURST] = 2,
-        [FAULT_UNREACHABLE] = 2, [FAULT_ROT] = 4,       [FAULT_CUT_LEADER_AND_BURST] = 2,
-        [FAULT_STEP_CLOCK] = 1,  [FAULT_FORGET] = 3,    [FAULT_LOSE] = 1,
-        [FAULT_LATE] = 3,
+        [FAULT_CRASH] = 6,       [FAULT_CRASH_ALL] = 1,  [FAULT_PARTITION] = 6,
+        [FAULT_HEAL] = 3,        [FAULT_CLOG] = 2,       [FAULT_PAUSE] = 3,
+        [FAULT_SUSPEND] = 1,     [FAULT_STALL] = 2,      [FAULT_BURST] = 2,
+        [FAULT_UNREACHABLE] = 2, [FAULT_ROT] = 4,        [FAULT_CUT_LEADER_AND_BURST] = 2,
+        [FAULT_STEP_CLOCK] = 1,  [FAULT_FORGET] = 3,     [FAULT_LOSE] = 1,
+        [FAULT_LATE] = 3,        [FAULT_FALSE_HINT] = 5,
     };
     const uint32_t timeout_us = 1000 * knobs->election_timeout_ms;
     knobs->fault_mean_us = rate(tape, timeout_us / 2, 30 * timeout_us);
@@ -136,4 +136,6 @@ void sim_draw_knobs(struct sim_knobs *knobs, struct tape *tape)
     knobs->snapshot_entries = rate(tape, 4, 500);
     knobs->transfer_mean_us = log_between(tape, 1000, 8 * timeout_us);
     knobs->trailing_entries = coin(tape) ? log_between(tape, 1, 300) : 0;
+    knobs->hint_mean_us = rate(tape, 50, timeout_us / 4);
+    knobs->leaseless = coin(tape) ? 400000 : 0;
 }

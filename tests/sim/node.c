@@ -67,6 +67,7 @@ static void init_core(struct sim *sim, struct sim_node *node)
 {
     static struct raft_trail_run runs[SIM_LOG_MAX];
     const struct sim_knobs *knobs = &sim->knobs;
+    node->has_lease = knobs->has_leases && !tape_chance(sim->tape, TAPE_FAULT, knobs->leaseless);
     const struct raft_options options = {
         .id = node->id,
         .seed = tape_draw(sim->tape, TAPE_SEED, UINT32_MAX),
@@ -76,7 +77,7 @@ static void init_core(struct sim *sim, struct sim_node *node)
         .inflight_max = knobs->inflight_max,
         .pre_vote = knobs->pre_vote,
         .check_quorum = knobs->check_quorum,
-        .lease_ms = knobs->has_leases
+        .lease_ms = node->has_lease
                         ? lease_length_ms(knobs->election_timeout_ms, knobs->lease_drift_percent)
                         : 0,
         .recover_to = node->high_water,
@@ -113,6 +114,8 @@ static void clear_volatile(struct sim_node *node)
     node->installing = 0;
     node->pending_due_us = 0;
     node->heard = 0;
+    node->leaseless_term = 0;
+    node->hint_until_ms = 0;
     node->started_ms = node->now_ms;
     memset(node->transfers, 0, sizeof node->transfers);
 }
@@ -170,6 +173,7 @@ void sim_node_crash(struct sim *sim, struct sim_node *node)
     sm_free(node->sm);
     node->sm = NULL;
     sim_disk_crash(sim, node);
+    sim_hint_others(sim, node);
 }
 
 /* ---- a step ---- */
@@ -401,6 +405,7 @@ enum rk_status sim_node_step(struct sim *sim, struct sim_node *node, struct raft
     if (sim->out.write_number != 0) {
         take_write(sim, node);
     }
+    oracle_hint(sim, node, &event, &before);
     oracle_votes(sim, node, &before);
     oracle_rounds(sim, node, &before);
     oracle_peers(sim, node, &before);

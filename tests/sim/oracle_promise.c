@@ -10,7 +10,7 @@ static bool keeps_leader(const struct sim *sim, const struct sim_node *node,
                          const struct raft_message *question)
 {
     return sim->knobs.check_quorum && !question->vote_request.transfer && node->heard != 0 &&
-           node->heard != question->from &&
+           node->heard != question->from && !oracle_hint_is_active(node) &&
            node->now_ms - node->heard_ms < sim->knobs.election_timeout_ms;
 }
 
@@ -46,6 +46,7 @@ static bool may_keep_silent(const struct sim *sim, const struct sim_node *node,
                             const struct raft_message *question)
 {
     return sim->knobs.check_quorum && !question->vote_request.transfer &&
+           !oracle_hint_is_active(node) &&
            (node->view.role == RAFT_LEADER ||
             node->now_ms - node->started_ms < sim->knobs.election_timeout_ms);
 }
@@ -70,7 +71,8 @@ static void check_refusal(struct sim *sim, const struct sim_node *node,
 }
 
 /* Whoever asks first must not disturb: neither term nor vote, role, leader or clock (pitfall 9). Only one
- * who cannot win may bring the clock forward, and not while a leader is heard. */
+ * who cannot win may bring the clock forward, and not while a leader is heard. The deadline of an early
+ * campaign after a hint is not that clock, and may move. */
 static void check_pre_vote(struct sim *sim, const struct sim_node *node,
                            const struct raft_view *before)
 {
@@ -78,6 +80,7 @@ static void check_pre_vote(struct sim *sim, const struct sim_node *node,
     const bool may_hurry = !keeps_leader(sim, node, sim->received) &&
                            !sim_as_new(sim->received->vote_request.last, sim_log_last(&node->log));
     const bool is_clock_right = sim->out.deadline_ms == node->deadline_ms ||
+                                node->hint_until_ms != 0 || node->is_hint_withdrawn ||
                                 (may_hurry && sim->out.deadline_ms < node->deadline_ms);
     if (view->hard_state.term != before->hard_state.term ||
         view->hard_state.vote != before->hard_state.vote || view->role != before->role ||

@@ -66,6 +66,7 @@ enum sim_fault {
     FAULT_FORGET,
     FAULT_LOSE,
     FAULT_LATE,
+    FAULT_FALSE_HINT,
     FAULT_KINDS,
 };
 
@@ -117,7 +118,10 @@ struct sim_knobs {
     uint32_t trailing_entries;
     uint32_t transfer_mean_us; /* of a snapshot to a follower */
 
+    uint32_t hint_mean_us; /* until a node observes another's crash; 0: it never does */
+
     bool has_leases;
+    uint32_t leaseless; /* with has_leases, in a million starts: the node runs without leases */
     uint32_t lease_drift_percent;
 
     uint32_t clients;
@@ -278,10 +282,15 @@ struct sim_node {
     raft_term acked_term;
     raft_index acked; /* promised to be durable, by an answer of acked_term */
     uint64_t acked_chain;
-    uint64_t started_ms;  /* by its own monotonic clock, as all that it hears */
-    raft_node_id heard;   /* the leader that it heard last, in this life; 0: none */
-    uint64_t heard_ms;    /* when that was */
-    uint64_t config_step; /* in which it last put a configuration into its log as leader */
+    uint64_t started_ms; /* by its own monotonic clock, as all that it hears */
+    raft_node_id heard;  /* the leader that it heard last, in this life; 0: none */
+    uint64_t heard_ms;   /* when that was */
+    bool has_lease;      /* in this life */
+    raft_term
+        leaseless_term;     /* of the latest heartbeat that it took from a leader without a lease */
+    uint64_t hint_until_ms; /* it has observed the loss of `heard`, and may act on it until then */
+    bool is_hint_withdrawn; /* by the step under way */
+    uint64_t config_step;   /* in which it last put a configuration into its log as leader */
     struct sim_round rounds[SIM_ROUNDS_MAX];
     struct sim_heeded heeded[SIM_NODES_MAX + 1];        /* by leader */
     struct sim_peer_seen peers_seen[SIM_NODES_MAX + 1]; /* by peer */
@@ -357,6 +366,7 @@ enum sim_event_kind {
     EVENT_INSTALL, /* node, ref: the leader's snapshot up to there has come whole */
     EVENT_WATCH,   /* node, ref: how is the snapshot for that peer doing? */
     EVENT_LEASE,   /* node, ref: op; a read has its value, and looks whether the lease holds */
+    EVENT_HINT,    /* node, ref: it observes, rightly or not, that this other node is gone */
 };
 
 struct sim_event {
@@ -448,7 +458,8 @@ struct sim {
     /* Of the oracles: what any leader has committed, what any answer has shown. */
     raft_index committed;
     raft_index seen_index;
-    uint8_t leaders[SIM_TERMS_MAX]; /* by term */
+    uint8_t leaders[SIM_TERMS_MAX];   /* by term */
+    bool is_leaseless[SIM_TERMS_MAX]; /* by term: its leader was started without leases */
     uint32_t versions_count;
     uint32_t key_latest[SIM_KEYS_MAX]; /* position of its latest version + 1 */
     struct sim_failure failure;
@@ -594,6 +605,8 @@ void sim_burst(struct sim *sim, struct sim_node *node, uint32_t count);
 
 raft_node_id sim_newest_leader(const struct sim *sim); /* 0: none */
 void sim_fault(struct sim *sim);
+void sim_hint_others(struct sim *sim, const struct sim_node *crashed);
+void sim_hint(struct sim *sim, struct sim_node *node, raft_node_id lost);
 void sim_forget(struct sim *sim, struct sim_node *candidate);
 void sim_cut_off(struct sim *sim, struct sim_node *node);
 void sim_cut_in_joint(struct sim *sim, struct sim_node *node);
@@ -628,6 +641,11 @@ struct sim_config_at oracle_config_at(const struct sim *sim, raft_index index);
 bool oracle_lease_holds(const struct sim *sim, const struct sim_node *node);
 /* `node` has committed in its term, or answers under its lease: nobody else may do so. */
 void oracle_lease(struct sim *sim, const struct sim_node *node);
+
+/* oracle_hint.c: O20. Before oracle_votes(). */
+void oracle_hint(struct sim *sim, struct sim_node *node, const struct raft_event *event,
+                 const struct raft_view *before);
+bool oracle_hint_is_active(const struct sim_node *node);
 
 /* oracle_rounds.c: O11, O12, at what a leader takes from its heartbeats. */
 void oracle_rounds(struct sim *sim, struct sim_node *node, const struct raft_view *before);

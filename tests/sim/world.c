@@ -190,6 +190,9 @@ static void handle_running(struct sim *sim, struct sim_node *node, const struct 
     case EVENT_LEASE:
         sim_read_lease_checked(sim, node, event->ref);
         break;
+    case EVENT_HINT:
+        sim_hint(sim, node, event->ref);
+        break;
     default:
         abandon(sim, node);
         break;
@@ -236,6 +239,7 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case EVENT_OPERATOR:
         handle_world_event(sim, event);
         break;
+    case EVENT_HINT:
     case EVENT_TIMER:
     case EVENT_DISK:
     case EVENT_TOLD:

@@ -93,7 +93,9 @@ static void step_request(struct receiver *receiver, struct http_exchange *exchan
     }
 }
 
-/* Appends travel on several connections, so one can overtake its predecessor. */
+/* Appends travel on several connections, so one can overtake its predecessor. A new leader, however,
+ * only guesses where this log ends. Until one of its appends has matched, it sends one at a time and waits
+ * for the rejection. */
 static bool hold_if_early(struct receiver *receiver, struct http_exchange *exchange)
 {
     const struct node_context *context = receiver->consensus->context;
@@ -101,7 +103,7 @@ static bool hold_if_early(struct receiver *receiver, struct http_exchange *excha
 
     return message->type == RAFT_APPEND_REQUEST && message->from == context->view.leader &&
            message->term == context->view.hard_state.term &&
-           message->append_request.entries_count > 0 &&
+           message->term == receiver->matched_term && message->append_request.entries_count > 0 &&
            message->append_request.previous.index > context->view.last.index &&
            reorder_buffer_hold(&receiver->early, exchange, message->append_request.previous.index,
                                context->now_ms);
@@ -153,9 +155,7 @@ void receiver_request(struct receiver *receiver, struct http_exchange *exchange)
     handle_request(receiver, exchange, true);
 }
 
-/* A predecessor may be large and still in transit; if it was lost, the leader resends it. A new leader,
- * however, only guesses where this log ends. Until one of its appends has matched, there is probably no
- * predecessor, and it is waiting for the rejection. */
+/* A predecessor may be large and still in transit; if it was lost, the leader resends it. */
 uint64_t receiver_deadline_ms(const struct receiver *receiver)
 {
     const struct node_context *context = receiver->consensus->context;
@@ -163,10 +163,10 @@ uint64_t receiver_deadline_ms(const struct receiver *receiver)
     if (receiver->early.count == 0) {
         return UINT64_MAX;
     }
-    return receiver->early.since_ms +
-           (receiver->matched_term == context->view.hard_state.term
-                ? transport_append_timeout_ms(context, RK_APPEND_BYTES_TARGET)
-                : context->options->heartbeat_interval_ms);
+    if (receiver->matched_term != context->view.hard_state.term) {
+        return context->now_ms; /* the appends of a former leader */
+    }
+    return receiver->early.since_ms + transport_append_timeout_ms(context, RK_APPEND_BYTES_TARGET);
 }
 
 void receiver_turn(struct receiver *receiver)

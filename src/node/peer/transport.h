@@ -23,6 +23,7 @@ enum outgoing_type {
     OUTGOING_FORWARD,
     OUTGOING_ADMIN,
     OUTGOING_SNAPSHOT,
+    OUTGOING_MONITOR,
 };
 
 /* A request in flight, with what is needed to handle its response. It is the link's cookie. */

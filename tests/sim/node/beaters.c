@@ -126,6 +126,9 @@ static void revive(struct world *world, struct rk_bytes node, raft_index index,
 
 static void reported(struct world *world, raft_index index, const struct registry_report *report)
 {
+    if (report->verb == REGISTRY_REPORT_DOUBT || report->verb == REGISTRY_REPORT_TRUST) {
+        return; /* about a member whose checks are handed over */
+    }
     struct beater *beater = &world->beaters[report->node.data[1] - '0'];
     const bool is_removal = report->verb == REGISTRY_REPORT_REAP;
 

@@ -8,7 +8,7 @@
 #include "base/heap.h"
 #include "sim/node/world.h"
 
-enum { RESET_US_MAX = 20 * MS, LATE_MS_MAX = 8000 };
+enum { RESET_US_MAX = 20 * MS, LATE_MS_MAX = 8000, FIREWALL_LOOK_US = 100 * MS };
 
 struct ready {
     struct rpc *rpc;
@@ -56,6 +56,11 @@ uint64_t link_deadline_ms(const struct link *link)
     return link->ready_count > 0 ? 0 : UINT64_MAX;
 }
 
+static bool is_monitor(const struct rpc *rpc)
+{
+    return strcmp(rpc->path, "/raft/monitor") == 0;
+}
+
 void link_run(struct link *link, uint64_t now_ms)
 {
     (void)now_ms;
@@ -68,7 +73,13 @@ void link_run(struct link *link, uint64_t now_ms)
             .http_status = ready.http_status,
             .body = rk_buf_bytes(&ready.body),
             .round_trip_us = sim_world->now_us - ready.rpc->posted_us,
+            .is_refused = ready.status == RK_NOT_FOUND && ready.rpc->is_refused,
         };
+        /* Requests to a former leader may end in the same turn: one that justifies a hint counts. */
+        if (is_monitor(ready.rpc) && result.is_refused &&
+            (link->host->refused_by == NULL || link->host->refused_by->options.lease_reads)) {
+            link->host->refused_by = ready.rpc->to;
+        }
         link->in_flight--;
         link->options.on_result(link->options.context, &result);
         rk_buf_done(&ready.body);
@@ -241,6 +252,7 @@ static void on_request(struct world *world, struct host *host, void *context, ui
         host_wake(to, 0);
     } else if (number == 0 && is_wanted(rpc)) {
         /* Nobody listens: a new connection is refused, an old one turns out to be dead. */
+        rpc->is_refused = !rpc->is_sent;
         fail_after(rpc, net_delay_us(world), rpc->is_sent ? RK_UNKNOWN : RK_NOT_FOUND);
     }
     rpc_release(rpc);
@@ -267,13 +279,41 @@ static void send_once(struct world *world, struct rpc *rpc, enum link_class clas
     world_at(world, at_us, on_request, NULL, rpc, is_repeat);
 }
 
+/* A firewall also resets a connection that was opened before it. */
+static void on_firewall_look(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct rpc *rpc = context;
+
+    (void)host;
+    (void)number;
+    if (is_wanted(rpc) && !world->is_firewalled[rpc->from->number][rpc->to->number]) {
+        world_at(world, world->now_us + FIREWALL_LOOK_US, on_firewall_look, NULL, rpc, 0);
+        return;
+    }
+    result(rpc, RK_UNKNOWN, 0, (struct rk_bytes){0});
+    rpc_release(rpc);
+}
+
 static void send(struct world *world, struct rpc *rpc, enum link_class class, uint64_t timeout_us)
 {
     /* An old connection, or a new one? With a new one nothing leaves before the other end is there. */
     rpc->is_sent = tape_draw(&world->tape, TAPE_NETWORK, 4) != 3;
+    /* A host that is down has closed the old ones, although the first retry may race with that. */
+    if (is_monitor(rpc) && rpc->to != NULL && !rpc->to->is_running) {
+        rpc->is_sent = !rpc->is_sent;
+    }
     if (rpc->to == NULL) {
         fail_after(rpc, net_delay_us(world), RK_NOT_FOUND);
         return;
+    }
+    if (world->is_firewalled[rpc->from->number][rpc->to->number]) {
+        rpc->is_refused = true;
+        fail_after(rpc, net_delay_us(world), RK_NOT_FOUND);
+        return;
+    }
+    if (is_monitor(rpc)) {
+        rpc->references++;
+        world_at(world, world->now_us + FIREWALL_LOOK_US, on_firewall_look, NULL, rpc, 0);
     }
     if (is_lost(world, rpc->from, rpc->to)) {
         world->counts->requests_lost++;

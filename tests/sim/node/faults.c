@@ -104,6 +104,7 @@ enum partition {
     PARTITION_MUTE,   /* nobody hears it */
     PARTITION_BRIDGE, /* two halves that see each other through one host only */
     PARTITION_CLIENTS,
+    PARTITION_FIREWALL, /* some hosts are refused when they connect to it, although it runs */
     PARTITIONS,
 };
 
@@ -130,6 +131,7 @@ static void heal_network(struct world *world)
         world->is_client_cut[a] = false;
         for (uint32_t b = 0; b < HOSTS_MAX; b++) {
             world->is_cut[a][b] = false;
+            world->is_firewalled[a][b] = false;
         }
     }
 }
@@ -168,6 +170,12 @@ static void partition(struct world *world, struct host *host)
         break;
     case PARTITION_BRIDGE:
         cut_group(world, tape_draw(&world->tape, TAPE_FAULT, 1U << world->hosts_count), other);
+        break;
+    case PARTITION_FIREWALL:
+        for (uint32_t i = 0; i < world->hosts_count; i++) {
+            world->is_firewalled[i][host->number] |=
+                i == other || tape_draw(&world->tape, TAPE_FAULT, 2) == 1;
+        }
         break;
     case PARTITION_CLIENTS:
     case PARTITIONS:

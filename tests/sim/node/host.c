@@ -115,7 +115,8 @@ void host_init(struct world *world, uint32_t number)
         .max_txn_ops = 64,
         .max_restore_size = 1 << 26,
         .feature_level_max = RK_FEATURE_LEVEL_MAX,
-        .lease_reads = world->knobs.has_leases,
+        .lease_reads =
+            world->knobs.has_leases && (!world->knobs.has_mixed_leases || number % 2 == 0),
         .lease_drift_percent = 1,
         .snapshot_entries = UINT32_MAX, /* none is taken */
         .snapshot_rate = 1 << 30,
@@ -363,6 +364,8 @@ void host_start(struct host *host)
     host->store_fails_at = 0; /* what was to fail went with the process before */
     simfs_arm(host->files, 0, 0, false);
     host->has_heard = false;
+    host->had_hint = false;
+    host->refused_by = NULL;
     store_open(host, &water);
     oracle_restarted(host);
     store_keep(host);

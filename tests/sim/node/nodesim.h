@@ -29,6 +29,8 @@
     X(wipes)                    \
     X(pauses)                   \
     X(partitions)               \
+    X(true_hints)               \
+    X(false_hints)              \
     X(full_disks)               \
     X(disk_stalls)              \
     X(requests_lost)            \

@@ -452,6 +452,7 @@ void oracle_stepped(struct host *host)
     const struct node *node = host->node;
 
     host->raft_id = node->context.id;
+    oracle_hint(host);
     if (node->context.view.hard_state.term < host->term_seen ||
         node->context.view.commit_index < host->commit_seen) {
         world_fail("O9",

@@ -48,6 +48,7 @@ void oracle_woken(struct host *host); /* after each turn */
 void oracle_wait_answered(const struct op *op);
 
 /* oracles_raft.c */
+void oracle_hint(struct host *host);
 void oracle_elected(struct host *host);
 void oracle_leader_commit(struct host *host);
 

@@ -26,6 +26,27 @@ static void check_completeness(struct host *host, raft_term term)
     }
 }
 
+/* O20: a hint rests on a connection that was refused to this very host, by a leader without leases. */
+void oracle_hint(struct host *host)
+{
+    const bool has_hint = host->node->context.view.is_leader_lost;
+
+    if (has_hint && !host->had_hint) {
+        if (host->refused_by == NULL) {
+            world_fail("O20", "n%u gives up on its leader, and no connection was refused",
+                       host->number + 1);
+        }
+        if (host->refused_by->options.lease_reads) {
+            world_fail("O20", "n%u gives up early on n%u, which serves lease reads",
+                       host->number + 1, host->refused_by->number + 1);
+        }
+        host->world->counts->true_hints += !host->refused_by->is_running;
+        host->world->counts->false_hints += host->refused_by->is_running;
+    }
+    host->had_hint = has_hint;
+    host->refused_by = NULL;
+}
+
 void oracle_elected(struct host *host)
 {
     struct world *world = host->world;

@@ -122,6 +122,7 @@ static void draw_cluster(struct world *world)
     knobs->max_pending = log_knob(world, 4, 8192);
     knobs->has_sqlite = tape_draw(&world->tape, TAPE_KNOB, 8) == 7;
     knobs->has_leases = tape_draw(&world->tape, TAPE_KNOB, 3) == 2;
+    knobs->has_mixed_leases = world->seed % 2 == 1;
     knobs->has_water = knobs->has_sqlite || tape_draw(&world->tape, TAPE_KNOB, 4) == 3;
 }
 

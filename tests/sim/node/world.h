@@ -119,6 +119,8 @@ struct host {
     bool is_wiped;                   /* waits to be replaced */
     bool is_cut_short;               /* its log lost its end and is not refilled yet */
     bool was_cut_short;              /* and it has not started since */
+    const struct host *refused_by;   /* refused its /raft/monitor in this turn; else NULL */
+    bool had_hint;                   /* after its previous turn */
     bool is_frozen;                  /* does not come back when the faults are over */
     uint32_t down_looks;             /* how often it was seen down in a row */
     bool is_disk_full;
@@ -154,8 +156,9 @@ struct rpc {
     uint64_t cookie;
     uint64_t connect_timeout_us;
     uint64_t posted_us;
-    bool is_sent; /* it left: no answer then means that nobody knows */
-    bool is_over; /* its result is on the way, or nobody wants it */
+    bool is_sent;    /* it left: no answer then means that nobody knows */
+    bool is_refused; /* its connection was refused, if it fails with RK_NOT_FOUND */
+    bool is_over;    /* its result is on the way, or nobody wants it */
     uint32_t references;
 };
 
@@ -393,6 +396,7 @@ struct knobs {
     bool has_sqlite;
     bool has_members;
     bool has_leases;
+    bool has_mixed_leases; /* only every other host serves lease reads */
     bool has_snapshots;
     uint32_t snapshot_entries;
     uint32_t trailing_entries;
@@ -450,7 +454,8 @@ struct world {
     struct host *current;    /* whose code runs; NULL: none */
     struct host hosts[HOSTS_MAX];
     uint32_t hosts_count;
-    bool is_cut[HOSTS_MAX][HOSTS_MAX]; /* [from][to] */
+    bool is_cut[HOSTS_MAX][HOSTS_MAX];        /* [from][to] */
+    bool is_firewalled[HOSTS_MAX][HOSTS_MAX]; /* [from][to]: connections are reset and refused */
     bool is_client_cut[HOSTS_MAX];
     uint64_t partitions; /* so far: the newest one is healed by its own event */
     uint64_t ordered_us[HOSTS_MAX][HOSTS_MAX][LINK_CLASSES];

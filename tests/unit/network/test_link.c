@@ -150,6 +150,7 @@ START_TEST(a_refused_connection_is_not_found)
     post_to(address, TIMEOUT_MS);
     run_until(2);
     ck_assert_int_eq(results[1].is.status, RK_NOT_FOUND);
+    ck_assert(results[1].is.is_refused);
     ck_assert_uint_eq(results[1].is.body.size, 0);
     close_port(fd);
 }

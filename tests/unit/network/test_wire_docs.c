@@ -8,7 +8,7 @@
 #include "network/wire_line.h"
 #include "support/run.h"
 
-enum { EXAMPLE_SIZE_MAX = 1024, EXAMPLES_COUNT = 20, ENDPOINT_ROWS = 9 };
+enum { EXAMPLE_SIZE_MAX = 1024, EXAMPLES_COUNT = 21, ENDPOINT_ROWS = 10 };
 
 static bool is_of(const char *example, const char *type)
 {
@@ -38,6 +38,8 @@ static const char *refusal(const char *example)
         status = wire_decode_identity(body, &identity, &reason);
     } else if (is_of(example, "read_index")) {
         status = wire_decode_read_index(body, &read_index, &reason);
+    } else if (is_of(example, "monitor")) {
+        status = wire_decode_monitor(body, &identity.envelope, &reason);
     } else if (is_of(example, "admin")) {
         status = wire_decode_admin(body, &admin, &reason);
     } else if (is_of(example, "admin_answer")) {

@@ -133,7 +133,8 @@ static void fill_any(struct raft_message *message)
             any_bool(), any_number(), any_number(), {any_number(), any_number()}, any_number()};
         break;
     case RAFT_HEARTBEAT_REQUEST:
-        message->heartbeat_request = (struct raft_heartbeat_request){any_number(), any_number()};
+        message->heartbeat_request =
+            (struct raft_heartbeat_request){any_number(), any_number(), any_number() % 2 == 1};
         break;
     case RAFT_HEARTBEAT_RESPONSE:
         message->heartbeat_response = (struct raft_heartbeat_response){
@@ -230,6 +231,7 @@ static void assert_same_message(const struct raft_message *a, const struct raft_
     if (a->type == RAFT_HEARTBEAT_REQUEST) {
         ck_assert_uint_eq(a->heartbeat_request.commit, b->heartbeat_request.commit);
         ck_assert_uint_eq(a->heartbeat_request.round, b->heartbeat_request.round);
+        ck_assert(a->heartbeat_request.is_leaseless == b->heartbeat_request.is_leaseless);
     }
     assert_same_responses(a, b);
 }

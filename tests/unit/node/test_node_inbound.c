@@ -216,12 +216,23 @@ static void follow_n2(void)
     fixture_exchange_done(&exchange);
 }
 
+/* The leader sends several appends at a time only after one has matched. */
+static void replicate_from_n2(void)
+{
+    struct http_exchange probe;
+
+    follow_n2();
+    receive_entries(&probe, 0, 0);
+    ck_assert_uint_eq(probe.answers, 1);
+    fixture_exchange_done(&probe);
+}
+
 /* The patience with it counts from when it came, not from the last look at it. */
 START_TEST(early_append_does_not_wait_longer_because_it_is_looked_at)
 {
     struct http_exchange early;
 
-    follow_n2();
+    replicate_from_n2();
     receive_append(&early, 5);
     ck_assert_uint_eq(early.answers, 0);
     const uint64_t since_ms = fixture.node->receiver.early.since_ms;
@@ -256,8 +267,8 @@ START_TEST(first_append_of_a_leader_is_soon_answered_by_one_that_lags)
     follow_n2();
     receive_append(&first, 5);
 
-    ck_assert_uint_le(receiver_deadline_ms(&fixture.node->receiver) - fixture.now_ms,
-                      fixture.options.heartbeat_interval_ms);
+    ck_assert_uint_eq(first.answers, 1);
+    fixture_exchange_done(&first);
 }
 END_TEST
 
@@ -272,8 +283,8 @@ START_TEST(append_that_repeats_what_was_refused_is_soon_answered_too)
     ck_assert_uint_eq(refused.answers, 1);
     receive_append(&again, 5);
 
-    ck_assert_uint_le(receiver_deadline_ms(&fixture.node->receiver) - fixture.now_ms,
-                      fixture.options.heartbeat_interval_ms);
+    ck_assert_uint_eq(again.answers, 1);
+    fixture_exchange_done(&again);
     fixture_exchange_done(&refused);
 }
 END_TEST
@@ -282,7 +293,7 @@ START_TEST(newer_append_than_the_log_is_held_once_not_decoded_again)
 {
     struct http_exchange early;
 
-    follow_n2();
+    replicate_from_n2();
     receive_append(&early, 5);
     /* its body is gone: it could not be decoded again */
     receiver_turn(&fixture.node->receiver);
