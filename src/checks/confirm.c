@@ -192,7 +192,7 @@ static uint32_t scan_row(struct runner *runner, struct rk_bytes name, raft_index
     bool is_obsolete = false;
 
     if (!doubt_parse(name, &doubt)) {
-        /* An older release on this member doubted all its checks at once. */
+        /* This member was taken off the roster, and is running again. */
         is_obsolete = omap_bytes_compare(name, runner->member) == 0;
     } else if (doubt.member == roster->self) {
         is_obsolete = !is_own_doubt_current(runner, doubt.check);

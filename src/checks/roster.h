@@ -27,7 +27,7 @@ struct roster_pair {
 
 enum roster_duty { ROSTER_NONE, ROSTER_CONFIRMS, ROSTER_OWNS };
 
-/* Those whose serfHealth passes in the replicated table of nodes. */
+/* Reads the members whose serfHealth passes and whose checks have not been handed over. */
 void roster_read(struct roster *roster, const struct sm_root *root, struct rk_bytes self);
 bool roster_has(const struct roster *roster, uint64_t member);
 /* `check` is a roster_check_hash(). The duty is this member's. */

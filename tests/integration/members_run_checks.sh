@@ -1,6 +1,6 @@
 #!/bin/bash
 # The members share the health checks among them, write only changes into the log, and take over the share of one
-# that is killed without a healthy instance failing.
+# that is killed long before health-timeout, without failing a healthy instance or ending a session.
 # shellcheck disable=SC2317 # wait_for calls the conditions
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -52,7 +52,7 @@ share_of() {
 
 python3 "$(dirname "$0")/checked.py" >"$WORK/ports" &
 CHILDREN+=("$!")
-cluster_new 3 --health-timeout 5s
+cluster_new 3 --health-timeout 10m
 cluster_start
 catalog_wait
 wait_for 10 "the target's ports" test -s "$WORK/ports"
@@ -105,11 +105,27 @@ AT=$FOLLOWER
 INDEXES='map(select(.ServiceID == "many" or .Node == "box") | .ModifyIndex) | max'
 before=$(checks "$INDEXES")
 wanted=$(($(runs many) + $(share_of "$LEADER")))
-node_kill "$LEADER"
+http PUT "$(url "$LEADER")/v1/session/create" -d "{\"Node\": \"n$LEADER\"}"
+session=$(jq -r .ID <<<"$BODY")
+killed=$LEADER
+began=$(now_ms)
+node_kill "$killed"
 http PUT "$TARGET/web/200"
 wait_for 30 "the others to run its share" has_run many $wanted
+bench_limit $(($(now_ms) - began)) 2000 "milliseconds until the others have run its share"
 expect_shown twin 'passing: *'
 [ "$(checks "$INDEXES")" = "$before" ] || fail "the check of a healthy instance changed"
+[ "$(checks ".[] | select(.Node == \"n$killed\") | .Status")" = passing ] || fail "the member failed early"
+http GET "$(url "$AT")/v1/session/info/$session"
+expect_body "$session"
+
+# A member that returns takes its share back, and hands it over again when it is stopped.
+wanted=$(($(runs many) + $(share_of "$killed")))
+node_start "$killed"
+wait_for 30 "the member to run its share again" has_run many $wanted
+wanted=$(($(runs many) + $(share_of "$killed")))
+node_stop "$killed"
+wait_for 30 "the others to run its share again" has_run many $wanted
 
 # A stop waits for no probe.
 registers hang "\"HTTP\": \"$TARGET/hang\", $OFTEN, \"Timeout\": \"1m\""

@@ -5,17 +5,25 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "node/peer/member_health.h"
+#include "node/peer/peers.h"
+#include "registry/read.h"
+#include "registry/report.h"
 #include "statemachine/sm.h"
 
 enum { CHANGES_MAX = RAFT_MEMBERS_MAX };
 
+_Static_assert(RAFT_MEMBERS_MAX + CHANGES_MAX <= REGISTRY_REPORT_ITEMS_MAX,
+               "the handovers of a scan fit into one report");
+
 /* One scan and the commands that it proposes. Their strings point into the configuration and the state. */
 struct scan {
     const struct node_context *context;
+    const struct node_peers *peers;
     uint64_t resumed_ms;
     struct sm_root root;
     struct sm_command changes[CHANGES_MAX];
     uint32_t changes_count;
+    struct rk_buf handovers; /* report items, at most one for each member or change */
 };
 
 static struct rk_bytes bytes_of(const char *text)
@@ -86,6 +94,30 @@ static bool detect_status(const struct scan *scan, raft_node_id id, enum sm_chec
            scan->context->options->health_timeout_ms;
 }
 
+static bool has_checks(const struct registry_root *registry)
+{
+    struct registry_walk walk;
+    struct registry_item check;
+
+    registry_walk_all(&walk, registry, REGISTRY_CHECK, (struct rk_bytes){.size = 0});
+    return registry_walk_next(&walk, &check);
+}
+
+/* A doubt that is named after a member takes it off the roster. A member that is only slow keeps its checks:
+ * a request to it must have failed. */
+static void hand_over_checks(struct scan *scan, const struct member *member)
+{
+    const struct peer *peer = peers_find(scan->peers, member->id);
+    const struct rk_bytes name = bytes_of(member->name);
+
+    if (peer != NULL && peer->health.failures > 0 &&
+        scan->context->now_ms - last_contact_ms(scan, member->id) >= HEALTH_HANDOVER_MS &&
+        registry_doubt_index(&scan->root.registry, name) == 0 && has_checks(&scan->root.registry)) {
+        registry_report_put(&scan->handovers,
+                            &(struct registry_report){.verb = REGISTRY_REPORT_DOUBT, .node = name});
+    }
+}
+
 static void scan_member(struct scan *scan, const struct member *member)
 {
     const struct rk_bytes name = bytes_of(member->name);
@@ -121,6 +153,7 @@ static void scan_members(struct scan *scan)
         const struct member *member = &membership->members[i];
         if (member_of(membership, bytes_of(member->name)) == member) {
             scan_member(scan, member);
+            hand_over_checks(scan, member);
         }
     }
 }
@@ -133,6 +166,11 @@ static void remove_former_member(struct scan *scan, const struct sm_node *known)
 {
     if (known->status == SM_CHECK_CRITICAL) {
         change_add(scan, SM_COMMAND_NODE_CLEAR, known->name)->is_gone = true;
+        if (registry_doubt_index(&scan->root.registry, known->name) != 0) {
+            registry_report_put(
+                &scan->handovers,
+                &(struct registry_report){.verb = REGISTRY_REPORT_TRUST, .node = known->name});
+        }
         return;
     }
     struct sm_command_node *set = change_add(scan, SM_COMMAND_NODE_SET, known->name);
@@ -181,9 +219,31 @@ static void log_change(const struct sm_command_node *change)
            RK_TEXT("status", is_critical ? "critical" : "passing"), RK_END);
 }
 
+static void propose_handovers(struct node_health *health, struct rk_bytes items)
+{
+    const struct sm_command command = {.type = SM_COMMAND_CHECK_REPORT, .reports = items};
+    const struct raft_entry_id proposed = proposals_add_own(health->proposals, &command);
+    struct registry_report report;
+
+    if (proposed.index == 0) {
+        return;
+    }
+    health->proposed = proposed;
+    while (registry_report_next(&items, &report)) {
+        char name[RK_NODE_NAME_SIZE_MAX + 1] = "";
+        rk_bytes_copy(name, report.node);
+        if (report.verb == REGISTRY_REPORT_DOUBT) {
+            rk_log(RK_LOG_WARN, "checks", "checks_handed_over", RK_TEXT("member", name), RK_END);
+        }
+    }
+}
+
 /* A command may be rejected, for example because an older member cannot read it. The next scan retries it. */
 static void propose(struct node_health *health, const struct scan *scan)
 {
+    if (scan->handovers.size > 0) {
+        propose_handovers(health, rk_buf_bytes(&scan->handovers));
+    }
     for (uint32_t i = 0; i < scan->changes_count; i++) {
         const struct sm_command *command = &scan->changes[i];
         const struct raft_entry_id proposed = proposals_add_own(health->proposals, command);
@@ -210,11 +270,15 @@ void health_turn(struct node_health *health)
         return;
     }
     health->feature_level = sm_feature_level(context->sm);
-    struct scan scan = {
-        .context = context, .resumed_ms = health->resumed_ms, .root = sm_view(context->sm)};
+    struct scan scan = {.context = context,
+                        .peers = health->proposals->peers,
+                        .resumed_ms = health->resumed_ms,
+                        .root = sm_view(context->sm)};
+    rk_buf_init(&scan.handovers, REGISTRY_REPORT_SIZE_MAX);
     scan_members(&scan);
     scan_former_members(&scan);
     propose(health, &scan);
+    rk_buf_done(&scan.handovers);
     /* Scan again as soon as the changes are applied: there may be more sessions to invalidate. */
     const bool has_changed = !context_may_propose(context, health->proposed);
     health->due_ms = context->now_ms + (has_changed ? 0 : HEALTH_SCAN_MS);

@@ -6,6 +6,10 @@
  * time starts with the leadership at the earliest, so an election, a restart or a short network outage
  * invalidates no session.
  *
+ * Long before that, the leader takes a member that fails to respond off the roster of health checks
+ * (checks/roster.h), so that the others run its checks. That changes no status and invalidates no session. The
+ * member puts itself back when it returns.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_HEALTH_H
 #define RK_NODE_LEADER_HEALTH_H
@@ -15,6 +19,7 @@
 enum {
     HEALTH_SCAN_MS = 200,   /* the interval between scans of the members */
     HEALTH_STALL_MS = 1000, /* an iteration that is later than this means that this node stalled */
+    HEALTH_HANDOVER_MS = 750, /* of failed requests to a member, until its checks are handed over */
 };
 
 struct node_health {
