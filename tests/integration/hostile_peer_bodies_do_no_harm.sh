@@ -23,7 +23,8 @@ refused() {
 
 head -c 100000 /dev/urandom >"$WORK/noise"
 envelope='"protocol":1,"cluster":"00000000000000000000000000000001","from":1,"to":2,"from_incarnation":3,"election_timeout_ms":400,"term":99'
-for endpoint in /raft/vote /raft/append /raft/timeout-now /raft/read-index /raft/forward /raft/admin /raft/identity; do
+for endpoint in /raft/vote /raft/append /raft/timeout-now /raft/read-index /raft/forward /raft/admin /raft/identity \
+    /raft/monitor; do
     for body in '' '{' '{}' '[]' 'null' '{"term":1e999}' '{"term":-1}' "{$envelope}" \
         "{$envelope,\"type\":\"append\"}"; do
         refused $endpoint --data-binary "$body"

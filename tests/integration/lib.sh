@@ -295,6 +295,21 @@ cluster_start() {
     wait_for 15 "a leader, and every node ready" cluster_is_ready
 }
 
+# As cluster_start, but without an election timeout: node 1 starts alone and leads, and the others join it.
+cluster_start_by_joining() {
+    local i
+    INITIAL=n1=${PEER[1]}
+    node_start 1
+    wait_for 15 "the first node" cluster_is_ready
+    for ((i = 2; i <= COUNT; i++)); do
+        JOIN[$i]=${PEER[1]}
+        member_add "$i" 1
+        node_start "$i"
+        wait_for 15 "node $i votes" voters_are 1 "$i"
+    done
+    cluster_wait
+}
+
 url() {
     echo "$SCHEME://${CLIENT[$1]}"
 }
