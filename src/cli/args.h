@@ -33,9 +33,11 @@ enum args_flag {
     ARGS_DATA_DIR,
     ARGS_DAYS,
     ARGS_DEBOUNCE,
+    ARGS_DELETE,
     ARGS_DESCRIPTION,
     ARGS_DIR,
     ARGS_DRY_RUN,
+    ARGS_EXPAND,
     ARGS_EXPIRES_IN,
     ARGS_FENCE_ENV,
     ARGS_FILE,
@@ -46,13 +48,16 @@ enum args_flag {
     ARGS_FROM_CA,
     ARGS_FROM_CERT,
     ARGS_FROM_KEY,
+    ARGS_FROM_SNAPSHOT,
     ARGS_FROM_TOKEN_FILE,
     ARGS_HEALTH_CHECK,
     ARGS_HOST,
     ARGS_ID,
+    ARGS_IGNORE_CASE,
     ARGS_INSECURE_PEERS,
     ARGS_INTERVAL,
     ARGS_KEEP_TOKENS,
+    ARGS_KEYS_ONLY,
     ARGS_KILL_TIMEOUT,
     ARGS_LEARNER,
     ARGS_LIMIT,
@@ -138,6 +143,7 @@ struct args {
     const char *from_token_file;           /* of ARGS_FROM_TOKEN_FILE */
     const char *from_ca;                   /* of ARGS_FROM_CA */
     const char *from_cert;                 /* of ARGS_FROM_CERT */
+    const char *from_snapshot;             /* of ARGS_FROM_SNAPSHOT */
     const char *from_key;                  /* of ARGS_FROM_KEY */
     const char *cluster_id;                /* of ARGS_CLUSTER_ID */
     struct args_list tag;                  /* of ARGS_TAG */

@@ -8,6 +8,7 @@
 #include "cli/flags.h"
 #include "cli/help.h"
 #include "cli/output.h"
+#include "cli/violation.h"
 #include "cli/warning.h"
 
 static const char default_addr[] = "127.0.0.1:8500";
@@ -59,6 +60,9 @@ static const struct {
                  {ARGS_POLICY, ARGS_NO_POLICIES, "--policy and --no-policies"},
                  {ARGS_DRY_RUN, ARGS_FOLLOW, "--dry-run and --follow"},
                  {ARGS_ROLE, ARGS_NO_ROLES, "--role and --no-roles"},
+                 {ARGS_FROM_SNAPSHOT, ARGS_STALE, "--from-snapshot and --stale"},
+                 {ARGS_FROM_SNAPSHOT, ARGS_CONSISTENT, "--from-snapshot and --consistent"},
+                 {ARGS_CHECK, ARGS_YES, "--check and --yes"},
                  {ARGS_TRY, ARGS_WAIT, "--try and --wait"},
                  {ARGS_HOST, ARGS_ALL, "--host and --all"},
                  {ARGS_NODE, ARGS_ALL, "--node and --all"},
@@ -238,6 +242,9 @@ enum cli_exit cli_refused(const struct cli *cli, const char *what,
 {
     struct rk_buf buf;
 
+    if (violation_report(cli->err, what, response)) {
+        return CLI_REFUSED;
+    }
     rk_buf_init(&buf, CLIENT_BODY_SIZE_MAX);
     if (response->status == 0) {
         rk_buf_append_text(&buf, response->error);

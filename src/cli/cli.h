@@ -1,7 +1,7 @@
 /* cli.h -- the commands of raftkv: what each takes, and one function that runs them.
  *
- * Exit status: 0 done, 1 the server said no or nobody answered (its words on `err`), 2 usage, 3 a migration
- * that left differences, 75 a lock that was not to be had in time.
+ * Exit status: 0 done, 1 the server said no or nobody answered (its words on `err`), 2 usage, 3 a migration,
+ * export or check that left or found differences, 75 a lock that was not to be had in time.
  * Thread: the main one.
  */
 #ifndef RK_CLI_CLI_H

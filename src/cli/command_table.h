@@ -114,18 +114,33 @@
       "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [-m TEXT]",                      \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
-    X("kv", "delete", 1, 1, ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_MESSAGE), cmd_kv_delete,        \
-      "KEY [--cas N | --recurse] [-m TEXT]", "Delete a key, or all keys with a given prefix.")     \
+    X("kv", "delete", 1, 1, ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_YES, ARGS_MESSAGE),             \
+      cmd_kv_delete, "KEY [--cas N | --recurse [--yes]] [-m TEXT]",                                \
+      "Delete a key, or all keys with a given prefix.")                                            \
     X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS, ARGS_MESSAGE), cmd_kv_rename,                      \
       "KEY NEW_KEY [--cas N] [-m TEXT]",                                                           \
       "Rename a key atomically. The command fails if NEW_KEY already exists.")                     \
     X("kv", "list", 0, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER),    \
       cmd_kv_list, "[PREFIX] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
       "List the keys that start with PREFIX, one per line.")                                       \
-    X("kv", "export", 0, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_kv_export,                 \
-      "[PREFIX] [--stale | --consistent]",                                                         \
-      "Print the keys that start with PREFIX, with their values, as JSON that `raftkv kv import` " \
-      "can read.")                                                                                 \
+    X("kv", "grep", 1, 2,                                                                          \
+      ARGS_LIST(ARGS_IGNORE_CASE, ARGS_KEYS_ONLY, ARGS_FROM_SNAPSHOT, ARGS_STALE,                  \
+                ARGS_CONSISTENT),                                                                  \
+      cmd_kv_grep,                                                                                 \
+      "PATTERN [PREFIX] [--ignore-case] [--keys-only] [--from-snapshot FILE | --stale | "          \
+      "--consistent]",                                                                             \
+      "Search values for a regular expression, and print the matching lines.")                     \
+    X("kv", "sync", 2, 2,                                                                          \
+      ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
+                ARGS_MESSAGE),                                                                     \
+      cmd_kv_sync,                                                                                 \
+      "DIR PREFIX [--delete] [--expand] [--dry-run | --check | --yes] [--batches] [-m TEXT]",      \
+      "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
+      "atomically.")                                                                               \
+    X("kv", "export", 0, 1, ARGS_LIST(ARGS_DIR, ARGS_FROM_SNAPSHOT, ARGS_STALE, ARGS_CONSISTENT),  \
+      cmd_kv_export, "[PREFIX] [--dir DIR] [--from-snapshot FILE | --stale | --consistent]",       \
+      "Export the keys that start with PREFIX as JSON that `raftkv kv import` can read, or as "    \
+      "files.")                                                                                    \
     X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_kv_import, "[FILE | -] [-m TEXT]",        \
       "Import keys from a file created by `raftkv kv export`.")                                    \
     X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_LISTING_WATCH), cmd_kv_watch,            \

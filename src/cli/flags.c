@@ -160,7 +160,8 @@ static const struct args_flag_row flags[] = {
     {"wait", "TIME", ARGS_WAIT, FIELD(a_time, wait_ms),
      "Exit with status 75 if the lock is not acquired within TIME (default: no limit)."},
     {"check", NULL, ARGS_CHECK, NO_VALUE,
-     "Only test whether the contacted node is ready to serve requests."},
+     "Only test: for `status`, whether the contacted node is ready to serve requests; for `kv "
+     "sync`, whether the keys match the files."},
     {"port", "N", ARGS_PORT, FIELD(a_port, port), "Port on which the service instance listens."},
     {"address", "HOST", ARGS_ADDRESS, FIELD(a_text, address),
      "Address at which clients reach the service instance (default: the address of its catalog "
@@ -227,6 +228,13 @@ static const struct args_flag_row flags[] = {
      "Client certificate to present to the source (default: `CONSUL_CLIENT_CERT`)."},
     {"from-key", "FILE", ARGS_FROM_KEY, FIELD(a_text, from_key),
      "Private key of that certificate (default: `CONSUL_CLIENT_KEY`)."},
+    {"from-snapshot", "FILE", ARGS_FROM_SNAPSHOT, FIELD(a_text, from_snapshot),
+     "Read the keys from a backup file instead of the cluster. Use `-` for standard input."},
+    {"delete", NULL, ARGS_DELETE, NO_VALUE, "Also delete the keys under PREFIX that have no file."},
+    {"expand", NULL, ARGS_EXPAND, NO_VALUE,
+     "Turn YAML, JSON, `.env` and `.properties` files into one key per leaf."},
+    {"ignore-case", NULL, ARGS_IGNORE_CASE, NO_VALUE, "Match ASCII letters in either case."},
+    {"keys-only", NULL, ARGS_KEYS_ONLY, NO_VALUE, "Print only the keys whose values match."},
     {"dry-run", NULL, ARGS_DRY_RUN, NO_VALUE, "Report what would be done, and write nothing."},
     {"overwrite", NULL, ARGS_OVERWRITE, NO_VALUE,
      "Replace data in the target that differs from the source. With `--follow`, this applies only "
@@ -240,7 +248,8 @@ static const struct args_flag_row flags[] = {
      "Current cluster ID (32 hexadecimal digits). As a safeguard, it must match the ID in the "
      "data directory."},
     {"dir", "DIR", ARGS_DIR, FIELD(a_directory, dir),
-     "Directory that holds the CA and the certificates (default: the current directory)."},
+     "For `kv export`, the directory that receives one file per key. For `tls`, the directory that "
+     "holds the CA and the certificates (default: the current directory)."},
     {"days", "N", ARGS_DAYS, FIELD(a_day_count, days),
      "Validity period in days, from 1 to 36500 (default: 3650 for a CA, 730 for other "
      "certificates)."},

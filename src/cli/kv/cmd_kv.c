@@ -6,7 +6,9 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/text/json_read.h"
 #include "cli/cli.h"
+#include "cli/confirm.h"
 #include "cli/input.h"
 #include "cli/kv/kv_request.h"
 #include "cli/output.h"
@@ -100,6 +102,52 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
     return result;
 }
 
+/* Leading slashes are no part of a key. */
+static bool is_empty(const char *key)
+{
+    return key[strspn(key, "/")] == '\0';
+}
+
+/* The number of keys that the token can see under a prefix, or -1 if they cannot be listed. */
+static long long keys_count(const struct cli *cli, const char *prefix)
+{
+    struct client_response response;
+    struct rk_json_value list;
+    struct rk_json_fault fault;
+    struct rk_buf url;
+    long long count = -1;
+
+    client_response_init(&response);
+    kv_url_begin(&url, prefix);
+    kv_url_flag(&url, "keys");
+    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK &&
+        response.status == STATUS_NOT_FOUND) {
+        count = 0;
+    } else if (response.status == STATUS_OK &&
+               rk_json_read(rk_buf_bytes(&response.body), &list, &fault) == RK_OK &&
+               list.kind == RK_JSON_ARRAY) {
+        struct rk_json_walk walk;
+        struct rk_json_value key;
+        rk_json_walk_begin(&walk, &list);
+        for (count = 0; rk_json_walk_element(&walk, &key);) {
+            count++;
+        }
+    }
+    client_response_done(&response);
+    return count;
+}
+
+static bool whole_store_confirm(const struct cli *cli, const struct args *args, long long count)
+{
+    char question[96] = "Delete every key in the store?";
+
+    if (count >= 0) {
+        (void)snprintf(question, sizeof(question), "Delete every key in the store (%lld key%s)?",
+                       count, count == 1 ? "" : "s");
+    }
+    return confirm_ask(cli, args, "kv delete", question);
+}
+
 enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
 {
     struct client_response response;
@@ -110,20 +158,24 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
         fputs("raftkv: kv delete: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
+    /* A script that redirects its input or its errors gets no extra request, output or question. */
+    const bool is_interactive =
+        args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) && isatty(fileno(cli->err)) != 0;
+    const long long count = is_interactive ? keys_count(cli, kv_operand(args, 0)) : -1;
+    if (is_interactive && is_empty(kv_operand(args, 0)) && !whole_store_confirm(cli, args, count)) {
+        return CLI_REFUSED;
+    }
     client_response_init(&response);
     kv_url_begin(&url, kv_operand(args, 0));
     kv_url_flags(&url, args);
     if (kv_ask(cli, "DELETE", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
         result = write_answer(cli, args, "kv delete", &response);
     }
+    if (result == CLI_DONE && count >= 0) {
+        fprintf(cli->err, "Deleted %lld key%s.\n", count, count == 1 ? "" : "s");
+    }
     client_response_done(&response);
     return result;
-}
-
-/* Leading slashes are no part of a key. */
-static bool is_empty(const char *key)
-{
-    return key[strspn(key, "/")] == '\0';
 }
 
 enum cli_exit cmd_kv_rename(struct cli *cli, const struct args *args)

@@ -107,16 +107,8 @@ static enum rk_status key_take(struct kv_file *file, const struct rk_json_value 
     return key_check(file, value, "key", key);
 }
 
-/* The bytes of the key are in file->value. */
-static bool is_said_by(struct kv_file *file, const struct rk_json_value *text)
-{
-    rk_buf_reset(&file->text);
-    return rk_json_read_text(text, &file->text) == RK_OK && file->text.size == file->value.size &&
-           memcmp(file->text.data, file->value.data, file->value.size) == 0;
-}
-
 static enum rk_status key_bytes_take(struct kv_file *file, const struct rk_json_value *value,
-                                     const struct rk_json_value *text, struct kv_file_entry *ret)
+                                     struct kv_file_entry *ret)
 {
     rk_buf_reset(&file->text);
     rk_buf_reset(&file->value);
@@ -133,7 +125,6 @@ static enum rk_status key_bytes_take(struct kv_file *file, const struct rk_json_
         ret->key = rk_buf_bytes(&file->key);
         ret->key_size = (uint32_t)file->value.size;
         ret->is_bytes = true;
-        ret->text = is_said_by(file, text) ? text->text : (struct rk_bytes){.size = 0};
     }
     return status;
 }
@@ -176,9 +167,8 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
         return fault(file, values[FLAGS].text.data, "flags",
                      "is not a whole number from 0 to 2^64-1");
     }
-    const enum rk_status status = is_bytes
-                                      ? key_bytes_take(file, &values[KEY_BYTES], &values[KEY], ret)
-                                      : key_take(file, &values[KEY], ret);
+    const enum rk_status status = is_bytes ? key_bytes_take(file, &values[KEY_BYTES], ret)
+                                           : key_take(file, &values[KEY], ret);
     return status == RK_OK ? value_take(file, &values[VALUE], ret) : status;
 }
 

@@ -18,12 +18,11 @@
 enum { KV_FILE_REASON_SIZE = 256 };
 
 struct kv_file_entry {
-    struct rk_bytes key;  /* a JSON text, with its quotes */
-    uint32_t key_size;    /* of what it says */
-    bool is_bytes;        /* and that is base64 */
-    struct rk_bytes text; /* then: a JSON text that says the same bytes; empty: there is none */
-    bool has_slash;       /* it begins with one, which the node leaves out */
-    bool has_value;       /* the entry has a "value" field, which may be null */
+    struct rk_bytes key; /* a JSON text, with its quotes */
+    uint32_t key_size;   /* of what it says */
+    bool is_bytes;       /* and that is base64 */
+    bool has_slash;      /* it begins with one, which the node leaves out */
+    bool has_value;      /* the entry has a "value" field, which may be null */
     struct rk_bytes value;
     uint64_t flags;
 };

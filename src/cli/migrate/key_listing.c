@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/text/parse.h"
 #include "cli/kv/kv_file.h"
 
 enum {
@@ -18,9 +17,7 @@ struct listing {
     bool want_report;
     bool has_failed; /* the report has the error */
     struct kv_split split;
-    struct rk_buf text;
-    struct rk_buf key;
-    struct rk_buf value;
+    struct key_decoder decoder;
 };
 
 /* Go writes an invalid byte as the escape \ufffd, and a real U+FFFD without an escape. */
@@ -34,64 +31,18 @@ static bool has_replacement_escape(struct rk_bytes text)
     return false;
 }
 
-static bool base64_read(struct listing *listing, const struct rk_json_value *value,
-                        struct rk_buf *ret)
-{
-    rk_buf_reset(&listing->text);
-    return value->kind == RK_JSON_NULL ||
-           (rk_json_read_text(value, &listing->text) == RK_OK &&
-            rk_base64_decode(rk_buf_bytes(&listing->text), ret) == RK_OK);
-}
-
-static bool number_read(const struct rk_json_value *value, uint64_t *ret)
-{
-    return value->kind == RK_JSON_NULL || rk_json_read_u64(value, ret) == RK_OK;
-}
-
-static bool element_parse(struct listing *listing, struct rk_bytes element, struct key_record *ret,
-                          bool *ret_is_exact)
-{
-    enum { KEY, VALUE, FLAGS, MODIFY_INDEX, SESSION, KEY_BYTES, COUNT };
-    static const char *const names[COUNT] = {"Key",         "Value",   "Flags",
-                                             "ModifyIndex", "Session", "KeyBytes"};
-    struct rk_json_value members[COUNT];
-    struct rk_json_value object;
-    struct rk_json_fault fault;
-
-    if (rk_json_read(element, &object, &fault) != RK_OK || object.kind != RK_JSON_OBJECT) {
-        return false;
-    }
-    rk_json_pick(&object, names, COUNT, members);
-    rk_buf_reset(&listing->key);
-    rk_buf_reset(&listing->value);
-    const bool has_bytes = members[KEY_BYTES].kind != RK_JSON_NULL;
-    if (!(has_bytes ? base64_read(listing, &members[KEY_BYTES], &listing->key)
-                    : rk_json_read_text(&members[KEY], &listing->key) == RK_OK) ||
-        !base64_read(listing, &members[VALUE], &listing->value)) {
-        return false;
-    }
-    *ret_is_exact = has_bytes || !has_replacement_escape(members[KEY].text);
-    *ret = (struct key_record){.key = rk_buf_bytes(&listing->key),
-                               .value = rk_buf_bytes(&listing->value),
-                               .is_locked = members[SESSION].kind == RK_JSON_TEXT &&
-                                            members[SESSION].text.size > sizeof("\"\"") - 1};
-    return number_read(&members[FLAGS], &ret->flags) &&
-           number_read(&members[MODIFY_INDEX], &ret->modify_index);
-}
-
 static bool on_element(void *context, struct rk_bytes element)
 {
     struct listing *listing = context;
     struct report *report = listing->endpoint->report;
     struct key_record record;
-    bool is_exact = true;
 
-    if (!element_parse(listing, element, &record, &is_exact)) {
+    if (!key_decode(&listing->decoder, element, &record)) {
         listing->has_failed = true;
         return report_error(report, "the %s's listing of keys has an invalid entry",
                             endpoint_name(listing->endpoint));
     }
-    if (is_exact) {
+    if (!has_replacement_escape(listing->decoder.key_json)) {
         listing->has_failed = !key_spool_add(listing->spool, &record);
     } else if (listing->want_report) {
         report_item(report, ITEM_KEY, OUTCOME_FAILED, record.key,
@@ -138,9 +89,7 @@ bool key_listing_fetch(struct endpoint *endpoint, bool want_report, struct key_s
     }
     listing.split = (struct kv_split){.on_element = on_element, .context = &listing};
     rk_buf_init(&listing.split.element, ELEMENT_SIZE_MAX);
-    rk_buf_init(&listing.text, ELEMENT_SIZE_MAX);
-    rk_buf_init(&listing.key, ELEMENT_SIZE_MAX);
-    rk_buf_init(&listing.value, ELEMENT_SIZE_MAX);
+    key_decoder_init(&listing.decoder, ELEMENT_SIZE_MAX);
     progress_begin(&report->progress, report->cli->err,
                    endpoint->is_source ? "reading the source" : "reading the target", "keys", 0);
     progress_show(&report->progress, 0);
@@ -153,8 +102,6 @@ bool key_listing_fetch(struct endpoint *endpoint, bool want_report, struct key_s
     spool->index = endpoint->response.index;
     const bool is_complete = listing_check(&listing);
     kv_split_done(&listing.split);
-    rk_buf_done(&listing.text);
-    rk_buf_done(&listing.key);
-    rk_buf_done(&listing.value);
+    key_decoder_done(&listing.decoder);
     return is_complete;
 }

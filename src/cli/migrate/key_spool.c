@@ -20,14 +20,6 @@ struct header {
     uint32_t is_too_large;
 };
 
-int key_compare(struct rk_bytes a, struct rk_bytes b)
-{
-    const uint32_t size = a.size < b.size ? a.size : b.size;
-    const int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 void key_spool_init(struct key_spool *spool, struct report *report)
 {
     *spool = (struct key_spool){.report = report};

@@ -6,16 +6,8 @@
 #ifndef RK_CLI_MIGRATE_KEY_SPOOL_H
 #define RK_CLI_MIGRATE_KEY_SPOOL_H
 
+#include "cli/kv/key_record.h"
 #include "cli/migrate/report.h"
-
-struct key_record {
-    struct rk_bytes key;
-    struct rk_bytes value;
-    uint64_t flags;
-    uint64_t modify_index;
-    bool is_locked;
-    bool is_too_large; /* the value exceeds RaftKV's limit, and `value` is empty */
-};
 
 struct key_spool {
     struct report *report;
@@ -40,8 +32,5 @@ bool key_spool_add(struct key_spool *spool, const struct key_record *record);
 /* These two move `current` to the first or the next record. At the end, has_current is false. */
 bool key_spool_rewind(struct key_spool *spool);
 bool key_spool_advance(struct key_spool *spool);
-
-/* The order of the keys: negative, zero or positive, as from memcmp(). */
-int key_compare(struct rk_bytes a, struct rk_bytes b);
 
 #endif

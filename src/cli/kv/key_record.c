@@ -1,0 +1,73 @@
+#include "cli/kv/key_record.h"
+
+#include <string.h>
+
+#include "base/text/json_read.h"
+#include "base/text/parse.h"
+
+int key_compare(struct rk_bytes a, struct rk_bytes b)
+{
+    const uint32_t size = a.size < b.size ? a.size : b.size;
+    const int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
+
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+void key_decoder_init(struct key_decoder *decoder, size_t element_size_max)
+{
+    rk_buf_init(&decoder->text, element_size_max);
+    rk_buf_init(&decoder->key, element_size_max);
+    rk_buf_init(&decoder->value, element_size_max);
+}
+
+void key_decoder_done(struct key_decoder *decoder)
+{
+    rk_buf_done(&decoder->text);
+    rk_buf_done(&decoder->key);
+    rk_buf_done(&decoder->value);
+}
+
+static bool base64_read(struct key_decoder *decoder, const struct rk_json_value *value,
+                        struct rk_buf *ret)
+{
+    rk_buf_reset(&decoder->text);
+    return value->kind == RK_JSON_NULL ||
+           (rk_json_read_text(value, &decoder->text) == RK_OK &&
+            rk_base64_decode(rk_buf_bytes(&decoder->text), ret) == RK_OK);
+}
+
+static bool number_read(const struct rk_json_value *value, uint64_t *ret)
+{
+    return value->kind == RK_JSON_NULL || rk_json_read_u64(value, ret) == RK_OK;
+}
+
+bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key_record *ret)
+{
+    enum { KEY, VALUE, FLAGS, MODIFY_INDEX, SESSION, KEY_BYTES, TTL, COUNT };
+    static const char *const names[COUNT] = {"Key",     "Value",    "Flags", "ModifyIndex",
+                                             "Session", "KeyBytes", "TTL"};
+    struct rk_json_value members[COUNT];
+    struct rk_json_value object;
+    struct rk_json_fault fault;
+
+    if (rk_json_read(element, &object, &fault) != RK_OK || object.kind != RK_JSON_OBJECT) {
+        return false;
+    }
+    rk_json_pick(&object, names, COUNT, members);
+    rk_buf_reset(&decoder->key);
+    rk_buf_reset(&decoder->value);
+    const bool has_bytes = members[KEY_BYTES].kind != RK_JSON_NULL;
+    if (!(has_bytes ? base64_read(decoder, &members[KEY_BYTES], &decoder->key)
+                    : rk_json_read_text(&members[KEY], &decoder->key) == RK_OK) ||
+        !base64_read(decoder, &members[VALUE], &decoder->value)) {
+        return false;
+    }
+    decoder->key_json = has_bytes ? (struct rk_bytes){.size = 0} : members[KEY].text;
+    *ret = (struct key_record){.key = rk_buf_bytes(&decoder->key),
+                               .value = rk_buf_bytes(&decoder->value),
+                               .has_ttl = members[TTL].kind == RK_JSON_TEXT,
+                               .is_locked = members[SESSION].kind == RK_JSON_TEXT &&
+                                            members[SESSION].text.size > sizeof("\"\"") - 1};
+    return number_read(&members[FLAGS], &ret->flags) &&
+           number_read(&members[MODIFY_INDEX], &ret->modify_index);
+}

@@ -1,0 +1,38 @@
+/* key_record.h -- a key with its value and metadata, and a decoder for the entries of a `?recurse` listing.
+ *
+ * Thread: the main one. Memory: rk_heap; key_decoder_done() frees.
+ */
+#ifndef RK_CLI_KV_KEY_RECORD_H
+#define RK_CLI_KV_KEY_RECORD_H
+
+#include "base/buf.h"
+
+struct key_record {
+    struct rk_bytes key;
+    struct rk_bytes value;
+    uint64_t flags;
+    uint64_t modify_index;
+    bool is_locked;
+    bool has_ttl;
+    bool is_too_large; /* in a migration: the value exceeds RaftKV's limit, and `value` is empty */
+};
+
+/* Compares bytewise, which is the order of a listing. */
+int key_compare(struct rk_bytes a, struct rk_bytes b);
+
+struct key_decoder {
+    struct rk_buf text;
+    struct rk_buf key;
+    struct rk_buf value;
+    /* The last entry's "Key" as JSON text, in which the server replaced any invalid UTF-8. Empty if the entry
+     * has "KeyBytes", so that the key is known to be exact. */
+    struct rk_bytes key_json;
+};
+
+void key_decoder_init(struct key_decoder *decoder, size_t element_size_max);
+void key_decoder_done(struct key_decoder *decoder);
+
+/* Decodes one element of a listing. *ret is valid until the next call. Returns false if it is invalid. */
+bool key_decode(struct key_decoder *decoder, struct rk_bytes element, struct key_record *ret);
+
+#endif

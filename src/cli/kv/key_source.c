@@ -1,0 +1,185 @@
+#include "cli/kv/key_source.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "backup/backup_keys.h"
+#include "backup/consul_snapshot.h"
+#include "cli/cluster/backup_disk.h"
+#include "cli/kv/kv_file.h"
+#include "cli/kv/kv_request.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/readable.h"
+
+enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, SILENCE_S = 30 };
+
+struct reading {
+    const struct cli *cli;
+    struct key_source *source;
+    struct rk_bytes prefix;
+    struct progress progress;
+    uint64_t count;
+    bool is_stopped; /* the cause has been reported */
+    struct kv_split split;
+    struct key_decoder decoder;
+};
+
+static bool deliver(struct reading *reading, const struct key_record *record)
+{
+    const struct rk_bytes prefix = reading->prefix;
+
+    if (record->key.size >= prefix.size &&
+        key_compare((struct rk_bytes){.data = record->key.data, .size = prefix.size}, prefix) ==
+            0) {
+        progress_show(&reading->progress, reading->count++);
+        reading->is_stopped = !reading->source->on_key(reading->source->context, record);
+    }
+    return !reading->is_stopped;
+}
+
+/* ---- from the cluster ---- */
+
+static bool listing_fail(struct reading *reading, const char *reason)
+{
+    progress_end(&reading->progress);
+    fprintf(reading->cli->err, "raftkv: %s: %s\n", reading->source->what, reason);
+    reading->is_stopped = true;
+    return false;
+}
+
+static bool on_element(void *context, struct rk_bytes element)
+{
+    struct reading *reading = context;
+    struct key_record record;
+
+    if (!key_decode(&reading->decoder, element, &record) || record.key.size == 0) {
+        return listing_fail(reading, "the response is not a list of entries");
+    }
+    /* A node that does not send KeyBytes replaces each invalid byte with U+FFFD, which names another key. */
+    if (reading->decoder.key_json.size > 0 &&
+        memmem(record.key.data, record.key.size, "\xef\xbf\xbd", 3) != NULL) {
+        return listing_fail(reading, "a key is not valid UTF-8, and this node's version cannot "
+                                     "return such keys exactly: upgrade the node");
+    }
+    return deliver(reading, &record);
+}
+
+static bool on_bytes(void *context, struct rk_bytes bytes)
+{
+    return kv_split_take(&((struct reading *)context)->split, bytes);
+}
+
+static enum cli_exit listing_check(const struct reading *reading, struct client_response *response)
+{
+    const struct cli *cli = reading->cli;
+    struct key_source *source = reading->source;
+
+    if (reading->is_stopped) {
+        return CLI_REFUSED;
+    }
+    (void)readable_require(cli, source->prefix, response);
+    if (response->status != STATUS_OK &&
+        (response->status != STATUS_NOT_FOUND || response->body.size > 0)) {
+        return cli_refused(cli, source->what, response);
+    }
+    if (response->status == STATUS_OK && !reading->split.is_closed) {
+        fprintf(cli->err, "raftkv: %s: %s: the response was cut off after %llu keys\n",
+                source->what, response->node, (unsigned long long)reading->count);
+        return CLI_REFUSED;
+    }
+    cli_omission_tell(cli, source->what, response);
+    source->is_partial =
+        response->readable.extent == CLIENT_READS_SOME ||
+        (response->readable.extent != CLIENT_READS_ALL && response->omission != NULL);
+    return CLI_DONE;
+}
+
+static enum cli_exit listing_read(struct reading *reading, const struct args *args)
+{
+    struct client_response response;
+    struct rk_buf url;
+
+    kv_url_begin(&url, reading->source->prefix);
+    kv_url_flag(&url, "recurse");
+    kv_url_flags(&url, args);
+    rk_buf_append_byte(&url, '\0');
+    if (rk_buf_status(&url) != RK_OK) {
+        rk_buf_done(&url);
+        fputs("raftkv: the prefix is too long\n", reading->cli->err);
+        return CLI_USAGE;
+    }
+    kv_split_init(&reading->split);
+    reading->split.on_element = on_element;
+    reading->split.context = reading;
+    key_decoder_init(&reading->decoder, reading->split.element.size_max);
+    client_response_init(&response);
+    client_stream(&(struct client_stream){.url = (const char *)url.data,
+                                          .last_event_id = "",
+                                          .silence_s = SILENCE_S,
+                                          .on_bytes = on_bytes,
+                                          .context = reading},
+                  &response);
+    progress_end(&reading->progress);
+    const enum cli_exit result = listing_check(reading, &response);
+    client_response_done(&response);
+    key_decoder_done(&reading->decoder);
+    kv_split_done(&reading->split);
+    rk_buf_done(&url);
+    return result;
+}
+
+/* ---- from a backup ---- */
+
+static enum rk_status on_backup_key(void *context, struct rk_bytes key, struct rk_bytes value,
+                                    uint64_t flags)
+{
+    const struct key_record record = {.key = key, .value = value, .flags = flags};
+
+    return deliver(context, &record) ? RK_OK : RK_IO;
+}
+
+static enum rk_status on_consul_key(void *context, const struct consul_key *key)
+{
+    return on_backup_key(context, key->key, key->value, key->flags);
+}
+
+static enum cli_exit snapshot_read(struct reading *reading, const char *path)
+{
+    const struct consul_snapshot_visitor visitor = {.context = reading, .on_key = on_consul_key};
+    struct consul_snapshot_summary summary;
+    char message[CONSUL_SNAPSHOT_MESSAGE_SIZE] = "";
+    struct backup_disk disk;
+    enum rk_status status = backup_disk_open(&disk, path, reading->cli->in);
+    const char *why = strerror(errno);
+
+    if (status == RK_OK) {
+        status = backup_keys_read(backup_disk_read, &disk, on_backup_key, reading, &why);
+        if (status == RK_INVALID && disk.fd >= 0 &&
+            consul_snapshot_verify(disk.fd, &summary, message) == RK_OK) {
+            status = consul_snapshot_read(disk.fd, &visitor, &summary, message);
+            why = message;
+        }
+    }
+    progress_end(&reading->progress);
+    if (status != RK_OK && !reading->is_stopped) {
+        fprintf(reading->cli->err, "raftkv: %s: %s: %s\n", reading->source->what, path, why);
+    }
+    backup_disk_close(&disk);
+    return status == RK_OK ? CLI_DONE : CLI_REFUSED;
+}
+
+enum cli_exit key_source_read(const struct cli *cli, const struct args *args,
+                              struct key_source *source)
+{
+    struct reading reading = {.cli = cli, .source = source};
+
+    if (source->progress != NULL) {
+        progress_begin(&reading.progress, cli->err, source->progress, "keys", 0);
+    }
+    if (!args_has(args, ARGS_FROM_SNAPSHOT)) {
+        return listing_read(&reading, args); /* the server selects the prefix */
+    }
+    reading.prefix = output_text(source->prefix + strspn(source->prefix, "/"));
+    return snapshot_read(&reading, args->from_snapshot);
+}

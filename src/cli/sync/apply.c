@@ -1,0 +1,224 @@
+#include "cli/sync/apply.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/text/json_write.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/reply.h"
+
+enum {
+    STATUS_OK = 200,
+    STATUS_CONFLICT = 409,
+    STATUS_TOO_LARGE = 413,
+    STATUS_VIOLATION = 422,
+    TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
+    OP_SIZE_MIN = 20, /* beside its key and value */
+    CONFLICTS_SHOWN_MAX = 10,
+};
+
+static const char what[] = "kv sync";
+static const char batches_advice[] =
+    "raftkv: pass --batches to allow several transactions, which are not atomic together\n";
+
+struct batch {
+    const struct plan_change *changes;
+    uint32_t count;
+};
+
+static uint32_t size_of(const struct plan_change *change)
+{
+    return OP_SIZE_MIN + change->key.size +
+           (change->wanted != NULL ? change->wanted->record.value.size : 0);
+}
+
+/* The server has the last word, because its limit on operations is a setting. */
+static struct batch batch_at(const struct plan *plan, uint32_t start, uint32_t count_max)
+{
+    struct batch batch = {.changes = plan->changes + start};
+
+    for (uint32_t size = 0; start + batch.count < plan->count && batch.count < count_max;
+         batch.count++) {
+        size += size_of(&batch.changes[batch.count]);
+        if (size > TXN_SIZE_MAX) {
+            break;
+        }
+    }
+    return batch;
+}
+
+bool apply_is_possible(const struct cli *cli, const struct args *args, const struct plan *plan)
+{
+    bool is_possible = true;
+    uint64_t size = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct plan_change *change = &plan->changes[i];
+        size += size_of(change);
+        if (change->live != NULL && change->live->is_locked) {
+            key_report(cli, what, change->key, "cannot be changed while a session holds its lock");
+            is_possible = false;
+        }
+    }
+    if (!args_has(args, ARGS_BATCHES) && batch_at(plan, 0, RK_TXN_OPS_MAX).count < plan->count) {
+        fprintf(
+            cli->err,
+            "raftkv: %s: %u changes with %llu bytes do not fit in one transaction, whose limits "
+            "are %d bytes and max-txn-ops operations (1024 by default, at most %d)\n%s",
+            what, plan->count, (unsigned long long)size, TXN_SIZE_MAX, RK_TXN_OPS_MAX,
+            batches_advice);
+        is_possible = false;
+    }
+    return is_possible;
+}
+
+static void operation_write(struct rk_json *json, const struct plan_change *change)
+{
+    rk_json_object_begin(json);
+    rk_json_name(json, "KV");
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "Verb", change->wanted != NULL ? "cas" : "delete-cas");
+    rk_json_member_bytes(json, "Key", "KeyBytes", change->key);
+    rk_json_member_u64(json, "Index", change->live != NULL ? change->live->modify_index : 0);
+    if (change->wanted != NULL) {
+        rk_json_member_u64(json, "Flags", change->live != NULL ? change->live->flags : 0);
+        rk_json_name(json, "Value");
+        rk_json_base64(json, change->wanted->record.value);
+    }
+    rk_json_object_end(json);
+    rk_json_object_end(json);
+}
+
+static void batch_send(struct batch batch, struct client_response *response)
+{
+    struct rk_buf body;
+    struct rk_json json;
+
+    rk_buf_init(&body, RK_REQUEST_SIZE_MAX);
+    rk_json_init(&json, &body, false);
+    rk_json_array_begin(&json);
+    for (uint32_t i = 0; i < batch.count; i++) {
+        operation_write(&json, &batch.changes[i]);
+    }
+    rk_json_array_end(&json);
+    RK_ASSERT(rk_buf_status(&body) == RK_OK); /* a byte of a key takes at most 7.4 bytes */
+    client_response_reset(response);
+    client_call(&(struct client_request){.method = "PUT",
+                                         .url = "/v1/txn",
+                                         .body = rk_buf_bytes(&body),
+                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
+                response);
+    rk_buf_done(&body);
+}
+
+/* A value above the server's max-value-size also gets 413, but a smaller batch does not help then. */
+static bool is_batch_too_large(const struct client_response *response)
+{
+    static const char start[] = "Transaction";
+
+    return response->status == STATUS_TOO_LARGE && response->body.size >= strlen(start) &&
+           memcmp(response->body.data, start, strlen(start)) == 0;
+}
+
+static void conflicts_report(const struct cli *cli, struct batch batch, const json_t *errors)
+{
+    for (size_t i = 0; i < json_array_size(errors) && i < CONFLICTS_SHOWN_MAX; i++) {
+        const json_t *error = json_array_get(errors, i);
+        const uint64_t position = reply_take_number(error, "OpIndex");
+        const char *reason = json_string_value(json_object_get(error, "What"));
+        if (position < batch.count && reason != NULL) {
+            key_report(cli, what, batch.changes[position].key,
+                       strstr(reason, "index is stale") != NULL
+                           ? "another client wrote the key after the diff was made"
+                           : reason);
+        }
+    }
+}
+
+static void origin_report(const struct cli *cli, struct batch batch, const json_t *violation)
+{
+    const struct rk_bytes key = output_text(json_string_value(json_object_get(violation, "Key")));
+
+    for (uint32_t i = 0; i < batch.count; i++) {
+        const struct plan_change *change = &batch.changes[i];
+        if (change->wanted != NULL && key_compare(change->key, key) == 0) {
+            key_report(cli, what, output_text(change->wanted->origin),
+                       "the rejected value comes from this file");
+        }
+    }
+}
+
+static void cause_report(const struct cli *cli, struct batch batch,
+                         const struct client_response *response)
+{
+    const struct rk_bytes body = rk_buf_bytes(&response->body);
+    json_t *reply = body.size > 0 ? json_loadb((const char *)body.data, body.size,
+                                               JSON_DECODE_INT_AS_REAL, NULL)
+                                  : NULL;
+    const json_t *errors = json_object_get(reply, "Errors");
+
+    if (response->status == STATUS_CONFLICT && json_array_size(errors) > 0) {
+        conflicts_report(cli, batch, errors);
+    } else {
+        (void)cli_refused(cli, what, response);
+    }
+    if (response->status == STATUS_VIOLATION) {
+        origin_report(cli, batch, reply);
+    } else if (is_batch_too_large(response)) {
+        fputs(batches_advice, cli->err);
+    }
+    json_decref(reply);
+}
+
+/* cli_refused() would say "nothing was written" of the last request, which misleads after earlier batches. */
+static void failure_report(const struct cli *cli, const struct plan *plan, struct batch batch,
+                           struct client_response *response)
+{
+    const uint32_t applied = (uint32_t)(batch.changes - plan->changes);
+    const bool is_rejected = response->outcome == CLIENT_OUTCOME_NOT_DONE ||
+                             (response->status >= 400 && response->status < 500);
+
+    if (is_rejected) {
+        response->outcome = CLIENT_OUTCOME_NONE;
+    }
+    cause_report(cli, batch, response);
+    if (applied > 0) {
+        fprintf(cli->err,
+                "raftkv: %s: the first %u of %u changes were applied, up to and including ", what,
+                applied, plan->count);
+        output_escaped(cli->err, plan->changes[applied - 1].key);
+        fputs("; run the command again to apply the rest\n", cli->err);
+    } else if (is_rejected) {
+        fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
+    }
+}
+
+uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan)
+{
+    struct client_response response;
+    struct progress progress;
+    uint32_t count_max = RK_TXN_OPS_MAX;
+    uint32_t applied = 0;
+
+    client_response_init(&response);
+    progress_begin(&progress, cli->err, "writing", "keys", plan->count);
+    while (applied < plan->count) {
+        const struct batch batch = batch_at(plan, applied, count_max);
+        batch_send(batch, &response);
+        if (response.status == STATUS_OK) {
+            applied += batch.count;
+            progress_show(&progress, applied);
+        } else if (args_has(args, ARGS_BATCHES) && is_batch_too_large(&response) &&
+                   batch.count > 1) {
+            count_max = batch.count / 2;
+        } else {
+            progress_end(&progress);
+            failure_report(cli, plan, batch, &response);
+            break;
+        }
+    }
+    progress_end(&progress);
+    client_response_done(&response);
+    return applied;
+}

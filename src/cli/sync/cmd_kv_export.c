@@ -1,0 +1,106 @@
+/* raftkv kv export: the keys under a prefix, as JSON or as the files of a directory. */
+#include <unistd.h>
+
+#include "base/text/json_write.h"
+#include "base/text/parse.h"
+#include "cli/input.h"
+#include "cli/output.h"
+#include "cli/sync/directory_write.h"
+
+enum { ENTRY_SIZE_MAX = 64 << 20 }; /* a snapshot of Consul can hold values above RaftKV's limit */
+
+struct exporting {
+    FILE *out;
+    struct rk_buf entry;
+    uint64_t count;
+};
+
+/* "keybytes" is for a key that "key" cannot name exactly. "key" is still written if possible, because other
+ * programs know only that field. */
+static void key_append(struct rk_buf *entry, struct rk_bytes key)
+{
+    struct rk_json json;
+    bool is_exact = false;
+
+    if (input_is_text(key)) {
+        rk_buf_append_text(entry, "\t\t\"key\": ");
+        rk_json_init(&json, entry, false);
+        is_exact = rk_json_bytes(&json, key) && key.size > 0 && key.data[0] != '/';
+        rk_buf_append_text(entry, ",\n");
+    }
+    if (!is_exact) {
+        rk_buf_append_text(entry, "\t\t\"keybytes\": \"");
+        rk_base64_encode(key, entry);
+        rk_buf_append_text(entry, "\",\n");
+    }
+}
+
+static bool on_key(void *context, const struct key_record *record)
+{
+    struct exporting *exporting = context;
+    struct rk_buf *entry = &exporting->entry;
+
+    rk_buf_reset(entry);
+    /* The array opens with its first entry, so that a rejected request prints nothing. */
+    rk_buf_append_text(entry, exporting->count++ > 0 ? ",\n\t{\n" : "[\n\t{\n");
+    key_append(entry, record->key);
+    rk_buf_append_text(entry, "\t\t\"flags\": ");
+    rk_buf_append_u64(entry, record->flags);
+    rk_buf_append_text(entry, ",\n\t\t\"value\": \"");
+    rk_base64_encode(record->value, entry);
+    rk_buf_append_text(entry, "\"\n\t}");
+    output_bytes(exporting->out, rk_buf_bytes(entry));
+    return ferror(exporting->out) == 0;
+}
+
+/* After an error the closing bracket is missing, so no reader accepts an incomplete export. */
+static enum cli_exit export_json(const struct cli *cli, const struct args *args, const char *prefix)
+{
+    struct exporting exporting = {.out = cli->out};
+    struct key_source source = {.what = "kv export",
+                                .prefix = prefix,
+                                .progress = isatty(fileno(cli->out)) == 0 ? "exporting" : NULL,
+                                .on_key = on_key,
+                                .context = &exporting};
+
+    rk_buf_init(&exporting.entry, ENTRY_SIZE_MAX);
+    const enum cli_exit result = key_source_read(cli, args, &source);
+    rk_buf_done(&exporting.entry);
+    if (result == CLI_DONE) {
+        fputs(exporting.count > 0 ? "\n]\n" : "[]\n", cli->out);
+    }
+    return ferror(cli->out) != 0 ? CLI_DONE : result; /* cli_run() reports a failed output */
+}
+
+static enum cli_exit export_directory(const struct cli *cli, const struct args *args,
+                                      const char *prefix)
+{
+    struct key_folder folder;
+    struct key_set keys = {.count = 0};
+    struct key_source source = {
+        .what = "kv export", .prefix = folder.text, .progress = "exporting"};
+
+    if (!key_folder_init(&folder, cli, source.what, prefix)) {
+        return CLI_USAGE;
+    }
+    enum cli_exit result = key_set_fetch(&keys, cli, args, &source);
+    if (result == CLI_DONE) {
+        result = directory_write(cli, args, &folder, &keys);
+    }
+    if (result == CLI_DONE && source.is_partial) {
+        fputs("raftkv: kv export: the token may read only part of the prefix, so the directory may "
+              "be incomplete\n",
+              cli->err);
+        result = CLI_INCOMPLETE;
+    }
+    key_set_done(&keys);
+    return result;
+}
+
+enum cli_exit cmd_kv_export(struct cli *cli, const struct args *args)
+{
+    const char *prefix = args->words_count > 2 ? args->words[2] : "";
+
+    return args_has(args, ARGS_DIR) ? export_directory(cli, args, prefix)
+                                    : export_json(cli, args, prefix);
+}

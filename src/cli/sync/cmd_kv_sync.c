@@ -1,0 +1,118 @@
+/* raftkv kv sync: makes the keys under a prefix equal to the files of a directory. */
+#include "cli/confirm.h"
+#include "cli/output.h"
+#include "cli/sync/apply.h"
+#include "cli/sync/directory_read.h"
+
+static const char what[] = "kv sync";
+
+struct sync {
+    const struct cli *cli;
+    const struct args *args;
+    struct key_folder folder;
+    struct key_set wanted;
+    struct key_set live;
+};
+
+static enum cli_exit wanted_read(struct sync *sync)
+{
+    const char *directory = sync->args->words[2];
+
+    if (!directory_read(sync->cli, sync->args, directory, &sync->folder, &sync->wanted)) {
+        fprintf(sync->cli->err, "raftkv: %s: nothing was written\n", what);
+        return CLI_USAGE;
+    }
+    /* A failed checkout or a missing mount looks like this. */
+    if (sync->wanted.count == 0 && args_has(sync->args, ARGS_DELETE)) {
+        key_report(sync->cli, what, output_text(directory),
+                   "the directory has no files, so --delete is refused; to delete every key, use "
+                   "`raftkv kv delete --recurse`");
+        return CLI_USAGE;
+    }
+    return CLI_DONE;
+}
+
+static enum cli_exit live_read(struct sync *sync)
+{
+    struct key_source source = {.what = what, .prefix = sync->folder.text, .progress = "reading"};
+    const enum cli_exit result = key_set_fetch(&sync->live, sync->cli, sync->args, &source);
+
+    if (result == CLI_DONE && source.is_partial && args_has(sync->args, ARGS_DELETE, ARGS_CHECK)) {
+        fprintf(sync->cli->err,
+                "raftkv: %s: --%s needs a token that may read every key under the prefix\n", what,
+                args_has(sync->args, ARGS_DELETE) ? "delete" : "check");
+        return CLI_REFUSED;
+    }
+    return result;
+}
+
+static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
+                              uint32_t *ret_applied)
+{
+    const struct cli *cli = sync->cli;
+    const struct args *args = sync->args;
+
+    /* With --json, a user who is asked to confirm still needs to see the diff. */
+    if (!args->json || !args_has(args, ARGS_YES, ARGS_DRY_RUN, ARGS_CHECK)) {
+        plan_print(plan, args->json ? cli->err : cli->out);
+    }
+    if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
+        fprintf(cli->err, "raftkv: %s: cannot print the diff; nothing was written\n", what);
+        return CLI_REFUSED;
+    }
+    if (plan->count == 0) {
+        return CLI_DONE;
+    }
+    if (args_has(args, ARGS_CHECK)) {
+        return CLI_INCOMPLETE;
+    }
+    if (!apply_is_possible(cli, args, plan)) {
+        return CLI_REFUSED;
+    }
+    if (args_has(args, ARGS_DRY_RUN)) {
+        return CLI_DONE;
+    }
+    if (!confirm_ask(cli, args, what, "Apply these changes?")) {
+        return CLI_REFUSED;
+    }
+    *ret_applied = apply_plan(cli, args, plan);
+    if (*ret_applied < plan->count) {
+        return CLI_REFUSED;
+    }
+    if (!args->json) {
+        fprintf(cli->out, "Applied %u change%s.\n", plan->count, plan->count == 1 ? "" : "s");
+    }
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
+{
+    struct sync sync = {.cli = cli, .args = args};
+
+    /* An unset shell variable must not select the whole store. */
+    if (args->words[3][0] == '\0') {
+        fprintf(cli->err, "raftkv: %s: the prefix is empty; to sync the whole store, pass /\n",
+                what);
+        return CLI_USAGE;
+    }
+    if (!key_folder_init(&sync.folder, cli, what, args->words[3])) {
+        return CLI_USAGE;
+    }
+    enum cli_exit result = wanted_read(&sync);
+    if (result == CLI_DONE) {
+        result = live_read(&sync);
+    }
+    if (result == CLI_DONE) {
+        struct plan plan;
+        uint32_t applied = 0;
+        plan_make(&plan, cli, args, &sync.folder, &sync.wanted, &sync.live);
+        result = plan_run(&sync, &plan, &applied);
+        if (args->json) {
+            plan_print_json(&plan, applied, cli->out);
+        }
+        plan_done(&plan);
+    }
+    key_set_done(&sync.live);
+    key_set_done(&sync.wanted);
+    return result;
+}

@@ -1,0 +1,270 @@
+#include "cli/sync/directory_read.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/input.h"
+#include "cli/output.h"
+#include "cli/sync/expand.h"
+
+enum {
+    ENTRIES_MAX = 1000000, /* links can make a small directory look arbitrarily large */
+    FAULTS_MAX = 20,
+    REASON_SIZE = 2 * PATH_MAX,
+};
+
+static const char what[] = "kv sync";
+
+struct walk {
+    const struct cli *cli;
+    const struct args *args;
+    const struct key_folder *folder;
+    struct key_set *keys;
+    char root[PATH_MAX]; /* the directory, with links resolved */
+    char path[PATH_MAX]; /* the current entry, starting with the directory as the user typed it */
+    size_t name_start;   /* in `path`, of the part below the directory */
+    struct stat ancestors[KEY_SET_DEPTH_MAX];
+    uint32_t depth;
+    uint32_t entries_count;
+    uint32_t faults_count;
+    struct rk_buf contents;
+};
+
+static void fail(struct walk *walk, const char *reason)
+{
+    key_report(walk->cli, what, output_text(walk->path), reason);
+    walk->faults_count++;
+}
+
+static bool is_stopped(const struct walk *walk)
+{
+    return walk->faults_count >= FAULTS_MAX || walk->entries_count > ENTRIES_MAX ||
+           walk->keys->size > KEY_SET_SIZE_MAX;
+}
+
+/* An expand_visit, which is also used for a whole file, with line 0. */
+static const char *key_add(void *context, struct rk_bytes key, struct rk_bytes value, uint32_t line)
+{
+    struct walk *walk = context;
+    char origin[PATH_MAX + 16];
+
+    if (key.size > RK_KEY_SIZE_MAX) {
+        return "the key is longer than 4096 bytes";
+    }
+    if (key_has_control_byte(key)) {
+        return "a key must not contain a control character";
+    }
+    if (value.size > RK_VALUE_SIZE_MAX) {
+        return "a value must not be larger than 512 KiB";
+    }
+    if (line > 0) {
+        (void)snprintf(origin, sizeof(origin), "%s:%u", walk->path, line);
+    }
+    return key_set_add(walk->keys, &(struct key_record){.key = key, .value = value},
+                       line > 0 ? origin : walk->path)
+               ? NULL
+               : "the keys of the directory exceed 1 GiB";
+}
+
+/* Stops after `size_max` + 1 bytes. Returns false with errno. */
+static bool contents_read(struct walk *walk, const char *real_path, size_t size_max)
+{
+    uint8_t piece[16 * 1024];
+    /* The flags matter only if the file is replaced after it was examined. */
+    const int fd = open(real_path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    ssize_t size = fd >= 0 ? 1 : -1;
+
+    rk_buf_reset(&walk->contents);
+    while (size > 0 && walk->contents.size <= size_max) {
+        size = read(fd, piece, sizeof(piece));
+        rk_buf_append(&walk->contents, piece, size > 0 ? (size_t)size : 0);
+    }
+    const int error = errno;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    errno = error;
+    return size >= 0;
+}
+
+static void file_expand(struct walk *walk, const struct expand_format *format, struct rk_buf *key)
+{
+    const uint32_t count = walk->keys->count;
+    struct expansion expansion = {.key = key, .visit = key_add, .context = walk};
+    char place[PATH_MAX + 16];
+
+    if (walk->contents.size > INPUT_SIZE_MAX) {
+        fail(walk, "a file to expand must not be larger than 8 MiB");
+    } else if (!expand(format, rk_buf_bytes(&walk->contents), &expansion)) {
+        (void)snprintf(place, sizeof(place), "%s:%u", walk->path, expansion.line);
+        key_report(walk->cli, what, output_text(place), expansion.reason);
+        walk->faults_count++;
+    } else if (walk->keys->count == count && args_has(walk->args, ARGS_DELETE)) {
+        fail(walk, "the file defines no keys; to delete all of its keys, remove the file");
+    }
+}
+
+static void file_read(struct walk *walk, const char *real_path)
+{
+    const char *name = walk->path + walk->name_start;
+    const struct expand_format *format =
+        args_has(walk->args, ARGS_EXPAND) ? expand_format_of(name) : NULL;
+    struct rk_buf key;
+
+    if (!contents_read(walk, real_path, format != NULL ? INPUT_SIZE_MAX : RK_VALUE_SIZE_MAX)) {
+        fail(walk, strerror(errno));
+        return;
+    }
+    rk_buf_init(&key, RK_KEY_SIZE_MAX + PATH_MAX);
+    rk_buf_append_text(&key, walk->folder->text);
+    rk_buf_append_text(&key, name);
+    if (format != NULL) {
+        file_expand(walk, format, &key);
+    } else {
+        const char *fault = key_add(walk, rk_buf_bytes(&key), rk_buf_bytes(&walk->contents), 0);
+        if (fault != NULL) {
+            fail(walk, fault);
+        }
+    }
+    rk_buf_done(&key);
+}
+
+/* A link must not publish what the sync would otherwise skip, such as .git/config. The exception is names that
+ * start with two dots, because Kubernetes keeps the files of a ConfigMap in such a directory. */
+static const char *target_fault(const struct walk *walk, const char *real_path)
+{
+    const size_t root_size = strcmp(walk->root, "/") == 0 ? 0 : strlen(walk->root);
+    const char *below = real_path + root_size;
+
+    if (strncmp(real_path, walk->root, root_size) != 0 || (*below != '/' && *below != '\0')) {
+        return "the symbolic link leads out of the directory";
+    }
+    for (const char *dot = strstr(below, "/."); dot != NULL; dot = strstr(dot + 1, "/.")) {
+        if (dot[2] != '.') {
+            return "the symbolic link leads to a dot-file";
+        }
+    }
+    return NULL;
+}
+
+static void entries_read(struct walk *walk, const char *real_path, const struct stat *info);
+
+static void entry_read(struct walk *walk)
+{
+    char real_path[PATH_MAX];
+    struct stat info;
+
+    if (realpath(walk->path, real_path) == NULL || lstat(real_path, &info) != 0) {
+        fail(walk, errno == ENOENT ? "the file or the target of the symbolic link does not exist"
+                                   : strerror(errno));
+    } else if (target_fault(walk, real_path) != NULL) {
+        fail(walk, target_fault(walk, real_path));
+    } else if (S_ISDIR(info.st_mode)) {
+        entries_read(walk, real_path, &info);
+    } else if (S_ISREG(info.st_mode)) {
+        file_read(walk, real_path);
+    } else {
+        fail(walk, "not a regular file or a directory");
+    }
+}
+
+static bool ancestor_push(struct walk *walk, const struct stat *info)
+{
+    for (uint32_t i = 0; i < walk->depth; i++) {
+        if (walk->ancestors[i].st_dev == info->st_dev &&
+            walk->ancestors[i].st_ino == info->st_ino) {
+            fail(walk, "the symbolic link leads to a directory that contains it");
+            return false;
+        }
+    }
+    if (walk->depth == KEY_SET_DEPTH_MAX) {
+        fail(walk, "the directories are nested more than 100 deep");
+        return false;
+    }
+    walk->ancestors[walk->depth++] = *info;
+    return true;
+}
+
+static void child_read(struct walk *walk, const char *name)
+{
+    const size_t size = strlen(walk->path);
+    const size_t room = sizeof(walk->path) - size;
+
+    if ((size_t)snprintf(walk->path + size, room, "/%s", name) >= room) {
+        fail(walk, strerror(ENAMETOOLONG));
+    } else if (++walk->entries_count > ENTRIES_MAX) {
+        fail(walk, "the directory has more than 1000000 entries");
+    } else if (name[0] != '.') {
+        entry_read(walk);
+    } else if (args_has(walk->args, ARGS_EXPAND) && strcmp(name, ".env") == 0) {
+        key_report(walk->cli, what, output_text(walk->path),
+                   "skipped, like every dot-file; to expand it, rename it to NAME.env");
+    }
+    walk->path[size] = '\0';
+}
+
+static void entries_read(struct walk *walk, const char *real_path, const struct stat *info)
+{
+    struct dirent **entries = NULL;
+
+    if (!ancestor_push(walk, info)) {
+        return;
+    }
+    const int count = scandir(real_path, &entries, NULL, alphasort);
+    if (count < 0) {
+        fail(walk, strerror(errno));
+    }
+    for (int i = 0; i < count; i++) {
+        if (!is_stopped(walk)) {
+            child_read(walk, entries[i]->d_name);
+        }
+        free(entries[i]);
+    }
+    free((void *)entries);
+    walk->depth--;
+}
+
+static void duplicates_report(struct walk *walk)
+{
+    const struct key_item *items = walk->keys->items;
+    char reason[REASON_SIZE];
+
+    for (uint32_t i = 1; i < walk->keys->count && walk->faults_count < FAULTS_MAX; i++) {
+        if (key_compare(items[i - 1].record.key, items[i].record.key) == 0) {
+            (void)snprintf(reason, sizeof(reason), "the key is defined by both %s and %s",
+                           items[i - 1].origin, items[i].origin);
+            key_report(walk->cli, what, items[i].record.key, reason);
+            walk->faults_count++;
+        }
+    }
+}
+
+bool directory_read(const struct cli *cli, const struct args *args, const char *path,
+                    const struct key_folder *folder, struct key_set *keys)
+{
+    struct walk walk = {.cli = cli, .args = args, .folder = folder, .keys = keys};
+    struct stat info;
+    size_t size = strlen(path);
+
+    if (realpath(path, walk.root) == NULL || stat(walk.root, &info) != 0) {
+        key_report(cli, what, output_text(path), strerror(errno));
+        return false;
+    }
+    while (size > 0 && path[size - 1] == '/') {
+        size--;
+    }
+    (void)snprintf(walk.path, sizeof(walk.path), "%.*s", (int)size, path);
+    walk.name_start = strlen(walk.path) + 1;
+    rk_buf_init(&walk.contents, 2 * (size_t)INPUT_SIZE_MAX);
+    entries_read(&walk, walk.root, &info);
+    rk_buf_done(&walk.contents);
+    key_set_sort(keys);
+    duplicates_report(&walk);
+    return walk.faults_count == 0;
+}

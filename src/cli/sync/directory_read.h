@@ -1,0 +1,16 @@
+/* directory_read.h -- reads the files of a directory as keys, for `raftkv kv sync`.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_SYNC_DIRECTORY_READ_H
+#define RK_CLI_SYNC_DIRECTORY_READ_H
+
+#include "cli/sync/key_set.h"
+
+/* Fills the empty set with a key for each file below `path`, or with --expand for each leaf, and sorts it.
+ * Dot-files are skipped. Symbolic links are followed only within the directory.
+ * Returns false, with every cause on cli->err, unless the set is complete and has no duplicates. */
+bool directory_read(const struct cli *cli, const struct args *args, const char *path,
+                    const struct key_folder *folder, struct key_set *keys);
+
+#endif

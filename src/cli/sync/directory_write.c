@@ -1,0 +1,169 @@
+#include "cli/sync/directory_write.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/output.h"
+
+static const char what[] = "kv export";
+static const char is_link[] = "the path contains a symbolic link, which is not followed";
+
+/* The functions that return a string return NULL on success, and otherwise the cause of the failure. */
+
+static const char *contents_write(int fd, struct rk_bytes value)
+{
+    for (size_t done = 0; done < value.size;) {
+        const ssize_t written = write(fd, value.data + done, value.size - done);
+        if (written < 0 && errno != EINTR) {
+            return strerror(errno);
+        }
+        done += written > 0 ? (size_t)written : 0;
+    }
+    return NULL;
+}
+
+/* A rename, unlike a write in place, cannot change a file elsewhere through a hard link. */
+static const char *file_replace(int directory, const char *name, struct rk_bytes value)
+{
+    char temporary[64];
+    struct stat old;
+    const bool exists = fstatat(directory, name, &old, AT_SYMLINK_NOFOLLOW) == 0;
+
+    if (exists && !S_ISREG(old.st_mode)) {
+        return S_ISLNK(old.st_mode) ? is_link : "the path exists and is not a regular file";
+    }
+    (void)snprintf(temporary, sizeof(temporary), ".raftkv-export-%ld", (long)getpid());
+    const int fd =
+        openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0600 : 0666);
+    if (fd < 0) {
+        return strerror(errno);
+    }
+    const char *fault =
+        exists && fchmod(fd, old.st_mode & 0777) != 0 ? strerror(errno) : contents_write(fd, value);
+    if (close(fd) != 0 && fault == NULL) {
+        fault = strerror(errno);
+    }
+    if (fault == NULL && renameat(directory, temporary, directory, name) != 0) {
+        fault = strerror(errno);
+    }
+    if (fault != NULL) {
+        (void)unlinkat(directory, temporary, 0);
+    }
+    return fault;
+}
+
+/* Replaces *directory with its subdirectory `name`. */
+static const char *directory_enter(int *directory, const char *name)
+{
+    struct stat info;
+
+    if (mkdirat(*directory, name, 0777) != 0 && errno != EEXIST) {
+        return strerror(errno);
+    }
+    const int next = openat(*directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (next < 0) {
+        const char *fault = strerror(errno);
+        return fstatat(*directory, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(info.st_mode)
+                   ? is_link
+                   : fault;
+    }
+    (void)close(*directory);
+    *directory = next;
+    return NULL;
+}
+
+/* key_file_name_fault() has accepted the key, so no component is empty or starts with a dot. */
+static const char *key_write(int root, const struct key_folder *folder,
+                             const struct key_record *record)
+{
+    char path[RK_KEY_SIZE_MAX + 1];
+    char *name = path + folder->size;
+    int directory = fcntl(root, F_DUPFD_CLOEXEC, 0);
+    const char *fault = NULL;
+
+    if (directory < 0) {
+        return strerror(errno);
+    }
+    rk_bytes_copy(path, record->key);
+    path[record->key.size] = '\0';
+    for (char *slash = strchr(name, '/'); fault == NULL && slash != NULL;
+         slash = strchr(name, '/')) {
+        *slash = '\0';
+        fault = directory_enter(&directory, name);
+        name = slash + 1;
+    }
+    if (fault == NULL) {
+        fault = file_replace(directory, name, record->value);
+    }
+    (void)close(directory);
+    return fault;
+}
+
+struct tally {
+    uint32_t written;
+    uint32_t skipped;
+    uint32_t failed;
+    uint32_t with_flags;
+};
+
+static struct tally keys_write(const struct cli *cli, int root, const struct key_folder *folder,
+                               const struct key_set *keys)
+{
+    struct tally tally = {.written = 0};
+    char reason[256];
+
+    for (uint32_t i = 0; i < keys->count; i++) {
+        const struct key_record *record = &keys->items[i].record;
+        if (key_is_folder_marker(record)) {
+            continue;
+        }
+        const char *fault = key_file_name_fault(folder, record->key);
+        if (fault == NULL && key_set_has_directory(keys, folder, record->key)) {
+            fault = "other keys need a directory with this name";
+        }
+        if (fault != NULL) {
+            tally.skipped++;
+        } else if ((fault = key_write(root, folder, record)) != NULL) {
+            tally.failed++;
+        } else {
+            tally.written++;
+            tally.with_flags += record->flags != 0 ? 1 : 0;
+            continue;
+        }
+        (void)snprintf(reason, sizeof(reason), "not exported: %s", fault);
+        key_report(cli, what, record->key, reason);
+    }
+    return tally;
+}
+
+enum cli_exit directory_write(const struct cli *cli, const struct args *args,
+                              const struct key_folder *folder, const struct key_set *keys)
+{
+    const int root = mkdir(args->dir, 0777) == 0 || errno == EEXIST
+                         ? open(args->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                         : -1;
+
+    if (root < 0) {
+        key_report(cli, what, output_text(args->dir), strerror(errno));
+        return CLI_REFUSED;
+    }
+    const struct tally tally = keys_write(cli, root, folder, keys);
+    (void)close(root);
+    if (tally.with_flags > 0) {
+        fprintf(cli->err, "raftkv: %s: keys whose flags are not stored in the files: %u\n", what,
+                tally.with_flags);
+    }
+    if (args->json) {
+        fprintf(cli->out, "{\"Keys\":%u,\"NotExported\":%u}\n", tally.written,
+                tally.skipped + tally.failed);
+    } else {
+        fprintf(cli->out, "Exported %u key%s.\n", tally.written, tally.written == 1 ? "" : "s");
+    }
+    if (tally.failed > 0) {
+        return CLI_REFUSED;
+    }
+    return tally.skipped > 0 ? CLI_INCOMPLETE : CLI_DONE;
+}

@@ -1,0 +1,197 @@
+#include "cli/sync/key_set.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/heap.h"
+#include "cli/output.h"
+
+enum { FILE_NAME_SIZE_MAX = 255 };
+
+bool key_has_control_byte(struct rk_bytes name)
+{
+    for (uint32_t i = 0; i < name.size; i++) {
+        if (name.data[i] < 0x20 || name.data[i] == 0x7f) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void key_report(const struct cli *cli, const char *what, struct rk_bytes name, const char *reason)
+{
+    fprintf(cli->err, "raftkv: %s: ", what);
+    output_escaped(cli->err, name);
+    fputs(": ", cli->err);
+    output_escaped(cli->err, output_text(reason));
+    fputc('\n', cli->err);
+}
+
+bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *what,
+                     const char *prefix)
+{
+    const struct rk_bytes name = output_text(prefix + strspn(prefix, "/"));
+
+    if (name.size >= RK_KEY_SIZE_MAX || key_has_control_byte(name)) {
+        fprintf(cli->err, "raftkv: %s: the prefix is too long or contains a control character\n",
+                what);
+        return false;
+    }
+    rk_bytes_copy(folder->text, name);
+    folder->size = name.size;
+    if (name.size > 0 && name.data[name.size - 1] != '/') {
+        folder->text[folder->size++] = '/';
+    }
+    folder->text[folder->size] = '\0';
+    return true;
+}
+
+void key_set_done(struct key_set *set)
+{
+    for (uint32_t i = 0; i < set->count; i++) {
+        rk_heap_free(set->items[i].memory);
+    }
+    rk_heap_free(set->items);
+}
+
+bool key_set_add(struct key_set *set, const struct key_record *record, const char *origin)
+{
+    const size_t origin_size = strlen(origin) + 1;
+    const size_t size = origin_size + record->key.size + record->value.size;
+
+    set->size += size + sizeof(struct key_item);
+    if (set->size > KEY_SET_SIZE_MAX) {
+        return false;
+    }
+    if (set->count == set->capacity) {
+        set->capacity = 2 * set->capacity + 64;
+        set->items = rk_heap_realloc(set->items, set->capacity * sizeof(*set->items));
+    }
+    uint8_t *memory = rk_heap_alloc(size);
+    struct key_item item = {.record = *record, .origin = (const char *)memory, .memory = memory};
+    memcpy(memory, origin, origin_size);
+    rk_bytes_copy(memory + origin_size, record->key);
+    rk_bytes_copy(memory + origin_size + record->key.size, record->value);
+    item.record.key.data = memory + origin_size;
+    item.record.value.data = memory + origin_size + record->key.size;
+    set->items[set->count++] = item;
+    return true;
+}
+
+static int item_compare(const void *one, const void *other)
+{
+    const struct key_item *a = one;
+    const struct key_item *b = other;
+    const int order = key_compare(a->record.key, b->record.key);
+
+    return order != 0 ? order : strcmp(a->origin, b->origin);
+}
+
+void key_set_sort(struct key_set *set)
+{
+    if (set->count > 1) {
+        qsort(set->items, set->count, sizeof(*set->items), item_compare);
+    }
+}
+
+static bool has_prefix(struct rk_bytes key, struct rk_bytes prefix)
+{
+    return key.size >= prefix.size &&
+           key_compare((struct rk_bytes){.data = key.data, .size = prefix.size}, prefix) == 0;
+}
+
+struct fetching {
+    struct key_set *set;
+    const struct cli *cli;
+    const struct key_source *source;
+};
+
+static bool on_key(void *context, const struct key_record *record)
+{
+    const struct fetching *fetching = context;
+    const char *fault = NULL;
+
+    if (!has_prefix(record->key, output_text(fetching->source->prefix))) {
+        fault = "the server returned a key outside the prefix";
+    } else if (!key_set_add(fetching->set, record, "")) {
+        fault = "the keys under the prefix exceed 1 GiB; use a longer prefix";
+    } else {
+        return true;
+    }
+    key_report(fetching->cli, fetching->source->what, record->key, fault);
+    return false;
+}
+
+enum cli_exit key_set_fetch(struct key_set *set, const struct cli *cli, const struct args *args,
+                            struct key_source *source)
+{
+    struct fetching fetching = {.set = set, .cli = cli, .source = source};
+
+    source->on_key = on_key;
+    source->context = &fetching;
+    const enum cli_exit result = key_source_read(cli, args, source);
+    source->context = NULL;
+    key_set_sort(set);
+    return result;
+}
+
+bool key_is_folder_marker(const struct key_record *record)
+{
+    return record->value.size == 0 && record->key.data[record->key.size - 1] == '/';
+}
+
+const char *key_file_name_fault(const struct key_folder *folder, struct rk_bytes key)
+{
+    uint32_t depth = 0;
+
+    if (key.size > RK_KEY_SIZE_MAX || key_has_control_byte(key)) {
+        return "the key is too long or contains a control character";
+    }
+    for (uint32_t start = folder->size, end = start; end <= key.size; end++) {
+        if (end < key.size && key.data[end] != '/') {
+            continue;
+        }
+        if (end == start) {
+            return end == key.size ? "the key ends with a slash" : "the key has an empty component";
+        }
+        if (key.data[start] == '.') {
+            return "a component of the key starts with a dot";
+        }
+        if (end - start > FILE_NAME_SIZE_MAX) {
+            return "a component of the key is longer than 255 bytes";
+        }
+        if (++depth > KEY_SET_DEPTH_MAX) {
+            return "the key has more than 100 components";
+        }
+        start = end + 1;
+    }
+    return NULL;
+}
+
+bool key_set_has_directory(const struct key_set *set, const struct key_folder *folder,
+                           struct rk_bytes key)
+{
+    uint8_t text[RK_KEY_SIZE_MAX];
+    const struct rk_bytes prefix = {.data = text, .size = key.size + 1};
+    uint32_t low = 0;
+
+    if (key.size >= sizeof(text)) {
+        return false;
+    }
+    rk_bytes_copy(text, key);
+    text[key.size] = '/';
+    for (uint32_t high = set->count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (key_compare(set->items[middle].record.key, prefix) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (; low < set->count && has_prefix(set->items[low].record.key, prefix); low++) {
+        if (key_file_name_fault(folder, set->items[low].record.key) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,144 @@
+#include "cli/sync/plan.h"
+
+#include "base/heap.h"
+#include "base/text/json_write.h"
+#include "cli/diff.h"
+#include "cli/output.h"
+
+/* Returns the record of `key` or NULL, for keys that are looked up in ascending order. */
+static const struct key_record *seek(const struct key_set *set, uint32_t *position,
+                                     struct rk_bytes key)
+{
+    int order = -1;
+
+    while (*position < set->count &&
+           (order = key_compare(set->items[*position].record.key, key)) < 0) {
+        ++*position;
+    }
+    return order == 0 ? &set->items[*position].record : NULL;
+}
+
+static void writes_add(struct plan *plan, const struct key_set *wanted, const struct key_set *live)
+{
+    uint32_t position = 0;
+
+    for (uint32_t i = 0; i < wanted->count; i++) {
+        const struct key_item *item = &wanted->items[i];
+        const struct key_record *old = seek(live, &position, item->record.key);
+        if (old == NULL || old->has_ttl || key_compare(old->value, item->record.value) != 0) {
+            plan->changes[plan->count++] =
+                (struct plan_change){.key = item->record.key, .live = old, .wanted = item};
+            ++*(old == NULL ? &plan->creates_count : &plan->updates_count);
+        }
+    }
+}
+
+/* A missing file is a request to delete only if `kv export --dir` could have written the file, and if the key
+ * does not belong to a running program. */
+static const char *keep_reason(const struct key_folder *folder, const struct key_set *wanted,
+                               const struct key_set *live, const struct key_record *record)
+{
+    if (record->is_locked) {
+        return "a session holds its lock";
+    }
+    if (record->has_ttl) {
+        return "it has a TTL";
+    }
+    if (key_set_has_directory(wanted, folder, record->key) &&
+        key_set_has_directory(live, folder, record->key)) {
+        return "other keys need a directory with this name";
+    }
+    return key_file_name_fault(folder, record->key);
+}
+
+void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
+               const struct key_folder *folder, const struct key_set *wanted,
+               const struct key_set *live)
+{
+    uint32_t position = 0;
+    char text[128];
+
+    *plan = (struct plan){
+        .changes = rk_heap_zalloc((size_t)wanted->count + live->count, sizeof(*plan->changes))};
+    writes_add(plan, wanted, live);
+    for (uint32_t i = 0; i < live->count; i++) {
+        const struct key_record *record = &live->items[i].record;
+        if (seek(wanted, &position, record->key) != NULL || key_is_folder_marker(record)) {
+            continue;
+        }
+        const char *reason = keep_reason(folder, wanted, live, record);
+        if (!args_has(args, ARGS_DELETE)) {
+            plan->extras_count += reason == NULL ? 1 : 0;
+        } else if (reason != NULL) {
+            (void)snprintf(text, sizeof(text), "not deleted: %s", reason);
+            key_report(cli, "kv sync", record->key, text);
+        } else {
+            plan->changes[plan->count++] = (struct plan_change){.key = record->key, .live = record};
+            plan->deletes_count++;
+        }
+    }
+}
+
+void plan_done(struct plan *plan)
+{
+    rk_heap_free(plan->changes);
+}
+
+void plan_print(const struct plan *plan, FILE *out)
+{
+    const struct diff_side missing = {.label = output_text("/dev/null")};
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct plan_change *change = &plan->changes[i];
+        struct diff_side before = missing;
+        struct diff_side after = missing;
+        if (change->live != NULL) {
+            before = (struct diff_side){.label = change->key, .value = change->live->value};
+        }
+        if (change->wanted != NULL) {
+            after = (struct diff_side){.label = change->key, .value = change->wanted->record.value};
+        }
+        if (change->live != NULL && change->live->has_ttl) {
+            fputs("The sync removes the TTL of the following key.\n", out);
+        }
+        diff_print(out, before, after);
+    }
+    if (plan->count > 0) {
+        fprintf(out, "%u to create, %u to update, %u to delete.\n", plan->creates_count,
+                plan->updates_count, plan->deletes_count);
+    } else {
+        fputs("No changes.\n", out);
+    }
+    if (plan->extras_count > 0) {
+        fprintf(out, "Keys without a file, which --delete would delete: %u\n", plan->extras_count);
+    }
+}
+
+static const char *action_of(const struct plan_change *change)
+{
+    if (change->wanted == NULL) {
+        return "delete";
+    }
+    return change->live == NULL ? "create" : "update";
+}
+
+void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out)
+{
+    struct rk_buf buf;
+    struct rk_json json;
+
+    rk_buf_init(&buf, 10 * (size_t)RK_KEY_SIZE_MAX);
+    fputs("{\"Changes\":[", out);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        rk_buf_reset(&buf);
+        rk_json_init(&json, &buf, false);
+        rk_json_object_begin(&json);
+        rk_json_member_bytes(&json, "Key", "KeyBytes", plan->changes[i].key);
+        rk_json_member_text(&json, "Action", action_of(&plan->changes[i]));
+        rk_json_object_end(&json);
+        fputs(i > 0 ? "," : "", out);
+        output_bytes(out, rk_buf_bytes(&buf));
+    }
+    fprintf(out, "],\"Applied\":%u}\n", applied_count);
+    rk_buf_done(&buf);
+}

@@ -1,0 +1,37 @@
+/* plan.h -- the changes that make the live keys equal to those of a directory.
+ *
+ * Thread: the main one. Memory: rk_heap; plan_done() frees. A plan borrows from both key sets.
+ */
+#ifndef RK_CLI_SYNC_PLAN_H
+#define RK_CLI_SYNC_PLAN_H
+
+#include "cli/sync/key_set.h"
+
+struct plan_change {
+    struct rk_bytes key;
+    const struct key_record *live; /* NULL: the key is created */
+    const struct key_item *wanted; /* NULL: the key is deleted */
+};
+
+struct plan {
+    /* The writes in key order, and then the deletions. If a sync in batches is interrupted, a renamed key
+     * therefore exists under at least one name. */
+    struct plan_change *changes;
+    uint32_t count;
+    uint32_t creates_count;
+    uint32_t updates_count;
+    uint32_t deletes_count;
+    uint32_t extras_count; /* keys that --delete would delete, if it was not given */
+};
+
+/* Compares two sorted sets. With --delete, reports on cli->err each key that has no file and is still kept. */
+void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
+               const struct key_folder *folder, const struct key_set *wanted,
+               const struct key_set *live);
+void plan_done(struct plan *plan);
+
+/* Prints a diff of each change, and a summary. */
+void plan_print(const struct plan *plan, FILE *out);
+void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out);
+
+#endif

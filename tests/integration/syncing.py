@@ -1,0 +1,312 @@
+"""The cases of directories_are_synced.sh. Usage: syncing.py DATA_DIR [CASE...]
+
+Each case starts with an empty store and an empty working directory.
+"""
+import base64
+import http.client
+import json
+import os
+import select
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+DATA = Path(sys.argv[1])
+DEADLINE_S = 120
+
+
+def run(*words: str, status: int = 0, says: str = "", stdin: bytes = b"") -> str:
+    """Runs raftkv, checks its exit status and standard error, and returns its standard output."""
+    done = subprocess.run(["raftkv", *words], input=stdin, capture_output=True, timeout=DEADLINE_S)
+    assert done.returncode == status and says in done.stderr.decode(), done
+    return done.stdout.decode()
+
+
+def sync(*flags: str, status: int = 0, says: str = "") -> str:
+    return run("kv", "sync", "conf", "app", *flags, status=status, says=says)
+
+
+def api(method: str, path: str, body: str = "") -> bytes:
+    connection = http.client.HTTPConnection(os.environ["RAFTKV_ADDR"], timeout=DEADLINE_S)
+    connection.request(method, "/v1/" + path, body.encode(), {"X-Consul-Token": os.environ["RAFTKV_TOKEN"]})
+    response = connection.getresponse()
+    assert response.status in (200, 404), (path, response.status, response.read())
+    return response.read()
+
+
+def entries() -> dict[str, dict]:
+    return {entry["Key"]: entry for entry in json.loads(api("GET", "kv/?recurse") or "[]")}
+
+
+def live() -> dict[str, str]:
+    return {key: base64.b64decode(entry["Value"] or "").decode() for key, entry in entries().items()}
+
+
+def store(keys: dict[str, str]) -> None:
+    api("PUT", "txn", json.dumps([
+        {"KV": {"Verb": "set", "Key": key, "Value": base64.b64encode(value.encode()).decode()}}
+        for key, value in keys.items()]))
+
+
+def write(files: dict[str, str], directory: str = "conf") -> None:
+    for name, text in files.items():
+        path = Path(directory, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(text.encode())
+
+
+def files_of(directory: str) -> dict[str, str]:
+    return {str(path.relative_to(directory)): path.read_bytes().decode()
+            for path in Path(directory).rglob("*") if path.is_file()}
+
+
+class Terminal:
+    def __init__(self, *words: str) -> None:
+        self.ours, theirs = os.openpty()
+        self.process = subprocess.Popen(["raftkv", *words], stdin=theirs, stdout=theirs, stderr=theirs)
+        self.text = b""
+        os.close(theirs)
+
+    def shows(self, text: str) -> "Terminal":
+        while text.encode() not in self.text:
+            assert select.select([self.ours], [], [], DEADLINE_S)[0], self.text
+            try:
+                self.text += os.read(self.ours, 65536)
+            except OSError:
+                raise AssertionError(f"no {text!r} in {self.text!r}") from None
+        return self
+
+    def reply(self, line: str) -> "Terminal":
+        os.write(self.ours, line.encode() + b"\n")
+        return self
+
+    def ends(self, status: int) -> None:
+        assert self.process.wait(DEADLINE_S) == status, self.text
+        os.close(self.ours)
+
+
+def only_differences_are_written_in_one_transaction() -> None:
+    outside = {"app": "x", "app2/old": "x"}
+    store({"app/same": "1\r\n", "app/old": "x", **outside})
+    run("kv", "put", "app/db/url", "old", "--flags", "7")
+    write({"same": "1\r\n", "db/url": "new", "empty": "", ".git/config": "x", "db/.swp": "x"})
+    before = entries()
+    assert "1 to create, 1 to update, 1 to delete." in sync("--delete", "--dry-run")
+    assert "-old\n+new\n" in sync("--check", status=3)
+    sync(status=1, says="--yes")
+    assert entries() == before
+
+    assert "--delete would delete: 1" in sync("--yes")
+    after = entries()
+    assert after["app/same"] == before["app/same"] and after["app/db/url"]["Flags"] == 7
+    assert after["app/db/url"]["ModifyIndex"] == after["app/empty"]["ModifyIndex"]
+    sync("--check")
+    sync("--check", "--delete", status=3)
+    assert json.loads(sync("--delete", "--yes", "--json")) == {
+        "Changes": [{"Key": "app/old", "Action": "delete"}], "Applied": 1}
+    assert live() == {"app/same": "1\r\n", "app/db/url": "new", "app/empty": "", **outside}
+    sync("--check", "--token", "unknown", status=1)
+    run("kv", "sync", "conf", "", "--yes", status=2, says="the prefix is empty")
+
+
+def patch_accepts_the_diff() -> None:
+    lines = [f"line {number}\n" for number in range(40)]
+    old = {"a": "".join(lines), "b": "no newline", "gone": "x\n"}
+    new = {"a": "".join(["first\n", *lines[:9], *lines[11:30], "x\n", *lines[30:]]), "b": "one\n", "c": "y\n"}
+    store({"app/" + name: value for name, value in old.items()})
+    write(old, "copy")
+    write(new)
+    if shutil.which("patch"):
+        subprocess.run(["patch", "-sfp1", "-F0", "-d", "copy"], input=sync("--delete", "--dry-run").encode(),
+                       check=True)
+        assert files_of("copy") == new
+
+
+def write_during_the_question_fails_the_whole_sync() -> None:
+    write({"created": "new", "updated": "new"})
+    for key in ("app/created", "app/updated", "app/deleted"):
+        api("DELETE", "kv/?recurse")
+        store({"app/updated": "old", "app/deleted": "old"})
+        terminal = Terminal("kv", "sync", "conf", "app", "--delete").shows("[y/N]")
+        store({key: "theirs"})
+        terminal.reply("y").shows(f"{key}: another client wrote").shows("nothing was written").ends(1)
+        assert live() == {"app/updated": "old", "app/deleted": "old", key: "theirs"}
+
+
+def large_sync_needs_batches() -> None:
+    store({"app/old": "x"})
+    write({f"k{number:03}": "v" for number in range(150)})
+    sync("--yes", "--delete", status=1, says="(151 > 64)")
+    write({f"large{number}": "v" * 400_000 for number in range(3)})
+    sync("--dry-run", status=1, says="1048320 bytes")
+    assert live() == {"app/old": "x"}
+    sync("--yes", "--delete", "--batches")
+    assert live() == {"app/" + name: value for name, value in files_of("conf").items()}
+
+
+def bad_directory_deletes_nothing() -> None:
+    store({"app/a": "1"})
+    sync("--delete", "--yes", status=2, says="No such file")
+    write({".keep": "", ".git/config": "token"})
+    sync("--delete", "--yes", status=2, says="has no files")
+    write({"b": "2"})
+    write({"secret": "x"}, "conf2")
+    bad = Path("conf/bad")
+    for make, says in ((lambda: bad.symlink_to("../conf2/secret"), "leads out of"),
+                       (lambda: bad.symlink_to(".."), "leads out of"),
+                       (lambda: bad.symlink_to(".git/config"), "leads to a dot-file"),
+                       (lambda: bad.symlink_to("."), "directory that contains it"),
+                       (lambda: bad.symlink_to("missing"), "does not exist"),
+                       (lambda: os.mkfifo(bad), "not a regular file"),
+                       (lambda: bad.write_bytes(bytes(512 * 1024 + 1)), "512 KiB")):
+        make()
+        sync("--delete", "--yes", status=2, says=says)
+        bad.unlink()
+    if os.geteuid() != 0:
+        bad.touch(0)
+        sync("--delete", "--yes", status=2, says="Permission denied")
+        bad.unlink()
+    write({"line\nbreak": ""})
+    sync("--delete", "--yes", status=2, says="line\\x0abreak: a key must not contain")
+    assert live() == {"app/a": "1"}
+
+
+def config_map_mount_is_read() -> None:
+    write({"..2026_01_01/url": "u", "..2026_01_01/sub/port": "80"})
+    Path("conf/..data").symlink_to("..2026_01_01")
+    Path("conf/url").symlink_to("..data/url")
+    Path("conf/sub").symlink_to("..data/sub")
+    sync("--yes")
+    assert live() == {"app/url": "u", "app/sub/port": "80"}
+
+
+def filtered_listing_deletes_nothing() -> None:
+    store({"app/a": "1", "app/secret/b": "2"})
+    write({"c": "3"})
+    run("acl", "policy", "create", "part", "-",
+        stdin=b'key_prefix "app/" { policy = "write" }\nkey_prefix "app/secret/" { policy = "deny" }')
+    token = ("--token", run("acl", "token", "create", "--policy", "part").strip())
+    sync("--delete", "--yes", *token, status=1, says="may read every key")
+    sync("--check", *token, status=1, says="may read every key")
+    sync("--yes", *token, says="omitted")
+    run("kv", "sync", "conf", "other", "--yes", *token, status=1, says="lacks permission")
+    run("kv", "export", "app", "--dir", "out", *token, status=3, says="incomplete")
+    assert live() == {"app/a": "1", "app/secret/b": "2", "app/c": "3"}
+
+
+def keys_of_running_programs_are_kept() -> None:
+    session = json.loads(api("PUT", "session/create"))["ID"]
+    api("PUT", f"kv/app/leader?acquire={session}", "me")
+    api("PUT", "kv/app/alive?ttl=1h", "1")
+    write({"a": "1"})
+    sync("--delete", "--yes", says="app/leader: not deleted")
+    assert live() == {"app/leader": "me", "app/alive": "1", "app/a": "1"}
+    write({"alive": "1"})
+    assert "removes the TTL" in sync("--yes") and "TTL" not in entries()["app/alive"]
+    write({"leader": "you"})
+    sync("--yes", status=1, says="holds its lock")
+
+
+def export_and_sync_lose_no_key() -> None:
+    plain = {"a/b": "1", "a.txt": "2", "é \ufffd": "3", "x": "4", "y": "5"}
+    odd = {"a": "6", "../escaped": "7", ".git/config": "8", "x/.hidden": "9", "c//d": "10", "e/": "11",
+           "n" * 256: "12", "y/": "", "": ""}
+    store({"app/" + name: value for name, value in {**plain, **odd}.items()} | {"app2/z": "13"})
+    before = entries()
+    run("kv", "export", "app", "--dir", "conf", status=3, says="app/a: not exported")
+    assert files_of(".") == {"conf/" + name: value for name, value in plain.items()}
+    assert sync("--delete", "--yes", says="app/a: not deleted") == "No changes.\n"
+    assert entries() == before
+
+    Path("conf/a.txt").unlink()
+    write({"a.txt/now": "a directory"})
+    assert "1 to create, 0 to update, 1 to delete." in sync("--delete", "--yes")
+
+
+def export_follows_no_link() -> None:
+    store({"app/directory/file": "new", "app/soft": "new", "app/hard": "new"})
+    write({"file": "old"}, "outside")
+    Path("outside/file").chmod(0o640)
+    os.mkdir("out")
+    Path("out/directory").symlink_to("../outside")
+    Path("out/soft").symlink_to("../outside/file")
+    os.link("outside/file", "out/hard")
+    run("kv", "export", "app", "--dir", "out", status=1, says="symbolic link")
+    assert files_of("outside") == {"file": "old"}
+    assert Path("out/hard").read_text() == "new" and Path("out/hard").stat().st_mode & 0o777 == 0o640
+
+
+def expanded_files_keep_their_scalars() -> None:
+    write({"db.yaml": "tls: no\nmode: 010\npool: {version: 1.10, hosts: [a, 'b'], none: []}\n",
+           "web.json": '{"ratio": 1.50, "name": "a\\u00e9"}', "run.env": "A=1\n",
+           "sub/jvm.properties": "a.b: c\n", "notes.txt": "x: 1\n", ".env": "SECRET=1"})
+    sync("--expand", "--yes", says=".env: skipped")
+    before = live()
+    assert before == {
+        "app/db/tls": "no", "app/db/mode": "010", "app/db/pool/version": "1.10", "app/db/pool/hosts/0": "a",
+        "app/db/pool/hosts/1": "b", "app/db/pool/none": "[]", "app/web/ratio": "1.50", "app/web/name": "aé",
+        "app/run/A": "1", "app/sub/jvm/a.b": "c", "app/notes.txt": "x: 1\n"}
+    for text, says in (("", "defines no keys"), ("a: 1\nb: [\n", "conf/db.yaml:3: ")):
+        write({"db.yaml": text})
+        sync("--expand", "--yes", "--delete", status=2, says=says)
+    write({"db.yaml": "\ntls: no", "db/tls": "yes"})
+    sync("--expand", "--yes", status=2,
+         says="app/db/tls: the key is defined by both conf/db.yaml:2 and conf/db")
+    assert live() == before
+
+
+def prefix_is_recovered_from_a_backup() -> None:
+    store({"app/a": "1", "app/b/\ufffd<": "", "app2/a": "2"})
+    run("kv", "put", "app/flagged", "3", "--flags", "9")
+    exported = run("kv", "export", "app/")
+    run("snapshot", "save", "backup")
+    backup = Path("backup").read_bytes()
+    api("DELETE", "kv/?recurse")
+    assert run("kv", "export", "app/", "--from-snapshot", "backup") == exported
+    assert run("kv", "export", "/app/", "--from-snapshot", "-", stdin=backup) == exported
+    run("kv", "export", "app", "--from-snapshot", "backup", "--dir", "out", says="flags")
+    assert files_of("out") == {"a": "1", "b/\ufffd<": "", "flagged": "3"}
+    assert run("kv", "export", "--from-snapshot", "-", stdin=backup[:-4], status=1) == ""
+    for name in ("raftkv.snap", "consul.snap"):
+        assert json.loads(run("kv", "export", "--from-snapshot", str(DATA / "consul" / name)))
+
+
+def grep_prints_matching_lines() -> None:
+    store({"app/a": "x\r\nHost: db1\r\n", "app/b": "db2\x1b[2J", "app/c": "\0db3", "app/d": "", "e": "db4"})
+    assert run("kv", "grep", r"db\d", "app/") == (
+        "app/a:2:Host: db1\napp/b:1:db2\\x1b[2J\napp/c: binary value matches\n")
+    assert run("kv", "grep", "^host.*1$|^$", "--ignore-case", "--keys-only") == "app/a\napp/d\n"
+    assert json.loads(run("kv", "grep", "db4", "--json")) == [{"Key": "e", "Line": 1, "Text": "db4"}]
+    assert run("kv", "grep", "host", status=1) == ""
+    run("kv", "grep", "(", status=2, says="invalid regular expression")
+    run("kv", "grep", "db", "--token", "unknown", status=2, says="403")
+
+
+def delete_asks_only_at_a_terminal() -> None:
+    store({"app/a": "", "app/b": "", "c": "", "d": "", "e": ""})
+    Terminal("kv", "delete", "--recurse", "app/").shows("Deleted 2 keys.").ends(0)
+    for prefix in ("", "/"):
+        Terminal("kv", "delete", "--recurse", prefix).shows("(3 keys)? [y/N]").reply("").ends(1)
+    Terminal("kv", "delete", "--recurse", "").shows("(3 keys)").reply("y").shows("Deleted 3 keys.").ends(0)
+    store({"a": ""})
+    Terminal("kv", "delete", "--recurse", "", "--yes").shows("Deleted 1 key.").ends(0)
+    store({"a": ""})
+    done = subprocess.run(["raftkv", "kv", "delete", "--recurse", ""], input=b"", capture_output=True)
+    assert (done.returncode, done.stdout, done.stderr, live()) == (0, b"", b"", {})
+
+
+CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff,
+         write_during_the_question_fails_the_whole_sync, large_sync_needs_batches,
+         bad_directory_deletes_nothing, config_map_mount_is_read, filtered_listing_deletes_nothing,
+         keys_of_running_programs_are_kept, export_and_sync_lose_no_key, export_follows_no_link,
+         expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup, grep_prints_matching_lines,
+         delete_asks_only_at_a_terminal)
+
+for case in CASES:
+    if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
+        api("DELETE", "kv/?recurse")
+        os.mkdir(case.__name__)
+        os.chdir(case.__name__)
+        case()
+        os.chdir("..")
