@@ -236,7 +236,7 @@ bool regexp_matches_within(const struct regexp *regexp, struct rk_bytes text, in
         if (is_found || gap.is_end || *steps < 0) {
             return is_found;
         }
-        run.steps = 1;
+        run.steps = 2;
         step(&run, gap.behind);
         text.data += size;
         text.size -= size;

@@ -30,7 +30,7 @@ void regexp_free(struct regexp *regexp); /* NULL: nothing */
 /* Whether any part of the text matches. */
 bool regexp_matches(const struct regexp *regexp, struct rk_bytes text);
 /* Like regexp_matches(), but subtracts its work from *steps and gives up when that becomes negative. The result is
- * then meaningless. A step takes at most about 10 ns. */
+ * then meaningless. A step takes about 5 ns. */
 bool regexp_matches_within(const struct regexp *regexp, struct rk_bytes text, int64_t *steps);
 /* The work that compiling the expression took, in the same unit. */
 uint32_t regexp_compile_steps(const struct regexp *regexp);

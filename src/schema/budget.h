@@ -1,7 +1,7 @@
 /* budget.h -- a limit on the work of parsing and validating.
  *
  * Work is counted in steps instead of time, so the result does not depend on the machine or its load. A step takes
- * at most about 10 ns. One budget can be shared by all values of a request.
+ * about 5 ns. One budget can be shared by all values of a request.
  */
 #ifndef RK_SCHEMA_BUDGET_H
 #define RK_SCHEMA_BUDGET_H
@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /* The budget for one request. It is enough for a typical configuration file of 512 KiB. */
-enum { SCHEMA_BUDGET_STEPS = 5000000 };
+enum { SCHEMA_BUDGET_STEPS = 7000000 };
 
 struct schema_budget {
     int64_t steps; /* remaining; negative once the budget is exhausted */

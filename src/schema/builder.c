@@ -5,7 +5,7 @@
 #include "schema/report.h"
 #include "schema/text.h"
 
-enum { NODE_STEPS = 6 };
+enum { NODE_STEPS = 16, MEMBER_STEPS = 6 };
 
 static uint32_t pending_count(const struct builder *builder)
 {
@@ -201,7 +201,7 @@ static bool close_object(struct builder *builder, struct builder_frame *frame)
         }
         capacity += sources[i].count;
     }
-    if (!builder_spend(builder, object, NODE_STEPS * (capacity + 1))) {
+    if (!builder_spend(builder, object, MEMBER_STEPS * (capacity + 1))) {
         return false;
     }
     struct document_member *members = arena_alloc(builder->arena, capacity * sizeof(*members));

@@ -88,7 +88,7 @@ uint32_t *compare_sort(const struct document_node *array, struct schema_budget *
             const uint32_t end = (uint32_t)rk_min_u64(middle + width, count);
             for (uint32_t i = start, left = start, right = middle; i < end; i++) {
                 const bool takes_right =
-                    left == middle || (right < end && budget->steps >= 0 &&
+                    left == middle || (right < end && schema_budget_spend(budget, 5) &&
                                        compare_nodes(&array->items[from[left]],
                                                      &array->items[from[right]], budget) > 0);
                 to[i] = takes_right ? from[right++] : from[left++];

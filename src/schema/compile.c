@@ -10,7 +10,7 @@
 #include "schema/report.h"
 #include "schema/text.h"
 
-enum { SUBSCHEMA_STEPS = 60, RULE_STEPS = 40, PATTERN_STEPS = 200 };
+enum { SUBSCHEMA_STEPS = 100, RULE_STEPS = 40, PATTERN_STEPS = 200 };
 
 struct compiler {
     struct compiled *compiled;

@@ -12,8 +12,8 @@
 enum {
     START_STEPS = 200,
     BYTE_STEPS = 2,
-    EVENT_STEPS = 24,
-    ANCHOR_STEPS = 40,
+    EVENT_STEPS = 16,
+    ANCHOR_STEPS = 100,
     NODE_WEIGHT = 8,
     TAG_DIRECTIVES_MAX = 64,
 };

@@ -49,6 +49,16 @@ static bool fail_in_child(struct validator *validator, uint32_t index)
     return false;
 }
 
+/* The schema `false` has no rules, so its failure is attributed to the keyword that contains it. */
+static bool fail_in_rule(struct validator *validator, const struct rule *rule)
+{
+    if (validator->failure->rule == NULL) {
+        validator->failure->rule = rule;
+        validator->failure->is_forbidden = true;
+    }
+    return false;
+}
+
 /* ---- scalars ---- */
 
 static bool has_type(struct validator *validator, uint32_t types, const struct document_node *node)
@@ -89,7 +99,7 @@ static bool check_size(struct validator *validator, const struct rule *rule,
 {
     uint32_t size = node->count;
 
-    if (node->kind == DOCUMENT_STRING && spend(validator, node->text.size / 8)) {
+    if (node->kind == DOCUMENT_STRING && spend(validator, node->text.size / 6)) {
         for (uint32_t i = 0; i < node->text.size; i++) {
             size += (node->text.data[i] & 0xc0) != 0x80 ? 1 : 0;
         }
@@ -291,6 +301,15 @@ static bool check_all(struct validator *validator, const struct rule *rule,
     return true;
 }
 
+static bool check_conditional(struct validator *validator, const struct subschema *subschema,
+                              const struct rule *rule, const struct document_node *node)
+{
+    const struct rule *branch =
+        subschema_rule(subschema, check_all(validator, rule, node) ? KEYWORD_THEN : KEYWORD_ELSE);
+
+    return check_all(validator, branch, node) || fail_in_rule(validator, branch);
+}
+
 enum { CLOSENESS_FORBIDDEN, CLOSENESS_TYPE, CLOSENESS_CONST, CLOSENESS_ENUM, CLOSENESS_OTHER };
 
 /* Estimates how likely it is that the user meant the alternative with this failure. A wrong type, or a wrong constant
@@ -401,9 +420,7 @@ static bool check_rule(struct validator *validator, const struct subschema *subs
     case KEYWORD_NOT:
         return !check_all(validator, rule, node) || fail(validator, rule, node);
     case KEYWORD_IF:
-        rule = subschema_rule(subschema,
-                              check_all(validator, rule, node) ? KEYWORD_THEN : KEYWORD_ELSE);
-        return check_all(validator, rule, node);
+        return check_conditional(validator, subschema, rule, node);
     default: /* $ref and allOf */
         return check_all(validator, rule, node);
     }
@@ -428,10 +445,7 @@ static bool check(struct validator *validator, const struct subschema *subschema
         }
         is_valid = spend(validator, RULE_STEPS) ? check_rule(validator, subschema, rule, node)
                                                 : fail(validator, NULL, node);
-        if (!is_valid && validator->failure->rule == NULL) {
-            validator->failure->rule = rule;
-            validator->failure->is_forbidden = true;
-        }
+        is_valid = is_valid || fail_in_rule(validator, rule);
     }
     validator->depth--;
     return is_valid;

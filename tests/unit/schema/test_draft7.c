@@ -134,11 +134,11 @@ static void run_file(const char *path, struct counts *counts)
 
 static const struct {
     const char *files;
-    uint32_t passed_min;
+    uint32_t passed_min; /* with version 2.0.0 of the suite */
 } parts[] = {
-    {"*.json", 1},
-    {"optional/*.json", 1},
-    {"optional/format/*.json", 1},
+    {"*.json", 393},
+    {"optional/*.json", 10},
+    {"optional/format/*.json", 89},
 };
 
 START_TEST(case_passes_or_its_schema_is_rejected)
