@@ -1754,8 +1754,8 @@ paths:
         You can also use the `X-Consul-Index` from `GET /v1/health/service/{service}` as an event ID, provided that
         the service has not changed since that read.
 
-        **Memory limit.** For each instance, a stream stores the catalog node name, the instance ID and 20
-        additional bytes. The node sends an `end` event if one stream stores more than 32 MiB, or if all streams on
+        **Memory limit.** For each instance, a stream stores the catalog node name, the instance ID and about 80
+        additional bytes. The node sends an `end` event if one stream stores more than 128 MiB, or if all streams on
         the node together store more than 256 MiB.
       parameters:
         - $ref: "#/components/parameters/service"

@@ -81,6 +81,9 @@ bool registry_check_after(const struct registry *registry, struct rk_bytes node,
 void registry_touch(struct registry *registry, raft_index index, const struct registry_item *item);
 /* The service gets a new index; or loses its own, if it has no instance any more. */
 void registry_service_changed(struct registry *registry, raft_index index, struct rk_bytes service);
+/* registry_service_changed() for an instance that was removed from its service's order. */
+void registry_instance_left(struct registry *registry, raft_index index,
+                            const struct registry_item *instance);
 /* One of these went; `row` as in key.h. */
 void registry_note_gone(struct registry *registry, raft_index index, uint8_t row);
 

@@ -15,6 +15,9 @@
  *   o NODE             a coordinate
  *   q ID               a prepared query    q TAG SIZE TEXT ID           by name and by session, in lower case
  *
+ * The modify index of an `s` order is that of the last change to the instance, its node or its checks, or of the
+ * removal of the instance before it. It is not replicated: see registry_walk_service_unchanged().
+ *
  * Rows that begin with `a` are ACL objects: acl/store.h.
  *
  * The value of a check, a node and an instance is its record. Names hold no 0 (registry_name_is_legal()).

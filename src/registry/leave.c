@@ -17,8 +17,7 @@ static void item_remove(struct registry *registry, raft_index index,
     (void)omap_delete(&registry->rows, registry_key_bytes(&key));
     registry_note_gone(registry, index, key.bytes[0]);
     if (kind == REGISTRY_SERVICE) {
-        registry_service_changed(registry, index,
-                                 registry_text(&item->record, REGISTRY_SERVICE_NAME));
+        registry_instance_left(registry, index, item);
     } else if (kind == REGISTRY_CHECK) {
         registry_touch(registry, index, item);
         registry_check_lost(registry, item);

@@ -145,6 +145,14 @@ bool registry_maintenance_of(const struct registry_root *root, const struct regi
     return true;
 }
 
+raft_index registry_maintenance_index(const struct registry_root *root, struct rk_bytes service)
+{
+    struct omap_entry row;
+
+    return registry_name_is_legal(service) && row_find(root->rows, service, &row) ? row.modify_index
+                                                                                  : 0;
+}
+
 bool registry_maintenance_next(const struct registry_root *root, struct rk_bytes after,
                                struct rk_bytes *ret_service)
 {

@@ -27,6 +27,8 @@ bool registry_maintain(struct registry *registry, raft_index index, uint64_t tim
 /* The check that the instance has because its service is in maintenance. False: it is not. */
 bool registry_maintenance_of(const struct registry_root *root, const struct registry_item *instance,
                              struct registry_item *ret);
+/* The index at which the maintenance of the service was last set; 0 if it is not in maintenance. */
+raft_index registry_maintenance_index(const struct registry_root *root, struct rk_bytes service);
 
 /* Finds the next service in maintenance, in the order of names. An empty `after` finds the first. */
 bool registry_maintenance_next(const struct registry_root *root, struct rk_bytes after,

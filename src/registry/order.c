@@ -82,20 +82,29 @@ static bool order_of(struct registry_key *key, const struct registry_item *item)
     return true;
 }
 
-void registry_order_add(struct registry *registry, const struct registry_item *item)
+static void instance_order_put(struct registry *registry, raft_index index,
+                               const struct registry_item *instance)
 {
-    struct omap_entry entry = {.flags = 0};
     struct registry_key key;
 
-    if (!order_of(&key, item)) {
-        registry_names_set_node(registry, item, true);
-        return;
-    }
-    entry.key = registry_key_bytes(&key);
+    (void)order_of(&key, instance);
+    omap_put(&registry->orders,
+             &(struct omap_entry){.key = registry_key_bytes(&key),
+                                  .value = registry_text(&instance->record, REGISTRY_SERVICE_TAGS),
+                                  .modify_index = index});
+}
+
+void registry_order_add(struct registry *registry, const struct registry_item *item)
+{
+    struct registry_key key;
+
     if (item->record.kind == REGISTRY_SERVICE) {
-        entry.value = registry_text(&item->record, REGISTRY_SERVICE_TAGS);
+        instance_order_put(registry, item->modify_index, item);
+    } else if (order_of(&key, item)) {
+        omap_put(&registry->orders, &(struct omap_entry){.key = registry_key_bytes(&key)});
+    } else {
+        registry_names_set_node(registry, item, true);
     }
-    omap_put(&registry->orders, &entry);
 }
 
 void registry_order_remove(struct registry *registry, const struct registry_item *item)
@@ -107,6 +116,23 @@ void registry_order_remove(struct registry *registry, const struct registry_item
     } else {
         registry_names_set_node(registry, item, false);
     }
+}
+
+/* Marking the next instance lets readers find the gap without a tombstone. They always check for a gap at the end. */
+void registry_instance_left(struct registry *registry, raft_index index,
+                            const struct registry_item *instance)
+{
+    const struct registry_root root = registry_view(registry);
+    const struct rk_bytes service = registry_text(&instance->record, REGISTRY_SERVICE_NAME);
+    struct registry_walk walk;
+    struct registry_item next;
+
+    registry_walk_service(&walk, &root, service);
+    registry_walk_service_seek(&walk, instance->node, instance->id);
+    if (registry_walk_next(&walk, &next)) {
+        instance_order_put(registry, index, &next);
+    }
+    registry_service_changed(registry, index, service);
 }
 
 static uint64_t count_of(const struct omap *map, const struct registry_key *prefix)
@@ -200,6 +226,14 @@ void registry_entry_end(struct registry *registry)
     }
 }
 
+/* Something that is shown with the instance has changed. */
+static void touch_instance(struct registry *registry, raft_index index,
+                           const struct registry_item *instance)
+{
+    instance_order_put(registry, index, instance);
+    touch_service(registry, index, registry_text(&instance->record, REGISTRY_SERVICE_NAME));
+}
+
 void registry_touch_node(struct registry *registry, raft_index index, struct rk_bytes node)
 {
     struct registry_item item = {.id = {.data = NULL, .size = 0}};
@@ -209,7 +243,7 @@ void registry_touch_node(struct registry *registry, raft_index index, struct rk_
         return;
     }
     while (registry_after(registry, REGISTRY_SERVICE, node, item.id, &item)) {
-        touch_service(registry, index, registry_text(&item.record, REGISTRY_SERVICE_NAME));
+        touch_instance(registry, index, &item);
     }
 }
 
@@ -224,7 +258,7 @@ static void touch_check(struct registry *registry, raft_index index,
     if (id.size == 0) {
         registry_touch_node(registry, index, check->node);
     } else if (registry_get(&root, REGISTRY_SERVICE, check->node, id, &service)) {
-        touch_service(registry, index, registry_text(&service.record, REGISTRY_SERVICE_NAME));
+        touch_instance(registry, index, &service);
     }
 }
 

@@ -170,6 +170,36 @@ void registry_walk_service_seek(struct registry_walk *walk, struct rk_bytes node
         walk->map, (struct omap_cut){.key = registry_key_bytes(&key), .side = OMAP_AFTER});
 }
 
+bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk_bytes position,
+                                     raft_index since, struct rk_bytes *ret)
+{
+    const struct rk_bytes prefix = registry_key_bytes(&walk->prefix);
+    struct omap_cut end = {.key = prefix, .side = OMAP_AFTER_PREFIX};
+    struct registry_key key = walk->prefix;
+    struct omap_entry entry;
+
+    registry_key_add(&key, position);
+    const struct omap_cut start = {.key = registry_key_bytes(&key), .side = OMAP_AFTER};
+    const struct omap_item *changed = omap_next_change(walk->map, start, since);
+    if (changed != NULL) {
+        omap_item_read(changed, &entry);
+        if (registry_begins_with(entry.key, prefix)) {
+            end = (struct omap_cut){.key = entry.key, .side = OMAP_BEFORE};
+        }
+    }
+    const struct omap_item *last = omap_last_before(walk->map, end).item;
+    if (last == NULL) {
+        return false;
+    }
+    omap_item_read(last, &entry);
+    if (omap_bytes_compare(entry.key, start.key) <= 0) {
+        return false;
+    }
+    *ret = (struct rk_bytes){.data = entry.key.data + prefix.size,
+                             .size = entry.key.size - prefix.size};
+    return true;
+}
+
 void registry_walk_on_node(struct registry_walk *walk, const struct registry_root *root,
                            struct rk_bytes service, struct rk_bytes node)
 {

@@ -52,7 +52,13 @@ void registry_walk_service(struct registry_walk *walk, const struct registry_roo
 /* Moves such a walk behind this instance, which need not exist. The names are legal or empty. */
 void registry_walk_service_seek(struct registry_walk *walk, struct rk_bytes node,
                                 struct rk_bytes id);
-/* Those of them that the node has. */
+/* Finds the instances that a reader of such a walk may skip if it knows the service as of the index `since`.
+ * Positions have the form NODE 0 ID, and an empty one precedes all instances. Returns the last position up to which
+ * nothing was added, changed or removed, or false if there is no such instance after `position`. O(log n).
+ * Changes from before the state was loaded, and the maintenance of the whole service, are not taken into account. */
+bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk_bytes position,
+                                     raft_index since, struct rk_bytes *ret);
+/* The instances of a service that the node has. */
 void registry_walk_on_node(struct registry_walk *walk, const struct registry_root *root,
                            struct rk_bytes service, struct rk_bytes node);
 /* The checks of an instance, or those that are the node's own (`id` empty). */

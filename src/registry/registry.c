@@ -25,7 +25,7 @@ static void item_leave(struct registry *registry, raft_index index, const struct
     }
     registry_order_remove(registry, old);
     if (old->record.kind == REGISTRY_SERVICE) {
-        registry_service_changed(registry, index, before);
+        registry_instance_left(registry, index, old);
     } else {
         registry_touch(registry, index, old);
     }

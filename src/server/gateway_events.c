@@ -5,7 +5,7 @@
  * is none its connection waits, like a blocking read, for the prefix to change. So a slow reader
  * costs nothing but the slice under way, until it falls behind the history and is cut off.
  *
- * A reader of a service has a list of its instances instead of a place; all these lists share one budget. */
+ * A reader of a service has a map of its instances instead of a place; all these maps share one budget. */
 #include "api/error.h"
 #include "api/kv/api_watch.h"
 #include "base/clock.h"

@@ -77,4 +77,21 @@ static inline void registration_check(struct registration_parts *parts,
     it->checks = rk_buf_bytes(&parts->checks);
 }
 
+/* The digest of a registry's orders without the change marks of instances, which are not replicated. */
+static inline uint64_t orders_digest(const struct omap_node *orders)
+{
+    struct omap_entry entry;
+    uint64_t digest = 0;
+
+    for (struct omap_place at = omap_first_after(orders, (struct omap_cut){.side = OMAP_BEFORE});
+         at.item != NULL; at = omap_next(orders, at)) {
+        omap_item_read(at.item, &entry);
+        if (*entry.key.data == REGISTRY_ORDER_SERVICE) {
+            entry.modify_index = 0;
+        }
+        digest += omap_entry_hash(&entry);
+    }
+    return digest;
+}
+
 #endif

@@ -5,6 +5,8 @@
 #include "api/catalog/catalog_checks.h"
 #include "base/crc32c.h"
 #include "base/prng.h"
+#include "registry/check.h"
+#include "registry/maintenance.h"
 
 /* --- versions --- */
 
@@ -45,62 +47,72 @@ struct service_version service_version_of(const struct sm_root *root,
     return version;
 }
 
-/* --- the lists: node, ID and version of one instance after the other --- */
+/* --- the map --- */
 
 void service_diff_init(struct service_diff *diff)
 {
-    rk_buf_init(&diff->before, SERVICE_DIFF_SIZE_MAX);
-    rk_buf_init(&diff->after, SERVICE_DIFF_SIZE_MAX);
+    *diff = (struct service_diff){.is_full = true};
+    omap_heap_init(&diff->heap, 1);
+    omap_init(&diff->known, &diff->heap);
     rk_buf_init(&diff->last, REGISTRY_KEY_SIZE_MAX);
-    diff->before_read = 0;
 }
 
 void service_diff_done(struct service_diff *diff)
 {
-    rk_buf_done(&diff->before);
-    rk_buf_done(&diff->after);
+    omap_clear(&diff->known);
+    omap_heap_done(&diff->heap);
     rk_buf_done(&diff->last);
 }
 
 size_t service_diff_memory(const struct service_diff *diff)
 {
-    return diff->before.capacity + diff->after.capacity + diff->last.capacity;
+    return diff->heap.memory + diff->last.capacity;
 }
 
-static void pass_end(struct service_diff *diff)
+static void last_set(struct service_diff *diff, struct rk_bytes node, struct rk_bytes id)
 {
-    rk_buf_done(&diff->before);
-    diff->before = diff->after;
-    diff->before_read = 0;
-    rk_buf_init(&diff->after, SERVICE_DIFF_SIZE_MAX);
     rk_buf_reset(&diff->last);
+    rk_buf_append(&diff->last, node.data, node.size);
+    rk_buf_append_byte(&diff->last, 0);
+    rk_buf_append(&diff->last, id.data, id.size);
 }
 
-static void names_put(const struct service_cursor *cursor, struct rk_buf *list)
+static void names_take(struct service_cursor *cursor, struct rk_bytes key)
 {
-    rk_list_put(list, cursor->node);
-    rk_list_put(list, cursor->id);
+    const uint32_t node_size = (uint32_t)strnlen((const char *)key.data, key.size);
+
+    cursor->node = (struct rk_bytes){.data = key.data, .size = node_size};
+    cursor->id =
+        (struct rk_bytes){.data = key.data + node_size + 1, .size = key.size - node_size - 1};
 }
 
-static bool names_take(struct service_cursor *cursor, struct rk_bytes *rest)
+/* Makes the map's next entry the step. Returns false if there is none. */
+static bool known_peek(struct service_cursor *cursor)
 {
-    return rk_list_next(rest, &cursor->node) && rk_list_next(rest, &cursor->id);
-}
+    const struct omap_cut cut = {.key = rk_buf_bytes(&cursor->diff->last), .side = OMAP_AFTER};
+    const struct omap_item *item = omap_first_after(cursor->diff->known.root, cut).item;
+    struct omap_entry entry;
 
-/* Makes the list's next entry the step. Returns where that entry ends; 0: there is none. */
-static uint32_t listed_peek(struct service_cursor *cursor)
-{
-    struct rk_bytes rest = rk_buf_bytes(&cursor->diff->before);
-    const uint32_t size = rest.size;
-
-    if (cursor->diff->before_read == size) {
-        return 0;
+    if (item == NULL) {
+        return false;
     }
-    rest.data += cursor->diff->before_read;
-    rest.size -= cursor->diff->before_read;
-    (void)names_take(cursor, &rest);
-    memcpy(&cursor->was, rest.data, sizeof(cursor->was));
-    return size - rest.size + (uint32_t)sizeof(cursor->was);
+    omap_item_read(item, &entry);
+    names_take(cursor, entry.key);
+    cursor->was = (struct service_version){.modify_index = entry.modify_index,
+                                           .digest = (uint32_t)entry.flags,
+                                           .is_shown = entry.flags >> 32 != 0};
+    return true;
+}
+
+bool service_cursor_keep(struct service_cursor *cursor, struct service_version version)
+{
+    struct service_diff *diff = cursor->diff;
+
+    omap_put(&diff->known,
+             &(struct omap_entry){.key = rk_buf_bytes(&diff->last),
+                                  .flags = (uint64_t)version.is_shown << 32 | version.digest,
+                                  .modify_index = version.modify_index});
+    return diff->heap.memory <= SERVICE_DIFF_SIZE_MAX;
 }
 
 /* --- a pass --- */
@@ -111,20 +123,57 @@ static void instance_advance(struct service_cursor *cursor)
         catalog_instances_next(&cursor->instances, cursor->root, &cursor->instance);
 }
 
-void service_cursor_begin(struct service_cursor *cursor, struct service_diff *diff,
-                          const struct sm_root *root, struct rk_bytes service)
+static void instances_seek(struct service_cursor *cursor)
 {
-    struct rk_bytes last = {.data = cursor->from, .size = (uint32_t)diff->last.size};
+    const struct rk_bytes last = rk_buf_bytes(&cursor->diff->last);
 
-    rk_bytes_copy(cursor->from, rk_buf_bytes(&diff->last));
-    cursor->diff = diff;
-    cursor->root = root;
-    cursor->exists = false;
-    catalog_instances_begin(&cursor->instances, root, service);
-    if (names_take(cursor, &last)) {
+    if (last.size > 0) {
+        rk_bytes_copy(cursor->from, last);
+        names_take(cursor, (struct rk_bytes){.data = cursor->from, .size = last.size});
         catalog_instances_seek(&cursor->instances, cursor->node, cursor->id);
     }
     instance_advance(cursor);
+}
+
+/* Detects the changes that the registry does not record for each instance. The members' own instances are not in the
+ * registry at all. */
+static void wide_changes_detect(struct service_diff *diff, const struct sm_root *root,
+                                struct rk_bytes service)
+{
+    const raft_index maintenance_index = registry_maintenance_index(&root->registry, service);
+
+    if (diff->lineage != root->lineage || diff->maintenance_index != maintenance_index ||
+        catalog_bytes_compare(service, REGISTRY_BYTES(SM_SERVICE_OF_MEMBERS)) == 0) {
+        diff->is_full = true;
+        diff->is_next_full = diff->last.size > 0;
+        diff->lineage = root->lineage;
+        diff->maintenance_index = maintenance_index;
+    }
+}
+
+void service_cursor_begin(struct service_cursor *cursor, struct service_diff *diff,
+                          const struct sm_root *root, struct rk_bytes service, raft_index since)
+{
+    cursor->diff = diff;
+    cursor->root = root;
+    cursor->since = since;
+    cursor->exists = false;
+    wide_changes_detect(diff, root, service);
+    catalog_instances_begin(&cursor->instances, root, service);
+    instances_seek(cursor);
+}
+
+static void unchanged_skip(struct service_cursor *cursor)
+{
+    struct rk_buf *last = &cursor->diff->last;
+    struct rk_bytes unchanged;
+
+    if (registry_walk_service_unchanged(&cursor->instances.walk, rk_buf_bytes(last), cursor->since,
+                                        &unchanged)) {
+        rk_buf_reset(last);
+        rk_buf_append(last, unchanged.data, unchanged.size);
+        instances_seek(cursor);
+    }
 }
 
 /* A member's own instance stands before those that are registered on it. */
@@ -133,49 +182,50 @@ static struct rk_bytes sort_id(const struct catalog_instance *instance)
     return instance->is_own ? (struct rk_bytes){.data = NULL, .size = 0} : instance->service.id;
 }
 
-/* < 0: the instance comes before the list's entry. */
-static int order_of(const struct service_cursor *cursor, bool has_listed)
+/* < 0: the instance comes before the map's entry. */
+static int order_of(const struct service_cursor *cursor, bool has_known)
 {
-    if (!has_listed || !cursor->has_instance) {
-        return has_listed ? 1 : -1;
+    if (!has_known || !cursor->has_instance) {
+        return has_known ? 1 : -1;
     }
     const int order = catalog_bytes_compare(cursor->instance.service.node, cursor->node);
     return order != 0 ? order : catalog_bytes_compare(sort_id(&cursor->instance), cursor->id);
 }
 
-static void merge(struct service_cursor *cursor, uint32_t listed_end)
+static void pass_end(struct service_diff *diff)
 {
-    const int order = order_of(cursor, listed_end > 0);
+    rk_buf_reset(&diff->last);
+    diff->is_full = diff->is_next_full;
+    diff->is_next_full = false;
+}
 
+bool service_cursor_next(struct service_cursor *cursor)
+{
+    struct service_diff *diff = cursor->diff;
+
+    (void)omap_heap_reclaim(&diff->heap, UINT64_MAX, UINT32_MAX); /* what the last step replaced */
+    if (cursor->exists) {
+        instance_advance(cursor);
+    }
+    if (!diff->is_full) {
+        unchanged_skip(cursor);
+    }
+    const bool has_known = known_peek(cursor);
+    if (!has_known && !cursor->has_instance) {
+        pass_end(diff);
+        return false;
+    }
+    const int order = order_of(cursor, has_known);
     cursor->exists = order <= 0;
     if (order < 0) {
         cursor->node = cursor->instance.service.node;
         cursor->id = sort_id(&cursor->instance);
         cursor->was = (struct service_version){.is_shown = false};
-    } else {
-        cursor->diff->before_read = listed_end;
     }
-}
-
-bool service_cursor_next(struct service_cursor *cursor)
-{
-    if (cursor->exists) {
-        instance_advance(cursor);
+    last_set(diff, cursor->node, cursor->id);
+    if (!cursor->exists) {
+        (void)omap_delete(&diff->known, rk_buf_bytes(&diff->last));
     }
-    const uint32_t listed_end = listed_peek(cursor);
-    if (listed_end == 0 && !cursor->has_instance) {
-        pass_end(cursor->diff);
-        return false;
-    }
-    merge(cursor, listed_end);
-    rk_buf_reset(&cursor->diff->last);
-    names_put(cursor, &cursor->diff->last);
+    names_take(cursor, rk_buf_bytes(&diff->last));
     return true;
-}
-
-bool service_cursor_keep(struct service_cursor *cursor, struct service_version version)
-{
-    names_put(cursor, &cursor->diff->after);
-    rk_buf_append(&cursor->diff->after, &version, sizeof(version));
-    return !cursor->diff->after.overflowed;
 }

@@ -169,7 +169,7 @@ static bool compare_step(struct slice *slice)
     if (cursor->exists) {
         now = service_version_of(cursor->root, &cursor->instance, UINT64_MAX);
         if (now.modify_index == cursor->was.modify_index && now.digest == cursor->was.digest) {
-            return service_cursor_keep(cursor, cursor->was);
+            return true;
         }
         now.is_shown = put_render(slice);
         if (slice->event.overflowed || !service_cursor_keep(cursor, now)) {
@@ -239,6 +239,8 @@ static void resume_end(struct service_watch *watch, const struct sm_root *root,
         reset(watch, root, chunk);
     } else {
         watch->phase = PHASE_FOLLOW;
+        /* After a snapshot was loaded, the registry cannot tell which instances changed before it. */
+        watch->diff.is_full |= has_changed(watch, root);
     }
 }
 
@@ -288,7 +290,7 @@ static bool slice_render(struct service_watch *watch, const struct sm_root *root
     }
     rk_buf_init(&slice.event, ANSWER_ELEMENT_SIZE_MAX);
     rk_buf_init(&slice.held, ANSWER_ELEMENT_SIZE_MAX);
-    service_cursor_begin(&slice.cursor, &watch->diff, root, watch->service);
+    service_cursor_begin(&slice.cursor, &watch->diff, root, watch->service, watch->index);
     const bool fits = steps_run(&slice);
     held_send(&slice);
     rk_buf_done(&slice.event);

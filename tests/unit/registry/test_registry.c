@@ -374,12 +374,10 @@ START_TEST(orders_follow_from_the_rows)
     (void)put("n1", "a", "web");
     (void)put("n2", "b", "web");
     ck_assert(drop(REGISTRY_SERVICE, "n1", "a"));
-    const struct omap_total before = omap_total(registry.orders.root);
+    const uint64_t before = orders_digest(registry.orders.root);
     omap_clear(&registry.orders);
     registry_rebuild(&registry);
-    const struct omap_total after = omap_total(registry.orders.root);
-    ck_assert_uint_eq(after.count, before.count);
-    ck_assert_uint_eq(after.digest, before.digest);
+    ck_assert_uint_eq(orders_digest(registry.orders.root), before);
 }
 END_TEST
 

@@ -285,6 +285,80 @@ START_TEST(reader_that_is_cut_off_anywhere_ends_with_the_whole_service)
 }
 END_TEST
 
+/* A full pass over so many instances takes several slices. */
+START_TEST(one_change_in_a_large_service_takes_one_slice)
+{
+    for (uint32_t id = 0; id < 900; id++) {
+        enter("web", id, "passing");
+    }
+    connect_to("/v1/watch-service/web");
+    (void)sent();
+    if (_i == 1) {
+        connect_to("/v1/watch-service/web");
+        ck_assert_str_eq(sent(), "");
+    }
+    enter("web", 500, "warning");
+    leave("ServiceID", 0);
+    leave("ServiceID", 899);
+    leave("CheckID", 301);
+    rk_buf_reset(&story);
+    ck_assert(!slice(UINT64_MAX));
+    rk_buf_append_byte(&story, '\0');
+    ck_assert_str_eq((const char *)story.data, "delete:h0/0 put:h1/301 put:h2/500 delete:h2/899 ");
+}
+END_TEST
+
+static void change_many(struct rk_prng *prng)
+{
+    const uint64_t what = rk_prng_below(prng, 4);
+    const char *flag = rk_prng_below(prng, 2) == 0 ? "true" : "false";
+    char text[200];
+
+    if (what == 0) {
+        (void)snprintf(text, sizeof(text), "/v1/catalog/maintenance/web?enable=%s", flag);
+        expect("PUT", text, "", 200, "");
+    } else if (what == 1) {
+        expect("PUT", "/v1/catalog/deregister", "{\"Node\":\"h1\"}", 200, "true");
+    } else {
+        (void)snprintf(text, sizeof(text),
+                       what == 2
+                           ? "{\"Node\":\"h0\",\"Address\":\"%s\"}"
+                           : "{\"Node\":\"h2\",\"Address\":\"192.0.2.1\",\"Check\":{\"Name\":\"n\","
+                             "\"Output\":\"%s\"}}",
+                       flag);
+        expect("PUT", "/v1/catalog/register", text, 200, "true");
+    }
+}
+
+/* The reader stays connected, so it depends on the registry's record of which instances changed. */
+START_TEST(connected_reader_misses_no_change)
+{
+    const uint32_t count = _i == 0 ? 12 : 300;
+    struct rk_prng prng;
+
+    rk_prng_seed(&prng, count);
+    enter("web", 3 * count, "passing"); /* keeps the service in existence */
+    for (uint32_t id = 0; id < count; id++) {
+        enter("web", id, "passing");
+    }
+    connect_to("/v1/watch-service/web");
+    for (uint32_t round = 0; round < 6000 / count; round++) {
+        for (uint32_t i = 0; i < 6; i++) {
+            if (rk_prng_below(&prng, 4) == 0) {
+                change_many(&prng);
+            } else {
+                change_any(&prng, count);
+            }
+            if (rk_prng_below(&prng, 2) == 0) {
+                (void)slice(UINT64_MAX);
+            }
+        }
+        (void)sent();
+        reader_has("/v1/health/service/web");
+    }
+}
+END_TEST
+
 TEST_SUITE(api_watch_service)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -295,4 +369,6 @@ TEST_SUITE(api_watch_service)
     tcase_add_test(tcase, index_of_a_read_is_gone_on_from_while_nothing_has_changed);
     tcase_add_test(tcase, node_that_lags_sends_nothing_older_than_the_reader_has);
     tcase_add_loop_test(tcase, reader_that_is_cut_off_anywhere_ends_with_the_whole_service, 0, 2);
+    tcase_add_loop_test(tcase, one_change_in_a_large_service_takes_one_slice, 0, 2);
+    tcase_add_loop_test(tcase, connected_reader_misses_no_change, 0, 2);
 }

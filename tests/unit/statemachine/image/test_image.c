@@ -9,6 +9,7 @@
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 #include "support/quick.h"
+#include "support/registrations.h"
 #include "support/registry_maker.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -364,8 +365,7 @@ static void check_answers(struct sm *a, struct sm *b)
     quick_assert(sm_nodes_index(&root_a) == sm_nodes_index(&root_b));
     quick_assert(sm_checks_index(&root_a) == sm_checks_index(&root_b));
     quick_assert(sm_catalog_index(&root_a) == sm_catalog_index(&root_b));
-    quick_assert(omap_total(root_a.registry.orders).digest ==
-                 omap_total(root_b.registry.orders).digest);
+    quick_assert(orders_digest(root_a.registry.orders) == orders_digest(root_b.registry.orders));
     quick_assert(omap_total(a->ties.root).digest == omap_total(b->ties.root).digest);
     check_service(&root_a, &root_b, bytes_of("web"));
     check_service(&root_a, &root_b, bytes_of("api"));
