@@ -25,7 +25,7 @@ from typing import Any
 
 from cluster import ask, pause
 from page import table
-from programs import environment_prepare, free_port, running, wait_for
+from programs import environment_prepare, free_port, require, running, wait_for
 
 TRY_S = 0.05
 PLACES = range(3)
@@ -71,6 +71,8 @@ class Servers:
     def await_leader(self) -> int:
         """Waits until all three accept writes and name the same leader."""
         def agreed() -> set[int | None]:
+            for process in self.processes.values():
+                require(process.poll() is None, f"a server has exited: {process.args}")
             seen = {self.leader_seen_by(place) for place in PLACES}
             is_agreed = len(seen) == 1 and None not in seen
             return seen if is_agreed and all(self.is_acknowledged(each, 5) for each in PLACES) else set()
@@ -106,13 +108,17 @@ class Consul(Servers):
     def __init__(self, program: str, work: str) -> None:
         super().__init__(program, work)
         self.serf_ports = [free_port() for _ in PLACES]
+        # Servers open a fixed gRPC port from 1.14 on, and earlier versions reject the setting.
+        version = subprocess.check_output([program, "version"], text=True).split()[1]
+        has_grpc = tuple(map(int, version.lstrip("v").split(".")[:2])) >= (1, 14)
+        self.more_settings = "ports { grpc_tls = -1 }" if has_grpc else ""
 
     def command(self, place: int) -> list[str]:
         settings = f"""disable_update_check = true
             performance {{ raft_multiplier = 1 }}
             ports {{ http = {self.client_ports[place]}, server = {self.peer_ports[place]},
-                     serf_lan = {self.serf_ports[place]}, serf_wan = -1, dns = -1,
-                     grpc = -1, grpc_tls = -1 }}"""
+                     serf_lan = {self.serf_ports[place]}, serf_wan = -1, dns = -1 }}
+            {self.more_settings}"""
         joins = [f"-retry-join=127.0.0.1:{port}" for port in self.serf_ports]
         return [self.program, "agent", "-server", "-bootstrap-expect", "3", "-node", f"n{place}",
                 "-data-dir", f"{self.work}/{place}", "-bind", "127.0.0.1", "-client", "127.0.0.1",
