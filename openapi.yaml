@@ -143,6 +143,9 @@ servers:
 tags:
   - name: kv
     description: Key-value store. These operations read, write and watch keys, and run transactions.
+  - name: validation
+    description: |
+      Validation. These operations are RaftKV extensions that make the cluster validate the values under a prefix.
   - name: session
     description: Sessions and locks. A client creates a session in order to hold locks on keys.
   - name: status
@@ -352,7 +355,7 @@ paths:
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
-          $ref: "#/components/responses/TokenReused"
+          $ref: "#/components/responses/Violation"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -596,11 +599,245 @@ paths:
                 type: string
               example: Transaction contains too many operations (1025 > 1024)
         "422":
+          $ref: "#/components/responses/Violation"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/schemas:
+    get:
+      tags: [validation]
+      operationId: schemaList
+      summary: List the schemas
+      description: |
+        Lists the prefixes that have a schema. A schema is visible with `key:read` on its prefix.
+      parameters:
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The schemas, sorted by prefix.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+              example: [{"Prefix": "app/", "Format": "json", "CreateIndex": 7, "ModifyIndex": 7}]
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/schema/{prefix}:
+    get:
+      tags: [validation]
+      operationId: schemaGet
+      summary: Read a schema
+      description: |
+        Returns the schema of exactly this prefix. `Schema` is the text that was stored.
+      parameters:
+        - $ref: "#/components/parameters/prefix"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The schema.
+          content:
+            application/json:
+              schema:
+                type: object
+              example: {"Prefix": "app/", "Format": "json", "Schema": "{}", "CreateIndex": 7, "ModifyIndex": 7}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "404":
+          description: No schema has this prefix.
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [validation]
+      operationId: schemaSet
+      summary: Set a schema
+      description: |
+        Requires every value that is written under the prefix to be well-formed and to satisfy the schema. This
+        operation needs `operator:write`, and every member must support feature level 7.
+
+        Existing keys stay unchanged. The response is the first page of a report on those that violate the new schema.
+        Continue the report with `GET /v1/schema-check/{key}`, or with this operation if `dry-run` is set.
+      parameters:
+        - $ref: "#/components/parameters/prefix"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/format"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/dry-run"
+        - $ref: "#/components/parameters/start-after"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        description: A JSON Schema (draft 7), written in JSON or YAML.
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+            example: '{"type": "object", "required": ["port"]}'
+      responses:
+        "200":
+          description: The schema is set, unless `dry-run` is given.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SchemaReport"
+              example: {"Violations": [], "Checked": 12, "Filtered": false}
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          description: The schema's `ModifyIndex` differs from `cas`.
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "422":
+          $ref: "#/components/responses/Violation"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+    delete:
+      tags: [validation]
+      operationId: schemaDelete
+      summary: Delete a schema
+      description: |
+        Stops validating the values under the prefix. This operation needs `operator:write`.
+      parameters:
+        - $ref: "#/components/parameters/prefix"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The schema is deleted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "404":
+          description: No schema has this prefix.
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          description: The schema's `ModifyIndex` differs from `cas`.
+        "422":
           $ref: "#/components/responses/TokenReused"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
           $ref: "#/components/responses/WriteFailed"
+
+  /v1/schema-check/{key}:
+    get:
+      tags: [validation]
+      operationId: schemaCheckKeys
+      summary: Find keys that violate a schema
+      description: |
+        Validates the stored values under a prefix, and returns one page of a report. Keys that the token may not read
+        are skipped.
+      parameters:
+        - $ref: "#/components/parameters/key"
+        - $ref: "#/components/parameters/start-after"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: A page of the report.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SchemaReport"
+              example: {"Violations": [], "Checked": 12, "Filtered": false}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    post:
+      tags: [validation]
+      operationId: schemaCheckValue
+      summary: Validate a value
+      description: |
+        Validates the request body as a value of the key, without writing it. This operation needs `key:read`.
+      parameters:
+        - $ref: "#/components/parameters/key"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        description: The value.
+        content:
+          application/octet-stream:
+            schema:
+              type: string
+            example: '{"port": 8080}'
+      responses:
+        "200":
+          description: The value would be accepted. `HasSchema` is false if no schema applies to the key.
+          content:
+            application/json:
+              schema:
+                type: object
+              example: {"HasSchema": true}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "422":
+          $ref: "#/components/responses/Violation"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
 
   /v1/session/create:
     put:
@@ -5421,6 +5658,20 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+    prefix:
+      name: prefix
+      in: path
+      required: true
+      description: The key prefix to which the schema applies, of 1 to 512 bytes. It is encoded like a key.
+      schema:
+        type: string
+      example: app/
+    dry-run:
+      name: dry-run
+      in: query
+      description: Reports the keys that violate the schema, but does not store the schema.
+      schema:
+        type: boolean
     keep-tokens:
       name: keep-tokens
       in: query
@@ -5501,7 +5752,8 @@ components:
       in: query
       description: |
         Selects the response format. For the health operations, `text` returns only the name of the status. For
-        metrics, `prometheus` returns the Prometheus text format.
+        metrics, `prometheus` returns the Prometheus text format. For a schema, this is the format of the values:
+        `json` (the default) or `yaml`.
       schema:
         type: string
     replace-existing-checks:
@@ -6269,6 +6521,15 @@ components:
           schema:
             type: string
           example: the new key exists
+    Violation:
+      description: |
+        A value violates a schema, or a new schema is invalid. Nothing was written. If the body is plain text
+        instead, the idempotency key was already used for a different request.
+      content:
+        application/json:
+          schema:
+            $ref: "#/components/schemas/Violation"
+          example: {"Key": "app/web", "Line": 1, "Column": 10, "Path": "/port", "Rule": "type", "Message": "expected integer, found string", "Prefix": "app/"}
     TokenReused:
       description: The idempotency key was already used for a different request. Nothing was changed.
       headers:
@@ -6390,6 +6651,49 @@ components:
           example: ACL support disabled
 
   schemas:
+    Violation:
+      type: object
+      description: The first problem that was found in a value or in a new schema.
+      properties:
+        Key:
+          type: string
+          description: The key of the value. It is absent if the schema itself is invalid.
+        Line:
+          type: integer
+          description: The line of the problem, counted from 1.
+        Column:
+          type: integer
+          description: The column in characters, counted from 1.
+        Path:
+          type: string
+          description: A JSON pointer to the part of the document.
+        Rule:
+          type: string
+          description: The JSON Schema keyword that failed, or `syntax`, `schema` or `limit`.
+        Message:
+          type: string
+          description: A description of the problem. It never quotes the value.
+        Prefix:
+          type: string
+          description: The prefix of the schema.
+    SchemaReport:
+      type: object
+      description: One page of a report on stored keys.
+      properties:
+        Violations:
+          type: array
+          description: One violation for each invalid key.
+          items:
+            $ref: "#/components/schemas/Violation"
+        Checked:
+          type: integer
+          description: The number of values that were validated for this page.
+        Filtered:
+          type: boolean
+          description: Whether the token lacks read permission on part of the prefix.
+        ContinueAfter:
+          type: string
+          description: The `start-after` of the next page, already percent-encoded. It is absent on the last page.
     Unsigned:
       description: An unsigned 64-bit integer.
       type: integer

@@ -43,6 +43,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     rk_buf_init(&call->warnings, WARNINGS_SIZE_MAX);
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
     rk_buf_init(&call->fallback_frame, RK_FRAME_SIZE_MAX);
+    rk_buf_init(&call->prepared_body, ANSWER_BODY_SIZE_MAX);
     rk_buf_init(&call->key, RK_TARGET_SIZE_MAX);
     rk_buf_init(&call->query, RK_TARGET_SIZE_MAX + 1);
     rk_buf_lend(&call->key, call->key_room, sizeof(call->key_room));
@@ -354,6 +355,11 @@ void api_refresh_before_forwarding(struct api_call *call)
     }
 }
 
+void api_validate_again(struct api_call *call)
+{
+    call->action = refresh(call);
+}
+
 void api_refresh_before_reading(struct api_call *call)
 {
     if (call->action == API_READ) {
@@ -417,7 +423,7 @@ static void fail(const struct api_call *call, enum rk_status status, const char 
 }
 
 /* True: it is answered. */
-static bool token_fault(const struct sm_result *result, struct http_response *response)
+static bool common_fault(const struct sm_result *result, struct http_response *response)
 {
     if (result->reason == SM_DENIED) {
         answer_text_begin(response, 403);
@@ -426,6 +432,11 @@ static bool token_fault(const struct sm_result *result, struct http_response *re
     }
     if (result->reason == SM_TOKEN_REUSED) {
         answer_text(response, 422, "Idempotency-Key was used for another request");
+        return true;
+    }
+    if (result->reason == SM_VALIDATION_OUTDATED) {
+        answer_text(response, 429, "The schema or the source key kept changing during validation");
+        http_response_header_static(response, "Retry-After", "1");
         return true;
     }
     if (result->reason == SM_TOO_MANY_TOKENS) {
@@ -474,7 +485,7 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
         fail(call, status, write_text(status, result, text), response);
         return;
     }
-    if (!token_fault(result, response)) {
+    if (!common_fault(result, response)) {
         call->route->finish_write(call, result, response);
     }
     seal(call, response);
@@ -618,6 +629,7 @@ void api_end(struct api_call *call)
     rk_buf_done(&call->warnings);
     rk_buf_done(&call->frame);
     rk_buf_done(&call->fallback_frame);
+    rk_buf_done(&call->prepared_body);
     rk_buf_done(&call->key);
     rk_buf_done(&call->query);
 }

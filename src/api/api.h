@@ -95,11 +95,12 @@ struct api_call {
     struct api_events *events; /* owned; not NULL: the body goes on with these, for the server
                                     to render; made by api_finish_read() */
     void (*events_free)(struct api_events *events); /* set together with `events` */
-    struct rk_buf frame;                 /* API_PROPOSE: to be taken over by the proposer */
-    struct rk_buf fallback_frame;        /* see api_fall_back(); usually empty */
-    const char *fallback_warning;        /* static text; set together with `fallback_frame` */
-    struct rk_buf key;                   /* decoded rest of the path */
-    struct rk_buf query;                 /* decoded query string, its fields point in here */
+    struct rk_buf frame;          /* API_PROPOSE: to be taken over by the proposer */
+    struct rk_buf fallback_frame; /* see api_fall_back(); usually empty */
+    const char *fallback_warning; /* static text; set together with `fallback_frame` */
+    struct rk_buf prepared_body;  /* rendered by `begin` for the response to a successful write */
+    struct rk_buf key;            /* decoded rest of the path */
+    struct rk_buf query;          /* decoded query string, its fields point in here */
     uint8_t key_room[API_KEY_ROOM_SIZE]; /* theirs as long as they are small */
     uint8_t query_room[API_QUERY_ROOM_SIZE];
     struct http_field
@@ -154,6 +155,8 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
 /* After a write failed with RK_BEHIND: replaces `frame` by a reduced command that older members can read, and adds a
  * warning. The server then proposes `frame` again. Returns false if the request has no such command. */
 bool api_fall_back(struct api_call *call);
+/* After a write ended with SM_VALIDATION_OUTDATED: turns the call into an API_READ with wants_refresh. */
+void api_validate_again(struct api_call *call);
 
 /* The root is as fresh as asked for. For a large answer the response gets a stream that goes on
  * reading `root` after this returns; then *ret_streams is true, and the caller keeps the root's

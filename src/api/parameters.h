@@ -91,6 +91,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(insecure_peers, "insecure-peers", SWITCH)                   \
     ROW(keep_id, "keep-id", SWITCH)                                 \
     ROW(keep_tokens, "keep-tokens", SWITCH)                         \
+    ROW(dry_run, "dry-run", SWITCH)                                 \
     ROW(token, "token", TEXT)
 
 enum api_parameter {

@@ -52,6 +52,22 @@ static void once_confine(const struct api_access *access, struct sm_command_once
     once->token = (struct rk_bytes){.data = key, .size = 1 + ACL_DIGEST_SIZE};
 }
 
+/* The result may point into `key`. */
+static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1 + ACL_DIGEST_SIZE])
+{
+    struct sm_command_once once = {
+        .token = {.data = (const uint8_t *)call->token, .size = (uint32_t)strlen(call->token)},
+        .window_ms = call->options->idempotency_window_ms,
+    };
+
+    rk_le_put_u64(once.fingerprint, hash_request(1, call->request));
+    rk_le_put_u64(once.fingerprint + 8, hash_request(2, call->request));
+    if (call->access != NULL && call->access->secret != NULL) {
+        once_confine(call->access, &once, key);
+    }
+    return once;
+}
+
 /* The command inside another one that makes it happen once. */
 static void once_encode(const struct api_call *call, const struct sm_command *command,
                         struct rk_buf *buf)
@@ -62,18 +78,17 @@ static void once_encode(const struct api_call *call, const struct sm_command *co
 
     rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &inner);
-    outer.once = (struct sm_command_once){
-        .token = {.data = (const uint8_t *)call->token, .size = (uint32_t)strlen(call->token)},
-        .window_ms = call->options->idempotency_window_ms,
-        .command = rk_buf_bytes(&inner),
-    };
-    rk_le_put_u64(outer.once.fingerprint, hash_request(1, call->request));
-    rk_le_put_u64(outer.once.fingerprint + 8, hash_request(2, call->request));
-    if (call->access != NULL && call->access->secret != NULL) {
-        once_confine(call->access, &outer.once, key);
-    }
+    outer.once = once_of(call, key);
+    outer.once.command = rk_buf_bytes(&inner);
     sm_command_encode(&outer, buf);
     rk_buf_done(&inner);
+}
+
+bool propose_is_retry(const struct api_call *call)
+{
+    uint8_t key[1 + ACL_DIGEST_SIZE];
+
+    return call->token != NULL && sm_once_is_recorded(call->root, once_of(call, key).token);
 }
 
 /* What is refused is framed all the same, for the audit line, and goes no further. */

@@ -13,4 +13,7 @@
  * apply. */
 enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size);
 
+/* Whether call->root has a recorded result for the request's Idempotency-Key. */
+bool propose_is_retry(const struct api_call *call);
+
 #endif

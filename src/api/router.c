@@ -8,6 +8,7 @@
 static const struct api_route *const tables[] = {
     kv_routes,
     txn_routes,
+    schema_routes,
     session_routes,
     session_read_routes,
     watch_routes,

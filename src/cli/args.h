@@ -44,6 +44,7 @@ enum args_flag {
     ARGS_FLAGS,
     ARGS_FOLLOW,
     ARGS_FOR,
+    ARGS_FORMAT,
     ARGS_FROM,
     ARGS_FROM_CA,
     ARGS_FROM_CERT,
@@ -161,6 +162,7 @@ struct args {
     const char *dir;                       /* of ARGS_DIR */
     uint64_t days;                         /* of ARGS_DAYS */
     const char *max_token_ttl;             /* of ARGS_MAX_TOKEN_TTL */
+    const char *format;                    /* of ARGS_FORMAT */
     const char *selector;                  /* of ARGS_SELECTOR */
     struct args_list meta;                 /* of ARGS_META */
     struct args_list policies;             /* of ARGS_POLICY */

@@ -186,6 +186,17 @@
       "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \
     X("reload", NULL, 0, 0, NO_FLAGS, cmd_reload, "",                                              \
       "Make each node in `--addr` reload its TLS configuration and DNS token file.")               \
+    X("schema", "check", 0, 2, NO_FLAGS, cmd_schema_check, "[PREFIX] | KEY {FILE | -}",            \
+      "List the stored keys that violate a schema, or validate a file as the value of KEY.")       \
+    X("schema", "delete", 1, 1, NO_FLAGS, cmd_schema_delete, "PREFIX",                             \
+      "Stop validating the values under PREFIX.")                                                  \
+    X("schema", "get", 1, 1, NO_FLAGS, cmd_schema_get, "PREFIX", "Print the schema of PREFIX.")    \
+    X("schema", "list", 0, 0, NO_FLAGS, cmd_schema_list, "",                                       \
+      "List the prefixes that have a schema.")                                                     \
+    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_DRY_RUN), cmd_schema_set,                 \
+      "PREFIX {FILE | -} [--format FORMAT] [--dry-run]",                                           \
+      "Require the values under PREFIX to satisfy a JSON Schema, and list the stored keys that "   \
+      "do not.")                                                                                   \
     X("service", "deregister", 0, 1, ARGS_LIST(ARGS_NODE, ARGS_FILE, ARGS_DRY_RUN),                \
       cmd_service_deregister, "ID [--node NODE] | --file PATH [--dry-run]",                        \
       "Deregister a service instance, or those in Consul definition files.")                       \

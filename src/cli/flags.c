@@ -92,6 +92,12 @@ static bool policy_store(const char *value, void *field)
     return *value != '\0' && input_is_text(output_text(value)) && list_store(value, field);
 }
 
+static bool format_store(const char *value, void *field)
+{
+    return (strcmp(value, "json") == 0 || strcmp(value, "yaml") == 0) && text_store(value, field);
+}
+
+static const struct flag_type a_format = {format_store, "json or yaml"};
 static const struct flag_type a_description = {utf8_store, "text in UTF-8"};
 static const struct flag_type a_message = {message_store, "UTF-8 text of at most 1024 bytes"};
 static const struct flag_type a_policy = {policy_store,
@@ -235,6 +241,8 @@ static const struct args_flag_row flags[] = {
      "Turn YAML, JSON, `.env` and `.properties` files into one key per leaf."},
     {"ignore-case", NULL, ARGS_IGNORE_CASE, NO_VALUE, "Match ASCII letters in either case."},
     {"keys-only", NULL, ARGS_KEYS_ONLY, NO_VALUE, "Print only the keys whose values match."},
+    {"format", "FORMAT", ARGS_FORMAT, FIELD(a_format, format),
+     "Format of the values: `json` (default) or `yaml`. The schema may be written in either."},
     {"dry-run", NULL, ARGS_DRY_RUN, NO_VALUE, "Report what would be done, and write nothing."},
     {"overwrite", NULL, ARGS_OVERWRITE, NO_VALUE,
      "Replace data in the target that differs from the source. With `--follow`, this applies only "

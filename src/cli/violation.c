@@ -5,10 +5,32 @@
 
 enum { STATUS_VIOLATION = 422 };
 
-static void member_print(FILE *err, const char *label, const json_t *violation, const char *name)
+static void member_print(FILE *file, const char *label, const json_t *violation, const char *name)
 {
-    fputs(label, err);
-    output_escaped(err, output_text(json_string_value(json_object_get(violation, name))));
+    fputs(label, file);
+    output_escaped(file, output_text(json_string_value(json_object_get(violation, name))));
+}
+
+void violation_print(FILE *file, const json_t *violation)
+{
+    const bool is_of_value = json_object_get(violation, "Key") != NULL;
+
+    member_print(file, is_of_value ? "" : "invalid schema", violation, "Key");
+    if (reply_take_number(violation, "Line") > 0) {
+        fprintf(file, ": line %llu, column %llu",
+                (unsigned long long)reply_take_number(violation, "Line"),
+                (unsigned long long)reply_take_number(violation, "Column"));
+    }
+    if (json_string_length(json_object_get(violation, "Path")) > 0) {
+        member_print(file, ": ", violation, "Path");
+    }
+    member_print(file, ": ", violation, "Message");
+    if (is_of_value) {
+        member_print(file, " (rule \"", violation, "Rule");
+        member_print(file, "\" of the schema for \"", violation, "Prefix");
+        fputs("\")", file);
+    }
+    fputc('\n', file);
 }
 
 bool violation_report(FILE *err, const char *what, const struct client_response *response)
@@ -20,20 +42,8 @@ bool violation_report(FILE *err, const char *what, const struct client_response 
     const bool is_violation = json_is_string(json_object_get(violation, "Rule"));
 
     if (is_violation) {
-        fprintf(err, "raftkv: %s", what);
-        member_print(err, ": ", violation, "Key");
-        if (reply_take_number(violation, "Line") > 0) {
-            fprintf(err, ": line %llu, column %llu",
-                    (unsigned long long)reply_take_number(violation, "Line"),
-                    (unsigned long long)reply_take_number(violation, "Column"));
-        }
-        if (json_string_length(json_object_get(violation, "Path")) > 0) {
-            member_print(err, ": ", violation, "Path");
-        }
-        member_print(err, ": ", violation, "Message");
-        member_print(err, " (rule \"", violation, "Rule");
-        member_print(err, "\" of the schema for \"", violation, "Prefix");
-        fputs("\")\n", err);
+        fprintf(err, "raftkv: %s: ", what);
+        violation_print(err, violation);
     }
     json_decref(violation);
     return is_violation;

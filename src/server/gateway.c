@@ -11,7 +11,8 @@
 
 enum {
     POOL_MAX = 256,
-    JITTER_SHARE = 16,        /* at most this part of a wait is added to it */
+    JITTER_SHARE = 16, /* at most this part of a wait is added to it */
+    REVALIDATIONS_MAX = 3,
     JITTER_FROM_US = 1000000, /* longer waits only: the short ones are meant */
 };
 
@@ -36,6 +37,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->has_waited = false;
     call->is_fresh = false;
     call->has_fetched_jwks = false;
+    call->revalidations_count = 0;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
     call->loop = loop;
     return call;
@@ -386,15 +388,36 @@ static void begin_again(struct call *call, struct http_exchange *exchange)
     begin(call, exchange, http_exchange_request(exchange));
 }
 
-static void submit_fallback(struct call *call, struct http_exchange *exchange)
+static void request_reset(struct call *call, struct http_exchange *exchange)
 {
     rk_buf_done(&call->request.frame);
     sm_result_done(&call->request.result);
     call->request =
         (struct client_request){.exchange = exchange, .server = http_exchange_server(exchange)};
     sm_result_init(&call->request.result);
+}
+
+static void submit_fallback(struct call *call, struct http_exchange *exchange)
+{
+    request_reset(call, exchange);
     gateway_warning_log(call);
     submit(call, exchange, CLIENT_WRITE);
+}
+
+/* A schema changed between the validation and the write, or this node had not applied the change yet. */
+static bool must_validate_again(const struct call *call)
+{
+    return call->request.kind == CLIENT_WRITE && call->request.status == RK_OK &&
+           call->request.result.reason == SM_VALIDATION_OUTDATED &&
+           call->revalidations_count < REVALIDATIONS_MAX;
+}
+
+static void validate_again(struct call *call, struct http_exchange *exchange)
+{
+    request_reset(call, exchange);
+    call->revalidations_count++;
+    api_validate_again(&call->api);
+    submit(call, exchange, CLIENT_READ);
 }
 
 static void on_complete(void *context, struct http_exchange *exchange, void *completion)
@@ -416,8 +439,13 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         http_exchange_suspend(exchange);
         return;
     }
+    if (call->api.wants_refresh && http_exchange_request(exchange)->is_abandoned) {
+        call->request.status = RK_BUSY; /* it would run without its token and idempotency key */
+    }
     if (call->api.wants_refresh && call->request.status == RK_OK) {
         begin_again(call, exchange);
+    } else if (must_validate_again(call)) {
+        validate_again(call, exchange);
     } else if (call->request.status == RK_BEHIND && api_fall_back(&call->api)) {
         submit_fallback(call, exchange);
     } else if (!may_wait_again(call) || !wait_again(call, exchange)) {

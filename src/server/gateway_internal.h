@@ -47,6 +47,7 @@ struct call {
     struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* it has begun again, after api.wants_refresh */
+    uint32_t revalidations_count;   /* see validate_again() */
     bool has_fetched_jwks;          /* see gateway_jwks_fetch() */
     struct client_request *give_up; /* submitted, too: the client went while it waited */
     uint32_t completions_due;       /* of both */

@@ -104,6 +104,9 @@ uint64_t sm_kv_count(const struct sm_root *root, struct rk_bytes prefix);
 raft_index sm_kv_index_of_key(const struct sm_root *root, struct rk_bytes key);
 raft_index sm_kv_index_of_prefix(const struct sm_root *root, struct rk_bytes prefix);
 
+/* Whether the result of a write is recorded under this idempotency key (SM_COMMAND_ONCE). */
+bool sm_once_is_recorded(const struct sm_root *root, struct rk_bytes token);
+
 /* What a blocking read watches. */
 enum sm_topic_kind {
     SM_TOPIC_NONE,

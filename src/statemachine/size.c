@@ -263,24 +263,13 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     return 0;
 }
 
-/* The retry of a write that was done must get its recorded result, not a refusal. */
-static bool is_retry(const struct sm_root *root, const struct sm_command_once *once)
-{
-    const struct omap_item *item = omap_find(root->tokens, once->token);
-    struct omap_entry kept = {.flags = 0};
-
-    if (item != NULL) {
-        omap_item_read(item, &kept);
-    }
-    return kept.flags > root->time_ms;
-}
-
 /* The record alone refuses no write: clients send idempotency keys with deletions too. */
 static uint64_t once_growth(const struct sm_root *root, const struct sm_command_once *once)
 {
     struct sm_command inner;
 
-    if (is_retry(root, once)) {
+    /* The retry of a write that was done must get its recorded result, not a refusal. */
+    if (sm_once_is_recorded(root, once->token)) {
         return 0;
     }
     decode(once->command, &inner);

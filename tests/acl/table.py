@@ -14,7 +14,8 @@ OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/da
 FIXED = {r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
          r"GET /v1/acl/(tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
-         r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write"}
+         r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
+         r"(PUT|DELETE) /v1/schema/": "operator:write"}
 # What nobody sees who may not read the resource.
 MARKS = {"key": "the-key", "session": "the-session", "service": "the-tag", "event": "the-event",
          "query": "the-query", "node": r'node-note|127\.0\.0\.9|"Coord":\{|\[\{"Name":"n1","Addr"'}
@@ -47,7 +48,8 @@ def furnish():
     session = done(ROOT, "PUT", "session/create", {"Name": "the-session", "Node": "box", "Checks": []})["ID"]
     done(ROOT, "PUT", f"kv/the-key?acquire={session}")
     done(ROOT, "PUT", "event/fire/the-event")
-    return {"": "", "key": "the-key", "session": session, "service": "web", "check": "beat",
+    done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
+    return {"": "", "key": "the-key", "prefix": "the-key", "session": session, "service": "web", "check": "beat",
             "node-name": "box", "state": "any", "event": "the-event",
             "query": done(ROOT, "POST", "query", QUERY)["ID"]}
 

@@ -10,6 +10,7 @@
 #include "api/request.h"
 #include "api/reserve.h"
 #include "api/router.h"
+#include "api/schema/validator.h"
 #include "base/assert.h"
 #include "base/text/parse.h"
 #include "statemachine/command.h"
@@ -97,7 +98,8 @@ static enum api_action rename_begin(struct api_call *call, struct http_response 
         return answer_text(response, 400,
                            "?rename takes no request body and can be combined only with ?cas");
     }
-    return propose(call, &command, (size_t)command.rename.key.size + given->rename.size);
+    return validator_propose(call, &command, (size_t)command.rename.key.size + given->rename.size,
+                             response);
 }
 
 static enum api_action put_begin(struct api_call *call, const struct node_view *node,
@@ -126,7 +128,9 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
         command.type = SM_COMMAND_KV_PUT_TTL;
     }
     const size_t bytes_size = (size_t)command.put.key.size + command.put.value.size;
-    return lock_take(call, &command, response) ? propose(call, &command, bytes_size) : API_RESPOND;
+    return lock_take(call, &command, response)
+               ? validator_propose(call, &command, bytes_size, response)
+               : API_RESPOND;
 }
 
 static enum api_action prefix_delete_begin(struct api_call *call, struct http_response *response)

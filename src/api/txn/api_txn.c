@@ -7,9 +7,9 @@
 #include "api/answer.h"
 #include "api/catalog/host.h"
 #include "api/kv/api_kv.h"
-#include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "api/schema/validator.h"
 #include "api/txn/api_txn_registry.h"
 #include "api/warning.h"
 #include "base/assert.h"
@@ -167,7 +167,8 @@ static void trees_note(struct api_access *access, struct rk_bytes ops)
     }
 }
 
-static enum api_action command_make(struct api_call *call, const struct txn_reading *reading)
+static enum api_action command_make(struct api_call *call, const struct txn_reading *reading,
+                                    struct http_response *response)
 {
     const struct sm_command command = {
         .type = reading->has_nodes        ? SM_COMMAND_TXN_NODES
@@ -178,7 +179,7 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
 
     if (!reading->is_read_only) {
         trees_note(call->access, command.txn.ops);
-        return propose(call, &command, reading->ops.size);
+        return validator_propose(call, &command, reading->ops.size, response);
     }
     sm_command_encode(&command, &call->frame); /* kept for the read */
     return API_READ;
@@ -214,7 +215,7 @@ static enum api_action txn_begin(struct api_call *call, const struct node_view *
     }
     if (action == API_PROPOSE) {
         warn_about_empty_values(call, &reading);
-        action = command_make(call, &reading);
+        action = command_make(call, &reading, response);
     }
     txn_parser_done(&reading.parser);
     rk_buf_done(&reading.ops);

@@ -70,6 +70,17 @@ static bool find(const struct sm *sm, struct rk_bytes token, struct omap_entry *
     return item != NULL;
 }
 
+bool sm_once_is_recorded(const struct sm_root *root, struct rk_bytes token)
+{
+    const struct omap_item *item = omap_find(root->tokens, token);
+    struct omap_entry kept = {.flags = 0};
+
+    if (item != NULL) {
+        omap_item_read(item, &kept);
+    }
+    return kept.flags > root->time_ms;
+}
+
 static void forget(struct sm *sm, const struct omap_entry *entry)
 {
     const struct sm_deadline deadline = {

@@ -1,0 +1,257 @@
+/* api_schema.c -- the endpoints that manage schemas and check values against them. */
+#include <string.h>
+
+#include "api/access.h"
+#include "api/answer.h"
+#include "api/propose.h"
+#include "api/router.h"
+#include "api/schema/scan.h"
+#include "api/schema/validator.h"
+
+static const char prefix_missing[] = "Missing prefix";
+static const char schema_missing[] = "No schema has this prefix";
+
+/* -- reading -- */
+
+static void schema_render(struct rk_json *json, const struct sm_schema *schema, bool has_text)
+{
+    rk_json_object_begin(json);
+    rk_json_member_bytes(json, "Prefix", "PrefixBytes", schema->prefix);
+    rk_json_member_text(json, "Format", schema->is_yaml ? "yaml" : "json");
+    if (has_text) {
+        rk_json_name(json, "Schema");
+        rk_json_bytes(json, schema->text);
+    }
+    rk_json_member_u64(json, "CreateIndex", schema->create_index);
+    rk_json_member_u64(json, "ModifyIndex", schema->modify_index);
+    rk_json_object_end(json);
+}
+
+static void list_finish(struct api_call *call, const struct sm_root *root,
+                        const struct node_view *node, struct http_response *response,
+                        bool *ret_streams)
+{
+    struct sm_schema schema = {.prefix = {.size = 0}};
+    struct rk_json json;
+
+    (void)ret_streams;
+    answer_json_begin(call, response, &json);
+    rk_json_array_begin(&json);
+    while (sm_schema_next(root, schema.prefix, &schema)) {
+        if (access_shows(call->access, ACL_KEY, schema.prefix)) {
+            schema_render(&json, &schema, false);
+        }
+    }
+    rk_json_array_end(&json);
+    answer_standing_headers(response, node);
+}
+
+static void get_finish(struct api_call *call, const struct sm_root *root,
+                       const struct node_view *node, struct http_response *response,
+                       bool *ret_streams)
+{
+    struct sm_schema schema;
+    struct rk_json json;
+
+    (void)ret_streams;
+    if (sm_schema_get(root, request_key(call), &schema)) {
+        answer_json_begin(call, response, &json);
+        schema_render(&json, &schema, true);
+    } else {
+        answer_text(response, 404, schema_missing);
+    }
+    answer_standing_headers(response, node);
+}
+
+/* -- changing -- */
+
+static struct sm_command command_of(const struct api_call *call)
+{
+    return (struct sm_command){.type = SM_COMMAND_SCHEMA,
+                               .schema = {.prefix = request_key(call),
+                                          .has_cas = (call->parameters.given & PARAMETER(cas)) != 0,
+                                          .cas = call->parameters.cas}};
+}
+
+/* Returns false after making an error response. */
+static bool schema_parse(const struct api_call *call, struct sm_schema *ret,
+                         struct http_response *response)
+{
+    const char *format = call->parameters.format != NULL ? call->parameters.format : "json";
+    struct validator validator;
+    struct schema *compiled = NULL;
+
+    *ret = (struct sm_schema){.prefix = request_key(call),
+                              .text = call->request->body,
+                              .is_yaml = strcmp(format, "yaml") == 0};
+    if (!ret->is_yaml && strcmp(format, "json") != 0) {
+        answer_text(response, 400, "Invalid format: expected json or yaml");
+        return false;
+    }
+    if (ret->prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX || ret->text.size > SM_SCHEMA_SIZE_MAX) {
+        answer_text(response, 413, "A schema is limited to 256 KiB, and its prefix to 512 bytes");
+        return false;
+    }
+    if (ret->text.size == 0) {
+        answer_text(response, 400, "Missing schema; use {} to require only well-formed values");
+        return false;
+    }
+    validator_init(&validator, call->root);
+    validator.prefix = ret->prefix;
+    validator.status =
+        schema_compile(ret->text, &validator.budget, &compiled, &validator.violation);
+    schema_free(compiled);
+    if (validator.status != RK_OK) {
+        validator_respond(&validator, call, response);
+    }
+    return validator.status == RK_OK;
+}
+
+static enum api_action set_begin(struct api_call *call, const struct node_view *node,
+                                 struct http_response *response)
+{
+    struct sm_command command = command_of(call);
+    struct sm_schema schema;
+    struct rk_json json;
+
+    (void)node;
+    call->wants_refresh = !call->is_fresh; /* the report must cover all acknowledged writes */
+    if (call->wants_refresh || !schema_parse(call, &schema, response)) {
+        return API_RESPOND;
+    }
+    if (call->parameters.dry_run) {
+        answer_json_begin(call, response, &json);
+        scan_render(call, call->root, &schema, &json);
+        return API_RESPOND;
+    }
+    rk_json_init(&json, &call->prepared_body, call->parameters.pretty);
+    scan_render(call, call->root, &schema, &json);
+    command.schema.text = schema.text;
+    command.schema.is_yaml = schema.is_yaml;
+    return propose(call, &command, (size_t)schema.prefix.size + schema.text.size);
+}
+
+static enum api_action delete_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    const struct sm_command command = command_of(call);
+
+    (void)node;
+    if (command.schema.prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX) {
+        return answer_text(response, 404, schema_missing);
+    }
+    return propose(call, &command, command.schema.prefix.size);
+}
+
+static void write_finish(struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    struct rk_json json;
+
+    if (result->reason == SM_STALE_INDEX) {
+        answer_text(response, 409, "The schema's modify index differs from ?cas");
+    } else if (result->reason == SM_KEY_MISSING) {
+        answer_text(response, 404, schema_missing);
+    } else if (result->reason == SM_TOO_MANY_SERVICES) {
+        answer_text(response, 429, "A cluster can have at most 256 schemas");
+    } else {
+        http_response_header_u64(response, "X-Consul-Index", result->index);
+        answer_json_begin(call, response, &json);
+        if (call->prepared_body.size > 0) {
+            rk_buf_append(&response->body, call->prepared_body.data, call->prepared_body.size);
+        } else {
+            rk_json_bool(&json, true);
+        }
+    }
+}
+
+/* -- checking -- */
+
+static void check_keys_finish(struct api_call *call, const struct sm_root *root,
+                              const struct node_view *node, struct http_response *response,
+                              bool *ret_streams)
+{
+    struct rk_json json;
+
+    (void)ret_streams;
+    answer_json_begin(call, response, &json);
+    scan_render(call, root, NULL, &json);
+    answer_standing_headers(response, node);
+}
+
+static void check_value_finish(struct api_call *call, const struct sm_root *root,
+                               const struct node_view *node, struct http_response *response,
+                               bool *ret_streams)
+{
+    const struct sm_schema_value value = {.key = request_key(call), .value = call->request->body};
+    struct validator validator;
+    struct rk_json json;
+
+    (void)ret_streams;
+    validator_init(&validator, root);
+    if (validator_check(&validator, &value)) {
+        answer_json_begin(call, response, &json);
+        rk_json_object_begin(&json);
+        rk_json_member_bool(&json, "HasSchema", validator.has_validated);
+        rk_json_object_end(&json);
+    } else {
+        validator_respond(&validator, call, response);
+    }
+    validator_done(&validator);
+    answer_standing_headers(response, node);
+}
+
+#define PARAMETERS_UNBLOCKED_READ (PARAMETERS_LOCAL | PARAMETERS_FRESHNESS | PARAMETER(pretty))
+
+const struct api_route schema_routes[] = {
+    {.method = HTTP_GET,
+     .path = "/v1/schemas",
+     .needs = NEEDS_FOR_EACH(KEY),
+     .parameters = PARAMETERS_UNBLOCKED_READ,
+     .finish_read = list_finish},
+    {.method = HTTP_GET,
+     .path = "/v1/schema/",
+     .needs = NEEDS_TO_READ(KEY),
+     .rest = "prefix",
+     .rest_is_key = true,
+     .rest_missing = prefix_missing,
+     .parameters = PARAMETERS_UNBLOCKED_READ,
+     .finish_read = get_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/schema/",
+     .needs = NEEDS(OPERATOR, WRITE),
+     .rest = "prefix",
+     .rest_is_key = true,
+     .rest_missing = prefix_missing,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(format) | PARAMETER(cas) |
+                   PARAMETER(dry_run) | PARAMETER(start_after),
+     .has_raw_body = true,
+     .begin = set_begin,
+     .finish_write = write_finish},
+    {.method = HTTP_DELETE,
+     .path = "/v1/schema/",
+     .needs = NEEDS(OPERATOR, WRITE),
+     .rest = "prefix",
+     .rest_is_key = true,
+     .rest_missing = prefix_missing,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(cas),
+     .begin = delete_begin,
+     .finish_write = write_finish},
+    {.method = HTTP_GET,
+     .path = "/v1/schema-check/",
+     .needs = NEEDS_FOR_EACH(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(start_after),
+     .finish_read = check_keys_finish},
+    {.method = HTTP_POST,
+     .path = "/v1/schema-check/",
+     .needs = NEEDS_TO_READ(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .rest_missing = "Missing key name",
+     .parameters = PARAMETERS_UNBLOCKED_READ,
+     .has_raw_body = true,
+     .finish_read = check_value_finish},
+    {.path = NULL},
+};

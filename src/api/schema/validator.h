@@ -1,0 +1,49 @@
+/* validator.h -- validates the values of one request against the schemas of their keys.
+ *
+ * Thread: the HTTP loop that has the request. The root must be held until validator_done().
+ */
+#ifndef RK_API_SCHEMA_VALIDATOR_H
+#define RK_API_SCHEMA_VALIDATOR_H
+
+#include "api/api.h"
+#include "schema/schema.h"
+#include "statemachine/schemas.h"
+
+enum { VALIDATOR_COMPILED_MAX = 16 };
+
+struct validator {
+    const struct sm_root *root;
+    struct schema_budget budget;
+    bool has_validated; /* a schema applied to some value */
+    /* These describe the last failure. */
+    enum rk_status status;
+    struct rk_bytes key;
+    struct rk_bytes prefix;
+    struct schema_violation violation;
+    struct {
+        const uint8_t *text;
+        struct schema *schema;
+    } compiled[VALIDATOR_COMPILED_MAX];
+    uint32_t compiled_count; /* ever; the oldest schema is replaced */
+};
+
+void validator_init(struct validator *validator, const struct sm_root *root);
+void validator_done(struct validator *validator);
+
+/* Validates a value against all stored schemas that apply to it, or against one schema, which need not be stored.
+ * After false, validator->status is RK_INVALID, RK_TOO_LARGE (the budget is exhausted) or RK_CORRUPT (this node cannot
+ * compile the schema). */
+bool validator_check(struct validator *validator, const struct sm_schema_value *value);
+bool validator_check_against(struct validator *validator, const struct sm_schema *schema,
+                             const struct sm_schema_value *value);
+
+/* Renders the last failure as a JSON object, or as a whole error response. */
+void validator_render(const struct validator *validator, struct rk_json *json);
+void validator_respond(const struct validator *validator, const struct api_call *call,
+                       struct http_response *response);
+
+/* Like propose(), for a command that stores values. If a value violates a schema, the request is rejected instead. */
+enum api_action validator_propose(struct api_call *call, const struct sm_command *command,
+                                  size_t bytes_size, struct http_response *response);
+
+#endif

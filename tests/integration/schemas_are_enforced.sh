@@ -1,0 +1,78 @@
+#!/bin/bash
+# Every node enforces a schema from the moment it is set, also a node that lags. Schemas survive a restart and a restore.
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "$0")/lib.sh"
+
+# cli STATUS TEXT ARGUMENT...: raftkv exits with STATUS and prints TEXT.
+cli() {
+    local output status=0
+    output=$("$RK_BUILD/raftkv" --addr "$(url "$LEADER")" "${@:3}" 2>&1) || status=$?
+    [[ $status = "$1" && $output = *"$2"* ]] || fail "raftkv ${*:3}: status $status: $output"
+}
+
+cluster_new 3
+cluster_start
+leader_find
+echo '{"type": "integer"}' >"$WORK/integer.json"
+echo 'type: string' >"$WORK/string.yaml"
+echo '{"tpye": "string"}' >"$WORK/misspelt.json"
+put "$LEADER" app/old '"text"'
+
+cli 3 'app/old: line 1, column 1' schema set app/ "$WORK/integer.json" --dry-run
+cli 1 'No schema' schema get app/
+cli 1 'tpye' schema set app/ "$WORK/misspelt.json"
+cli 2 'absent.json' schema set app/ "$WORK/absent.json"
+cli 0 'Keys checked: 1. Violations: 1.' schema set app/ "$WORK/integer.json"
+cli 0 '{"type": "integer"}' schema get app/
+cli 0 $'app/\tjson' schema list
+cli 3 '"Rule":"type"' schema check --json
+cli 3 'rule "type"' schema check app/x "$WORK/integer.json"
+cli 1 'no schema applies' schema check ap/x "$WORK/integer.json"
+cli 1 'rule "type"' kv put app/x true
+echo '[{"key": "app/a", "flags": 0, "value": "MQ=="}, {"key": "app/b", "flags": 0, "value": "eA=="}]' >"$WORK/keys"
+cli 1 'app/b' kv import "$WORK/keys"
+mkdir "$WORK/tree" && echo 1 >"$WORK/tree/a" && echo x >"$WORK/tree/b"
+cli 1 'app/b' kv sync "$WORK/tree" app --yes
+http GET "$(url "$LEADER")/v1/kv/app/a"
+expect_status 404
+
+# A revert must not bring back a value from before the schema.
+http PUT "$(url "$LEADER")/v1/kv/app/old" -d 1
+fixed=$(header X-Consul-Index)
+put "$LEADER" app/old 2
+cli 1 'rule "type"' kv revert app/old --to $((fixed - 1)) --yes
+cli 0 '' kv revert app/old --to "$fixed" --yes
+
+# write_while_lagging SCHEMA VALUE STATUS: a paused follower receives the write before it learns of the schema.
+write_while_lagging() {
+    leader_find
+    local follower=$((LEADER % 3 + 1)) connection line
+    exec {connection}<>"/dev/tcp/${CLIENT[follower]/://}"
+    node_pause "$follower"
+    printf 'PUT /v1/kv/app/x HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: k%s\r\nContent-Length: %s\r\n\r\n%s' \
+        $((++ROUND)) ${#2} "$2" >&"$connection"
+    cli 0 '' schema set app/ "$WORK/$1"
+    node_resume "$follower"
+    read -r -t 60 line <&"$connection"
+    exec {connection}>&-
+    [[ $line = *" $3 "* ]] || fail "writing $2 under $1: $line"
+}
+ROUND=0
+for _ in 1 2 3; do
+    write_while_lagging string.yaml 1 422
+    write_while_lagging integer.json 1 200
+    write_while_lagging integer.json 2 200
+done
+
+cli 0 '' snapshot save "$WORK/backup"
+cli 0 '' schema delete app/
+cli 0 '' kv put app/x anything
+cli 0 '' snapshot restore "$WORK/backup"
+for i in 1 2 3; do node_stop "$i"; done
+cluster_start
+leader_find
+for i in 1 2 3; do
+    http PUT "$(url "$i")/v1/kv/app/x" -d anything
+    expect_status 422
+done
+finish
