@@ -87,7 +87,7 @@ def test_token_ends_when_it_expires():
     short = Token(rules("key ro read"), ExpirationTTL="100ms")
     long = Token(rules("key ro read"), ExpirationTime="2999-01-01T02:00:00.5+02:00")
     wait_for(lambda: ask(short, "GET", "kv/ro").text == "ACL not found")
-    assert done(long, "GET", "acl/token/self")["ExpirationTime"] == "2999-01-01T00:00:00.000Z"
+    assert done(long, "GET", "acl/token/self")["ExpirationTime"] == "2999-01-01T00:00:00.500Z"
 
 
 def test_anonymous_token_has_the_policies_that_exist_and_are_for_here():
