@@ -6,6 +6,7 @@
 
 #include "cli/change.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 
 static enum cli_exit call_send(const struct cli *cli, const struct acl_call *call,
                                struct client_response *response)
@@ -61,6 +62,37 @@ enum cli_exit acl_run(const struct cli *cli, const struct args *args, const stru
         result = call->print(cli, answer);
     }
     json_decref(answer);
+    return result;
+}
+
+struct acl_call acl_read_call(const struct acl_kind *kind, const char *what, const char *name)
+{
+    return (struct acl_call){.what = what,
+                             .method = "GET",
+                             .path = acl_is_id(name) ? kind->id_path : kind->name_path,
+                             .name = name};
+}
+
+json_t *acl_ask_id(const struct cli *cli, const struct acl_kind *kind, const char *what,
+                   const char *name, char ret_id[ACL_ID_SIZE])
+{
+    const struct acl_call call = acl_read_call(kind, what, name);
+    json_t *object = acl_ask(cli, &call);
+
+    reply_take_text(object, "ID", ret_id, ACL_ID_SIZE);
+    return object;
+}
+
+enum cli_exit acl_run_delete(const struct cli *cli, const struct args *args,
+                             const struct acl_kind *kind, const char *what, const char *name)
+{
+    char id[ACL_ID_SIZE];
+    const struct acl_call call = {
+        .what = what, .method = "DELETE", .path = kind->id_path, .name = id};
+    json_t *object = acl_ask_id(cli, kind, what, name, id);
+    const enum cli_exit result = object != NULL ? acl_run(cli, args, &call) : CLI_REFUSED;
+
+    json_decref(object);
     return result;
 }
 

@@ -28,6 +28,25 @@ json_t *acl_ask(const struct cli *cli, const struct acl_call *call);
 /* acl_ask(), and the answer printed. */
 enum cli_exit acl_run(const struct cli *cli, const struct args *args, const struct acl_call *call);
 
+/* A kind of object that has both a name and an ID. The API reads it by either, but changes it only by ID. */
+struct acl_kind {
+    const char *id_path;
+    const char *name_path;
+};
+
+enum { ACL_ID_SIZE = 64 };
+
+/* The request that reads the object with this name or ID. */
+struct acl_call acl_read_call(const struct acl_kind *kind, const char *what, const char *name);
+
+/* Reads the object with this name or ID, and copies its ID. Returns the result of acl_ask(). */
+json_t *acl_ask_id(const struct cli *cli, const struct acl_kind *kind, const char *what,
+                   const char *name, char ret_id[ACL_ID_SIZE]);
+
+/* Deletes the object with this name or ID. */
+enum cli_exit acl_run_delete(const struct cli *cli, const struct args *args,
+                             const struct acl_kind *kind, const char *what, const char *name);
+
 /* Whether `text` has the form of an id, not of a name. */
 bool acl_is_id(const char *text);
 

@@ -3,12 +3,12 @@
 
 #include "cli/input.h"
 #include "cli/output.h"
-#include "cli/reply.h"
 #include "cli/security/acl_call.h"
 
-enum { RULES_SIZE_MAX = 1 << 20, ID_SIZE = 64 };
+enum { RULES_SIZE_MAX = 1 << 20 };
 
-static const char policy_path[] = "/v1/acl/policy/";
+static const struct acl_kind policy_kind = {.id_path = "/v1/acl/policy/",
+                                            .name_path = "/v1/acl/policy/name/"};
 
 /* Empty rules are most often a pipe whose writer failed, and would take all rights away. */
 static bool rules_set(const struct cli *cli, const char *what, const char *path, json_t *policy)
@@ -57,26 +57,6 @@ static enum cli_exit rules_print(const struct cli *cli, const json_t *policy)
     return CLI_DONE;
 }
 
-static struct acl_call read_call(const char *what, const char *name)
-{
-    return (struct acl_call){.what = what,
-                             .method = "GET",
-                             .path = acl_is_id(name) ? policy_path : "/v1/acl/policy/name/",
-                             .name = name,
-                             .print = rules_print};
-}
-
-/* Changes go by id. Returns what acl_ask() does. */
-static json_t *policy_find(const struct cli *cli, const char *what, const char *name,
-                           char ret_id[ID_SIZE])
-{
-    const struct acl_call call = read_call(what, name);
-    json_t *policy = acl_ask(cli, &call);
-
-    reply_take_text(policy, "ID", ret_id, ID_SIZE);
-    return policy;
-}
-
 static void row_append(struct rk_buf *buf, const json_t *policy)
 {
     acl_append_cell(buf, policy, "Name", '\t');
@@ -115,32 +95,26 @@ enum cli_exit cmd_acl_policy_list(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_acl_policy_read(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = read_call("acl policy read", args->words[3]);
+    struct acl_call call = acl_read_call(&policy_kind, "acl policy read", args->words[3]);
 
+    call.print = rules_print;
     return acl_run(cli, args, &call);
 }
 
 enum cli_exit cmd_acl_policy_update(struct cli *cli, const struct args *args)
 {
-    char id[ID_SIZE];
+    char id[ACL_ID_SIZE];
     struct acl_call call = {
-        .what = "acl policy update", .method = "PUT", .path = policy_path, .name = id};
+        .what = "acl policy update", .method = "PUT", .path = policy_kind.id_path, .name = id};
 
     if (args_has_none(args) && args->words[4] == NULL) {
         return cli_usage(cli, args);
     }
-    call.body = policy_find(cli, call.what, args->words[3], id);
+    call.body = acl_ask_id(cli, &policy_kind, call.what, args->words[3], id);
     return call.body != NULL ? policy_put(cli, args, &call) : CLI_REFUSED;
 }
 
 enum cli_exit cmd_acl_policy_delete(struct cli *cli, const struct args *args)
 {
-    char id[ID_SIZE];
-    const struct acl_call call = {
-        .what = "acl policy delete", .method = "DELETE", .path = policy_path, .name = id};
-    json_t *policy = policy_find(cli, call.what, args->words[3], id);
-    const enum cli_exit result = policy != NULL ? acl_run(cli, args, &call) : CLI_REFUSED;
-
-    json_decref(policy);
-    return result;
+    return acl_run_delete(cli, args, &policy_kind, "acl policy delete", args->words[3]);
 }

@@ -1,10 +1,8 @@
 /* raftkv acl role. */
-#include "cli/reply.h"
 #include "cli/security/acl_grants.h"
 
-enum { ID_SIZE = 64 };
-
-static const char role_path[] = "/v1/acl/role/";
+static const struct acl_kind role_kind = {.id_path = "/v1/acl/role/",
+                                          .name_path = "/v1/acl/role/name/"};
 
 static void row_append(struct rk_buf *buf, const json_t *role)
 {
@@ -17,26 +15,6 @@ static void row_append(struct rk_buf *buf, const json_t *role)
 static enum cli_exit roles_print(const struct cli *cli, const json_t *roles)
 {
     return acl_print_table(cli, "NAME\tID\tPOLICIES\tDESCRIPTION\n", roles, row_append);
-}
-
-static struct acl_call read_call(const char *what, const char *name)
-{
-    return (struct acl_call){.what = what,
-                             .method = "GET",
-                             .path = acl_is_id(name) ? role_path : "/v1/acl/role/name/",
-                             .name = name,
-                             .print = roles_print};
-}
-
-/* The API changes roles by ID. Returns the result of acl_ask(). */
-static json_t *role_find(const struct cli *cli, const char *what, const char *name,
-                         char ret_id[ID_SIZE])
-{
-    const struct acl_call call = read_call(what, name);
-    json_t *role = acl_ask(cli, &call);
-
-    reply_take_text(role, "ID", ret_id, ID_SIZE);
-    return role;
 }
 
 enum cli_exit cmd_acl_role_create(struct cli *cli, const struct args *args)
@@ -62,21 +40,22 @@ enum cli_exit cmd_acl_role_list(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_acl_role_read(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = read_call("acl role read", args->words[3]);
+    struct acl_call call = acl_read_call(&role_kind, "acl role read", args->words[3]);
 
+    call.print = roles_print;
     return acl_run(cli, args, &call);
 }
 
 enum cli_exit cmd_acl_role_update(struct cli *cli, const struct args *args)
 {
-    char id[ID_SIZE];
+    char id[ACL_ID_SIZE];
     struct acl_call call = {
-        .what = "acl role update", .method = "PUT", .path = role_path, .name = id};
+        .what = "acl role update", .method = "PUT", .path = role_kind.id_path, .name = id};
 
     if (args_has_none(args)) {
         return cli_usage(cli, args);
     }
-    json_t *role = role_find(cli, call.what, args->words[3], id);
+    json_t *role = acl_ask_id(cli, &role_kind, call.what, args->words[3], id);
     if (role == NULL) {
         return CLI_REFUSED;
     }
@@ -86,12 +65,5 @@ enum cli_exit cmd_acl_role_update(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_acl_role_delete(struct cli *cli, const struct args *args)
 {
-    char id[ID_SIZE];
-    const struct acl_call call = {
-        .what = "acl role delete", .method = "DELETE", .path = role_path, .name = id};
-    json_t *role = role_find(cli, call.what, args->words[3], id);
-    const enum cli_exit result = role != NULL ? acl_run(cli, args, &call) : CLI_REFUSED;
-
-    json_decref(role);
-    return result;
+    return acl_run_delete(cli, args, &role_kind, "acl role delete", args->words[3]);
 }
