@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "auth/jwt.h"
 #include "base/heap.h"
@@ -66,9 +65,7 @@ static int name_refuse(void *resolver, void *reserved, void *easy)
 /* Tests set RK_LOOPBACK_ONLY so that no URL or redirect reaches another machine, a resolver or a proxy. */
 static bool loopback_confine(CURL *easy)
 {
-    const char *value = getenv("RK_LOOPBACK_ONLY");
-
-    return value == NULL || strcmp(value, "1") != 0 ||
+    return !rk_is_loopback_only() ||
            (curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
             curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, loopback_open) == CURLE_OK &&
             curl_easy_setopt(easy, CURLOPT_RESOLVER_START_FUNCTION, name_refuse) == CURLE_OK &&

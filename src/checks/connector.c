@@ -2,9 +2,10 @@
 
 #include <errno.h>
 #include <netinet/in.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "base/net/network.h"
 
 enum { V4_AT = 12 };
 
@@ -15,13 +16,6 @@ union socket_address {
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
 };
-
-static bool is_loopback_only(void)
-{
-    const char *value = getenv("RK_LOOPBACK_ONLY");
-
-    return value != NULL && strcmp(value, "1") == 0;
-}
 
 static union socket_address address_write(const struct target_address *address)
 {
@@ -60,7 +54,7 @@ bool connector_permits(const struct target_address *address)
                                  ? address->bytes[V4_AT] == IN_LOOPBACKNET
                                  : memcmp(address->bytes, &in6addr_loopback, RK_IP_SIZE) == 0;
 
-    return is_loopback || !is_loopback_only();
+    return is_loopback || !rk_is_loopback_only();
 }
 
 int connector_open(const struct sockaddr *to, const struct target_address *judged, uint16_t port)
@@ -100,5 +94,5 @@ bool connector_is_local(const struct target_address *address)
 
 uint32_t connector_resolve(const char *name, struct target_address *ret, uint32_t max)
 {
-    return is_loopback_only() ? 0 : resolver_system(name, ret, max);
+    return rk_is_loopback_only() ? 0 : resolver_system(name, ret, max);
 }

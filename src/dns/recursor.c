@@ -1,7 +1,6 @@
 #include "dns/recursor.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -10,6 +9,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/min.h"
+#include "base/net/network.h"
 #include "dns/upstream.h"
 
 enum {
@@ -79,15 +79,13 @@ static void log_failure(struct dns_recursor *recursor, const char *reason, uint6
 
 /* ---- attempts ---- */
 
-/* Tests set RK_LOOPBACK_ONLY=1, so that a wrong setting cannot reach another machine. */
 static bool is_forbidden(const struct in6_addr *address)
 {
-    const char *value = getenv("RK_LOOPBACK_ONLY");
     const bool is_loopback = IN6_IS_ADDR_V4MAPPED(address)
                                  ? address->s6_addr[V4_OFFSET] == IN_LOOPBACKNET
                                  : IN6_IS_ADDR_LOOPBACK(address);
 
-    return !is_loopback && value != NULL && strcmp(value, "1") == 0;
+    return !is_loopback && rk_is_loopback_only();
 }
 
 /* A connected socket receives only from its server, and reports ICMP errors. Returns -1 on failure. */

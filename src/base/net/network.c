@@ -1,6 +1,7 @@
 #include "base/net/network.h"
 
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -115,4 +116,11 @@ bool rk_networks_have(const struct rk_networks *networks, const uint8_t address[
         }
     }
     return false;
+}
+
+bool rk_is_loopback_only(void)
+{
+    const char *value = getenv("RK_LOOPBACK_ONLY");
+
+    return value != NULL && strcmp(value, "1") == 0;
 }

@@ -38,4 +38,8 @@ void rk_ip_write(const uint8_t address[RK_IP_SIZE], char text[RK_IP_TEXT_SIZE]);
 bool rk_networks_parse(const char *text, struct rk_networks *ret);
 bool rk_networks_have(const struct rk_networks *networks, const uint8_t address[RK_IP_SIZE]);
 
+/* Whether RK_LOOPBACK_ONLY=1 is in the environment. Tests set it, so that a wrong rule or setting cannot make a node
+ * contact another machine. */
+bool rk_is_loopback_only(void);
+
 #endif
