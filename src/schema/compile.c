@@ -46,8 +46,8 @@ static bool spend(struct compiler *compiler, const struct document_node *at, uin
 static bool expect(struct compiler *compiler, const struct rule *rule, bool is_valid,
                    const char *expected)
 {
-    return is_valid ||
-           fail(compiler, rule->value, "\"%s\" must be %s", keywords[rule->keyword].name, expected);
+    return is_valid || fail(compiler, rule->value, "\"%s\" must be %s",
+                            keyword_table[rule->keyword].name, expected);
 }
 
 static void *new_pointers(struct compiler *compiler, uint32_t count)
@@ -193,12 +193,13 @@ static bool compile_key_patterns(struct compiler *compiler, struct rule *rule)
 static bool compile_format(struct compiler *compiler, struct rule *rule)
 {
     for (uint32_t i = 0; i < FORMATS_COUNT; i++) {
-        if (text_is(rule->value->text, formats[i].name)) {
+        if (text_is(rule->value->text, format_table[i].name)) {
             rule->number = i;
             rule->patterns = new_pointers(compiler, 1);
-            const bool is_ok = compiler->formats[i] != NULL ||
-                               compile_regexp(compiler, rule->value, text_of(formats[i].pattern),
-                                              &compiler->formats[i]);
+            const bool is_ok =
+                compiler->formats[i] != NULL ||
+                compile_regexp(compiler, rule->value, text_of(format_table[i].pattern),
+                               &compiler->formats[i]);
             rule->patterns[0] = compiler->formats[i];
             return is_ok;
         }
@@ -276,7 +277,7 @@ static bool is_draft_7(const struct document_node *value)
 static bool compile_rule(struct compiler *compiler, const struct subschema *subschema,
                          struct rule *rule)
 {
-    const enum shape shape = keywords[rule->keyword].shape;
+    const enum shape shape = keyword_table[rule->keyword].shape;
     const bool is_string = rule->value->kind == DOCUMENT_STRING;
     const bool is_array = rule->value->kind == DOCUMENT_ARRAY;
     const bool is_list = is_array && rule->value->count > 0;
@@ -346,11 +347,11 @@ static bool check_keyword(struct compiler *compiler, const struct document_node 
                           excerpt_of(key->text).text);
     }
     /* Accepting the keyword would suggest that it is enforced. */
-    if (keyword != KEYWORD_REF && keywords[keyword].types != TYPES_NONE &&
+    if (keyword != KEYWORD_REF && keyword_table[keyword].types != TYPES_NONE &&
         document_find(object, text_of("$ref")) != NULL) {
         return fail(compiler, key,
                     "draft 7 ignores \"%s\" next to \"$ref\": move the reference into \"allOf\"",
-                    keywords[keyword].name);
+                    keyword_table[keyword].name);
     }
     return true;
 }
@@ -414,8 +415,8 @@ static bool check_cycles(struct compiler *compiler, struct subschema *subschema,
     return true;
 }
 
-bool compile(struct compiled *compiled, const struct document_node *root,
-             struct schema_budget *budget, struct schema_violation *violation)
+bool compile_schema(struct compiled *compiled, const struct document_node *root,
+                    struct schema_budget *budget, struct schema_violation *violation)
 {
     struct compiler compiler = {.compiled = compiled,
                                 .root = root,

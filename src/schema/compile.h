@@ -14,8 +14,8 @@ struct compiled {
 };
 
 /* The result refers to the document. Call compiled_done() even after a failure. */
-bool compile(struct compiled *compiled, const struct document_node *root,
-             struct schema_budget *budget, struct schema_violation *violation);
+bool compile_schema(struct compiled *compiled, const struct document_node *root,
+                    struct schema_budget *budget, struct schema_violation *violation);
 void compiled_done(struct compiled *compiled);
 
 #endif

@@ -11,7 +11,7 @@ enum { SUBSCHEMA_DEPTH_MAX = 512 };
 /* One keyword of a subschema. */
 struct rule {
     enum keyword keyword;
-    uint32_t number; /* a count, a set of types, or an index into `formats` */
+    uint32_t number; /* a count, a set of types, or an index into `format_table` */
     const struct document_node *value;
     /* One for each item or member of `value`, or a single one. A dependency on a list of names is NULL. */
     struct subschema **children;

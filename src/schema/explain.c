@@ -113,8 +113,8 @@ static void add_cause(struct message *message, const struct failure *failure)
         add_enum(message, rule->value);
         break;
     case KEYWORD_FORMAT:
-        add(message, "must be a valid %s, such as \"%s\"", formats[rule->number].name,
-            formats[rule->number].example);
+        add(message, "must be a valid %s, such as \"%s\"", format_table[rule->number].name,
+            format_table[rule->number].example);
         break;
     case KEYWORD_CONTAINS:
         add(message, "must contain an item that matches \"contains\" on line %u of the schema",
@@ -147,8 +147,8 @@ static void add_cause(struct message *message, const struct failure *failure)
     }
 }
 
-void explain(const struct failure *failure, const struct document_node *root,
-             struct schema_violation *violation)
+void explain_failure(const struct failure *failure, const struct document_node *root,
+                     struct schema_violation *violation)
 {
     struct message message = {""};
     const struct document_node *node = root;
@@ -163,11 +163,11 @@ void explain(const struct failure *failure, const struct document_node *root,
     }
     if (failure->choice != NULL) {
         add(&message, " (in the closest alternative of \"%s\")",
-            keywords[failure->choice->keyword].name);
+            keyword_table[failure->choice->keyword].name);
     }
-    report(violation, failure->at,
-           failure->rule != NULL ? keywords[failure->rule->keyword].name : "false", "%s",
-           message.text);
+    report_violation(violation, failure->at,
+                     failure->rule != NULL ? keyword_table[failure->rule->keyword].name : "false",
+                     "%s", message.text);
     for (uint32_t i = failure->depth; i-- > 0;) {
         node = report_path_child(violation, node, failure->route[i]);
     }

@@ -5,7 +5,7 @@
 #include "schema/validate.h"
 
 /* The message never quotes a value of the document, because the reader may lack permission to see it. */
-void explain(const struct failure *failure, const struct document_node *root,
-             struct schema_violation *violation);
+void explain_failure(const struct failure *failure, const struct document_node *root,
+                     struct schema_violation *violation);
 
 #endif

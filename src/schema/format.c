@@ -33,7 +33,7 @@
 
 #define WHOLE(pattern) "(?i)^(" pattern ")$"
 
-const struct format formats[FORMATS_COUNT] = {
+const struct format format_table[FORMATS_COUNT] = {
     {"date", WHOLE(DATE), 0, "2024-12-31"},
     {"time", WHOLE(TIME), 0, "23:59:00Z"},
     {"date-time", WHOLE(DATE "t" TIME), 0, "2024-12-31T23:59:00Z"},

@@ -13,6 +13,6 @@ struct format {
     const char *example;
 };
 
-extern const struct format formats[FORMATS_COUNT];
+extern const struct format format_table[FORMATS_COUNT];
 
 #endif

@@ -4,7 +4,7 @@
 #include "schema/text.h"
 
 #define KEYWORD_INFO(identifier, name, shape, types) {name, SHAPE_##shape, TYPES_##types},
-const struct keyword_info keywords[KEYWORDS_COUNT] = {KEYWORD_TABLE(KEYWORD_INFO)};
+const struct keyword_info keyword_table[KEYWORDS_COUNT] = {KEYWORD_TABLE(KEYWORD_INFO)};
 
 const char *const keyword_type_names[TYPE_NAMES_COUNT] = {"null",  "boolean", "number", "string",
                                                           "array", "object",  "integer"};
@@ -13,7 +13,7 @@ enum keyword keyword_find(struct rk_bytes name)
 {
     enum keyword keyword = 0;
 
-    while (keyword < KEYWORDS_COUNT && !text_is(name, keywords[keyword].name)) {
+    while (keyword < KEYWORDS_COUNT && !text_is(name, keyword_table[keyword].name)) {
         keyword++;
     }
     return keyword;
@@ -53,8 +53,8 @@ const char *keyword_suggest(struct rk_bytes name)
         }
     }
     for (size_t i = 0; i < KEYWORDS_COUNT; i++) {
-        if (strlen(keywords[i].name) > 4 && is_similar(name, text_of(keywords[i].name))) {
-            return keywords[i].name;
+        if (strlen(keyword_table[i].name) > 4 && is_similar(name, text_of(keyword_table[i].name))) {
+            return keyword_table[i].name;
         }
     }
     return NULL;

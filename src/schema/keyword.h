@@ -99,7 +99,7 @@ struct keyword_info {
     uint32_t types;
 };
 
-extern const struct keyword_info keywords[KEYWORDS_COUNT];
+extern const struct keyword_info keyword_table[KEYWORDS_COUNT];
 /* Indexed by the number of the type's bit. */
 extern const char *const keyword_type_names[TYPE_NAMES_COUNT];
 

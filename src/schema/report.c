@@ -63,8 +63,8 @@ void report_list(struct schema_violation *violation, const struct document_node 
     append(violation->message, sizeof(violation->message), text_of(message), false);
 }
 
-void report(struct schema_violation *violation, const struct document_node *at, const char *rule,
-            const char *format, ...)
+void report_violation(struct schema_violation *violation, const struct document_node *at,
+                      const char *rule, const char *format, ...)
 {
     va_list arguments;
 
@@ -75,8 +75,8 @@ void report(struct schema_violation *violation, const struct document_node *at, 
 
 void report_exhausted_budget(struct schema_violation *violation, const struct document_node *at)
 {
-    report(violation, at, "limit",
-           "the input is too large or too complex to check within the work limit");
+    report_violation(violation, at, "limit",
+                     "the input is too large or too complex to check within the work limit");
 }
 
 void report_path_key(struct schema_violation *violation, struct rk_bytes key)

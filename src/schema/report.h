@@ -17,8 +17,9 @@ struct excerpt excerpt_of(struct rk_bytes text);
 void report_list(struct schema_violation *violation, const struct document_node *at,
                  const char *rule, const char *format, va_list arguments)
     __attribute__((format(printf, 4, 0)));
-void report(struct schema_violation *violation, const struct document_node *at, const char *rule,
-            const char *format, ...) __attribute__((format(printf, 4, 5)));
+void report_violation(struct schema_violation *violation, const struct document_node *at,
+                      const char *rule, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 void report_exhausted_budget(struct schema_violation *violation, const struct document_node *at);
 
 /* Append one step to the path. */

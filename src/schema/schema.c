@@ -37,7 +37,7 @@ enum rk_status schema_compile(struct rk_bytes text, struct schema_budget *budget
     struct schema *schema = rk_heap_zalloc(1, sizeof(*schema));
 
     if (document_parse(text, detect_format(text), budget, &schema->document, violation) != RK_OK ||
-        !compile(&schema->compiled, document_root(schema->document), budget, violation)) {
+        !compile_schema(&schema->compiled, document_root(schema->document), budget, violation)) {
         schema_free(schema);
         return report_status(violation);
     }
@@ -66,14 +66,16 @@ enum rk_status schema_validate(const struct schema *schema, struct rk_bytes valu
         return status;
     }
     const struct document_node *root = document_root(document);
-    const enum validate_result result = validate(schema->compiled.root, root, budget, &failure);
+    const enum validate_result result =
+        validate_document(schema->compiled.root, root, budget, &failure);
     if (result == VALIDATE_INVALID) {
-        explain(&failure, root, violation);
+        explain_failure(&failure, root, violation);
     } else if (result == VALIDATE_EXHAUSTED) {
         report_exhausted_budget(violation, root);
     } else if (result == VALIDATE_TOO_DEEP) {
-        report(violation, root, "limit", "checking the value needs more than %d nested subschemas",
-               SUBSCHEMA_DEPTH_MAX);
+        report_violation(violation, root, "limit",
+                         "checking the value needs more than %d nested subschemas",
+                         SUBSCHEMA_DEPTH_MAX);
     }
     document_free(document);
     return result == VALIDATE_VALID ? RK_OK : report_status(violation);

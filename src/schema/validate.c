@@ -9,7 +9,7 @@
 
 enum { SUBSCHEMA_STEPS = 2, RULE_STEPS = 2, ALTERNATIVE_STEPS = 3 };
 
-/* After a limit is reached, every check fails at once and validate() disregards the result. */
+/* After a limit is reached, every check fails at once and validate_document() disregards the result. */
 struct validator {
     struct schema_budget *budget;
     struct failure *failure;
@@ -115,7 +115,7 @@ static bool matches(struct validator *validator, const struct regexp *regexp, st
 
 static bool has_format(struct validator *validator, const struct rule *rule, struct rk_bytes text)
 {
-    const uint32_t size_max = formats[rule->number].size_max;
+    const uint32_t size_max = format_table[rule->number].size_max;
 
     return (size_max == 0 || text.size <= size_max) && matches(validator, rule->patterns[0], text);
 }
@@ -440,7 +440,7 @@ static bool check(struct validator *validator, const struct subschema *subschema
     validator->depth++;
     for (uint32_t i = 0; is_valid && i < count; i++) {
         const struct rule *rule = &subschema->rules[i];
-        if ((keywords[rule->keyword].types & 1U << node->kind) == 0) {
+        if ((keyword_table[rule->keyword].types & 1U << node->kind) == 0) {
             continue;
         }
         is_valid = spend(validator, RULE_STEPS) ? check_rule(validator, subschema, rule, node)
@@ -451,8 +451,9 @@ static bool check(struct validator *validator, const struct subschema *subschema
     return is_valid;
 }
 
-enum validate_result validate(const struct subschema *schema, const struct document_node *root,
-                              struct schema_budget *budget, struct failure *failure)
+enum validate_result validate_document(const struct subschema *schema,
+                                       const struct document_node *root,
+                                       struct schema_budget *budget, struct failure *failure)
 {
     struct validator validator = {.budget = budget, .failure = failure};
     const bool is_valid = check(&validator, schema, root);

@@ -23,7 +23,8 @@ struct failure {
 enum validate_result { VALIDATE_VALID, VALIDATE_INVALID, VALIDATE_EXHAUSTED, VALIDATE_TOO_DEEP };
 
 /* Fills in *failure if the result is VALIDATE_INVALID. */
-enum validate_result validate(const struct subschema *schema, const struct document_node *root,
-                              struct schema_budget *budget, struct failure *failure);
+enum validate_result validate_document(const struct subschema *schema,
+                                       const struct document_node *root,
+                                       struct schema_budget *budget, struct failure *failure);
 
 #endif
