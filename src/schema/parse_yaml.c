@@ -288,11 +288,15 @@ static bool fail_parser(struct builder *builder, const yaml_parser_t *parser, st
                             "invalid YAML: unexpected character; indent with spaces instead of "
                             "tabs, and quote a string that starts with @, ` or %%");
     }
+    const char *hint =
+        memmem(text.data, text.size, "\xc2\xa0", 2) != NULL
+            ? "; the input contains a no-break space, which is not whitespace in YAML"
+            : "";
     if (parser->context == NULL) {
-        return builder_fail(builder, &at, "invalid YAML: %s", problem);
+        return builder_fail(builder, &at, "invalid YAML: %s%s", problem, hint);
     }
-    return builder_fail(builder, &at, "invalid YAML: %s %s that starts on line %zu", problem,
-                        parser->context, parser->context_mark.line + 1);
+    return builder_fail(builder, &at, "invalid YAML: %s %s that starts on line %zu%s", problem,
+                        parser->context, parser->context_mark.line + 1, hint);
 }
 
 /* libyaml compares each %TAG directive with all earlier ones before it returns an event. Counting the word wherever
