@@ -291,12 +291,16 @@ static void range_drop(struct omap *map, struct omap_path *left, struct omap_pat
 
 uint64_t omap_delete_prefix(struct omap *map, struct rk_bytes prefix)
 {
-    const uint64_t count = omap_prefix_total(map->root, prefix).count;
+    return omap_delete_range(map, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE},
+                             (struct omap_cut){.key = prefix, .side = OMAP_AFTER_PREFIX});
+}
+
+uint64_t omap_delete_range(struct omap *map, struct omap_cut low, struct omap_cut high)
+{
+    const uint64_t count = omap_range_total(map->root, low, high).count;
     if (count == 0) {
         return 0;
     }
-    const struct omap_cut low = {.key = prefix, .side = OMAP_BEFORE};
-    const struct omap_cut high = {.key = prefix, .side = OMAP_AFTER_PREFIX};
     struct omap_path left;
     struct omap_path right;
     path_to_cut(map, low, &left);

@@ -115,6 +115,7 @@ const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes 
 bool omap_item_is_whole(const struct omap_item *item);
 /* What an item with this entry adds to omap_total.digest. */
 uint64_t omap_entry_hash(const struct omap_entry *entry);
+struct rk_bytes omap_item_key(const struct omap_item *item);
 void omap_item_read(const struct omap_item *item, struct omap_entry *ret);
 
 struct omap_total omap_total(const struct omap_node *root);
@@ -134,6 +135,13 @@ struct omap_cut {
 /* Of the items between two cuts, of which `low` is not after `high`. */
 struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut low,
                                    struct omap_cut high);
+
+/* Like omap_delete_prefix(), for the keys between two cuts. `low` is not after `high`. */
+uint64_t omap_delete_range(struct omap *map, struct omap_cut low, struct omap_cut high);
+
+/* Returns the item that covers `offset` if the items are laid out in order with their omap_size_of(). The offset is
+ * less than the total size. O(log n). */
+const struct omap_item *omap_item_at_size(const struct omap_node *root, uint64_t offset);
 
 /* A place in a leaf; item NULL: past the end. */
 struct omap_place {
@@ -161,5 +169,17 @@ RK_MUST_USE bool omap_visit_changes(const struct omap_node *root, struct omap_ch
 /* The first item after the cut whose modify_index is above `after`; NULL: there is none. O(log n). */
 const struct omap_item *omap_next_change(const struct omap_node *root, struct omap_cut cut,
                                          uint64_t after);
+
+/* A search for the items with the greatest modify_index. */
+struct omap_newest {
+    uint64_t after;  /* only items above this index are visited; `visit` may raise it */
+    uint64_t before; /* and only items below this index; 0: no bound */
+    void (*visit)(void *context, const struct omap_item *item);
+    void *context;
+};
+/* Visits the items with the prefix in no fixed order. Subtrees with newer items come first, so that a rising `after`
+ * prunes most of the tree. */
+void omap_visit_newest(const struct omap_node *root, struct rk_bytes prefix,
+                       struct omap_newest *newest);
 
 #endif

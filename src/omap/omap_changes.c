@@ -66,3 +66,49 @@ const struct omap_item *omap_next_change(const struct omap_node *root, struct om
     }
     return found;
 }
+
+/* `low` and `high` are NULL where the node is not on that border of the range. */
+static void visit_newest(const struct omap_node *node, const struct omap_cut *low,
+                         const struct omap_cut *high, struct omap_newest *newest)
+{
+    const uint32_t first = low != NULL ? omap_node_cut_slot(node, *low) : 0;
+
+    if (node->level == 0) {
+        for (uint32_t end = high != NULL ? omap_node_cut_slot(node, *high) : node->count;
+             end > first; end--) {
+            const struct omap_item *item = node->keys[end - 1];
+            if (item->modify_index > newest->after &&
+                (newest->before == 0 || item->modify_index < newest->before)) {
+                newest->visit(newest->context, item);
+            }
+        }
+        return;
+    }
+    const struct omap_branch *branch = omap_branch_read(node);
+    const uint32_t last = high != NULL ? omap_node_cut_slot(node, *high) : node->count - 1U;
+    uint32_t order[OMAP_FANOUT];
+    uint32_t count = 0;
+    for (uint32_t slot = first; slot <= last; slot++) {
+        uint32_t at = count++;
+        for (; at > 0 && branch->totals[order[at - 1]].index_max < branch->totals[slot].index_max;
+             at--) {
+            order[at] = order[at - 1];
+        }
+        order[at] = slot;
+    }
+    for (uint32_t i = 0; i < count && branch->totals[order[i]].index_max > newest->after; i++) {
+        visit_newest(branch->children[order[i]], order[i] == first ? low : NULL,
+                     order[i] == last ? high : NULL, newest);
+    }
+}
+
+void omap_visit_newest(const struct omap_node *root, struct rk_bytes prefix,
+                       struct omap_newest *newest)
+{
+    const struct omap_cut low = {.key = prefix, .side = OMAP_BEFORE};
+    const struct omap_cut high = {.key = prefix, .side = OMAP_AFTER_PREFIX};
+
+    if (root != NULL) {
+        visit_newest(root, &low, &high, newest);
+    }
+}

@@ -65,7 +65,6 @@ struct omap_item *omap_item_new(struct omap_heap *heap, const struct omap_entry 
 struct omap_item *omap_separator_new(struct omap_heap *heap, const struct omap_item *left,
                                      const struct omap_item *right);
 void omap_item_free(struct omap_heap *heap, struct omap_item *item); /* at once */
-struct rk_bytes omap_item_key(const struct omap_item *item);
 bool omap_cut_is_above(struct omap_cut cut, const struct omap_item *item);
 
 static inline struct omap_total omap_item_total(const struct omap_item *item)

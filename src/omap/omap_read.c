@@ -95,6 +95,25 @@ struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut
     return total;
 }
 
+const struct omap_item *omap_item_at_size(const struct omap_node *root, uint64_t offset)
+{
+    const struct omap_node *node = root;
+    for (uint32_t slot = 0;;) {
+        RK_ASSERT(slot < node->count);
+        const uint64_t size = node->level > 0 ? omap_branch_read(node)->totals[slot].size
+                                              : omap_item_total(node->keys[slot]).size;
+        if (offset >= size) {
+            offset -= size;
+            slot++;
+        } else if (node->level == 0) {
+            return node->keys[slot];
+        } else {
+            node = omap_branch_read(node)->children[slot];
+            slot = 0;
+        }
+    }
+}
+
 /* --- walking --- */
 
 static struct omap_place place_none(void)

@@ -256,7 +256,7 @@ struct sm_command_node {
 
 /* A part of a restore. Another type of record than these needs a begin of its own, as the registry has:
  * all members must be able to read what is in the log. */
-enum { SM_RESTORE_TYPE_MAX = 14 };
+enum { SM_RESTORE_TYPE_MAX = 17 };
 #define SM_RESTORE_RECORDS_MAX (UINT64_C(1) << 40)
 struct sm_command_restore {
     uint64_t id;          /* drawn by who restores: the same in all parts */

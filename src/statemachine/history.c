@@ -157,6 +157,41 @@ void sm_history_add(struct sm_history *history, const struct sm_event *event)
     segment->last_index = event->index;
 }
 
+static bool has_value_of(const struct sm_history_segment *segment, struct rk_bytes key,
+                         bool is_prefix)
+{
+    struct record record;
+
+    for (uint32_t at = 0; at < segment->size;
+         at += record_size(record.key_size, record.value_size)) {
+        memcpy(&record, &segment->bytes[at], sizeof(record));
+        if (record.type == SM_EVENT_PUT &&
+            (is_prefix ? record.key_size >= key.size : record.key_size == key.size) &&
+            (key.size == 0 ||
+             memcmp(&segment->bytes[at + sizeof(record)], key.data, key.size) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void sm_history_forget(struct sm_history *history, struct rk_bytes key, bool is_prefix)
+{
+    const struct sm_history_segment *kept = history->first;
+
+    for (const struct sm_history_segment *at = history->first; at != NULL; at = at->next) {
+        if (has_value_of(at, key, is_prefix)) {
+            kept = at->next;
+        }
+    }
+    while (history->first != kept) {
+        retire_first(history);
+    }
+    if (history->first == NULL) {
+        history->last = NULL;
+    }
+}
+
 struct sm_history_view sm_history_view(const struct sm_history *history)
 {
     return (struct sm_history_view){

@@ -45,6 +45,10 @@ void sm_history_begin_after(struct sm_history *history, raft_index index);
  * its sequence is set here. */
 void sm_history_add(struct sm_history *history, const struct sm_event *event);
 
+/* Gives up the oldest segments, up to the last one that has a value of the key or prefix. A watch stream that is
+ * behind that point is reset. */
+void sm_history_forget(struct sm_history *history, struct rk_bytes key, bool is_prefix);
+
 /* What a root published now may read. */
 struct sm_history_view sm_history_view(const struct sm_history *history);
 

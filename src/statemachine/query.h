@@ -28,6 +28,22 @@ struct sm_history_view {
 struct sm_versions_state {
     bool is_configured;
     bool is_enabled;
+    bool includes_locks;
+    bool includes_ttl;
+    bool has_excludes;
+    uint64_t max_size;
+    uint64_t max_versions;
+    uint64_t max_age_ms;
+    uint64_t size_cap;         /* see struct sm_command_versions_trim */
+    uint64_t offset;           /* from an index to a position (versions/rows.h) */
+    raft_index restored_index; /* of the last restore; 0: none */
+    uint64_t floor_position;   /* no key can be read at an earlier position */
+    uint64_t floor_ms;         /* Unix time of the floor; SM_WALL_MS_MAX: not known yet */
+    uint64_t wall_ms;          /* Unix time of the latest write */
+    uint64_t wall_set_ms;      /* cluster time at which wall_ms was set */
+    uint64_t oldest_ms;        /* outside a sweep, no record is older than this Unix time */
+    uint64_t swept_ms;         /* Unix time of the last sweep */
+    uint64_t evictions;
 };
 
 struct sm_versions_root {

@@ -5,6 +5,7 @@
 #include "statemachine/lookup.h"
 #include "statemachine/result.h"
 #include "statemachine/tables.h"
+#include "statemachine/versions/revert.h"
 
 enum {
     /* Every table but that of the keys has indexes, of about its own size. */
@@ -89,6 +90,30 @@ static uint64_t put_growth(const struct sm_root *root, const struct sm_command_p
 {
     return row_growth(root->kv, put->key, put->value.size) +
            (put->ttl_ms > 0 ? INDEXED * row_growth(root->ttls, put->key, 0) : 0);
+}
+
+static uint64_t revert_growth(const struct sm_root *root, const struct sm_command_revert *revert)
+{
+    const struct sm_versions_scope scope = {revert->key, revert->is_prefix};
+    struct sm_versions_point oldest;
+    struct sm_revert_change change;
+    struct sm_revert_plan plan;
+    uint64_t added = 0;
+    uint64_t removed = 0;
+
+    if (sm_versions_check(root, scope, revert->to, &oldest) != SM_VERSIONS_AVAILABLE) {
+        return 0;
+    }
+    sm_revert_plan_init(&plan, root, revert);
+    while (sm_revert_plan_next(&plan, &change)) {
+        if (change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE) {
+            added += omap_size_of(change.key.size, change.value.size);
+        }
+        if (change.action == SM_REVERT_DELETE || change.action == SM_REVERT_UPDATE) {
+            removed += row_size(root->kv, change.key);
+        }
+    }
+    return excess(added, removed);
 }
 
 static uint64_t op_growth(const struct sm_root *root, const struct sm_kv_op *op)
@@ -213,7 +238,6 @@ static void decode(struct rk_bytes bytes, struct sm_command *ret)
     case SM_COMMAND_VERSIONS_CONFIG:           \
     case SM_COMMAND_VERSIONS_TRIM:             \
     case SM_COMMAND_KV_FORGET:                 \
-    case SM_COMMAND_KV_REVERT:                 \
     case SM_COMMAND_ANNOTATED:                 \
     case SM_COMMAND_ONCE:                      \
     case SM_COMMAND_GUARDED:
@@ -229,6 +253,8 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_KV_PUT:
     case SM_COMMAND_KV_PUT_TTL:
         return put_growth(root, &command->put);
+    case SM_COMMAND_KV_REVERT:
+        return revert_growth(root, &command->revert);
     case SM_COMMAND_KV_OP:
         return op_growth(root, &command->op);
     case SM_COMMAND_TXN:

@@ -19,6 +19,7 @@
  * deleting small keys would free nothing. */
 enum { SM_SIZE_FREE_TOMBSTONES = 16 << 20 };
 
+/* Excludes the key history, which shrinks to make room (sm_versions_usage()). */
 uint64_t sm_size(const struct sm_root *root);
 
 /* Returns the size after a restore of an image. `totals` is indexed by enum sm_image_type. */

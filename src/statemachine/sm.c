@@ -30,6 +30,8 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
         &sm->registry.orders,
         &sm->ties,
         &sm->schemas,
+        &sm->versions.records,
+        &sm->versions.notes,
     };
     return maps[i];
 }
@@ -43,6 +45,7 @@ struct sm *sm_new(void)
     }
     sm_tombstones_init(&sm->tombstones, &sm->heap);
     sm_history_init(&sm->history, &sm->heap);
+    sm_versions_init(&sm->versions);
     sm->registry.on_check_lost = sm_ties_lose;
     sm->registry.owner = sm;
     sm->answer_cost_max = SM_TXN_COST_MAX;
@@ -64,6 +67,7 @@ void sm_free(struct sm *sm)
     }
     sm_tombstones_clear(&sm->tombstones);
     sm_history_done(&sm->history);
+    sm_versions_done(&sm->versions);
     omap_heap_done(&sm->heap);
     rk_heap_free(sm->known_rights);
     rk_heap_free(sm);
@@ -109,8 +113,10 @@ enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_b
     sm_result_init(ret);
     ret->index = place->index;
     sm_restore_pass(sm, place, &decoded);
+    sm_versions_begin_entry(&sm->versions, place);
     sm_apply_command(sm, place, &decoded, ret);
     sm_ties_end_lost(sm, place);
+    sm_versions_end_entry(&sm->versions);
     registry_entry_end(&sm->registry);
     ret->accepted = ret->reason == SM_DONE;
     pass(sm, place);
@@ -162,6 +168,7 @@ struct sm_root sm_view(const struct sm *sm)
         .acl_index = sm->registry.acl_index,
         .lineage = sm->lineage,
         .history = sm_history_view(&sm->history),
+        .versions = {sm->versions.records.root, sm->versions.notes.root, sm->versions.state},
     };
 }
 

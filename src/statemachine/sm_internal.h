@@ -10,6 +10,7 @@
 #include "statemachine/history.h"
 #include "statemachine/sm.h"
 #include "statemachine/tombstones.h"
+#include "statemachine/versions/store.h"
 
 /* What is kept about a lock, a lock-delay and a session stands in these maps as (key: value;
  * numbers): locks, a key: the session's id; create_index: of the taking. delays, a key: nothing;
@@ -37,6 +38,7 @@ struct sm {
     uint32_t feature_level;   /* of the cluster */
     bool is_changed;          /* since the last publication */
     struct sm_history history;
+    struct sm_versions versions;
     uint64_t answer_cost_max;  /* of a transaction; see txn.h */
     raft_index restored_index; /* of the restore that this state came by since the start; 0: none */
     uint64_t lineage;          /* the version that it took over at */
@@ -63,13 +65,14 @@ struct sm {
 };
 
 /* sm.c: all the maps there are, one by one. */
-enum { SM_MAPS_COUNT = 16 };
+enum { SM_MAPS_COUNT = 18 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */
 /* What is stored about the key; false: nothing, and *ret is all zero. */
 bool sm_kv_find(const struct sm *sm, struct rk_bytes key, struct omap_entry *ret);
-/* Stores the entry: `changed` holds key, value, flags and lock_index, `old` what was there. */
+/* Stores the entry: `changed` holds key, value, flags and lock_index, `old` what was there. The caller has
+ * passed `old` to sm_versions_record(). */
 void sm_kv_store(struct sm *sm, raft_index index, const struct omap_entry *changed,
                  const struct omap_entry *old);
 /* Deletes a key that is there, its lock and its time to live; leaves a tombstone. */

@@ -34,9 +34,12 @@ void sm_kv_store(struct sm *sm, raft_index index, const struct omap_entry *chang
 
 void sm_kv_remove(struct sm *sm, raft_index index, struct rk_bytes key)
 {
-    const bool was_there = omap_delete(&sm->kv, key);
+    struct omap_entry old;
+    const bool was_there = sm_kv_find(sm, key, &old);
 
     RK_ASSERT(was_there);
+    sm_versions_record(sm, &old, SM_WRITE_DELETE);
+    (void)omap_delete(&sm->kv, key);
     sm_tell_removed(sm, index, key);
     sm_lock_drop(sm, key);
     sm_ttl_set(sm, NULL, key, 0);

@@ -239,6 +239,7 @@ void sm_lock_take(struct sm *sm, const struct sm_place *place, const struct sm_k
     if (is_held && !op_changes(op, &old) && sm_ttl_of(sm, op->key) == 0) {
         return;
     }
+    sm_versions_record(sm, &old, SM_WRITE_LOCK);
     if (!is_held) {
         delay_forget(sm, op->key);
         lock_take(sm, index, op);
@@ -261,6 +262,7 @@ void sm_lock_give_back(struct sm *sm, const struct sm_place *place, const struct
     const bool exists = sm_kv_find(sm, op->key, &old);
 
     RK_ASSERT(exists); /* what is locked is there */
+    sm_versions_record(sm, &old, SM_WRITE_LOCK);
     sm_lock_drop(sm, op->key);
     sm_kv_store(
         sm, place->index,
@@ -280,6 +282,8 @@ static void let_go(struct sm *sm, raft_index index, struct rk_bytes key, bool de
     if (deletes_keys) {
         sm_kv_remove(sm, index, key);
     } else {
+        sm_versions_record(sm, &old,
+                           sm_ttl_of(sm, key) > 0 ? SM_WRITE_LOCK | SM_WRITE_TTL : SM_WRITE_LOCK);
         (void)omap_delete(&sm->locks, key);
         sm_kv_store(sm, index, &old, &old);
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "statemachine/feature.h"
+#include "statemachine/versions/rows.h"
 
 static uint64_t digest_step(uint64_t digest, uint64_t value)
 {
@@ -25,6 +26,12 @@ uint64_t sm_digest_of(const struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1
     digest = digest_step(digest, numbers->session_index);
     digest = digest_step(digest, numbers->time_ms);
     digest = digest_step(digest, numbers->tombstone_floor);
+    if (numbers->versions.state.is_configured) {
+        uint8_t state[VERSIONS_STATE_SIZE];
+        versions_state_encode(&numbers->versions.state, state);
+        digest = digest_step(digest, omap_entry_hash(&(struct omap_entry){
+                                         .value = {.data = state, .size = sizeof(state)}}));
+    }
     /* At the first level it is what versions before there were levels come to. */
     return numbers->feature_level > RK_FEATURE_LEVEL_FIRST
                ? digest_step(digest, numbers->feature_level)
@@ -45,6 +52,8 @@ void sm_table_totals(const struct sm_root *root, struct omap_total ret[SM_IMAGE_
         [SM_IMAGE_CATALOG] = omap_total(root->catalog),
         [SM_IMAGE_REGISTRY] = omap_total(root->registry.rows),
         [SM_IMAGE_SCHEMAS] = omap_total(root->schemas),
+        [SM_IMAGE_VERSIONS] = omap_total(root->versions.records),
+        [SM_IMAGE_VERSIONS_NOTES] = omap_total(root->versions.notes),
     };
 
     memcpy(ret, totals, sizeof(totals));

@@ -26,10 +26,14 @@ enum sm_image_type {
     SM_IMAGE_FEATURE_LEVEL = 11,
     SM_IMAGE_HISTORY = 12,
     SM_IMAGE_REGISTRY = 13,
+    /* The following types need feature level 7. */
     SM_IMAGE_SCHEMAS = 14,
+    SM_IMAGE_VERSIONS_STATE = 15,
+    SM_IMAGE_VERSIONS = 16,
+    SM_IMAGE_VERSIONS_NOTES = 17,
 
-    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_SCHEMAS, /* from SM_IMAGE_KV on these hold entries, but for
-                                                    the level and the history */
+    /* From SM_IMAGE_KV on, all types hold entries, except the level, the history and SM_IMAGE_VERSIONS_STATE. */
+    SM_IMAGE_TABLE_TYPE_MAX = SM_IMAGE_VERSIONS_NOTES,
 };
 
 /* Stores the totals of each table at the index of its type. Types that are not tables get zeros. */

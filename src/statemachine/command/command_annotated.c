@@ -152,6 +152,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     const enum rk_status status = sm_command_decode(command->annotated.command, &inner);
 
     RK_ASSERT(status == RK_OK); /* checked when the wrapper was decoded */
+    sm_versions_annotate(&sm->versions, &command->annotated);
     sm->validated_index = command->annotated.validated_index;
     sm_apply_command(sm, place, &inner, ret);
     sm->validated_index = 0;

@@ -112,6 +112,7 @@ static enum rk_status prefix_decode(struct rk_bytes bytes, struct sm_command *re
 void sm_kv_apply_delete_prefix(struct sm *sm, raft_index index,
                                const struct sm_command_delete_prefix *command)
 {
+    sm_versions_record_delete_prefix(sm, command->prefix);
     sm_tell_removing_prefix(sm, index, command->prefix);
     if (omap_delete_prefix(&sm->kv, command->prefix) > 0) {
         (void)omap_delete_prefix(&sm->locks, command->prefix);

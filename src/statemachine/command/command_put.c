@@ -88,6 +88,7 @@ void sm_kv_apply_put(struct sm *sm, const struct sm_place *place, const struct s
         return;
     }
     if (changes(put, &old) || sm_ttl_of(sm, put->key) != put->ttl_ms) {
+        sm_versions_record(sm, &old, put->ttl_ms > 0 ? SM_WRITE_TTL : SM_WRITE_PLAIN);
         sm_kv_store(sm, place->index,
                     &(struct omap_entry){.key = put->key,
                                          .value = put->value,

@@ -90,6 +90,8 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     if (ret->reason != SM_DONE) {
         return;
     }
+    sm_versions_record(sm, &(struct omap_entry){.key = rename->new_key},
+                       sm_ttl_of(sm, rename->key) > 0 ? SM_WRITE_TTL : SM_WRITE_PLAIN);
     sm_kv_store(
         sm, place->index,
         &(struct omap_entry){.key = rename->new_key, .value = old.value, .flags = old.flags},

@@ -84,11 +84,60 @@ enum rk_status sm_revert_outcome_decode(struct rk_bytes body, struct sm_revert_o
     return RK_OK;
 }
 
+static void apply_change(struct sm *sm, const struct sm_place *place,
+                         const struct sm_revert_change *change)
+{
+    const struct sm_command_put put = {
+        .key = change->key, .value = change->value, .flags = change->flags};
+    struct sm_result ignored = {.reason = SM_DONE};
+
+    if (change->action == SM_REVERT_DELETE) {
+        sm_kv_remove(sm, place->index, change->key);
+    } else {
+        sm_kv_apply_put(sm, place, &put, &ignored);
+    }
+}
+
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
-    (void)sm, (void)place, (void)command; /*REVERT*/
-    ret->reason = SM_HISTORY_DISABLED;
+    const struct sm_command_revert *revert = &command->revert;
+    const struct sm_root root = sm_view(sm);
+    struct sm_versions_point oldest;
+    struct sm_revert_plan plan;
+    struct sm_revert_change change;
+    struct sm_revert_outcome outcome = {.changes_count = 0};
+    const enum sm_versions_status status = sm_versions_check(
+        &root, (struct sm_versions_scope){revert->key, revert->is_prefix}, revert->to, &oldest);
+
+    if (status != SM_VERSIONS_AVAILABLE) {
+        ret->reason = status == SM_VERSIONS_DISABLED ? SM_HISTORY_DISABLED : SM_HISTORY_GONE;
+        return;
+    }
+    /* A write invalidates `root`, but not the keys and values that were read from it. */
+    struct sm_revert_change *changes = rk_heap_alloc(SM_REVERT_CHANGES_MAX * sizeof(*changes));
+    sm_revert_plan_init(&plan, &root, revert);
+    while (sm_revert_plan_next(&plan, &change)) {
+        if (change.action == SM_REVERT_SKIP) {
+            outcome.skipped_count++;
+        } else {
+            changes[outcome.changes_count++] = change;
+        }
+    }
+    if (plan.has_more && revert->limit == 0) {
+        ret->reason = SM_RESULT_TOO_LARGE;
+    } else if (plan.is_conflict) {
+        ret->reason = SM_STALE_INDEX;
+    } else {
+        for (uint32_t i = 0; i < outcome.changes_count; i++) {
+            apply_change(sm, place, &changes[i]);
+        }
+        if (plan.has_more) {
+            outcome.continue_after = plan.last_key;
+        }
+        sm_revert_outcome_encode(&outcome, &ret->body);
+    }
+    rk_heap_free(changes);
 }
 
 static void show(const struct sm_command *command, struct rk_json *json)

@@ -11,6 +11,7 @@
  */
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
+#include "statemachine/versions/evict.h"
 
 enum {
     CONFIG_FIXED_SIZE = 40,
@@ -112,8 +113,9 @@ static enum rk_status config_decode(struct rk_bytes bytes, struct sm_command *re
 static void config_apply(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
-    (void)sm, (void)place, (void)command; /*CONFIG*/
-    ret->reason = SM_HISTORY_DISABLED;
+    (void)place;
+    (void)ret;
+    sm_versions_configure(sm, &command->versions_config);
 }
 
 static void config_show(const struct sm_command *command, struct rk_json *json)
@@ -180,8 +182,9 @@ static enum rk_status trim_decode(struct rk_bytes bytes, struct sm_command *ret)
 static void trim_apply(struct sm *sm, const struct sm_place *place,
                        const struct sm_command *command, struct sm_result *ret)
 {
-    (void)sm, (void)place, (void)command; /*TRIM*/
-    ret->reason = SM_HISTORY_DISABLED;
+    (void)place;
+    (void)ret;
+    sm_versions_trim(&sm->versions, &command->versions_trim);
 }
 
 static void trim_show(const struct sm_command *command, struct rk_json *json)
@@ -231,8 +234,18 @@ static enum rk_status forget_decode(struct rk_bytes bytes, struct sm_command *re
 static void forget_apply(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
-    (void)sm, (void)place, (void)command; /*FORGET*/
-    ret->reason = SM_HISTORY_DISABLED;
+    const struct sm_versions_scope scope = {command->forget.key, command->forget.is_prefix};
+
+    (void)place;
+    if (!sm->versions.state.is_enabled) {
+        ret->reason = SM_HISTORY_DISABLED;
+        return;
+    }
+    const struct gap_mark newest = evict_scope(&sm->versions, scope);
+    if (newest.position > 0) {
+        gaps_add(&sm->versions, scope.key, scope, newest);
+    }
+    sm_history_forget(&sm->history, scope.key, scope.is_prefix);
 }
 
 static void forget_show(const struct sm_command *command, struct rk_json *json)

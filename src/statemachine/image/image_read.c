@@ -7,7 +7,7 @@
 #include "statemachine/size.h"
 
 _Static_assert(SM_IMAGE_ENTRY_SIZE_MAX ==
-                   IMAGE_ENTRY_FIXED_SIZE + RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX,
+                   IMAGE_ENTRY_FIXED_SIZE + SM_IMAGE_KEY_SIZE_MAX + SM_IMAGE_VALUE_SIZE_MAX,
                "the largest entry fits a record");
 
 struct sm_image_reader {
@@ -30,7 +30,7 @@ struct sm_image_reader *sm_image_reader_new(void)
     struct sm_image_reader *reader = rk_heap_zalloc(1, sizeof(*reader));
 
     reader->sm = sm_new();
-    rk_buf_init(&reader->after, RK_KEY_SIZE_MAX);
+    rk_buf_init(&reader->after, SM_IMAGE_KEY_SIZE_MAX);
     return reader;
 }
 
@@ -99,7 +99,7 @@ enum rk_status sm_image_entry_next(struct rk_bytes *rest, struct omap_entry *ret
     const uint8_t *from = rest->data;
     const uint32_t key_size = rk_le_u32(from);
     const uint32_t value_size = rk_le_u32(from + 4);
-    if (key_size > RK_KEY_SIZE_MAX || value_size > RK_VALUE_SIZE_MAX ||
+    if (key_size > SM_IMAGE_KEY_SIZE_MAX || value_size > SM_IMAGE_VALUE_SIZE_MAX ||
         rest->size - IMAGE_ENTRY_FIXED_SIZE < key_size + value_size) {
         return RK_CORRUPT;
     }
@@ -116,11 +116,24 @@ enum rk_status sm_image_entry_next(struct rk_bytes *rest, struct omap_entry *ret
     return RK_OK;
 }
 
+static bool is_within_limits(const struct sm_image_reader *reader,
+                             const struct sm_image_table *table, const struct omap_entry *entry)
+{
+    const struct sm_versions_state *state = &reader->sm->versions.state;
+
+    if (table->has_positions) {
+        return state->is_configured &&
+               entry->modify_index <= versions_position(state, reader->last_applied);
+    }
+    return entry->key.size <= RK_KEY_SIZE_MAX && entry->value.size <= RK_VALUE_SIZE_MAX &&
+           entry->modify_index <= reader->last_applied;
+}
+
 static bool is_legal(const struct sm_image_reader *reader, const struct sm_image_table *table,
                      const struct omap_entry *entry)
 {
     return entry->create_index > 0 && entry->create_index <= entry->modify_index &&
-           entry->modify_index <= reader->last_applied &&
+           is_within_limits(reader, table, entry) &&
            (!reader->has_after ||
             omap_bytes_compare(rk_buf_bytes(&reader->after), entry->key) < 0) &&
            table->is_legal(entry);
@@ -148,7 +161,7 @@ static void keep(struct sm_image_reader *reader, const struct sm_image_table *ta
         count(reader, table->type, entry);
         return;
     }
-    if (reader->restore != NULL) {
+    if (reader->restore != NULL && !table->has_positions) {
         sm_restore_adapt(reader->restore, table->type, entry);
         sm_restore_follow(reader->sm, table->type, entry);
     }
@@ -191,6 +204,11 @@ static enum rk_status read_record(struct sm_image_reader *reader, uint8_t type,
     const struct sm_image_table *table = sm_image_table_of(type);
     if (table == NULL || type < reader->type || reader->type == SM_IMAGE_HISTORY ||
         (type == reader->type && reader->size < SM_IMAGE_RECORD_SIZE_TARGET)) {
+        return RK_CORRUPT;
+    }
+    /* A backup's feature level decides which members may receive its records. */
+    if (reader->totals != NULL && type > SM_IMAGE_REGISTRY &&
+        reader->sm->feature_level < SM_VERSIONS_LEVEL) {
         return RK_CORRUPT;
     }
     if (table->read != NULL) {

@@ -4,6 +4,7 @@
 #include "statemachine/catalog.h"
 #include "statemachine/feature.h"
 #include "statemachine/schemas.h"
+#include "statemachine/versions/rows.h"
 
 static bool kv_is_legal(const struct omap_entry *entry)
 {
@@ -92,6 +93,21 @@ static enum rk_status feature_level_read(struct sm *sm, struct rk_bytes body)
     return RK_OK;
 }
 
+static void versions_state_append(struct rk_buf *buf, const struct sm_root *root)
+{
+    uint8_t state[VERSIONS_STATE_SIZE];
+
+    if (root->versions.state.is_configured) {
+        versions_state_encode(&root->versions.state, state);
+        rk_buf_append(buf, state, sizeof(state));
+    }
+}
+
+static enum rk_status versions_state_read(struct sm *sm, struct rk_bytes body)
+{
+    return versions_state_decode(body, &sm->versions.state);
+}
+
 const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT] = {
     {.type = SM_IMAGE_KV,
      .root_offset = offsetof(struct sm_root, kv),
@@ -138,6 +154,17 @@ const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT] = {
      .root_offset = offsetof(struct sm_root, schemas),
      .map_offset = offsetof(struct sm, schemas),
      .is_legal = schema_is_legal},
+    {.type = SM_IMAGE_VERSIONS_STATE, .append = versions_state_append, .read = versions_state_read},
+    {.type = SM_IMAGE_VERSIONS,
+     .root_offset = offsetof(struct sm_root, versions.records),
+     .map_offset = offsetof(struct sm, versions.records),
+     .is_legal = undo_row_is_legal,
+     .has_positions = true},
+    {.type = SM_IMAGE_VERSIONS_NOTES,
+     .root_offset = offsetof(struct sm_root, versions.notes),
+     .map_offset = offsetof(struct sm, versions.notes),
+     .is_legal = note_row_is_legal,
+     .has_positions = true},
 };
 
 const struct omap_node *sm_image_table_root(const struct sm_image_table *table,

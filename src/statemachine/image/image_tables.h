@@ -14,7 +14,7 @@ enum {
     IMAGE_NUMBERS_COUNT = 6,
     IMAGE_NUMBERS_SIZE = 8 + IMAGE_NUMBERS_COUNT * 8,
     IMAGE_ENTRY_FIXED_SIZE = 40,
-    IMAGE_TABLES_COUNT = 12,
+    IMAGE_TABLES_COUNT = 15,
 };
 
 /* One map of the state machine, or what is one record. */
@@ -23,6 +23,8 @@ struct sm_image_table {
     size_t root_offset; /* in struct sm_root: const struct omap_node * */
     size_t map_offset;  /* in struct sm: struct omap */
     bool (*is_legal)(const struct omap_entry *entry);
+    bool
+        has_positions; /* instead of indexes (versions/rows.h); the entries may be a little larger */
 
     /* One record: appends its body, unless there is nothing to say. NULL: a map. */
     void (*append)(struct rk_buf *buf, const struct sm_root *root);

@@ -10,6 +10,8 @@
  * their whole time to live anew; what else ends by itself keeps what was left of its time. There are no
  * tombstones: below the end no index is told. The cluster's own nodes and its feature level stay.
  *
+ * The backup's key history can still be listed, but no key can be read at an index before the end.
+ *
  * The records gather in a state machine of their own beside the one in force, which goes on answering.
  * The end makes it the successor; the caller of sm_apply() puts it in the place of the old one.
  *

@@ -196,6 +196,7 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
     sm->restore = NULL;
     RK_ASSERT(sm->successor == NULL);
     struct sm *successor = restore->successor;
+    sm_versions_restore(&successor->versions, &sm->versions, successor->last_applied, place);
     successor->last_applied = place->index;
     successor->time_ms = place->time_ms > sm->time_ms ? place->time_ms : sm->time_ms;
     successor->kv_index = place->index;

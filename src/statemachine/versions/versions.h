@@ -32,6 +32,8 @@ static inline bool sm_versions_want_annotation(const struct sm_root *root)
            (!root->versions.state.is_configured && root->kv_index == 0);
 }
 
+extern const struct sm_versions_state sm_versions_defaults;
+
 /* Returns the current settings, with all bits of `fields` set. */
 struct sm_command_versions_config sm_versions_config(const struct sm_root *root);
 
@@ -43,7 +45,13 @@ struct sm_versions_usage {
 };
 struct sm_versions_usage sm_versions_usage(const struct sm_root *root);
 
+/* Returns the Unix time from which SM_COMMAND_VERSIONS_TRIM has keys to sweep, or UINT64_MAX. */
+uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions);
+
 /* -- points in time -- */
+
+/* Returns the Unix time that a write without an annotation, such as an expiry, gets at cluster time `time_ms`. */
+uint64_t sm_versions_wall_ms(const struct sm_versions_state *state, uint64_t time_ms);
 
 struct sm_versions_point {
     raft_index index;

@@ -1,0 +1,256 @@
+/* changelog.c -- lists the versions of a key or prefix, newest first.
+ *
+ * The position of a version is twice that of its record. The odd number before it belongs to the value that the record
+ * replaced, which is listed if no record wrote it.
+ */
+#include "base/heap.h"
+#include "statemachine/versions/rows.h"
+
+static void set_value(struct sm_version *version, const struct sm_kv_entry *entry)
+{
+    version->has_value = true;
+    version->value = entry->value;
+    version->flags = entry->flags;
+}
+
+static void read_author(const struct sm_root *root, const struct undo_record *record,
+                        struct sm_author *ret)
+{
+    struct omap_entry shared = {.value = record->author};
+    struct row_key row;
+
+    if ((record->bits & UNDO_SHARES_AUTHOR) != 0) {
+        (void)note_find(root->versions.notes, note_author_key(&row, record->position), &shared);
+    }
+    if (sm_author_decode(shared.value, ret) != RK_OK) {
+        *ret = (struct sm_author){.has_accessor = false};
+    }
+}
+
+/* The value that a write stored is in the key's next record, or is still live. */
+static struct sm_version version_of(const struct sm_root *root, const struct undo_record *record)
+{
+    struct sm_version version = {
+        .key = record->key,
+        .index = versions_index(&root->versions.state, record->position),
+        .position = 2 * record->position,
+        .cause = record->cause,
+        .wall_ms = record->wall_ms,
+        .is_deleted = (record->bits & UNDO_DELETES) != 0,
+        .is_prefix = (record->bits & UNDO_IS_PREFIX) != 0,
+    };
+    struct undo_record next;
+    struct sm_kv_entry live;
+
+    read_author(root, record, &version.author);
+    if (undo_find_after(root->versions.records, record->key, record->position, &next)) {
+        if ((next.bits & UNDO_FOLLOWS) != 0) {
+            set_value(&version, &next.before);
+        }
+    } else if (sm_kv_get(root, record->key, &live) &&
+               undo_wrote(&root->versions.state, record, &live)) {
+        set_value(&version, &live);
+    }
+    return version;
+}
+
+/* Returns the position after which records are listed. */
+static uint64_t since_position(const struct sm_root *root, const struct sm_versions_query *query)
+{
+    const struct sm_versions_state *state = &root->versions.state;
+
+    if (query->since_index == 0) {
+        return 0;
+    }
+    if (query->since_index > root->last_applied) {
+        return versions_position(state, root->last_applied);
+    }
+    return versions_position(state, query->since_index > state->restored_index
+                                        ? query->since_index
+                                        : state->restored_index);
+}
+
+static bool may_read(const struct sm_versions_query *query, struct rk_bytes key)
+{
+    return query->reader == NULL || acl_allows(query->reader, ACL_KEY, key, ACL_READ);
+}
+
+/* -- one key -- */
+
+struct page {
+    const struct sm_versions_query *query;
+    struct sm_version *versions;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+static void page_add(struct page *page, const struct sm_version *version)
+{
+    const struct sm_versions_query *query = page->query;
+
+    if (page->count < page->capacity &&
+        (query->after_position == 0 || version->position < query->after_position) &&
+        (query->since_index == 0 || version->index > query->since_index) &&
+        (query->since_wall_ms == 0 || version->wall_ms > query->since_wall_ms)) {
+        page->versions[page->count++] = *version;
+    }
+}
+
+static void page_add_unrecorded(struct page *page, const struct sm_kv_entry *entry,
+                                raft_index index, uint64_t position)
+{
+    struct sm_version version = {.key = entry->key, .index = index, .position = position};
+
+    set_value(&version, entry);
+    page_add(page, &version);
+}
+
+static void list_key(const struct sm_root *root, struct page *page)
+{
+    const struct sm_versions_root *versions = &root->versions;
+    const struct sm_versions_query *query = page->query;
+    const struct rk_bytes key = query->scope.key;
+    const uint64_t since = since_position(root, query);
+    uint64_t before = query->after_position == 0 ? UINT64_MAX : query->after_position / 2 + 1;
+    struct undo_record record;
+    struct undo_record previous;
+    struct sm_kv_entry live;
+
+    if (sm_kv_get(root, key, &live) &&
+        !(undo_find_before(versions->records, key, UINT64_MAX, &record) &&
+          undo_wrote(&versions->state, &record, &live))) {
+        page_add_unrecorded(page, &live, live.modify_index,
+                            2 * versions_position(&versions->state, root->last_applied) + 1);
+    }
+    while (page->count < page->capacity &&
+           undo_find_before(versions->records, key, before, &record) && record.position > since &&
+           record.wall_ms >= query->since_wall_ms) {
+        const struct sm_version version = version_of(root, &record);
+        page_add(page, &version);
+        before = record.position;
+        if ((record.bits & UNDO_HAS_BEFORE) != 0 &&
+            ((record.bits & UNDO_FOLLOWS) == 0 ||
+             !undo_find_before(versions->records, key, before, &previous))) {
+            page_add_unrecorded(page, &record.before,
+                                version.index != 0 ? record.before.modify_index : 0,
+                                version.position - 1);
+        }
+    }
+}
+
+/* -- a prefix -- */
+
+struct candidate {
+    uint64_t position;
+    const struct omap_item *item;
+};
+
+/* A binary heap of the best records so far. Its root is the one that would be listed last. */
+struct search {
+    struct omap_newest walk;
+    const struct sm_versions_query *query;
+    struct candidate *heap;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+static bool is_listed_after(struct candidate a, struct candidate b)
+{
+    return a.position != b.position
+               ? a.position < b.position
+               : omap_bytes_compare(undo_key_of(a.item), undo_key_of(b.item)) > 0;
+}
+
+static void heap_push(struct search *search, struct candidate candidate)
+{
+    uint32_t at = search->count++;
+
+    for (; at > 0 && is_listed_after(candidate, search->heap[(at - 1) / 2]); at = (at - 1) / 2) {
+        search->heap[at] = search->heap[(at - 1) / 2];
+    }
+    search->heap[at] = candidate;
+}
+
+static void heap_pop(struct search *search)
+{
+    struct candidate *heap = search->heap;
+    const struct candidate moved = heap[--search->count];
+    uint32_t at = 0;
+
+    for (uint32_t child = 1; child < search->count; child = 2 * at + 1) {
+        child += child + 1 < search->count && is_listed_after(heap[child + 1], heap[child]);
+        if (!is_listed_after(heap[child], moved)) {
+            break;
+        }
+        heap[at] = heap[child];
+        at = child;
+    }
+    heap[at] = moved;
+}
+
+static void visit(void *context, const struct omap_item *item)
+{
+    struct search *search = context;
+    const struct sm_versions_query *query = search->query;
+    struct undo_record record;
+
+    undo_read(item, &record);
+    const struct candidate candidate = {.position = record.position, .item = item};
+    if (query->since_wall_ms > 0 && record.wall_ms <= query->since_wall_ms) {
+        search->walk.after = record.position;
+        return;
+    }
+    if ((2 * record.position == query->after_position &&
+         omap_bytes_compare(record.key, query->after_key) <= 0) ||
+        (search->count == search->capacity && is_listed_after(candidate, search->heap[0])) ||
+        !may_read(query, record.key)) {
+        return;
+    }
+    if (search->count == search->capacity) {
+        heap_pop(search);
+    }
+    heap_push(search, candidate);
+    if (search->count == search->capacity && search->heap[0].position - 1 > search->walk.after) {
+        search->walk.after = search->heap[0].position - 1;
+    }
+}
+
+static void list_prefix(const struct sm_root *root, struct page *page)
+{
+    const struct sm_versions_query *query = page->query;
+    struct search search = {
+        .walk = {.after = since_position(root, query),
+                 .before = query->after_position == 0 ? 0 : query->after_position / 2 + 1,
+                 .visit = visit,
+                 .context = &search},
+        .query = query,
+        .heap = rk_heap_zalloc(page->capacity, sizeof(struct candidate)),
+        .capacity = page->capacity,
+    };
+    struct undo_record record;
+
+    omap_visit_newest(root->versions.records, query->scope.key, &search.walk);
+    page->count = search.count;
+    while (search.count > 0) {
+        undo_read(search.heap[0].item, &record);
+        page->versions[search.count - 1] = version_of(root, &record);
+        heap_pop(&search);
+    }
+    rk_heap_free(search.heap);
+}
+
+uint32_t sm_versions_log(const struct sm_root *root, const struct sm_versions_query *query,
+                         struct sm_version *ret, uint32_t capacity)
+{
+    struct page page = {.query = query, .versions = ret, .capacity = capacity};
+
+    if (capacity == 0 || !sm_versions_key_is_legal(query->scope.key)) {
+        return 0;
+    }
+    if (query->scope.is_prefix) {
+        list_prefix(root, &page);
+    } else if (may_read(query, query->scope.key)) {
+        list_key(root, &page);
+    }
+    return page.count;
+}

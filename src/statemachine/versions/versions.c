@@ -1,0 +1,248 @@
+#include "statemachine/versions/versions.h"
+
+#include "statemachine/versions/gaps.h"
+#include "statemachine/versions/rows.h"
+
+enum { SWEEPS_PER_AGE = 16 };
+
+/* -- settings -- */
+
+const struct sm_versions_state sm_versions_defaults = {
+    .is_configured = true,
+    .max_size = SM_VERSIONS_SIZE_DEFAULT,
+    .max_versions = SM_VERSIONS_PER_KEY_DEFAULT,
+    .size_cap = SM_VERSIONS_SIZE_MAX,
+};
+
+struct sm_command_versions_config sm_versions_config(const struct sm_root *root)
+{
+    const struct sm_versions_state *state =
+        root->versions.state.is_configured ? &root->versions.state : &sm_versions_defaults;
+
+    return (struct sm_command_versions_config){
+        .fields = SM_VERSIONS_FIELDS_ALL,
+        .is_enabled = state->is_enabled,
+        .includes_locks = state->includes_locks,
+        .includes_ttl = state->includes_ttl,
+        .max_size = state->max_size,
+        .max_versions = state->max_versions,
+        .max_age_ms = state->max_age_ms,
+        .excludes = versions_excludes(root->versions.notes),
+    };
+}
+
+struct sm_versions_usage sm_versions_usage(const struct sm_root *root)
+{
+    const struct sm_versions_root *versions = &root->versions;
+
+    return (struct sm_versions_usage){.size = versions_size(versions->records, versions->notes),
+                                      .limit = versions_limit(&versions->state),
+                                      .count = omap_total(versions->records).count,
+                                      .evictions = versions->state.evictions};
+}
+
+uint64_t sm_versions_wall_ms(const struct sm_versions_state *state, uint64_t time_ms)
+{
+    const uint64_t elapsed_ms = time_ms > state->wall_set_ms ? time_ms - state->wall_set_ms : 0;
+
+    return elapsed_ms < SM_WALL_MS_MAX - state->wall_ms ? state->wall_ms + elapsed_ms
+                                                        : SM_WALL_MS_MAX;
+}
+
+uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions)
+{
+    const struct sm_versions_state *state = &versions->state;
+    const uint8_t sweep = NOTE_SWEEP;
+
+    if (omap_find(versions->notes, (struct rk_bytes){.data = &sweep, .size = 1}) != NULL) {
+        return 0;
+    }
+    if (state->max_age_ms == 0 || versions->records == NULL) {
+        return UINT64_MAX;
+    }
+    const uint64_t expiry_ms = state->oldest_ms + state->max_age_ms + 1;
+    const uint64_t earliest_ms = state->swept_ms + state->max_age_ms / SWEEPS_PER_AGE;
+    return expiry_ms > earliest_ms ? expiry_ms : earliest_ms;
+}
+
+/* -- keys at an index -- */
+
+/* Finds the earliest known state of the key that lasted beyond `index`. If its modify_index is after `index`, a write
+ * in between was not recorded. Returns false if in that state the key did not exist. */
+static bool find_candidate(const struct sm_root *root, struct rk_bytes key, raft_index index,
+                           struct sm_kv_entry *ret)
+{
+    struct undo_record record;
+
+    if (!undo_find_after(root->versions.records, key,
+                         versions_position(&root->versions.state, index), &record)) {
+        return sm_kv_get(root, key, ret);
+    }
+    *ret = record.before;
+    return (record.bits & UNDO_HAS_BEFORE) != 0;
+}
+
+bool sm_versions_get(const struct sm_root *root, struct rk_bytes key, raft_index index,
+                     struct sm_kv_entry *ret)
+{
+    return find_candidate(root, key, index, ret) && ret->modify_index <= index;
+}
+
+static struct sm_versions_point point_of(const struct sm_versions_state *state,
+                                         struct gap_mark mark)
+{
+    return (struct sm_versions_point){
+        .index = versions_index(state, mark.position),
+        .wall_ms = mark.wall_ms == SM_WALL_MS_MAX ? 0 : mark.wall_ms,
+    };
+}
+
+static enum sm_versions_status check_settings(const struct sm_versions_root *versions,
+                                              struct sm_versions_scope scope)
+{
+    if (!versions->state.is_enabled) {
+        return SM_VERSIONS_DISABLED;
+    }
+    return !sm_versions_key_is_legal(scope.key) ||
+                   versions_list_covers(versions_excludes(versions->notes), scope.key)
+               ? SM_VERSIONS_EXCLUDED
+               : SM_VERSIONS_AVAILABLE;
+}
+
+enum sm_versions_status sm_versions_check(const struct sm_root *root,
+                                          struct sm_versions_scope scope, raft_index index,
+                                          struct sm_versions_point *ret_oldest)
+{
+    const struct sm_versions_state *state = &root->versions.state;
+    const enum sm_versions_status status = check_settings(&root->versions, scope);
+    struct sm_kv_entry entry;
+
+    if (status != SM_VERSIONS_AVAILABLE) {
+        return status;
+    }
+    if (index > root->last_applied) {
+        return SM_VERSIONS_FUTURE;
+    }
+    /* The indexes of a single key can prove its state even inside a gap. */
+    const bool exists = !scope.is_prefix && index >= state->restored_index &&
+                        find_candidate(root, scope.key, index, &entry);
+    if (exists && entry.modify_index <= index) {
+        return SM_VERSIONS_AVAILABLE;
+    }
+    const struct gap_mark oldest = gaps_newest(&root->versions, scope);
+    if (versions_position(state, index) < oldest.position) {
+        *ret_oldest = point_of(state, oldest);
+        return SM_VERSIONS_GONE;
+    }
+    return exists ? SM_VERSIONS_EXCLUDED : SM_VERSIONS_AVAILABLE;
+}
+
+struct time_search {
+    struct omap_newest walk;
+    uint64_t wall_ms;
+};
+
+static void visit_by_time(void *context, const struct omap_item *item)
+{
+    struct time_search *search = context;
+    struct undo_record record;
+
+    undo_read(item, &record);
+    if (record.wall_ms <= search->wall_ms) {
+        search->walk.after = record.position;
+    }
+}
+
+enum sm_versions_status sm_versions_resolve_time(const struct sm_root *root,
+                                                 struct sm_versions_scope scope, uint64_t wall_ms,
+                                                 struct sm_versions_point *ret)
+{
+    const struct sm_versions_state *state = &root->versions.state;
+    const enum sm_versions_status status = check_settings(&root->versions, scope);
+    struct row_key row;
+
+    if (status != SM_VERSIONS_AVAILABLE) {
+        return status;
+    }
+    const struct gap_mark oldest = gaps_newest(&root->versions, scope);
+    if (wall_ms < oldest.wall_ms) {
+        *ret = point_of(state, oldest);
+        return SM_VERSIONS_GONE;
+    }
+    *ret = (struct sm_versions_point){.index = root->last_applied, .wall_ms = wall_ms};
+    if (wall_ms < state->wall_ms) {
+        struct time_search search = {
+            .walk = {.after = oldest.position, .visit = visit_by_time, .context = &search},
+            .wall_ms = wall_ms};
+        omap_visit_newest(root->versions.records, undo_row_prefix(&row, scope), &search.walk);
+        ret->index = versions_index(state, search.walk.after);
+    }
+    return sm_versions_check(root, scope, ret->index, ret);
+}
+
+/* -- the cursor merges the live keys with the keys that have changed -- */
+
+static void find_record(struct sm_versions_cursor *cursor, struct omap_cut cut)
+{
+    const struct sm_versions_root *versions = &cursor->live.root->versions;
+
+    cursor->next_record = undo_next_changed(versions->records, cursor->live.prefix, cut,
+                                            versions_position(&versions->state, cursor->index));
+}
+
+void sm_versions_cursor_init(struct sm_versions_cursor *cursor, const struct sm_root *root,
+                             struct rk_bytes prefix, raft_index index)
+{
+    cursor->index = index;
+    sm_kv_cursor_init(&cursor->live, root, prefix);
+    cursor->has_live = sm_kv_cursor_next(&cursor->live, &cursor->next_live);
+    find_record(cursor, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE});
+}
+
+enum sm_versions_step sm_versions_cursor_next(struct sm_versions_cursor *cursor,
+                                              struct sm_kv_entry *ret)
+{
+    int order = cursor->has_live ? -1 : 1; /* of the live key, relative to the changed key */
+    bool exists = true;
+
+    if (cursor->next_record == NULL && !cursor->has_live) {
+        return SM_VERSIONS_END;
+    }
+    if (cursor->next_record != NULL && cursor->has_live) {
+        order = omap_bytes_compare(cursor->next_live.key, undo_key_of(cursor->next_record));
+    }
+    if (order < 0) {
+        *ret = cursor->next_live;
+    } else {
+        struct undo_record record;
+        struct row_key row;
+        undo_read(cursor->next_record, &record);
+        *ret = record.before;
+        exists = (record.bits & UNDO_HAS_BEFORE) != 0;
+        find_record(cursor, (struct omap_cut){.key = undo_row_key(&row, record.key, UINT64_MAX),
+                                              .side = OMAP_AFTER});
+    }
+    if (order <= 0) {
+        cursor->has_live = sm_kv_cursor_next(&cursor->live, &cursor->next_live);
+    }
+    return exists && ret->modify_index <= cursor->index ? SM_VERSIONS_FOUND : SM_VERSIONS_SKIPPED;
+}
+
+void sm_versions_cursor_seek(struct sm_versions_cursor *cursor, struct rk_bytes key)
+{
+    if (cursor->has_live && omap_bytes_compare(cursor->next_live.key, key) < 0) {
+        sm_kv_cursor_seek(&cursor->live, key);
+        cursor->has_live = sm_kv_cursor_next(&cursor->live, &cursor->next_live);
+    }
+    if (cursor->next_record == NULL ||
+        omap_bytes_compare(undo_key_of(cursor->next_record), key) >= 0) {
+        return;
+    }
+    /* In a row key, the first NUL ends the key. A recorded key that ends there precedes `key`. */
+    const uint8_t *nul = memchr(key.data, 0, key.size);
+    if (nul != NULL) {
+        key.size = (uint32_t)(nul - key.data) + 1;
+    }
+    find_record(cursor, (struct omap_cut){.key = key,
+                                          .side = nul != NULL ? OMAP_AFTER_PREFIX : OMAP_BEFORE});
+}

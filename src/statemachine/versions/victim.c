@@ -1,0 +1,178 @@
+#include "statemachine/versions/victim.h"
+
+#include "statemachine/versions/rows.h"
+
+enum { SAMPLES_COUNT = 16 };
+
+struct sample {
+    struct rk_bytes key;
+    uint64_t position;
+    struct omap_total held; /* all records of the key */
+};
+
+/* The samples that are still candidates, in key order. */
+struct samples {
+    struct sample items[SAMPLES_COUNT];
+    uint32_t count;
+};
+
+static void take_samples(const struct omap_node *records, uint64_t seed, struct samples *ret)
+{
+    const uint64_t step = omap_total(records).size / SAMPLES_COUNT;
+    const uint64_t shift = ((seed * UINT64_C(0x9e3779b97f4a7c15)) >> 24) % step;
+    struct undo_record record;
+    struct row_key row;
+
+    ret->count = SAMPLES_COUNT;
+    for (uint32_t i = 0; i < SAMPLES_COUNT; i++) {
+        undo_read(omap_item_at_size(records, shift + i * step), &record);
+        const struct sm_versions_scope scope = {.key = record.key};
+        ret->items[i] =
+            (struct sample){.key = record.key,
+                            .position = record.position,
+                            .held = omap_prefix_total(records, undo_row_prefix(&row, scope))};
+    }
+}
+
+static bool is_busy(const struct sample *sample)
+{
+    return sample->held.count >= VICTIM_BUSY_RECORDS;
+}
+
+/* Busy keys count double, so they lose versions before a larger prefix of quiet keys does. */
+static uint32_t weight(const struct sample *sample)
+{
+    return is_busy(sample) ? 2 : 1;
+}
+
+/* Returns the size of `key` up to and including its first separator at or after `from`, or 0 if there is none. Keys
+ * such as job-17 are grouped like job/17. */
+static uint32_t segment_end(struct rk_bytes key, uint32_t from)
+{
+    for (uint32_t i = from; i < key.size; i++) {
+        const uint8_t byte = key.data[i];
+        if (byte == '/' || byte == '-' || byte == '_' || byte == '.' || byte == ':') {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+bool victim_covers(const struct victim *victim, struct rk_bytes key)
+{
+    return versions_has_prefix(key, victim->prefix) &&
+           (!victim->is_flat || segment_end(key, victim->prefix.size) == 0);
+}
+
+/* Returns the child of `parent` that has `key`. All keys without a further separator form one child. */
+static struct victim child_of(const struct victim *parent, struct rk_bytes key)
+{
+    const uint32_t end = segment_end(key, parent->prefix.size);
+
+    return (struct victim){
+        .prefix = {.data = key.data, .size = end > 0 ? end : parent->prefix.size},
+        .is_flat = end == 0};
+}
+
+static uint32_t weight_in(const struct samples *samples, const struct victim *scope)
+{
+    uint32_t sum = 0;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        sum += victim_covers(scope, samples->items[i].key) ? weight(&samples->items[i]) : 0;
+    }
+    return sum;
+}
+
+/* Moves *scope to its heaviest child and keeps only that child's samples. Returns false if no child is heavy. */
+static bool narrow(struct samples *samples, uint32_t total_weight, struct victim *scope)
+{
+    struct victim heaviest = *scope;
+    uint32_t heaviest_weight = 0;
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        if (heaviest_weight == 0 || !victim_covers(&heaviest, samples->items[i].key)) {
+            const struct victim child = child_of(scope, samples->items[i].key);
+            const uint32_t child_weight = weight_in(samples, &child);
+            if (child_weight > heaviest_weight) {
+                heaviest = child;
+                heaviest_weight = child_weight;
+            }
+        }
+    }
+    if (4 * heaviest_weight < total_weight) {
+        return false;
+    }
+    for (uint32_t i = 0; i < samples->count; i++) {
+        if (victim_covers(&heaviest, samples->items[i].key)) {
+            samples->items[kept++] = samples->items[i];
+        }
+    }
+    samples->count = kept;
+    *scope = heaviest;
+    return true;
+}
+
+/* Returns NULL if no sampled key has `count_min` records. */
+static const struct sample *largest(const struct samples *samples, uint64_t count_min)
+{
+    const struct sample *found = NULL;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        const struct sample *sample = &samples->items[i];
+        if (sample->held.count >= count_min &&
+            (found == NULL || sample->held.size > found->held.size)) {
+            found = sample;
+        }
+    }
+    return found;
+}
+
+/* Starts at the oldest sample, and evicts up to the median position. */
+static void choose_oldest(const struct samples *samples, struct victim *victim)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        const struct sample *sample = &samples->items[i];
+        uint32_t older_count = 0;
+        for (uint32_t j = 0; j < samples->count; j++) {
+            older_count += samples->items[j].position < sample->position;
+        }
+        if (2 * older_count < samples->count && sample->position > victim->position) {
+            victim->position = sample->position;
+        }
+        if (sample->position < oldest) {
+            oldest = sample->position;
+            victim->first = sample->key;
+        }
+    }
+}
+
+struct victim victim_choose(const struct omap_node *records, uint64_t seed)
+{
+    struct victim victim = {.is_flat = false};
+    struct samples samples;
+
+    take_samples(records, seed, &samples);
+    const struct sample *key = largest(&samples, 2);
+    if (key != NULL && key->held.size > omap_total(records).size / SAMPLES_COUNT) {
+        return (struct victim){.first = key->key,
+                               .prefix = key->key,
+                               .is_flat = true,
+                               .size_to_keep = key->held.size / 2};
+    }
+    const uint32_t total_weight = weight_in(&samples, &victim);
+    while (!victim.is_flat && narrow(&samples, total_weight, &victim)) {
+    }
+    const uint32_t busy_count = weight_in(&samples, &victim) - samples.count;
+    key = largest(&samples, VICTIM_BUSY_RECORDS);
+    if (key != NULL && 4 * busy_count >= samples.count) {
+        victim.first = key->key;
+        victim.size_to_keep = key->held.size / 2;
+    } else {
+        choose_oldest(&samples, &victim);
+    }
+    return victim;
+}

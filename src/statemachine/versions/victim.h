@@ -1,0 +1,29 @@
+/* victim.h -- chooses the part of the key history that is evicted when the history is full.
+ *
+ * The choice is made from samples that are evenly spaced by size, so recording a write maintains no ranking:
+ *   1. A key with more than a sixteenth of the history loses its oldest versions.
+ *   2. Otherwise the search narrows to the largest prefix, as long as that has a quarter of the samples.
+ *   3. There, busy keys lose their oldest versions. If there are few, the oldest records of all keys go.
+ *
+ * Thread: any, on a held root.
+ */
+#ifndef RK_STATEMACHINE_VERSIONS_VICTIM_H
+#define RK_STATEMACHINE_VERSIONS_VICTIM_H
+
+#include "omap/omap.h"
+
+enum { VICTIM_BUSY_RECORDS = 8 }; /* a key with so many records is busy */
+
+struct victim {
+    struct rk_bytes first;  /* the key at which eviction starts */
+    struct rk_bytes prefix; /* eviction stops at the first key outside it */
+    bool is_flat;           /* or at the first key with a separator after the prefix */
+    uint64_t size_to_keep;  /* of each busy key; 0: evict by position instead */
+    uint64_t position;      /* records up to this position are evicted */
+};
+
+/* `records` is not empty. `seed` shifts the samples. */
+struct victim victim_choose(const struct omap_node *records, uint64_t seed);
+bool victim_covers(const struct victim *victim, struct rk_bytes key);
+
+#endif
