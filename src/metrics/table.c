@@ -58,6 +58,16 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_KEYS] = {GAUGE("raftkv_keys", WHOLE, "Number of keys.")},
     [METRIC_LOCKS] = {GAUGE("raftkv_locks", WHOLE, "Number of keys locked by a session.")},
     [METRIC_SESSIONS] = {GAUGE("raftkv_sessions", WHOLE, "Number of sessions.")},
+    [METRIC_HISTORY_BYTES] = {GAUGE("raftkv_history_bytes", WHOLE,
+                                    "Memory used by the key history.")},
+    [METRIC_HISTORY_LIMIT_BYTES] = {GAUGE(
+        "raftkv_history_limit_bytes", WHOLE,
+        "Effective size limit of the key history; 0 if history is disabled.")},
+    [METRIC_HISTORY_VERSIONS] = {GAUGE("raftkv_history_versions", WHOLE,
+                                       "Number of writes in the key history.")},
+    [METRIC_HISTORY_EVICTIONS] = {COUNTER(
+        "raftkv_history_evictions_total", WHOLE,
+        "Versions that the retention limits have removed from the key history.")},
     [METRIC_WATCHERS] = {GAUGE(
         "raftkv_watchers", WHOLE,
         "Number of blocking queries and event streams waiting on this node.")},

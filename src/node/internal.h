@@ -20,6 +20,7 @@
 #include "node/leader/check_expiry.h"
 #include "node/leader/expire.h"
 #include "node/leader/health.h"
+#include "node/leader/history_upkeep.h"
 #include "node/leader/initial_token.h"
 #include "node/leader/token_purge.h"
 #include "node/log/disk_job.h"
@@ -64,6 +65,7 @@ struct node {
     struct node_health health;
     struct initial_token initial_token;
     struct token_purge token_purge;
+    struct history_upkeep history_upkeep;
 
     struct node_writes writes;
     struct node_reads reads;

@@ -101,6 +101,7 @@ static void start_work(struct node *node)
     node_deliver_results(node);
     node_apply(node);
 
+    history_upkeep_turn(&node->history_upkeep);
     expiry_turn(&node->expiry);
     health_turn(&node->health);
     token_purge_turn(&node->token_purge);
@@ -182,6 +183,7 @@ uint64_t node_deadline_ms(struct node *node)
         check_expiry_deadline_ms(&node->check_expiry),
         health_deadline_ms(&node->health),
         initial_token_deadline_ms(&node->initial_token),
+        history_upkeep_deadline_ms(&node->history_upkeep),
         token_purge_deadline_ms(&node->token_purge),
         writes_deadline_ms(&node->writes),
         reads_deadline_ms(&node->reads),

@@ -35,6 +35,8 @@ struct node *node_new(const struct node_start_options *start)
     node->health.proposals = &node->proposals;
     node->initial_token =
         (struct initial_token){.proposals = &node->proposals, .command = start->acl_bootstrap};
+    node->history_upkeep = (struct history_upkeep){
+        .proposals = &node->proposals, .time = &node->log.time, .due_ms = UINT64_MAX};
     node->token_purge.proposals = &node->proposals;
     check_expiry_open(&node->check_expiry, &node->proposals);
     blocking_queries_open(&node->blocking_queries, context);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/os/busy_poll.h"
 #include "metrics/metrics.h"
+#include "statemachine/versions/versions.h"
 
 struct scraping {
     struct scraping_options with;
@@ -133,7 +134,12 @@ static void read_root(const struct sm_root *root, uint64_t *values)
 {
     const struct rk_bytes all = {.data = (const uint8_t *)"", .size = 0};
     const struct registry_counts counts = registry_counts(&root->registry);
+    const struct sm_versions_usage history = sm_versions_usage(root);
 
+    values[METRIC_HISTORY_BYTES] = history.size;
+    values[METRIC_HISTORY_LIMIT_BYTES] = root->versions.state.is_enabled ? history.limit : 0;
+    values[METRIC_HISTORY_VERSIONS] = history.count;
+    values[METRIC_HISTORY_EVICTIONS] = history.evictions;
     values[METRIC_KEYS] = sm_kv_count(root, all);
     values[METRIC_LOCKS] = omap_prefix_total(root->locks, all).count;
     values[METRIC_SESSIONS] = omap_prefix_total(root->sessions, all).count;

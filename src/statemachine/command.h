@@ -365,6 +365,9 @@ struct sm_command_annotated {
 bool sm_command_may_be_annotated(enum sm_command_type type);
 /* Returns the command inside a valid SM_COMMAND_ANNOTATED, and any other bytes unchanged. */
 struct rk_bytes sm_command_unannotated(struct rk_bytes command);
+/* Sets the time in a valid SM_COMMAND_ANNOTATED to `wall_ms` if the two differ by more than `skew_max_ms`. Returns
+ * whether it did. */
+bool sm_annotation_correct_time(uint8_t *command, uint64_t wall_ms, uint64_t skew_max_ms);
 
 enum sm_versions_field {
     SM_VERSIONS_FIELD_ENABLED = 1,

@@ -63,16 +63,18 @@ struct node_context {
     raft_index published_index; /* other threads see the state up to this entry */
 
     /* quota.h. */
-    uint64_t state_size;             /* as max-state-size counts it */
-    uint64_t state_limit;            /* the smallest max-state-size of all voters; 0: none */
+    uint64_t state_size;  /* as max-state-size counts it */
+    uint64_t data_size;   /* state_size without the key history, which shrinks to make room */
+    uint64_t state_limit; /* the smallest max-state-size of all voters; 0: none */
     raft_node_id state_limit_member; /* the voter that has this limit */
 
     /* Any module may raise these. */
     raft_index leader_commit;  /* the highest commit index that a leader has reported */
     uint64_t retry_at_ms;      /* see context_retry_later() */
     bool awaits_initial_token; /* acl-initial-token-file is set, and ACLs are not bootstrapped */
-    bool is_status_stale;      /* the event loop must publish the status again */
-    bool is_turn_due;          /* the event loop must run again without waiting */
+    bool awaits_history;  /* a new cluster is about to enable key history, and writes wait for it */
+    bool is_status_stale; /* the event loop must publish the status again */
+    bool is_turn_due;     /* the event loop must run again without waiting */
 };
 
 /* How long a request waits for a leader. */

@@ -43,6 +43,24 @@ static const struct member *find_behind(const struct node_context *context,
     return unreachable;
 }
 
+enum feature_support feature_support(const struct node_context *context,
+                                     const struct node_peers *peers, uint32_t level)
+{
+    uint32_t member_level = 0;
+
+    /* A follower does not track which members are reachable. */
+    for (uint32_t i = 0; i < context->membership.members_count; i++) {
+        const raft_node_id id = context->membership.members[i].id;
+        member_level =
+            id == context->id ? context->options->feature_level_max : reported_level(peers, id);
+        if (member_level > 0 && member_level < level) {
+            return FEATURE_UNSUPPORTED;
+        }
+    }
+    return find_behind(context, peers, level, &member_level) == NULL ? FEATURE_SUPPORTED
+                                                                     : FEATURE_UNCONFIRMED;
+}
+
 /* Every client gets the reason, but it is logged only when it changes. */
 static void set_reason(struct node_feature *feature, const struct member *member,
                        uint32_t member_level, uint32_t level)

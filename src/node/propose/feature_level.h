@@ -19,6 +19,12 @@ struct node_feature {
     char reason[192];              /* the error text of the latest RK_BEHIND */
 };
 
+enum feature_support { FEATURE_SUPPORTED, FEATURE_UNSUPPORTED, FEATURE_UNCONFIRMED };
+
+/* Whether all members can read `level`. A member that does not respond leaves this unconfirmed. */
+enum feature_support feature_support(const struct node_context *context,
+                                     const struct node_peers *peers, uint32_t level);
+
 /* Decides on the leader whether `command` may be proposed. If the caller should first propose a higher
  * level, sets *ret_raise to it. Errors: RK_NOT_LEADER (retry: the level is being raised, or a member has
  * not responded yet), RK_BEHIND (a member cannot read the command). */

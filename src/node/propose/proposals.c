@@ -165,6 +165,20 @@ static enum rk_status admit_feature_level(struct proposals *proposals, const str
     return status;
 }
 
+/* The history's clock never goes back, so one member whose clock is ahead would stop it. */
+static void correct_write_time(struct rk_buf *frame)
+{
+    enum { SKEW_MAX_MS = 5000 };
+    const struct rk_bytes command = rk_frame_body(rk_buf_bytes(frame));
+
+    if (*command.data == SM_COMMAND_ANNOTATED &&
+        sm_annotation_correct_time(frame->data + (command.data - frame->data), rk_wall_ms(),
+                                   SKEW_MAX_MS)) {
+        frame->size -= RK_FRAME_CHECK_SIZE;
+        rk_frame_end(frame, 0);
+    }
+}
+
 enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
                              struct origin origin)
 {
@@ -176,7 +190,11 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
     if (status != RK_OK) {
         return status;
     }
+    if (context->awaits_history) {
+        return RK_NOT_LEADER;
+    }
     feature_fall_back(context, proposals->peers, frame);
+    correct_write_time(frame);
     if (pending_count(&proposals->outcomes.pending) >= context->options->max_pending_writes) {
         return RK_BUSY;
     }

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/text/typed.h"
 #include "statemachine/size.h"
+#include "statemachine/versions/versions.h"
 
 enum {
     /* With this much room left, an overestimate is harmless and saves a lookup for each write. */
@@ -53,14 +54,15 @@ static void update_size(struct node_quota *quota, struct node_context *context)
     if (quota->measured_index != context->last_applied) {
         const struct sm_root root = sm_view(context->sm);
         quota->measured_index = context->last_applied;
-        context->state_size = sm_size(&root);
+        context->data_size = sm_size(&root);
+        context->state_size = context->data_size + sm_versions_usage(&root).size;
     }
 }
 
 static void log_change(struct node_quota *quota, struct node_context *context)
 {
     const uint64_t percent = quota->is_reported ? REARM_PERCENT : 100;
-    const bool is_full = context->state_size * 100 >= context->state_limit * percent;
+    const bool is_full = context->data_size * 100 >= context->state_limit * percent;
 
     if (context->state_limit > 0 && is_full != quota->is_reported) {
         quota->is_reported = is_full;
@@ -90,7 +92,7 @@ enum rk_status quota_admit(struct node_quota *quota, struct node_context *contex
         return RK_OK;
     }
     update_size(quota, context);
-    const uint64_t used = context->state_size + pending_growth;
+    const uint64_t used = context->data_size + pending_growth;
     const struct sm_root root =
         used + AMPLE_BYTES < context->state_limit ? empty : sm_view(context->sm);
     *ret_growth = sm_size_growth(&root, command);

@@ -244,7 +244,8 @@ static void copy_view(const struct node_status *status, struct node_view *view)
     copy_reason(status->transport, view);
     /* view_copy() adds the conditions that depend on the time of the query. */
     view->is_ready = context->view.role != RAFT_LEADER ||
-                     (context->view.is_term_committed && !context->awaits_initial_token);
+                     (context->view.is_term_committed && !context->awaits_initial_token &&
+                      !context->awaits_history);
     for (uint32_t i = 0; i < view->members_count; i++) {
         copy_member(status, &context->membership.members[i], &view->members[i]);
     }

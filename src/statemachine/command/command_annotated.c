@@ -101,6 +101,17 @@ struct rk_bytes sm_command_unannotated(struct rk_bytes command)
                : command;
 }
 
+bool sm_annotation_correct_time(uint8_t *command, uint64_t wall_ms, uint64_t skew_max_ms)
+{
+    const uint64_t stated_ms = rk_le_u64(&command[4]);
+    const bool is_wrong = stated_ms > wall_ms + skew_max_ms || stated_ms + skew_max_ms < wall_ms;
+
+    if (is_wrong) {
+        rk_le_put_u64(&command[4], wall_ms);
+    }
+    return is_wrong;
+}
+
 bool sm_command_may_be_annotated(enum sm_command_type type)
 {
     switch ((uint8_t)type) {

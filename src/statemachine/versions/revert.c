@@ -53,6 +53,7 @@ static bool decide(const struct sm_revert_plan *plan, const struct undo_record *
         ret->action = exists ? SM_REVERT_UPDATE : SM_REVERT_CREATE;
         ret->value = old->value;
         ret->flags = old->flags;
+        ret->index = old->modify_index;
     }
     return true;
 }

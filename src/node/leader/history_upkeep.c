@@ -1,0 +1,119 @@
+#include "node/leader/history_upkeep.h"
+
+#include "base/clock.h"
+#include "statemachine/versions/versions.h"
+
+enum {
+    PAUSE_MS = 20,       /* between two proposals */
+    CLOCK_LAG_MS = 2000, /* cluster time stands still while the whole cluster is down */
+    ROOM_DIVISOR = 4,    /* the history may use this part of the room that the data leaves */
+};
+
+static void propose(struct history_upkeep *upkeep, const struct sm_command *command)
+{
+    upkeep->proposed = proposals_add_own(upkeep->proposals, command);
+    upkeep->pause_until_ms = upkeep->proposals->context->now_ms + PAUSE_MS;
+    upkeep->due_ms = upkeep->pause_until_ms;
+}
+
+/* -- new clusters -- */
+
+/* Returns true while writes should wait, so that they are recorded. They do not wait long for an absent member. */
+static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm_root *root)
+{
+    const struct node_context *context = upkeep->proposals->context;
+    const enum feature_support support =
+        feature_support(context, upkeep->proposals->peers, SM_VERSIONS_LEVEL);
+
+    if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED) {
+        upkeep->is_new_cluster = false;
+        return false;
+    }
+    if (!context_is_leader(context)) {
+        return true; /* it may become the leader before the next call */
+    }
+    if (support == FEATURE_SUPPORTED && context_may_propose(context, upkeep->proposed)) {
+        const struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
+                                           .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
+                                                               .is_enabled = true,
+                                                               .wall_ms = rk_wall_ms()}};
+        upkeep->proposed = proposals_add_own(upkeep->proposals, &command);
+    }
+    const uint64_t until_ms = context->led_since_ms + context->options->election_timeout_ms;
+    if (context->now_ms >= until_ms) {
+        return false;
+    }
+    upkeep->due_ms = until_ms;
+    return true;
+}
+
+/* -- trims -- */
+
+/* The cap changes only when it is far from its target, because each change is a log entry. */
+static uint64_t next_size_cap(const struct node_context *context, const struct sm_root *root)
+{
+    const struct sm_versions_state *state = &root->versions.state;
+    uint64_t target = SM_VERSIONS_SIZE_MAX;
+
+    if (context->state_limit > 0) {
+        const uint64_t room = context->data_size < context->state_limit
+                                  ? context->state_limit - context->data_size
+                                  : 0;
+        target = room / ROOM_DIVISOR < target ? room / ROOM_DIVISOR : target;
+    }
+    const uint64_t limit = state->size_cap < state->max_size ? state->size_cap : state->max_size;
+    const bool is_high = limit > target + target / 2;
+    const bool is_low =
+        limit < state->max_size && (target >= state->max_size || limit + limit / 2 < target);
+    return is_high || is_low ? target : state->size_cap;
+}
+
+static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *root)
+{
+    const struct node_context *context = upkeep->proposals->context;
+    const struct sm_versions_state *state = &root->versions.state;
+    const struct sm_versions_usage usage = sm_versions_usage(root);
+    const uint64_t sweep_ms = sm_versions_sweep_due_ms(&root->versions);
+    const struct sm_command_versions_trim trim = {.wall_ms = rk_wall_ms(),
+                                                  .size_cap = next_size_cap(context, root)};
+    const uint64_t clock_ms =
+        sm_versions_wall_ms(state, cluster_time_ms(upkeep->time, context->now_ms));
+
+    if (sweep_ms <= trim.wall_ms || trim.size_cap != state->size_cap ||
+        (usage.size > usage.limit && usage.count > 0) || clock_ms + CLOCK_LAG_MS < trim.wall_ms ||
+        state->floor_ms == SM_WALL_MS_MAX) {
+        propose(upkeep,
+                &(struct sm_command){.type = SM_COMMAND_VERSIONS_TRIM, .versions_trim = trim});
+    } else if (sweep_ms != UINT64_MAX) {
+        upkeep->due_ms = context->now_ms + (sweep_ms - trim.wall_ms);
+    }
+}
+
+void history_upkeep_turn(struct history_upkeep *upkeep)
+{
+    struct node_context *context = upkeep->proposals->context;
+    bool awaits_history = false;
+
+    if (context->standing == STANDING_FORMING || context->standing == STANDING_ASKING) {
+        upkeep->is_new_cluster = context->standing == STANDING_FORMING;
+    }
+    upkeep->due_ms = UINT64_MAX;
+    if (upkeep->is_new_cluster || context_may_propose(context, upkeep->proposed)) {
+        const struct sm_root root = sm_view(context->sm);
+        if (upkeep->is_new_cluster) {
+            awaits_history = enable_in_new_cluster(upkeep, &root);
+        } else if (context->now_ms < upkeep->pause_until_ms) {
+            upkeep->due_ms = upkeep->pause_until_ms;
+        } else if (root.versions.state.is_enabled &&
+                   context->applied_term == context->view.hard_state.term) {
+            trim_if_due(upkeep, &root);
+        }
+    }
+    context->is_status_stale |= awaits_history != context->awaits_history;
+    context->awaits_history = awaits_history;
+}
+
+uint64_t history_upkeep_deadline_ms(const struct history_upkeep *upkeep)
+{
+    return context_is_leader(upkeep->proposals->context) ? upkeep->due_ms : UINT64_MAX;
+}
