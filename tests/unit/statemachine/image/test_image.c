@@ -246,7 +246,8 @@ static enum sm_command_type random_type(void)
                                      SM_COMMAND_MAINTENANCE,
                                      SM_COMMAND_SESSION_CREATE_TIED,
                                      SM_COMMAND_REGISTER_DISPLACING,
-                                     SM_COMMAND_SCHEMA};
+                                     SM_COMMAND_SCHEMA,
+                                     SM_COMMAND_VERSIONS_CONFIG};
     const uint64_t type = 1 + rk_prng_below(&prng, SM_COMMAND_EXPIRE_KEYS + sizeof(others));
 
     return (enum sm_command_type)(
@@ -254,7 +255,12 @@ static enum sm_command_type random_type(void)
 }
 
 /* So that none can be left out of the image. */
-_Static_assert(SM_MAPS_COUNT == 16, "a new table needs a command here that fills it");
+_Static_assert(SM_MAPS_COUNT == 18, "a new table needs a command here that fills it");
+
+static const struct sm_command_versions_config small_history = {.fields = SM_VERSIONS_FIELDS_ALL,
+                                                                .is_enabled = true,
+                                                                .max_size = SM_VERSIONS_SIZE_MIN,
+                                                                .max_versions = 3};
 
 static void random_command(struct sm_command *ret, struct name *name)
 {
@@ -281,6 +287,9 @@ static void random_command(struct sm_command *ret, struct name *name)
         ret->schema = (struct sm_command_schema){.prefix = bytes_of("validated/"),
                                                  .text = random_name(name, 0),
                                                  .is_yaml = rk_prng_below(&prng, 2) == 0};
+        break;
+    case SM_COMMAND_VERSIONS_CONFIG:
+        ret->versions_config = small_history;
         break;
     case SM_COMMAND_KV_DELETE_PREFIX:
         ret->delete_prefix.prefix = random_name(name, 2);
@@ -556,7 +565,7 @@ START_TEST(the_largest_entries_fit_a_record_each)
     }
     image_of(sm, image);
     ck_assert_uint_eq(image->count, 4);
-    ck_assert_uint_eq(image->bodies[3].size, SM_IMAGE_ENTRY_SIZE_MAX);
+    ck_assert_uint_eq(image->bodies[3].size, 40 + RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX);
     struct sm *other = read_back(image);
     ck_assert_ptr_nonnull(other);
     check_answers(sm, other);
