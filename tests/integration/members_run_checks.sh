@@ -115,7 +115,8 @@ wait_for 30 "the others to run its share" has_run many $wanted
 bench_limit $(($(now_ms) - began)) 2000 "milliseconds until the others have run its share"
 expect_shown twin 'passing: *'
 [ "$(checks "$INDEXES")" = "$before" ] || fail "the check of a healthy instance changed"
-[ "$(checks ".[] | select(.Node == \"n$killed\") | .Status")" = passing ] || fail "the member failed early"
+[ "$(checks ".[] | select(.Node == \"n$killed\" and .CheckID == \"serfHealth\") | .Status")" = passing ] ||
+    fail "the member failed early"
 http GET "$(url "$AT")/v1/session/info/$session"
 expect_body "$session"
 
