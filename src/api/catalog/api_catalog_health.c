@@ -13,15 +13,20 @@
 
 /* -- instances with their checks -- */
 
+/* Most instances pass, so ?passing is applied after rendering, which walks the checks anyway. */
 static void health_render(struct catalog_list *list, const struct catalog_instance *instance)
 {
     struct rk_json *json = &list->list.json;
 
     catalog_item_begin(list);
     rk_json_object_begin(json);
-    catalog_health_render(json, list->datacenter, &list->root, instance);
+    const uint64_t status = catalog_health_render(json, list->datacenter, &list->root, instance);
     rk_json_object_end(json);
-    catalog_item_end(list);
+    if (list->wants.is_passing && status != REGISTRY_PASSING) {
+        catalog_item_take_back(list);
+    } else {
+        catalog_item_end(list);
+    }
 }
 
 static bool instances_step(struct answer_list *base)
@@ -33,7 +38,7 @@ static bool instances_step(struct answer_list *base)
         rk_json_array_end(&base->json);
         return false;
     }
-    if (catalog_wants_instance(&list->wants, &list->root, &instance)) {
+    if (catalog_wants_in_any_state(&list->wants, &instance)) {
         health_render(list, &instance);
     }
     return true;

@@ -117,7 +117,7 @@ static struct rk_bytes item_rendered(const struct catalog_list *list)
     return (struct rk_bytes){.data = chunk->data + at, .size = (uint32_t)(chunk->size - at)};
 }
 
-static void item_take_back(struct catalog_list *list)
+void catalog_item_take_back(struct catalog_list *list)
 {
     list->list.json = list->before;
     list->list.chunk.size = list->before_size;
@@ -129,7 +129,7 @@ bool catalog_item_is_taken(struct catalog_list *list)
     const bool is_taken =
         list->filter == NULL || (is_whole && filter_takes(list->filter, item_rendered(list)));
 
-    item_take_back(list);
+    catalog_item_take_back(list);
     return is_taken;
 }
 
@@ -138,6 +138,6 @@ void catalog_item_end(struct catalog_list *list)
 {
     if (list->filter != NULL && !list->list.chunk.overflowed &&
         !filter_takes(list->filter, item_rendered(list))) {
-        item_take_back(list);
+        catalog_item_take_back(list);
     }
 }

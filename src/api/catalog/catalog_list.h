@@ -74,6 +74,8 @@ void catalog_list_service(const struct api_call *call, const struct sm_root *roo
 /* Around the rendering of one item, its name included: it is taken back if the filter does not take it. */
 void catalog_item_begin(struct catalog_list *list);
 void catalog_item_end(struct catalog_list *list);
+/* In place of catalog_item_end(), for an item that turned out to be unwanted. */
+void catalog_item_take_back(struct catalog_list *list);
 /* The same for an item that is only asked about: it is taken back in any case. */
 bool catalog_item_is_taken(struct catalog_list *list);
 

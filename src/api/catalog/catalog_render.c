@@ -221,12 +221,13 @@ void catalog_instance_render(struct rk_json *json, const char *datacenter,
     rk_json_object_end(json);
 }
 
-void catalog_health_render(struct rk_json *json, const char *datacenter, const struct sm_root *root,
-                           const struct catalog_instance *instance)
+uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
+                               const struct sm_root *root, const struct catalog_instance *instance)
 {
     const struct registry_item *service = NULL;
     struct registry_item check;
     struct catalog_checks checks;
+    uint64_t worst = REGISTRY_PASSING;
 
     rk_json_name(json, "Node");
     catalog_node_render(json, datacenter, &instance->node);
@@ -236,7 +237,10 @@ void catalog_health_render(struct rk_json *json, const char *datacenter, const s
     rk_json_array_begin(json);
     catalog_checks_begin(&checks, root, instance);
     while (catalog_checks_next(&checks, &check, &service)) {
+        const uint64_t status = catalog_check_status(&check);
+        worst = status > worst ? status : worst;
         catalog_check_render(json, &check, service);
     }
     rk_json_array_end(json);
+    return worst;
 }

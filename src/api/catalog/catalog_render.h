@@ -22,9 +22,9 @@ void catalog_service_render(struct rk_json *json, const struct registry_item *se
 /* An element of catalog/service: node and service in one. */
 void catalog_instance_render(struct rk_json *json, const char *datacenter,
                              const struct catalog_instance *instance);
-/* The members of an element of health/service, without the braces. */
-void catalog_health_render(struct rk_json *json, const char *datacenter, const struct sm_root *root,
-                           const struct catalog_instance *instance);
+/* The members of an element of health/service, without the braces. Returns the worst status of its checks. */
+uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
+                               const struct sm_root *root, const struct catalog_instance *instance);
 /* An element of health/checks; `service` NULL: it is the node's own. */
 void catalog_check_render(struct rk_json *json, const struct registry_item *check,
                           const struct registry_item *service);

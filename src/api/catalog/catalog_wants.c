@@ -75,8 +75,8 @@ bool catalog_wants_node(const struct catalog_wants *wants, const struct catalog_
     return access_shows(wants->access, ACL_NODE, node->item.node);
 }
 
-bool catalog_wants_instance(const struct catalog_wants *wants, const struct sm_root *root,
-                            const struct catalog_instance *instance)
+bool catalog_wants_in_any_state(const struct catalog_wants *wants,
+                                const struct catalog_instance *instance)
 {
     const struct rk_bytes tags = registry_text(&instance->service.record, REGISTRY_SERVICE_TAGS);
     struct rk_bytes rest = rk_buf_bytes(&wants->tags);
@@ -88,6 +88,12 @@ bool catalog_wants_instance(const struct catalog_wants *wants, const struct sm_r
         }
     }
     return access_shows_service(wants->access, &instance->service) &&
-           catalog_wants_node(wants, &instance->node) &&
+           catalog_wants_node(wants, &instance->node);
+}
+
+bool catalog_wants_instance(const struct catalog_wants *wants, const struct sm_root *root,
+                            const struct catalog_instance *instance)
+{
+    return catalog_wants_in_any_state(wants, instance) &&
            (!wants->is_passing || catalog_instance_status(root, instance) == REGISTRY_PASSING);
 }

@@ -22,6 +22,9 @@ void catalog_wants_done(struct catalog_wants *wants);
 bool catalog_wants_node(const struct catalog_wants *wants, const struct catalog_node *node);
 bool catalog_wants_instance(const struct catalog_wants *wants, const struct sm_root *root,
                             const struct catalog_instance *instance);
+/* The same without ?passing. */
+bool catalog_wants_in_any_state(const struct catalog_wants *wants,
+                                const struct catalog_instance *instance);
 
 /* Whether the list has the tag, in any letter case. */
 bool catalog_has_tag(struct rk_bytes tags, struct rk_bytes wanted);

@@ -6,17 +6,38 @@
 #include "base/text/parse.h"
 #include "base/utf8.h"
 
-enum { INDENT = 4 };
+enum { INDENT = 4, SHORT_SIZE_MAX = 32 };
+
+/* Listings consist of short names and values, so a call to rk_buf for each piece would cost more than the
+ * copying. Returns the end of the buffer if `size` more bytes are allocated, else NULL. */
+static inline uint8_t *room_for(const struct rk_buf *buf, size_t size)
+{
+    return !buf->overflowed && buf->capacity - buf->size >= size ? buf->data + buf->size : NULL;
+}
+
+static inline void append_byte(struct rk_buf *buf, uint8_t byte)
+{
+    uint8_t *place = room_for(buf, 1);
+
+    if (place == NULL) {
+        rk_buf_append_byte(buf, byte);
+        return;
+    }
+    *place = byte;
+    buf->size++;
+}
 
 /* A word of eight equal bytes. */
 #define EACH(byte) ((uint64_t)(byte)*0x0101010101010101U)
 
 /* Everything but the plain bytes, which are copied in runs: control, quote, backslash, <>&, and
  * what is not ASCII. */
-static bool is_special(uint8_t byte)
+static inline bool is_special(uint8_t byte)
 {
-    return byte < 0x20 || byte >= 0x80 || byte == '"' || byte == '\\' || byte == '<' ||
-           byte == '>' || byte == '&';
+    static const bool is_listed[UINT8_MAX + 1] = {
+        ['"'] = true, ['\\'] = true, ['<'] = true, ['>'] = true, ['&'] = true};
+
+    return (uint8_t)(byte - 0x20) >= 0x60 || is_listed[byte];
 }
 
 /* The same for eight bytes at once: most text is plain, and is scanned by words. A byte of `zero`
@@ -81,11 +102,11 @@ static uint32_t append_special(struct rk_buf *buf, const uint8_t *data, uint32_t
     return character_size;
 }
 
-static bool append_string(struct rk_buf *buf, struct rk_bytes text)
+static bool append_any_string(struct rk_buf *buf, struct rk_bytes text)
 {
     bool is_exact = true;
 
-    rk_buf_append_byte(buf, '"');
+    append_byte(buf, '"');
     uint32_t at = 0;
     while (at < text.size) {
         uint32_t end = at + plain_size(text.data + at, text.size - at);
@@ -95,28 +116,45 @@ static bool append_string(struct rk_buf *buf, struct rk_bytes text)
         }
         at = end;
     }
-    rk_buf_append_byte(buf, '"');
+    append_byte(buf, '"');
     return is_exact;
 }
 
-static void new_line(struct rk_json *json)
+static inline bool append_string(struct rk_buf *buf, struct rk_bytes text)
+{
+    uint8_t *place = text.size <= SHORT_SIZE_MAX ? room_for(buf, text.size + 2) : NULL;
+    uint32_t at = 0;
+
+    for (; place != NULL && at < text.size && !is_special(text.data[at]); at++) {
+        place[1 + at] = text.data[at];
+    }
+    if (place == NULL || at < text.size) {
+        return append_any_string(buf, text);
+    }
+    place[0] = '"';
+    place[1 + at] = '"';
+    buf->size += at + 2;
+    return true;
+}
+
+static inline void new_line(struct rk_json *json)
 {
     static const char spaces[INDENT * RK_JSON_DEPTH_MAX + 1] =
         "                                                                ";
     if (json->pretty) {
-        rk_buf_append_byte(json->buf, '\n');
+        append_byte(json->buf, '\n');
         rk_buf_append(json->buf, spaces, (size_t)INDENT * json->depth);
     }
 }
 
 /* Before a member's name, an element, or the document itself. */
-static void separate(struct rk_json *json)
+static inline void separate(struct rk_json *json)
 {
     if (json->depth == 0) {
         return;
     }
     if (json->has_member[json->depth]) {
-        rk_buf_append_byte(json->buf, ',');
+        append_byte(json->buf, ',');
     }
     json->has_member[json->depth] = true;
     new_line(json);
@@ -133,7 +171,7 @@ static void value_begin(struct rk_json *json)
 static void value_end(struct rk_json *json)
 {
     if (json->pretty && json->depth == 0) {
-        rk_buf_append_byte(json->buf, '\n');
+        append_byte(json->buf, '\n');
     }
 }
 
@@ -148,7 +186,7 @@ static void open_level(struct rk_json *json, uint8_t bracket)
 {
     value_begin(json);
     RK_ASSERT(json->depth < RK_JSON_DEPTH_MAX);
-    rk_buf_append_byte(json->buf, bracket);
+    append_byte(json->buf, bracket);
     json->depth++;
     json->has_member[json->depth] = false;
 }
@@ -162,7 +200,7 @@ static void close_level(struct rk_json *json, uint8_t bracket)
     if (!was_empty) {
         new_line(json);
     }
-    rk_buf_append_byte(json->buf, bracket);
+    append_byte(json->buf, bracket);
     value_end(json);
 }
 
@@ -191,20 +229,49 @@ void rk_json_array_end(struct rk_json *json)
     close_level(json, ']');
 }
 
-void rk_json_name(struct rk_json *json, const char *name)
-{
-    rk_json_name_bytes(
-        json, (struct rk_bytes){.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)});
-}
-
-void rk_json_name_bytes(struct rk_json *json, struct rk_bytes name)
+static inline void name_begin(struct rk_json *json)
 {
     RK_ASSERT(json->depth > 0);
     RK_ASSERT(!json->after_name);
     separate(json);
-    (void)append_string(json->buf, name);
-    rk_buf_append_text(json->buf, json->pretty ? ": " : ":");
+}
+
+static inline void name_end(struct rk_json *json)
+{
+    append_byte(json->buf, ':');
+    if (json->pretty) {
+        append_byte(json->buf, ' ');
+    }
     json->after_name = true;
+}
+
+/* The terminating NUL is special, so a short name is measured while it is copied. */
+void rk_json_name(struct rk_json *json, const char *name)
+{
+    const uint8_t *bytes = (const uint8_t *)name;
+    uint32_t at = 0;
+
+    name_begin(json);
+    uint8_t *place = room_for(json->buf, SHORT_SIZE_MAX + 2);
+    for (; place != NULL && at < SHORT_SIZE_MAX && !is_special(bytes[at]); at++) {
+        place[1 + at] = bytes[at];
+    }
+    if (place != NULL && bytes[at] == '\0') {
+        place[0] = '"';
+        place[1 + at] = '"';
+        json->buf->size += at + 2;
+    } else {
+        (void)append_any_string(json->buf,
+                                (struct rk_bytes){.data = bytes, .size = (uint32_t)strlen(name)});
+    }
+    name_end(json);
+}
+
+void rk_json_name_bytes(struct rk_json *json, struct rk_bytes name)
+{
+    name_begin(json);
+    (void)append_string(json->buf, name);
+    name_end(json);
 }
 
 void rk_json_text(struct rk_json *json, const char *text)
@@ -228,9 +295,9 @@ void rk_json_base64(struct rk_json *json, struct rk_bytes bytes)
         return;
     }
     value_begin(json);
-    rk_buf_append_byte(json->buf, '"');
+    append_byte(json->buf, '"');
     rk_base64_encode(bytes, json->buf);
-    rk_buf_append_byte(json->buf, '"');
+    append_byte(json->buf, '"');
     value_end(json);
 }
 
@@ -268,9 +335,9 @@ void rk_json_null(struct rk_json *json)
 void rk_json_hex64(struct rk_json *json, uint64_t value)
 {
     value_begin(json);
-    rk_buf_append_byte(json->buf, '"');
+    append_byte(json->buf, '"');
     rk_buf_append_hex64(json->buf, value);
-    rk_buf_append_byte(json->buf, '"');
+    append_byte(json->buf, '"');
     value_end(json);
 }
 

@@ -1,4 +1,5 @@
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text/json_write.h"
@@ -156,6 +157,28 @@ START_TEST(names_are_escaped_too)
 }
 END_TEST
 
+/* Short strings are written in place if the buffer has room, which must make no difference. */
+START_TEST(strings_of_any_length_respect_the_ceiling)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMN";
+    const char *text = letters + _i;
+    char expected[100];
+    const size_t size = (size_t)snprintf(expected, sizeof(expected), "{\"%s\":\"%s\"}", text, text);
+
+    for (size_t ceiling = 1; ceiling <= sizeof(expected); ceiling++) {
+        rk_buf_done(&buf);
+        rk_buf_init(&buf, ceiling);
+        rk_json_init(&json, &buf, false);
+        rk_json_object_begin(&json);
+        rk_json_member_text(&json, text, text);
+        rk_json_object_end(&json);
+        ck_assert(buf.size <= ceiling && buf.overflowed == (ceiling < size));
+        ck_assert(memcmp(buf.data, expected, buf.size) == 0 &&
+                  (buf.overflowed || buf.size == size));
+    }
+}
+END_TEST
+
 /* Clients of /v1/kv test an empty value with `is null`. */
 START_TEST(base64_of_nothing_is_null)
 {
@@ -243,6 +266,7 @@ TEST_SUITE(json_write)
                         (int)(sizeof(string_cases) / sizeof(string_cases[0])));
     tcase_add_test(tcase, every_byte_is_escaped_at_every_place);
     tcase_add_test(tcase, names_are_escaped_too);
+    tcase_add_loop_test(tcase, strings_of_any_length_respect_the_ceiling, 0, 41);
     tcase_add_test(tcase, base64_of_nothing_is_null);
     tcase_add_test(tcase, documents_follow_each_other_without_a_comma);
     tcase_add_test(tcase, deepest_nesting_is_written);
