@@ -92,6 +92,7 @@ def main():
             for place, load in enumerate(LOADS)]
     titles = ["workload", "off: requests/s", "off: cores", "auto: requests/s", "auto: cores"]
     print("\n".join(table(titles, rows)))
+    print(f"\nMeasurements of each workload, of which the median is shown: {len(found['off'])}.")
 
 
 if __name__ == "__main__":
