@@ -145,6 +145,24 @@ def large_sync_needs_batches() -> None:
     assert live() == {"app/" + name: value for name, value in files_of("conf").items()}
 
 
+def schema_violation_names_the_file() -> None:
+    write({f"k{number:03}": "v" for number in range(100)} | {"typed/db": '{\n"port": 70000}'})
+    terminal = Terminal("kv", "sync", "conf", "app", "--batches").shows("[y/N]")
+    api("PUT", "schema/app/typed/?format=json", '{"properties": {"port": {"maximum": 65535}}}')
+    terminal.reply("y").shows("app/typed/db: line 2, column 9: /port: ").shows("conf/typed/db: the rejected")
+    terminal.shows("the first 100 of 101 changes were applied, up to and including app/k099").ends(1)
+    before = live()
+    write({f"k{number:03}": "changed" for number in range(60)})
+    sync("--yes", status=1, says="conf/typed/db: the rejected")
+    write({f"k{number:03}": "changed" for number in range(100)})
+    sync("--dry-run", status=1, says="conf/typed/db: the rejected")
+    sync("--yes", "--batches", status=1, says="nothing was written")
+    assert live() == before
+    write({"typed/db": "{}"})
+    sync("--yes", "--batches")
+    api("DELETE", "schema/app/typed/")
+
+
 def bad_directory_deletes_nothing() -> None:
     store({"app/a": "1"})
     sync("--delete", "--yes", status=2, says="No such file")
@@ -301,7 +319,7 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          bad_directory_deletes_nothing, config_map_mount_is_read, filtered_listing_deletes_nothing,
          keys_of_running_programs_are_kept, export_and_sync_lose_no_key, export_follows_no_link,
          expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup, grep_prints_matching_lines,
-         delete_asks_only_at_a_terminal)
+         delete_asks_only_at_a_terminal, schema_violation_names_the_file)
 
 for case in CASES:
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:

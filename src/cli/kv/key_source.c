@@ -27,11 +27,7 @@ struct reading {
 
 static bool deliver(struct reading *reading, const struct key_record *record)
 {
-    const struct rk_bytes prefix = reading->prefix;
-
-    if (record->key.size >= prefix.size &&
-        key_compare((struct rk_bytes){.data = record->key.data, .size = prefix.size}, prefix) ==
-            0) {
+    if (key_has_prefix(record->key, reading->prefix)) {
         progress_show(&reading->progress, reading->count++);
         reading->is_stopped = !reading->source->on_key(reading->source->context, record);
     }

@@ -3,6 +3,7 @@
 #include "cli/output.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/directory_read.h"
+#include "cli/sync/precheck.h"
 
 static const char what[] = "kv sync";
 
@@ -67,6 +68,11 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
         return CLI_INCOMPLETE;
     }
     if (!apply_is_possible(cli, args, plan)) {
+        return CLI_REFUSED;
+    }
+    /* A single transaction needs no precheck, because the server rejects it as a whole. */
+    if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !precheck_plan(cli, plan)) {
+        fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
         return CLI_REFUSED;
     }
     if (args_has(args, ARGS_DRY_RUN)) {

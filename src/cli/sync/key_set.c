@@ -94,12 +94,6 @@ void key_set_sort(struct key_set *set)
     }
 }
 
-static bool has_prefix(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           key_compare((struct rk_bytes){.data = key.data, .size = prefix.size}, prefix) == 0;
-}
-
 struct fetching {
     struct key_set *set;
     const struct cli *cli;
@@ -111,7 +105,7 @@ static bool on_key(void *context, const struct key_record *record)
     const struct fetching *fetching = context;
     const char *fault = NULL;
 
-    if (!has_prefix(record->key, output_text(fetching->source->prefix))) {
+    if (!key_has_prefix(record->key, output_text(fetching->source->prefix))) {
         fault = "the server returned a key outside the prefix";
     } else if (!key_set_add(fetching->set, record, "")) {
         fault = "the keys under the prefix exceed 1 GiB; use a longer prefix";
@@ -188,7 +182,7 @@ bool key_set_has_directory(const struct key_set *set, const struct key_folder *f
             high = middle;
         }
     }
-    for (; low < set->count && has_prefix(set->items[low].record.key, prefix); low++) {
+    for (; low < set->count && key_has_prefix(set->items[low].record.key, prefix); low++) {
         if (key_file_name_fault(folder, set->items[low].record.key) == NULL) {
             return true;
         }
