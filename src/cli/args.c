@@ -43,12 +43,30 @@ static enum rk_status flag_unknown(const char *argument, char *message, size_t m
     return RK_INVALID;
 }
 
+/* Returns what follows "--", or the name that a short flag stands for, or NULL for an unknown short flag. */
+static const char *long_name(const char *argument)
+{
+    static const char *const short_flags[][2] = {
+        {"-i", "ignore-case"}, {"-l", "keys-only"}, {"-m", "message"}};
+
+    for (size_t i = 0; i < sizeof(short_flags) / sizeof(short_flags[0]); i++) {
+        if (strcmp(argument, short_flags[i][0]) == 0) {
+            return short_flags[i][1];
+        }
+    }
+    return argument[1] == '-' ? argument + 2 : NULL;
+}
+
 /* Reads the flag at argv[*at] and moves *at behind it and its value. */
 static enum rk_status flag_parse(int argc, char **argv, int *at, struct args *args, char *message,
                                  size_t message_size)
 {
     const char *argument = argv[(*at)++];
-    const char *name = strcmp(argument, "-m") == 0 ? "message" : argument + 2;
+    const char *name = long_name(argument);
+
+    if (name == NULL) {
+        return flag_unknown(argument, message, message_size);
+    }
     const size_t name_size = strcspn(name, "=");
     const char *value = name[name_size] == '=' ? name + name_size + 1 : NULL;
     const struct args_flag_row *flag = flag_find(args, name, name_size);
@@ -90,8 +108,6 @@ enum rk_status args_parse(int argc, char **argv, struct args *ret, char *message
         } else if (is_flag && strcmp(argument, "-h") == 0) {
             args.want_help = true;
             at++;
-        } else if (is_flag && argument[1] != '-' && strcmp(argument, "-m") != 0) {
-            return flag_unknown(argument, message, message_size);
         } else if (is_flag) {
             if (flag_parse(argc, argv, &at, &args, message, message_size) != RK_OK) {
                 return RK_INVALID;

@@ -62,7 +62,6 @@ static const struct {
                  {ARGS_ROLE, ARGS_NO_ROLES, "--role and --no-roles"},
                  {ARGS_FROM_SNAPSHOT, ARGS_STALE, "--from-snapshot and --stale"},
                  {ARGS_FROM_SNAPSHOT, ARGS_CONSISTENT, "--from-snapshot and --consistent"},
-                 {ARGS_CHECK, ARGS_YES, "--check and --yes"},
                  {ARGS_TRY, ARGS_WAIT, "--try and --wait"},
                  {ARGS_HOST, ARGS_ALL, "--host and --all"},
                  {ARGS_NODE, ARGS_ALL, "--node and --all"},

@@ -294,7 +294,7 @@ def grep_prints_matching_lines() -> None:
     store({"app/a": "x\r\nHost: db1\r\n", "app/b": "db2\x1b[2J", "app/c": "\0db3", "app/d": "", "e": "db4"})
     assert run("kv", "grep", r"db\d", "app/") == (
         "app/a:2:Host: db1\napp/b:1:db2\\x1b[2J\napp/c: binary value matches\n")
-    assert run("kv", "grep", "^host.*1$|^$", "--ignore-case", "--keys-only") == "app/a\napp/d\n"
+    assert run("kv", "grep", "^host.*1$|^$", "-i", "-l") == "app/a\napp/d\n"
     assert json.loads(run("kv", "grep", "db4", "--json")) == [{"Key": "e", "Line": 1, "Text": "db4"}]
     assert run("kv", "grep", "host", status=1) == ""
     run("kv", "grep", "(", status=2, says="invalid regular expression")

@@ -151,10 +151,12 @@ static enum cli_exit snapshot_read(struct reading *reading, const char *path)
 
     if (status == RK_OK) {
         status = backup_keys_read(backup_disk_read, &disk, on_backup_key, reading, &why);
-        if (status == RK_INVALID && disk.fd >= 0 &&
-            consul_snapshot_verify(disk.fd, &summary, message) == RK_OK) {
+    }
+    if (status == RK_INVALID && disk.fd >= 0 && disk.size > 0) {
+        status = consul_snapshot_verify(disk.fd, &summary, message);
+        why = status == RK_INVALID ? why : message;
+        if (status == RK_OK) {
             status = consul_snapshot_read(disk.fd, &visitor, &summary, message);
-            why = message;
         }
     }
     progress_end(&reading->progress);
