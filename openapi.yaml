@@ -146,6 +146,10 @@ tags:
   - name: validation
     description: |
       Validation. These operations are RaftKV extensions that make the cluster validate the values under a prefix.
+  - name: history
+    description: |
+      Key history. These RaftKV extensions revert keys to an earlier state, purge their history, and configure its
+      retention. To read the history, use the `history` and `at` parameters of `GET /v1/kv/{key}`.
   - name: session
     description: Sessions and locks. A client creates a session in order to hold locks on keys.
   - name: status
@@ -194,6 +198,18 @@ paths:
 
         A listing larger than 64 KiB is sent with chunked encoding. All chunks reflect the store at the same point in
         time.
+
+        **History (RaftKV extension).** With `history`, the response is an array of the versions of `key`, newest
+        first, even if the key has been deleted. With `history` and `recurse`, the array has the versions of all keys
+        that start with `key`. A page has at most `limit` versions, 1,000 by default, and is continued like a
+        listing. The response is 404 if no version is known, or `[]` if the request has `since` or `start-after`. A
+        blocking query returns when the key or a key with the prefix changes.
+
+        **Earlier states (RaftKV extension).** With `at`, the response is the entry, the raw value or the listing as it
+        was after the given index or time. The header `X-Raftkv-At` contains the index that was read; pass it as `at`
+        to request further pages. If a version that the response needs has been removed from the history, the
+        request fails with status 410. A listing omits locks, keys with a TTL and keys under an excluded prefix,
+        unless their value at that index is still known.
       parameters:
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/raw"
@@ -203,6 +219,9 @@ paths:
         - $ref: "#/components/parameters/seperator"
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/start-after"
+        - $ref: "#/components/parameters/history"
+        - $ref: "#/components/parameters/since"
+        - $ref: "#/components/parameters/at"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -233,6 +252,8 @@ paths:
               $ref: "#/components/headers/X-Cache"
             X-Raftkv-Continue-After:
               $ref: "#/components/headers/X-Raftkv-Continue-After"
+            X-Raftkv-At:
+              $ref: "#/components/headers/X-Raftkv-At"
             X-Content-Type-Options:
               $ref: "#/components/headers/X-Content-Type-Options"
             Content-Security-Policy:
@@ -247,6 +268,7 @@ paths:
                 oneOf:
                   - $ref: "#/components/schemas/Entries"
                   - $ref: "#/components/schemas/Keys"
+                  - $ref: "#/components/schemas/Versions"
               examples:
                 entry:
                   summary: GET /v1/kv/hello
@@ -260,6 +282,9 @@ paths:
                 keys:
                   summary: GET /v1/kv/?keys&separator=/
                   value: ["a/", "bar", "base/", "hello"]
+                history:
+                  summary: GET /v1/kv/hello?history&limit=1
+                  value: [{"Key": "hello", "Index": 12, "Time": "2030-01-31T12:00:00.250Z", "Cause": "put", "Deleted": false, "Value": "d29ybGQ=", "Flags": 0, "Author": {"AccessorID": "", "Description": "", "Address": "10.0.0.7"}, "Message": "Greet everyone"}]
                 none:
                   summary: GET /v1/kv/?keys on an empty store
                   value: []
@@ -277,6 +302,10 @@ paths:
           $ref: "#/components/responses/NoKey"
         "405":
           $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          $ref: "#/components/responses/HistoryDisabled"
+        "410":
+          $ref: "#/components/responses/HistoryGone"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -839,6 +868,219 @@ paths:
         "500":
           $ref: "#/components/responses/ReadFailed"
 
+  /v1/history/revert/{key}:
+    get:
+      tags: [history]
+      operationId: historyRevertPlan
+      summary: Plan a revert
+      description: |
+        Lists the changes that would return `key`, or with `recurse` all keys that start with `key`, to the state after
+        the index or time `to`. Nothing is written. To execute the plan, send a `PUT` request with the plan's `To` as
+        `to` and its `Index` as `cas`.
+
+        A plan ends after `limit` changes, or at the [limits of one revert](docs/reference/limits.md#key-history). It
+        then has a `ContinueAfter` field; pass that value as `start-after` to get the rest.
+      parameters:
+        - $ref: "#/components/parameters/key"
+        - $ref: "#/components/parameters/to"
+        - $ref: "#/components/parameters/recurse"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/start-after"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The plan.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RevertPlan"
+              example: {"To": 40, "Index": 57, "Changes": [{"Key": "app/mode", "Action": "update"}, {"Key": "app/new", "Action": "delete"}]}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          $ref: "#/components/responses/HistoryDisabled"
+        "410":
+          $ref: "#/components/responses/HistoryGone"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [history]
+      operationId: historyRevert
+      summary: Revert a key or a prefix
+      description: |
+        Atomically restores the values and flags that the keys had after `to`, and deletes the keys that were created
+        since. The changes are new versions with the cause `revert`, so a revert can be reverted too. Keys that are
+        locked, or that were locked or had a TTL at `to`, are skipped.
+
+        With `cas`, the request fails with status 409 if one of the keys was written after that index. Without `cas`,
+        it overwrites all writes that were committed before the request arrived.
+
+        A revert that exceeds the [limits](docs/reference/limits.md#key-history) fails with status 413. To revert in
+        batches instead, set `limit`, and repeat the request with the same `to` and `cas` and with the response's
+        `ContinueAfter` as `start-after` until that field is absent. Each batch is atomic on its own.
+      parameters:
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/key"
+        - $ref: "#/components/parameters/to"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/recurse"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/start-after"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The revert was applied.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RevertResult"
+              example: {"Index": 58, "Changed": 2, "Skipped": 0}
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          description: |
+            A key was written after the index `cas`, or key history is disabled. Nothing was changed.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+              example: "A key was written after the revert was planned"
+        "410":
+          $ref: "#/components/responses/HistoryGone"
+        "413":
+          description: |
+            The revert is too large to be atomic. Nothing was changed.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+              example: "The revert is too large to be atomic: the limits are 16,384 changes, 65,536 keys written since and 32 MiB. Revert a smaller prefix, or use batches"
+        "422":
+          $ref: "#/components/responses/Violation"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+  /v1/history/kv/{key}:
+    delete:
+      tags: [history]
+      operationId: historyForget
+      summary: Purge the history of a key or a prefix
+      description: |
+        Removes all recorded versions of `key`, or with `recurse` of all keys that start with `key`. The current keys
+        are not changed. Deleted and overwritten values stay readable until they are purged or the retention limits
+        remove them. Existing backups keep them, and so do the Raft log and the snapshots until the next compaction.
+      parameters:
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/key"
+        - $ref: "#/components/parameters/recurse"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The history was purged.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          $ref: "#/components/responses/HistoryDisabled"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+  /v1/history/config:
+    get:
+      tags: [history]
+      operationId: historyConfigGet
+      summary: Read the history settings
+      description: Returns the cluster-wide settings of the key history and its current size.
+      parameters:
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The settings.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/HistoryConfig"
+              example: {"Enabled": true, "MaxSize": 33554432, "MaxVersions": 1000, "MaxAge": "0s", "Exclude": [], "IncludeLocks": false, "IncludeTTL": false, "Size": 18432, "SizeLimit": 33554432, "Versions": 96, "Evictions": 0}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [history]
+      operationId: historyConfigPut
+      summary: Change the history settings
+      description: |
+        Changes the settings that the body names, and keeps the others. Disabling history discards it, and excluding
+        a prefix discards the history of that prefix.
+
+        History is enabled in a new cluster and disabled in an upgraded one. Enabling it needs feature level 7 on
+        every member, and the cluster cannot be downgraded afterwards. Until history has been enabled for the first
+        time, a request that changes other settings fails with status 409.
+      parameters:
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/HistoryConfig"
+            example: {"Enabled": true, "MaxAge": "720h", "Exclude": ["secrets/"]}
+      responses:
+        "200":
+          description: The settings were changed.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "405":
+          $ref: "#/components/responses/MethodNotAllowed"
+        "409":
+          $ref: "#/components/responses/HistoryDisabled"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
   /v1/session/create:
     put:
       tags: [session]
@@ -5867,6 +6109,33 @@ components:
         The check status to select: `passing`, `warning`, `critical` or `any`.
       schema:
         type: string
+    history:
+      name: history
+      in: query
+      description: |
+        RaftKV extension. Returns the recorded versions instead of the current value. This parameter cannot be combined
+        with `at`, `keys` or `raw`.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+    at:
+      name: at
+      in: query
+      description: |
+        RaftKV extension. Reads the state after this log index or RFC 3339 time. The request fails with status 400 if
+        the node has not applied the index yet, if the time is more than 5 seconds ahead of the node's clock, or if
+        the request also has `index`.
+      schema:
+        type: string
+      example: "2030-01-31T12:00:00Z"
+    to:
+      name: to
+      in: query
+      required: true
+      description: The log index or RFC 3339 time to revert to. The same rules apply as for `at`.
+      schema:
+        type: string
+      example: "40"
     since:
       name: since
       in: query
@@ -5874,6 +6143,8 @@ components:
         The position at which to resume the stream: either the ID of the last event received or the `X-Consul-Index`
         of a listing. The value 0 starts the stream with a complete listing. The `Last-Event-ID` header takes
         precedence over this parameter.
+
+        With `history`, this parameter selects the versions after a log index or an RFC 3339 time.
       schema:
         type: string
       example: "42.1"
@@ -5983,7 +6254,8 @@ components:
       in: query
       description: |
         RaftKV extension. Returns only the keys that sort after this key in byte order. If `separator` groups the
-        keys into directories, the listing also skips the rest of this key's directory.
+        keys into directories, the listing also skips the rest of this key's directory. With `history`, the value
+        is the opaque cursor from the previous page.
       schema:
         type: string
       example: foo/b
@@ -6003,7 +6275,7 @@ components:
         exist, and a `DELETE` never deletes the key.
 
         For a membership change, `cas` is the expected index of the cluster configuration. If the actual index
-        differs, the request fails with status 409.
+        differs, the request fails with status 409. For a revert, `cas` is the `Index` of the plan.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 9
@@ -6168,10 +6440,22 @@ components:
         type: string
 
   headers:
+    X-Raftkv-At:
+      description: The log index that a request with `at` has read. A 404 response has this header too.
+      schema:
+        $ref: "#/components/schemas/Unsigned"
+    X-Raftkv-Oldest-Index:
+      description: The oldest log index at which the key or prefix can still be read.
+      schema:
+        $ref: "#/components/schemas/Unsigned"
+    X-Raftkv-Oldest-Time:
+      description: The time of the oldest point in RFC 3339 format, if it is known.
+      schema:
+        type: string
     X-Raftkv-Continue-After:
       description: |
         The URL-escaped value to pass as `start-after` in order to request the next page. This header is absent on
-        the last page and when the request has no `limit`.
+        the last page and when a listing of keys has no `limit`.
       schema:
         type: string
       example: foo%2Fb
@@ -6510,6 +6794,27 @@ components:
           schema:
             type: string
           example: method POST not allowed
+    HistoryDisabled:
+      description: Key history is disabled.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+          example: "Key history is disabled: enable it with `raftkv history enable`"
+    HistoryGone:
+      description: |
+        The history lacks a version that the request needs. The headers name the oldest point that is available. They
+        are absent if the key's history is not recorded, because it is excluded, was a lock or had a TTL.
+      headers:
+        X-Raftkv-Oldest-Index:
+          $ref: "#/components/headers/X-Raftkv-Oldest-Index"
+        X-Raftkv-Oldest-Time:
+          $ref: "#/components/headers/X-Raftkv-Oldest-Time"
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+          example: "The history does not reach back that far: the oldest available point is index 812 at 2030-01-31T12:00:00.250Z"
     NotRenamed:
       description: |
         The rename failed because the old key does not exist, the old key is locked, or the new key already exists.
@@ -6927,6 +7232,189 @@ components:
       type: array
       items: {}
       example: []
+    Versions:
+      type: array
+      items:
+        $ref: "#/components/schemas/Version"
+    Version:
+      description: One write to a key, as the key history recorded it.
+      type: object
+      required: [Key, Index, Time, Cause, Deleted, Value, Flags, Author, Message]
+      properties:
+        Key:
+          type: string
+          description: |
+            The name of the key.
+        KeyBytes:
+          type: string
+          format: byte
+          description: |
+            The exact key in base64, under the same conditions as in an entry.
+        Prefix:
+          type: boolean
+          description: |
+            Present and `true` if `Key` is a deleted prefix that had too many keys to record them.
+        Index:
+          type: integer
+          description: |
+            The log index of the write, or 0 for a version that came with a restored backup.
+        Time:
+          type: string
+          nullable: true
+          description: |
+            The time of the write in RFC 3339 format, or `null` if the write itself is not in the history.
+        Cause:
+          type: string
+          description: |
+            One of `put`, `delete`, `expiry`, `transaction`, `revert`, `rename`, `acquire`, `release`,
+            `session-destroy` and `check`. The cause is `unknown` if the write itself is not in the history.
+        Deleted:
+          type: boolean
+          description: |
+            Whether the write deleted the key.
+        Value:
+          type: string
+          format: byte
+          nullable: true
+          description: |
+            The value in standard base64, or `null` if it is empty, deleted or missing.
+        ValueMissing:
+          type: boolean
+          description: |
+            Present and `true` if the value is unknown, because a write that is not recorded has replaced it.
+        Flags:
+          type: integer
+          description: |
+            The flags that were stored with the value.
+        Author:
+          type: object
+          nullable: true
+          description: |
+            The client that made the write, or `null` if it is unknown or the cluster itself made the write.
+          properties:
+            AccessorID:
+              type: string
+              description: |
+                The accessor of the ACL token. It is empty if ACLs were not enforced.
+            Description:
+              type: string
+              description: |
+                The first 256 bytes of the token's description at the time of the write.
+            Address:
+              type: string
+              description: |
+                The IP address of the client. Behind `trusted-proxies`, it comes from `X-Forwarded-For`.
+        Message:
+          type: string
+          description: |
+            The decoded `X-Raftkv-Message` header of the write, or an empty string.
+    RevertPlan:
+      description: The changes that a revert would make, in key order.
+      type: object
+      required: [To, Index, Changes]
+      properties:
+        To:
+          type: integer
+          description: |
+            The log index that `to` stands for.
+        Index:
+          type: integer
+          description: |
+            The log index of the state that was compared. Pass it as `cas`.
+        Changes:
+          type: array
+          items:
+            type: object
+            required: [Key, Action]
+            properties:
+              Key:
+                type: string
+                description: |
+                  The name of the key.
+              KeyBytes:
+                type: string
+                format: byte
+                description: |
+                  The exact key in base64, under the same conditions as in an entry.
+              Action:
+                type: string
+                description: |
+                  One of `create`, `update`, `delete` and `skip`. A revert skips locks and keys with a TTL.
+        ContinueAfter:
+          type: string
+          description: |
+            The URL-escaped value to pass as `start-after`. This field is present only if more keys may remain.
+    RevertResult:
+      description: The outcome of a revert.
+      type: object
+      required: [Index, Changed, Skipped]
+      properties:
+        Index:
+          type: integer
+          description: |
+            The log index of the revert.
+        Changed:
+          type: integer
+          description: |
+            The number of keys that were created, updated or deleted.
+        Skipped:
+          type: integer
+          description: |
+            The number of locks and keys with a TTL that differ but were not changed.
+        ContinueAfter:
+          type: string
+          description: |
+            The URL-escaped value to pass as `start-after`. This field is present only if more keys may remain.
+    HistoryConfig:
+      description: The settings of the key history. A `PUT` request ignores the read-only fields.
+      type: object
+      properties:
+        Enabled:
+          type: boolean
+          description: |
+            Whether writes are recorded.
+        MaxSize:
+          type: integer
+          description: |
+            The memory that the history may use, in bytes, from 16 KiB to 256 MiB. The default is 32 MiB.
+        MaxVersions:
+          type: integer
+          description: |
+            The number of versions to keep of each key, from 2 to 1,000,000, or 0 for no limit. The default is 1,000.
+        MaxAge:
+          type: string
+          description: |
+            How long to keep a version, as a Go duration of at least `1s`. The default is `0s`, which means no limit.
+        Exclude:
+          type: array
+          description: |
+            At most 64 key prefixes whose history is not recorded. A `PUT` request replaces the whole list.
+          items:
+            type: string
+        IncludeLocks:
+          type: boolean
+          description: |
+            Whether writes to locks are recorded. The default is `false`.
+        IncludeTTL:
+          type: boolean
+          description: |
+            Whether writes to keys with a TTL are recorded. The default is `false`.
+        Size:
+          type: integer
+          description: |
+            Read-only. The memory that the history uses, in bytes.
+        SizeLimit:
+          type: integer
+          description: |
+            Read-only. The limit in effect, which is below `MaxSize` if `max-state-size` leaves less room.
+        Versions:
+          type: integer
+          description: |
+            Read-only. The number of recorded writes that are retained.
+        Evictions:
+          type: integer
+          description: |
+            Read-only. The number of recorded writes that the retention limits have removed.
     Entry:
       description: |
         A key and its value. `CreateIndex` and `ModifyIndex` are the log indexes at which the key was created and

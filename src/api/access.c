@@ -361,6 +361,12 @@ bool access_may_look_up(struct api_access *access, enum acl_resource resource, s
            acl_refuse(&access->token.rights, resource, id, ACL_READ, &access->why);
 }
 
+bool access_may_read_all(struct api_access *access, struct rk_bytes prefix)
+{
+    return shows_all(access, ACL_KEY, prefix) ||
+           acl_refuse(&access->token.rights, ACL_KEY, prefix, ACL_READ, &access->why);
+}
+
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command)
 {

@@ -85,6 +85,8 @@ void access_note_prefix(struct api_access *access, enum acl_resource resource,
 /* Precedes the lookup of an item by `id`; a hidden item is then reported as missing. False: the caller may read
  * nothing of this kind, and the request is refused. */
 bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id);
+/* False: the caller may not read every key with the prefix, and the request is refused. */
+bool access_may_read_all(struct api_access *access, struct rk_bytes prefix);
 /* False: the request is refused; the handler just returns. */
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command);

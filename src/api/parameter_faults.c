@@ -89,6 +89,7 @@ static const struct fault {
     [API_PARAMETER_cas] = {.say = number_say},
     [API_PARAMETER_members_cas] = {.status = 400,
                                    .text = "cas must be the index of the configuration"},
+    [API_PARAMETER_revert_cas] = {.status = 400, .text = "cas must be the Index of the plan"},
     [API_PARAMETER_query_limit] = {.status = 500, .text = "Bad limit: must be a whole number"},
     [API_PARAMETER_connect] = {.status = 400, .text = "Invalid value for ?connect"},
     [API_PARAMETER_passing] = {.status = 400, .text = "Invalid value for ?passing"},

@@ -178,9 +178,10 @@ static parameter_set faults_together(const struct api_parameters *given)
             faults |= exclusive[i].one;
         }
     }
-    /* A limit means something only where keys are listed. */
-    return (all & (PARAMETER(keys) | PARAMETER(recurse))) != 0 ? faults
-                                                               : faults & ~PARAMETER(limit);
+    /* A limit means something only where keys or versions are listed. */
+    return (all & (PARAMETER(keys) | PARAMETER(recurse) | PARAMETER(history))) != 0
+               ? faults
+               : faults & ~PARAMETER(limit);
 }
 
 void parameters_take(struct api_call *call)

@@ -54,6 +54,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(flags, "flags", UNSIGNED(0, UINT64_MAX))                    \
     ROW(cas, "cas", UNSIGNED(0, UINT64_MAX))                        \
     ROW(members_cas, "cas", UNSIGNED(0, UINT64_MAX))                \
+    ROW(revert_cas, "cas", UNSIGNED(0, UINT64_MAX))                 \
     ROW(ttl_ns, "ttl", DURATION(1, SM_KEY_TTL_MS_MAX * 1000000))    \
     ROW(rename, "rename", KEY)                                      \
     ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))             \
@@ -61,6 +62,9 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(separator, "separator", TEXT)                               \
     ROW(seperator, "seperator", TEXT)                               \
     ROW(since, "since", TEXT)                                       \
+    ROW(history, "history", FLAG)                                   \
+    ROW(at, "at", TEXT)                                             \
+    ROW(to, "to", TEXT)                                             \
     ROW(passing, "passing", SWITCH)                                 \
     ROW(filter, "filter", TEXT)                                     \
     ROW(node_meta, "node-meta", TEXT)                               \

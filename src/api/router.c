@@ -38,6 +38,8 @@ static const struct api_route *const tables[] = {
     acl_read_routes,
     health_routes,
     inventory_routes,
+    history_routes,
+    revert_routes,
     ui_routes,
 };
 enum { TABLES_COUNT = sizeof(tables) / sizeof(tables[0]) };

@@ -120,8 +120,11 @@ static parameter_set ineffective_parameters(const struct api_call *call)
     if (!given->keys) {
         set |= PARAMETER(separator) | PARAMETER(seperator);
     }
-    set |=
-        given->keys || given->recurse ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after);
+    const bool lists = given->keys || given->recurse || given->history;
+    set |= lists ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after);
+    if ((call->route->parameters & PARAMETER(history)) != 0 && !given->history) {
+        set |= PARAMETER(since);
+    }
     if (given->near != NULL && warns_about_near(call->route->path, given->near)) {
         set |= PARAMETER(near);
     }

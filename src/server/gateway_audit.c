@@ -79,7 +79,7 @@ static void key_add(struct rk_buf *texts, const struct api_call *api)
     char name[SM_SUBJECT_SIZE_MAX] = "";
     const struct rk_bytes key = request_key(api);
 
-    if (strcmp(api->route->path, "/v1/kv/") == 0 && key.size > 0) {
+    if (api->route->rest != NULL && strcmp(api->route->rest, "key") == 0 && key.size > 0) {
         memcpy(name, key.data, key.size < sizeof(name) ? key.size : sizeof(name) - 1);
     }
     subject_add(texts, "", name);

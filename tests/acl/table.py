@@ -11,7 +11,9 @@ from asker import NAMED, ROOT, Token, ask, bootstrap, done, send, wait_for
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
 # Said a second time, so that a slip in the route table shows.
-FIXED = {r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
+FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "operator:write",
+         "GET /v1/history/revert/": "key:read", "(PUT|DELETE) /v1/history/(revert|kv)/": "key:write",
+         r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
          r"GET /v1/acl/(tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
@@ -24,6 +26,7 @@ SERVICE = {"ID": "web", "Name": "web", "Service": "web", "Tags": ["the-tag"]}
 CHECK = {"ID": "beat", "Name": "beat", "ServiceID": "web", "TTL": "1h", "Status": "passing"}
 QUERY = {"Name": "the-query", "Service": {"Service": "web"}}
 BODIES = {
+    "history/config": {"Enabled": True},
     "txn": [{"KV": {"Verb": "set", "Key": "the-key"}}],
     "agent/service/register": SERVICE,
     "agent/check/register": CHECK,
@@ -89,7 +92,7 @@ def verdict(answer, scope, resource):
 
 
 def faults_of(rests, method, path, rest, scope, resource, level):
-    target = f"{path}{rests.get(rest, NOBODY)}?node=box&since=0&enable=true"
+    target = f"{path}{rests.get(rest, NOBODY)}?node=box&since=0&enable=true&to=1"
     body = None if method == "GET" else BODIES.get(path[len("/v1/"):])
     route, row = f"{method} {path}", []
     if "deregister" in path:

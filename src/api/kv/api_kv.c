@@ -4,6 +4,8 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/kv/history_log.h"
+#include "api/kv/history_point.h"
 #include "api/propose.h"
 #include "api/read_options.h"
 #include "api/readable.h"
@@ -25,12 +27,27 @@ static bool lists(const struct api_call *call)
     return call->parameters.keys || call->parameters.recurse;
 }
 
+static bool at_check(const struct api_call *call, struct http_response *response)
+{
+    struct sm_versions_point point;
+
+    if (call->parameters.index > 0) {
+        answer_text(response, 400, "?at cannot be combined with ?index: the past does not change");
+        return false;
+    }
+    return history_point_parse(call, API_PARAMETER_at, &point, response);
+}
+
 static enum api_action get_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
 {
     (void)node;
     if (!lists(call) && request_key(call).size == 0) {
         return answer_text(response, 400, key_missing);
+    }
+    if ((call->parameters.history && !history_log_check(call, response)) ||
+        (call->parameters.at != NULL && !at_check(call, response))) {
+        return API_RESPOND;
     }
     read_options_watch(call, lists(call) ? SM_TOPIC_PREFIX : SM_TOPIC_KEY, request_key(call));
     return API_READ;
@@ -271,43 +288,70 @@ static void raw_render(const struct sm_kv_entry *entry, struct http_response *re
     rk_buf_append(&response->body, entry->value.data, entry->value.size);
 }
 
-static raft_index entry_finish(const struct api_call *call, const struct sm_root *root,
-                               struct http_response *response)
+static void entry_render(const struct api_call *call, const struct sm_kv_entry *entry,
+                         struct http_response *response)
 {
-    struct sm_kv_entry entry;
     struct rk_json json;
 
-    if (!sm_kv_get(root, request_key(call), &entry)) {
-        response->status = 404;
-        return sm_kv_index_of_key(root, request_key(call));
-    }
     if (call->parameters.raw) {
-        raw_render(&entry, response);
-        return entry.modify_index;
+        raw_render(entry, response);
+        return;
     }
-    buf_reserve(&response->body, entry.key.size + entry.value.size / 3 * 4 + ENTRY_FIXED_SIZE);
+    buf_reserve(&response->body, entry->key.size + entry->value.size / 3 * 4 + ENTRY_FIXED_SIZE);
     answer_json_begin(call, response, &json);
     rk_json_array_begin(&json);
-    kv_entry_render(&json, &entry);
+    kv_entry_render(&json, entry);
     rk_json_array_end(&json);
-    return entry.modify_index;
 }
 
-/* One entry, its raw value, a listing, or an empty 404; the headers are there in each case. */
+static raft_index current_index(const struct api_call *call, const struct sm_root *root)
+{
+    return lists(call) ? access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call))
+                       : sm_kv_index_of_key(root, request_key(call));
+}
+
+/* Renders the keys as they were after `at`, or as they are if that is 0. Returns the value of X-Consul-Index. */
+static raft_index keys_finish(struct api_call *call, const struct sm_root *root, raft_index at,
+                              struct http_response *response, bool *ret_streams)
+{
+    struct sm_kv_entry entry;
+
+    if (lists(call)) {
+        if (!kv_list_finish(call, root, at, response, ret_streams)) {
+            response->status = 404;
+        }
+    } else if (at == 0 ? sm_kv_get(root, request_key(call), &entry)
+                       : sm_versions_get(root, request_key(call), at, &entry)) {
+        entry_render(call, &entry, response);
+        return entry.modify_index;
+    } else {
+        response->status = 404;
+    }
+    return at == 0 ? current_index(call, root) : at;
+}
+
+/* One entry, its raw value, a listing, a history, or an empty 404; the headers are there in each case. */
 static void get_finish(struct api_call *call, const struct sm_root *root,
                        const struct node_view *node, struct http_response *response,
                        bool *ret_streams)
 {
     raft_index index = 0;
+    raft_index at = 0;
 
-    if (lists(call)) {
-        index = access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call));
-        if (!kv_list_finish(call, root, response, ret_streams)) {
-            response->status = 404;
+    if (call->parameters.at != NULL) {
+        if (!history_point_resolve(call, root, API_PARAMETER_at, &at, response)) {
+            return;
         }
-        readable_header_listing(call, ACL_KEY, response);
+        http_response_header_u64(response, "X-Raftkv-At", at);
+    }
+    if (call->parameters.history) {
+        history_log_finish(call, root, response, ret_streams);
+        index = current_index(call, root);
     } else {
-        index = entry_finish(call, root, response);
+        index = keys_finish(call, root, at, response, ret_streams);
+    }
+    if (lists(call)) {
+        readable_header_listing(call, ACL_KEY, response);
     }
     answer_read_headers(response, node, index);
     if (call->parameters.cached) {
@@ -323,7 +367,7 @@ const struct api_route kv_routes[] = {
      .rest_is_key = true,
      .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
                    PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
-                   PARAMETER(start_after),
+                   PARAMETER(start_after) | PARAMETER(history) | PARAMETER(since) | PARAMETER(at),
      .data = API_DATA_KEYS,
      .begin = get_begin,
      .finish_read = get_finish},

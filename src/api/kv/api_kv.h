@@ -13,10 +13,15 @@
 /* The listing of a GET with `keys` or `recurse` (api_kv_list.c). True: entries, or an empty list at the root;
  * false: nothing below the prefix, the response is untouched. A listing that does not fit
  * KV_LIST_SLICE_SIZE goes on as a stream over `root`. With `limit` it ends after so many elements, and
- * if more follow, X-Raftkv-Continue-After says which `start-after` goes on there. */
+ * if more follow, X-Raftkv-Continue-After says which `start-after` goes on there. If `at` is not 0, the keys are
+ * listed as they were after that index, which history_point_resolve() has returned. */
 enum { KV_LIST_SLICE_SIZE = 64 * 1024 };
-bool kv_list_finish(struct api_call *call, const struct sm_root *root,
+bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_index at,
                     struct http_response *response, bool *ret_streams);
+/* Sets X-Raftkv-Continue-After, and takes over `value`. Returns false, with a 400 in the response, if the header and
+ * the request target together are too long. */
+bool kv_list_continuation_add(const struct api_call *call, struct rk_buf *value,
+                              struct http_response *response);
 
 /* The members that say which key it is: `Key`, and where that would not name it, `KeyBytes` too. */
 void kv_key_render(struct rk_json *json, struct rk_bytes key);

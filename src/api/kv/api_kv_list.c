@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "base/limits.h"
 #include "base/text/parse.h"
+#include "statemachine/versions/versions.h"
 
 /* Rendered a slice at a time: no turn of the loop depends on how many keys there are. */
 struct kv_list {
@@ -15,8 +16,10 @@ struct kv_list {
     struct sm_root root;
     struct api_access *access;
     struct sm_kv_cursor cursor; /* borrows root, prefix and jump_to */
-    struct rk_json json;        /* writes into chunk */
-    struct rk_buf chunk;        /* what is rendered and not yet sent: a slice and one entry */
+    raft_index at;              /* not 0: `past` is used instead of `cursor` */
+    struct sm_versions_cursor past;
+    struct rk_json json; /* writes into chunk */
+    struct rk_buf chunk; /* what is rendered and not yet sent: a slice and one entry */
     size_t chunk_sent;
     struct rk_buf prefix;
     struct rk_buf separator; /* empty: none */
@@ -73,6 +76,15 @@ static uint32_t group_size(const struct kv_list *list, struct rk_bytes key)
     return found == NULL ? 0 : (uint32_t)((size_t)(found - key.data) + list->separator.size);
 }
 
+static void seek(struct kv_list *list)
+{
+    if (list->at == 0) {
+        sm_kv_cursor_seek(&list->cursor, rk_buf_bytes(&list->jump_to));
+    } else {
+        sm_versions_cursor_seek(&list->past, rk_buf_bytes(&list->jump_to));
+    }
+}
+
 /* Jumps over all other keys that begin with `group`: a group costs one step, whatever is in it. */
 static void group_skip(struct kv_list *list, struct rk_bytes group)
 {
@@ -88,14 +100,44 @@ static void group_skip(struct kv_list *list, struct rk_bytes group)
         return;
     }
     end->data[end->size - 1]++;
-    sm_kv_cursor_seek(&list->cursor, rk_buf_bytes(end));
+    seek(list);
+}
+
+/* Jumps over the keys that the same rule hides as `key`. */
+static void hidden_skip(struct kv_list *list, struct rk_bytes key)
+{
+    const struct omap_cut end = acl_key_range_end(&list->access->token.rights, key);
+
+    if (end.side == OMAP_AFTER_PREFIX) {
+        group_skip(list, end.key);
+    } else if (end.side == OMAP_BEFORE) {
+        sm_versions_cursor_seek(&list->past, end.key);
+    }
+}
+
+static bool entry_next(struct kv_list *list, struct sm_kv_entry *entry)
+{
+    if (list->at == 0) {
+        return access_next_key(list->access, &list->cursor, entry);
+    }
+    while (!list->is_at_end) {
+        const enum sm_versions_step step = sm_versions_cursor_next(&list->past, entry);
+        if (step == SM_VERSIONS_END) {
+            break;
+        }
+        if (!access_shows(list->access, ACL_KEY, entry->key)) {
+            hidden_skip(list, entry->key);
+        } else if (step == SM_VERSIONS_FOUND) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* The next entry, and what it is listed as: its key or, of several keys at once, their group. */
 static bool element_next(struct kv_list *list, struct sm_kv_entry *entry, struct rk_bytes *name)
 {
-    if (list->is_at_end || list->left == 0 ||
-        !access_next_key(list->access, &list->cursor, entry)) {
+    if (list->is_at_end || list->left == 0 || !entry_next(list, entry)) {
         return false;
     }
     list->left--;
@@ -170,10 +212,11 @@ static void start_after(struct kv_list *list, const char *text)
     }
     rk_buf_append(&list->jump_to, key.data, key.size);
     rk_buf_append_byte(&list->jump_to, 0); /* nothing stands between */
-    sm_kv_cursor_seek(&list->cursor, rk_buf_bytes(&list->jump_to));
+    seek(list);
 }
 
-static struct kv_list *list_new(const struct api_call *call, const struct sm_root *root)
+static struct kv_list *list_new(const struct api_call *call, const struct sm_root *root,
+                                raft_index at)
 {
     struct kv_list *list = rk_heap_zalloc(1, sizeof(*list));
     const char *separator = separator_of(call);
@@ -187,7 +230,20 @@ static struct kv_list *list_new(const struct api_call *call, const struct sm_roo
                                                  .size = (uint32_t)strlen(separator)});
     rk_buf_init(&list->jump_to, RK_TARGET_SIZE_MAX + 1);
     rk_buf_init(&list->chunk, ANSWER_BODY_SIZE_MAX);
-    sm_kv_cursor_init(&list->cursor, &list->root, rk_buf_bytes(&list->prefix));
+    list->at = at;
+    if (at == 0) {
+        sm_kv_cursor_init(&list->cursor, &list->root, rk_buf_bytes(&list->prefix));
+    } else {
+        sm_versions_cursor_init(&list->past, &list->root, rk_buf_bytes(&list->prefix), at);
+    }
+    return list;
+}
+
+static struct kv_list *page_new(const struct api_call *call, const struct sm_root *root,
+                                raft_index at)
+{
+    struct kv_list *list = list_new(call, root, at);
+
     list->left = call->parameters.limit > 0 ? call->parameters.limit : UINT64_MAX;
     if (call->parameters.start_after != NULL) {
         start_after(list, call->parameters.start_after);
@@ -195,12 +251,26 @@ static struct kv_list *list_new(const struct api_call *call, const struct sm_roo
     return list;
 }
 
+bool kv_list_continuation_add(const struct api_call *call, struct rk_buf *value,
+                              struct http_response *response)
+{
+    if (strlen(call->request->target) + value->size > RK_TARGET_AND_ANSWER_FIELD_SIZE_MAX) {
+        rk_buf_done(value);
+        (void)answer_text(response, 400,
+                          "the last key of this page is too long for a continuation header: retry "
+                          "with a different limit or prefix");
+        return false;
+    }
+    http_response_header_long(response, "X-Raftkv-Continue-After", value);
+    return true;
+}
+
 /* Headers leave before a body that is streamed, so the page is walked through once before: it has
  * KV_LIST_LIMIT_MAX elements at most. False: where to go on cannot be said. */
-static bool continuation_say(const struct api_call *call, const struct sm_root *root,
+static bool continuation_say(const struct api_call *call, const struct sm_root *root, raft_index at,
                              struct http_response *response)
 {
-    struct kv_list *list = list_new(call, root);
+    struct kv_list *list = page_new(call, root, at);
     struct sm_kv_entry entry;
     struct rk_bytes last = {.size = 0};
     struct rk_bytes name;
@@ -214,41 +284,39 @@ static bool continuation_say(const struct api_call *call, const struct sm_root *
     if (last.size > 0 && element_next(list, &entry, &name)) {
         rk_buf_init(&value, 3 * RK_KEY_SIZE_MAX + 1);
         rk_percent_encode(last, "", &value);
-        fits = strlen(call->request->target) + value.size <= RK_TARGET_AND_ANSWER_FIELD_SIZE_MAX;
-        if (fits) {
-            http_response_header_long(response, "X-Raftkv-Continue-After", &value);
-        } else {
-            rk_buf_done(&value);
-        }
+        fits = kv_list_continuation_add(call, &value, response);
     }
     list_free(list);
     return fits;
 }
 
-static bool has_keys(const struct api_call *call, const struct sm_root *root)
+static bool has_keys(const struct api_call *call, const struct sm_root *root, raft_index at)
 {
     struct sm_kv_cursor cursor;
     struct sm_kv_entry entry;
 
-    sm_kv_cursor_init(&cursor, root, request_key(call));
-    return access_next_key(call->access, &cursor, &entry);
+    if (at == 0) {
+        sm_kv_cursor_init(&cursor, root, request_key(call));
+        return access_next_key(call->access, &cursor, &entry);
+    }
+    struct kv_list *list = list_new(call, root, at);
+    const bool has = entry_next(list, &entry);
+    list_free(list);
+    return has;
 }
 
-bool kv_list_finish(struct api_call *call, const struct sm_root *root,
+bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_index at,
                     struct http_response *response, bool *ret_streams)
 {
     const bool keys_only = call->parameters.keys;
 
-    if (!has_keys(call, root) && !(keys_only && request_key(call).size == 0)) {
+    if (!has_keys(call, root, at) && !(keys_only && request_key(call).size == 0)) {
         return false;
     }
-    if (call->parameters.limit > 0 && !continuation_say(call, root, response)) {
-        (void)answer_text(response, 400,
-                          "the last key of this page is too long for a continuation header: retry "
-                          "with a different limit or prefix");
+    if (call->parameters.limit > 0 && !continuation_say(call, root, at, response)) {
         return true;
     }
-    struct kv_list *list = list_new(call, root);
+    struct kv_list *list = page_new(call, root, at);
     answer_json_begin(call, response, &list->json);
     list->json.buf = &list->chunk;
     rk_json_array_begin(&list->json);

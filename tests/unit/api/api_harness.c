@@ -234,6 +234,16 @@ void expect(const char *method, const char *target, const char *body, uint32_t s
                   status, expected);
 }
 
+void expect_containing(const char *method, const char *target, const char *body, uint32_t status,
+                       const char *part)
+{
+    const struct answer *answer = send_text(method, target, body);
+
+    ck_assert_msg(answer->status == status && strstr(answer->body, part) != NULL,
+                  "%s %s: %u \"%.500s\", not %u with \"%s\"", method, target, answer->status,
+                  answer->body, status, part);
+}
+
 uint64_t member_u64(const char *name)
 {
     const char *at = strstr(harness.answer.body, name);

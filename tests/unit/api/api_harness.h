@@ -59,6 +59,10 @@ uint64_t header_u64(const char *name); /* fails the test when it is not there */
 void expect(const char *method, const char *target, const char *body, uint32_t status,
             const char *expected);
 
+/* The same, but the body need only contain `part`. */
+void expect_containing(const char *method, const char *target, const char *body, uint32_t status,
+                       const char *part);
+
 /* A number in a JSON body, found by name: enough for flat answers. */
 uint64_t member_u64(const char *name);
 

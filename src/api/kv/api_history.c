@@ -1,0 +1,299 @@
+/* api_history.c -- the settings of the key history, and purging it: /v1/history/config and /v1/history/kv/{key}.
+ *
+ * These commands need a feature level that prevents a downgrade. While history is disabled, the only one that is
+ * proposed is therefore the one that enables it. */
+#include "api/access.h"
+#include "api/answer.h"
+#include "api/body.h"
+#include "api/kv/history_point.h"
+#include "api/propose.h"
+#include "api/record_json.h"
+#include "api/router.h"
+#include "base/clock.h"
+#include "base/text/parse.h"
+
+enum {
+    NS_PER_MS = 1000000,
+    DURATION_SIZE_MAX = 64,
+    EXCLUDES_SIZE_MAX = SM_VERSIONS_EXCLUDES_MAX * (2 + RK_KEY_SIZE_MAX),
+};
+
+static enum api_action answer_true(const struct api_call *call, struct http_response *response)
+{
+    struct rk_json json;
+
+    answer_json_begin(call, response, &json);
+    rk_json_bool(&json, true);
+    return API_RESPOND;
+}
+
+static void write_finish(struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    if (!result->accepted) {
+        (void)history_answer_disabled(response);
+        return;
+    }
+    http_response_header_u64(response, "X-Consul-Index", result->index);
+    (void)answer_true(call, response);
+}
+
+/* Returns true if the request must begin again, because this node may not know yet that history was enabled. */
+static bool waits_for_refresh(struct api_call *call)
+{
+    call->wants_refresh = !call->is_fresh;
+    return call->wants_refresh;
+}
+
+/* -- purging -- */
+
+static enum api_action forget_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    const struct sm_versions_scope scope = history_scope(call);
+    const struct sm_command command = {.type = SM_COMMAND_KV_FORGET,
+                                       .forget = {.key = scope.key, .is_prefix = scope.is_prefix}};
+
+    (void)node;
+    if (!history_scope_check(call, response)) {
+        return API_RESPOND;
+    }
+    if (!history_is_enabled(call->root)) {
+        return waits_for_refresh(call) ? API_READ : history_answer_disabled(response);
+    }
+    return propose(call, &command, scope.key.size);
+}
+
+/* -- reading the settings -- */
+
+static void age_render(struct rk_json *json, uint64_t age_ms)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, DURATION_SIZE_MAX);
+    rk_duration_append(age_ms, &text);
+    rk_json_name(json, "MaxAge");
+    rk_json_bytes(json, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+}
+
+static void config_finish(struct api_call *call, const struct sm_root *root,
+                          const struct node_view *node, struct http_response *response,
+                          bool *ret_streams)
+{
+    const struct sm_command_versions_config config = sm_versions_config(root);
+    const struct sm_versions_usage usage = sm_versions_usage(root);
+    struct rk_bytes prefix;
+    struct rk_json json;
+
+    *ret_streams = false;
+    answer_standing_headers(response, node);
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_member_bool(&json, "Enabled", config.is_enabled);
+    rk_json_member_u64(&json, "MaxSize", config.max_size);
+    rk_json_member_u64(&json, "MaxVersions", config.max_versions);
+    age_render(&json, config.max_age_ms);
+    rk_json_name(&json, "Exclude");
+    rk_json_array_begin(&json);
+    for (struct rk_bytes rest = config.excludes; sm_versions_exclude_next(&rest, &prefix);) {
+        rk_json_bytes(&json, prefix);
+    }
+    rk_json_array_end(&json);
+    rk_json_member_bool(&json, "IncludeLocks", config.includes_locks);
+    rk_json_member_bool(&json, "IncludeTTL", config.includes_ttl);
+    rk_json_member_u64(&json, "Size", usage.size);
+    rk_json_member_u64(&json, "SizeLimit", usage.limit);
+    rk_json_member_u64(&json, "Versions", usage.count);
+    rk_json_member_u64(&json, "Evictions", usage.evictions);
+    rk_json_object_end(&json);
+}
+
+/* -- changing the settings; each function returns false after it has put an error into the response -- */
+
+struct config_form {
+    const struct api_call *call;
+    struct http_response *response;
+    struct rk_json_value body;
+    struct sm_command_versions_config config;
+    struct rk_buf excludes;
+    struct rk_buf text;
+};
+
+/* Returns whether the body has the member, and adds its field to the command if so. */
+static bool member_find(struct config_form *form, const char *name, enum sm_versions_field field,
+                        struct rk_json_value *ret)
+{
+    *ret = record_pick(&form->body, name, NULL);
+    if (ret->kind != RK_JSON_NULL) {
+        form->config.fields |= (uint8_t)field;
+    }
+    return ret->kind != RK_JSON_NULL;
+}
+
+static bool switch_take(struct config_form *form, const char *name, enum sm_versions_field field,
+                        bool *ret)
+{
+    struct rk_json_value value;
+
+    if (!member_find(form, name, field, &value)) {
+        return true;
+    }
+    *ret = *value.text.data == 't';
+    return value.kind == RK_JSON_BOOL ||
+           record_fault(form->response, name, "must be true or false");
+}
+
+/* The state machine decides what is valid. The members are taken one by one, so the last one is at fault. */
+static bool is_legal(const struct config_form *form)
+{
+    return sm_versions_config_is_legal(&form->config);
+}
+
+_Static_assert(SM_VERSIONS_SIZE_MIN == 16 << 10 && SM_VERSIONS_SIZE_MAX == 256 << 20 &&
+                   SM_VERSIONS_PER_KEY_MAX == 1000000 && SM_VERSIONS_AGE_MS_MIN == 1000 &&
+                   SM_VERSIONS_EXCLUDES_MAX == 64,
+               "the error messages below state these limits");
+
+static bool number_take(struct config_form *form, const char *name, enum sm_versions_field field,
+                        uint64_t *ret, const char *fault)
+{
+    struct rk_json_value value;
+
+    return !member_find(form, name, field, &value) ||
+           (rk_json_read_u64(&value, ret) == RK_OK && is_legal(form)) ||
+           record_fault(form->response, name, fault);
+}
+
+static bool age_take(struct config_form *form)
+{
+    struct rk_json_value value;
+    int64_t age_ns = -1;
+
+    if (!member_find(form, "MaxAge", SM_VERSIONS_FIELD_AGE, &value)) {
+        return true;
+    }
+    const bool is_text = rk_json_read_text(&value, &form->text) == RK_OK;
+    rk_buf_append_byte(&form->text, '\0');
+    const bool is_duration = is_text && rk_buf_status(&form->text) == RK_OK &&
+                             rk_parse_duration((const char *)form->text.data, &age_ns) == RK_OK;
+    form->config.max_age_ms = ((uint64_t)age_ns + NS_PER_MS - 1) / NS_PER_MS;
+    return (is_duration && age_ns >= 0 && is_legal(form)) ||
+           record_fault(form->response, "MaxAge",
+                        "must be a duration from \"1s\" to \"87600h\", or \"0s\" for no limit");
+}
+
+static bool exclude_add(struct config_form *form, const struct rk_json_value *value)
+{
+    rk_buf_reset(&form->text);
+    if (rk_json_read_text(value, &form->text) != RK_OK) {
+        return false;
+    }
+    const struct rk_bytes prefix = request_strip_slashes(rk_buf_bytes(&form->text));
+    if (request_key_fault(form->call->options, prefix) != REQUEST_OK) {
+        return false;
+    }
+    sm_versions_exclude_append(prefix, &form->excludes);
+    form->config.excludes = rk_buf_bytes(&form->excludes);
+    return rk_buf_status(&form->excludes) == RK_OK && is_legal(form);
+}
+
+static bool excludes_take(struct config_form *form)
+{
+    struct rk_json_value list;
+    struct rk_json_value element;
+    struct rk_json_walk walk;
+
+    if (!member_find(form, "Exclude", SM_VERSIONS_FIELD_EXCLUDES, &list)) {
+        return true;
+    }
+    bool is_valid = list.kind == RK_JSON_ARRAY;
+    if (is_valid) {
+        rk_json_walk_begin(&walk, &list);
+    }
+    while (is_valid && rk_json_walk_element(&walk, &element)) {
+        is_valid = exclude_add(form, &element);
+    }
+    return is_valid ||
+           record_fault(form->response, "Exclude",
+                        "must be an array of at most 64 key prefixes, none of them empty");
+}
+
+static bool form_take(struct config_form *form)
+{
+    static const char *const read_only[] = {"Size", "SizeLimit", "Versions", "Evictions"};
+    struct sm_command_versions_config *config = &form->config;
+
+    for (size_t i = 0; i < sizeof(read_only) / sizeof(read_only[0]); i++) {
+        (void)record_pick(&form->body, read_only[i], NULL); /* prevents a warning */
+    }
+    return switch_take(form, "Enabled", SM_VERSIONS_FIELD_ENABLED, &config->is_enabled) &&
+           switch_take(form, "IncludeLocks", SM_VERSIONS_FIELD_LOCKS, &config->includes_locks) &&
+           switch_take(form, "IncludeTTL", SM_VERSIONS_FIELD_TTL, &config->includes_ttl) &&
+           number_take(form, "MaxSize", SM_VERSIONS_FIELD_SIZE, &config->max_size,
+                       "must be a number of bytes from 16384 (16 KiB) to 268435456 (256 MiB)") &&
+           number_take(form, "MaxVersions", SM_VERSIONS_FIELD_VERSIONS, &config->max_versions,
+                       "must be a number from 2 to 1000000, or 0 for no limit") &&
+           age_take(form) && excludes_take(form) &&
+           (config->fields != 0 ||
+            record_fault(form->response, "the body",
+                         "must be an object with Enabled, MaxSize, MaxVersions, MaxAge, Exclude, "
+                         "IncludeLocks or IncludeTTL"));
+}
+
+static enum api_action config_propose(struct api_call *call,
+                                      const struct sm_command_versions_config *config,
+                                      struct http_response *response)
+{
+    const struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
+                                       .versions_config = *config};
+
+    if (config->is_enabled || (call->root != NULL && call->root->versions.state.is_configured)) {
+        return propose(call, &command, config->excludes.size);
+    }
+    if (waits_for_refresh(call)) {
+        return API_READ;
+    }
+    return config->fields == SM_VERSIONS_FIELD_ENABLED ? answer_true(call, response)
+                                                       : history_answer_disabled(response);
+}
+
+static enum api_action config_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    struct config_form form = {.call = call, .response = response, .config.wall_ms = rk_wall_ms()};
+    enum api_action action = API_RESPOND;
+
+    (void)node;
+    rk_buf_init(&form.excludes, EXCLUDES_SIZE_MAX);
+    rk_buf_init(&form.text, RK_KEY_SIZE_MAX);
+    if (body_read(call, response, &form.body) && form_take(&form)) {
+        action = config_propose(call, &form.config, response);
+    }
+    rk_buf_done(&form.excludes);
+    rk_buf_done(&form.text);
+    return action;
+}
+
+const struct api_route history_routes[] = {
+    {.method = HTTP_GET,
+     .path = "/v1/history/config",
+     .needs = NEEDS(OPERATOR, READ),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(stale) | PARAMETER(consistent),
+     .finish_read = config_finish},
+    {.method = HTTP_PUT,
+     .path = "/v1/history/config",
+     .needs = NEEDS(OPERATOR, WRITE),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
+     .begin = config_begin,
+     .finish_write = write_finish},
+    {.method = HTTP_DELETE,
+     .path = "/v1/history/kv/",
+     .needs = NEEDS_TO_WRITE(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(recurse),
+     .begin = forget_begin,
+     .finish_write = write_finish},
+    {.path = NULL},
+};

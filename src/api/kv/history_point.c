@@ -1,0 +1,166 @@
+#include "api/kv/history_point.h"
+
+#include "api/access.h"
+#include "api/answer.h"
+#include "api/request.h"
+#include "api/timestamp.h"
+#include "base/clock.h"
+#include "base/text/parse.h"
+#include "base/text/rfc3339.h"
+
+enum {
+    TIME_TEXT_SIZE = 64,
+    CLOCK_SKEW_MS = 5000, /* the present time of a client may be ahead of this node's */
+};
+
+struct sm_versions_scope history_scope(const struct api_call *call)
+{
+    return (struct sm_versions_scope){
+        .key = request_key(call), .is_prefix = call->parameters.recurse || call->parameters.keys};
+}
+
+bool history_scope_check(const struct api_call *call, struct http_response *response)
+{
+    const struct sm_versions_scope scope = history_scope(call);
+
+    if (scope.key.size > 0 || (scope.is_prefix && call->key.size == 0)) {
+        return true;
+    }
+    answer_text(response, 400,
+                scope.is_prefix
+                    ? "Keys cannot begin with a slash; to select all keys, use an empty prefix"
+                    : "Missing key name");
+    return false;
+}
+
+bool history_is_enabled(const struct sm_root *root)
+{
+    return root != NULL && root->versions.state.is_enabled;
+}
+
+enum api_action history_answer_disabled(struct http_response *response)
+{
+    return answer_text(response, 409,
+                       "Key history is disabled: enable it with `raftkv history enable`");
+}
+
+/* An unescaped plus sign before the zone offset arrives as a space. */
+static bool time_parse(const char *text, uint64_t *ret_ms)
+{
+    char copy[TIME_TEXT_SIZE];
+    const size_t size = strlen(text);
+
+    if (size >= sizeof(copy)) {
+        return false;
+    }
+    memcpy(copy, text, size + 1);
+    char *space = strchr(copy, ' ');
+    if (space != NULL) {
+        *space = '+';
+    }
+    return rk_rfc3339_parse(copy, ret_ms);
+}
+
+static void invalid_begin(const struct api_call *call, enum api_parameter parameter,
+                          const char *why, struct http_response *response)
+{
+    answer_text_begin(response, 400);
+    rk_buf_append_text(&response->body, "Invalid ");
+    rk_buf_append_text(&response->body, parameter_name(parameter));
+    rk_buf_append_byte(&response->body, ' ');
+    answer_append_quoted(&response->body, request_parameter(call, parameter));
+    rk_buf_append_text(&response->body, why);
+}
+
+bool history_point_parse(const struct api_call *call, enum api_parameter parameter,
+                         struct sm_versions_point *ret, struct http_response *response)
+{
+    const char *text = request_parameter(call, parameter);
+
+    *ret = (struct sm_versions_point){.index = 0};
+    if (rk_parse_u64(text, &ret->index) == RK_OK || time_parse(text, &ret->wall_ms)) {
+        return true;
+    }
+    invalid_begin(call, parameter,
+                  ", must be an index or an RFC 3339 time such as 2030-01-31T12:00:00Z", response);
+    return false;
+}
+
+static bool is_in_the_past(const struct api_call *call, const struct sm_root *root,
+                           enum api_parameter parameter, struct sm_versions_point point,
+                           struct http_response *response)
+{
+    const uint64_t now_ms = rk_wall_ms();
+    char now[TIMESTAMP_SIZE];
+
+    if (point.index > root->last_applied) {
+        invalid_begin(call, parameter, ": the index is in the future; the latest index is ",
+                      response);
+        rk_buf_append_u64(&response->body, root->last_applied);
+        return false;
+    }
+    if (point.wall_ms > now_ms + CLOCK_SKEW_MS) {
+        timestamp_format(now_ms, now);
+        invalid_begin(call, parameter, ": the time is in the future; it is now ", response);
+        rk_buf_append_text(&response->body, now);
+        return false;
+    }
+    return true;
+}
+
+/* The text names no key, because the missing version may belong to a key that the caller cannot read. */
+static void answer_gone(struct sm_versions_point oldest, struct http_response *response)
+{
+    char time[TIMESTAMP_SIZE];
+
+    answer_text_begin(response, 410);
+    rk_buf_append_text(&response->body, "The history does not reach back that far: the oldest "
+                                        "available point is index ");
+    rk_buf_append_u64(&response->body, oldest.index);
+    http_response_header_u64(response, "X-Raftkv-Oldest-Index", oldest.index);
+    if (oldest.wall_ms != 0) {
+        timestamp_format(oldest.wall_ms, time);
+        rk_buf_append_text(&response->body, " at ");
+        rk_buf_append_text(&response->body, time);
+        http_response_header(response, "X-Raftkv-Oldest-Time", time);
+    }
+}
+
+bool history_point_resolve(const struct api_call *call, const struct sm_root *root,
+                           enum api_parameter parameter, raft_index *ret,
+                           struct http_response *response)
+{
+    const struct sm_versions_scope scope = history_scope(call);
+    struct sm_versions_point asked;
+    struct sm_versions_point found = {.index = 0};
+
+    if (!history_point_parse(call, parameter, &asked, response)) {
+        return false;
+    }
+    if (!history_is_enabled(root)) {
+        (void)history_answer_disabled(response);
+        return false;
+    }
+    if (!is_in_the_past(call, root, parameter, asked, response)) {
+        return false;
+    }
+    /* Index 1 is never a write, so it stands for the empty store too. */
+    asked.index = asked.index > 0 ? asked.index : 1;
+    /* The response must not depend on hidden keys, or the caller could guess their names letter by letter. */
+    if (scope.is_prefix && !access_shows_below(call->access, scope.key)) {
+        *ret = asked.wall_ms == 0 ? asked.index : root->last_applied;
+        return true;
+    }
+    const enum sm_versions_status status =
+        asked.wall_ms == 0 ? sm_versions_check(root, scope, asked.index, &found)
+                           : sm_versions_resolve_time(root, scope, asked.wall_ms, &found);
+    if (status == SM_VERSIONS_EXCLUDED) {
+        answer_text(response, 410,
+                    "The history of this key was not recorded: it is under an excluded prefix, or "
+                    "it was a lock or had a TTL");
+    } else if (status != SM_VERSIONS_AVAILABLE) {
+        answer_gone(found, response);
+    }
+    *ret = asked.wall_ms == 0 ? asked.index : found.index > 0 ? found.index : 1;
+    return status == SM_VERSIONS_AVAILABLE;
+}

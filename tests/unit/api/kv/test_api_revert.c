@@ -1,0 +1,136 @@
+/* /v1/history/revert/{key}: plans and reverts. */
+#include <stdio.h>
+#include <string.h>
+
+#include "statemachine/versions/revert.h"
+#include "support/run.h"
+#include "unit/api/api_harness.h"
+
+#define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
+
+/* Index 5 has the good state, and index 9 is the last one. */
+static void changed_open(void)
+{
+    harness_open();
+    expect("PUT", "/v1/history/config", "{\"Enabled\":true}", 200, "true");
+    put("/v1/kv/app/changed?flags=4", "good");
+    put("/v1/kv/app/deleted", "good");
+    put("/v1/kv/app/same", "good");
+    put("/v1/kv/app/changed", "bad");
+    del("/v1/kv/app/deleted");
+    put("/v1/kv/app/new", "bad");
+    put("/v1/kv/app2/other", "stays");
+}
+
+static void expect_good_state(void)
+{
+    expect("GET", "/v1/kv/?keys", "", 200,
+           "[\"app/changed\",\"app/deleted\",\"app/same\",\"app2/other\"]");
+    expect_containing("GET", "/v1/kv/app/changed", "", 200, "\"Flags\":4,\"Value\":\"Z29vZA==\"");
+}
+
+START_TEST(revert_does_what_its_plan_shows)
+{
+    expect("GET", "/v1/history/revert/app/?recurse&to=5", "", 200,
+           "{\"To\":5,\"Index\":9,\"Changes\":[{\"Key\":\"app/changed\",\"Action\":\"update\"},"
+           "{\"Key\":\"app/deleted\",\"Action\":\"create\"},"
+           "{\"Key\":\"app/new\",\"Action\":\"delete\"}]}");
+    expect("PUT", "/v1/history/revert/app/?recurse&to=5&cas=9", "", 200,
+           "{\"Index\":10,\"Changed\":3,\"Skipped\":0}");
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
+    expect_good_state();
+}
+END_TEST
+
+START_TEST(revert_without_recurse_changes_one_key)
+{
+    expect_containing("PUT", "/v1/history/revert/app/?to=5", "", 200, "\"Changed\":0");
+    expect_containing("PUT", "/v1/history/revert/app/changed?to=5", "", 200, "\"Changed\":1");
+    expect("GET", "/v1/kv/app/new?raw", "", 200, "bad");
+}
+END_TEST
+
+START_TEST(write_after_the_plan_fails_the_revert)
+{
+    put("/v1/kv/app/same", "theirs");
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&cas=9", "", 409,
+                      "was written after");
+    ck_assert_str_eq(header("X-Raftkv-Outcome"), "not-done");
+    expect("GET", "/v1/kv/app/changed?raw", "", 200, "bad");
+}
+END_TEST
+
+START_TEST(batches_share_one_guard)
+{
+    expect_containing("GET", "/v1/history/revert/app/?recurse&to=5&limit=2", "", 200,
+                      "\"create\"}],\"ContinueAfter\":\"app%2Fdeleted\"}");
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&cas=9&limit=2", "", 200,
+                      "\"Changed\":2,\"Skipped\":0,\"ContinueAfter\":\"app%2Fdeleted\"}");
+    expect_containing(
+        "PUT", "/v1/history/revert/app/?recurse&to=5&cas=9&limit=2&start-after=app%2Fdeleted", "",
+        200, "\"Changed\":1,\"Skipped\":0}");
+    expect_good_state();
+}
+END_TEST
+
+START_TEST(oversized_revert_is_rejected_with_the_limit)
+{
+    char target[64];
+
+    for (uint32_t i = 0; i < SM_REVERT_CHANGES_MAX; i++) {
+        snprintf(target, sizeof(target), "/v1/kv/app/many/%u", i);
+        put(target, "");
+    }
+    expect_containing("GET", "/v1/history/revert/app/?recurse&to=5", "", 200, "\"ContinueAfter\"");
+    ck_assert(harness.answer.streamed);
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5", "", 413, "16,384 changes");
+    expect("GET", "/v1/kv/app/changed?raw", "", 200, "bad");
+}
+END_TEST
+
+START_TEST(retry_gets_its_response_after_the_history_is_gone)
+{
+    const struct http_field key = {.name = "Idempotency-Key", .value = "one"};
+
+    harness.headers = &key;
+    harness.headers_count = 1;
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&cas=9", "", 200, "\"Index\":10");
+    harness.headers_count = 0;
+    del("/v1/history/kv/app/?recurse");
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5", "", 410,
+                      "oldest available point");
+    harness.headers_count = 1;
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&cas=9", "", 200, "\"Index\":10");
+}
+END_TEST
+
+static const struct {
+    const char *target;
+    const char *reason;
+} bad[] = {
+    {"/v1/history/revert/app/?recurse", "Missing ?to"},
+    {"/v1/history/revert/app/?recurse&to=yesterday", "Invalid to \"yesterday\""},
+    {"/v1/history/revert/app/?recurse&to=10", "the latest index is 9"},
+    {"/v1/history/revert/app/?recurse&to=5&limit=10001", "Invalid limit"},
+    {"/v1/history/revert/?to=5", "Missing key name"},
+    {"/v1/history/revert//?recurse&to=5", "cannot begin with a slash"},
+};
+
+START_TEST(bad_request_is_rejected_with_the_cause)
+{
+    expect_containing("GET", bad[_i].target, "", 400, bad[_i].reason);
+    expect_containing("PUT", bad[_i].target, "", 400, bad[_i].reason);
+}
+END_TEST
+
+TEST_SUITE(api_revert)
+{
+    tcase_add_checked_fixture(tcase, changed_open, harness_close);
+    tcase_add_test(tcase, revert_does_what_its_plan_shows);
+    tcase_add_test(tcase, revert_without_recurse_changes_one_key);
+    tcase_add_test(tcase, write_after_the_plan_fails_the_revert);
+    tcase_add_test(tcase, batches_share_one_guard);
+    tcase_add_test(tcase, oversized_revert_is_rejected_with_the_limit);
+    tcase_add_test(tcase, retry_gets_its_response_after_the_history_is_gone);
+    tcase_add_loop_test(tcase, bad_request_is_rejected_with_the_cause, 0, COUNT(bad));
+}
