@@ -1,6 +1,7 @@
 #include "statemachine/schemas.h"
 
 #include "omap/omap.h"
+#include "statemachine/versions/revert.h"
 
 static bool schema_read(const struct omap_item *item, struct sm_schema *ret)
 {
@@ -58,14 +59,20 @@ bool sm_schema_value_is_folder(const struct sm_schema_value *value)
 bool sm_schema_first_of(const struct sm_root *root, const struct sm_schema_value *value,
                         struct sm_schema *ret)
 {
-    return !sm_schema_value_is_folder(value) && longest_prefix_find(root, value->key, ret);
+    return !sm_schema_value_is_folder(value) && longest_prefix_find(root, value->key, ret) &&
+           (ret->modify_index >= value->written_index || sm_schema_next_of(root, value, ret));
 }
 
-bool sm_schema_next_of(const struct sm_root *root, struct sm_schema *schema)
+bool sm_schema_next_of(const struct sm_root *root, const struct sm_schema_value *value,
+                       struct sm_schema *schema)
 {
-    const struct rk_bytes shorter = {.data = schema->prefix.data, .size = schema->prefix.size - 1};
-
-    return longest_prefix_find(root, shorter, schema);
+    do {
+        const struct rk_bytes shorter = {.data = value->key.data, .size = schema->prefix.size - 1};
+        if (!longest_prefix_find(root, shorter, schema)) {
+            return false;
+        }
+    } while (schema->modify_index < value->written_index);
+    return true;
 }
 
 struct visitor {
@@ -98,6 +105,29 @@ static bool txn_visit(const struct visitor *visitor, struct rk_bytes ops)
     return true;
 }
 
+static bool revert_visit(const struct visitor *visitor, const struct sm_root *root,
+                         const struct sm_command_revert *revert)
+{
+    const struct sm_versions_scope scope = {revert->key, revert->is_prefix};
+    struct sm_versions_point oldest;
+    struct sm_revert_plan plan;
+    struct sm_revert_change change;
+
+    if (sm_versions_check(root, scope, revert->to, &oldest) != SM_VERSIONS_AVAILABLE) {
+        return true;
+    }
+    sm_revert_plan_init(&plan, root, revert);
+    while (sm_revert_plan_next(&plan, &change)) {
+        const struct sm_schema_value value = {
+            .key = change.key, .value = change.value, .written_index = change.index};
+        const bool stores = change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE;
+        if (stores && !visitor->visit(visitor->context, &value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool sm_command_visit_values(const struct sm_root *root, const struct sm_command *command,
                              bool (*visit)(void *context, const struct sm_schema_value *value),
                              void *context)
@@ -118,6 +148,8 @@ bool sm_command_visit_values(const struct sm_root *root, const struct sm_command
     case SM_COMMAND_KV_RENAME:
         return !sm_kv_get(root, command->rename.key, &source) ||
                value_visit(&visitor, command->rename.new_key, source.value);
+    case SM_COMMAND_KV_REVERT:
+        return revert_visit(&visitor, root, &command->revert);
     default:
         return true;
     }
@@ -134,7 +166,7 @@ static bool schemas_are_unchanged(void *context, const struct sm_schema_value *v
     struct sm_schema schema;
 
     for (bool exists = sm_schema_first_of(validation->root, value, &schema); exists;
-         exists = sm_schema_next_of(validation->root, &schema)) {
+         exists = sm_schema_next_of(validation->root, value, &schema)) {
         if (schema.modify_index > validation->index) {
             return false;
         }
@@ -145,6 +177,9 @@ static bool schemas_are_unchanged(void *context, const struct sm_schema_value *v
 /* Returns the index of the state from which the command takes its values, or 0 if it contains them. */
 static raft_index source_index(const struct sm_root *root, const struct sm_command *command)
 {
+    if (command->type == SM_COMMAND_KV_REVERT) {
+        return command->revert.guard; /* a later write to its keys makes the revert fail */
+    }
     return command->type == SM_COMMAND_KV_RENAME ? sm_kv_index_of_key(root, command->rename.key)
                                                  : 0;
 }

@@ -29,6 +29,8 @@ bool sm_schema_next(const struct sm_root *root, struct rk_bytes after, struct sm
 struct sm_schema_value {
     struct rk_bytes key;
     struct rk_bytes value;
+    /* Of a value that a revert brings back: when it was written. Schemas that are older have accepted it already. */
+    raft_index written_index;
 };
 
 /* A folder is an empty key whose name ends with a slash. No schema applies to it. */
@@ -37,7 +39,8 @@ bool sm_schema_value_is_folder(const struct sm_schema_value *value);
 /* These iterate over the schemas that apply to a value, from the longest prefix to the shortest. */
 bool sm_schema_first_of(const struct sm_root *root, const struct sm_schema_value *value,
                         struct sm_schema *ret);
-bool sm_schema_next_of(const struct sm_root *root, struct sm_schema *schema);
+bool sm_schema_next_of(const struct sm_root *root, const struct sm_schema_value *value,
+                       struct sm_schema *schema);
 
 /* Calls `visit` for each value that the command may store, until `visit` returns false. Returns false in that case. */
 bool sm_command_visit_values(const struct sm_root *root, const struct sm_command *command,

@@ -60,7 +60,7 @@ bool validator_check(struct validator *validator, const struct sm_schema_value *
     struct sm_schema schema;
 
     for (bool exists = sm_schema_first_of(validator->root, value, &schema); exists;
-         exists = sm_schema_next_of(validator->root, &schema)) {
+         exists = sm_schema_next_of(validator->root, value, &schema)) {
         if (!validator_check_against(validator, &schema, value)) {
             return false;
         }

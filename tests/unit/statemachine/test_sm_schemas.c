@@ -141,7 +141,7 @@ START_TEST(every_prefix_of_a_key_is_found_longest_first)
         for (struct rk_bytes prefix = value.key; prefix.size > 0; prefix.size--) {
             if (sm_schema_get(&root, prefix, &expected)) {
                 ck_assert(exists && found.prefix.data == expected.prefix.data);
-                exists = sm_schema_next_of(&root, &found);
+                exists = sm_schema_next_of(&root, &value, &found);
             }
         }
         ck_assert(!exists);
