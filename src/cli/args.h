@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
+#include "cli/point.h"
 
 enum {
     ARGS_WORDS_MAX = 1024, /* some take a whole command */
@@ -23,6 +24,7 @@ enum args_flag {
     ARGS_NONE, /* ends a list of flags */
     ARGS_ADDRESS,
     ARGS_ALL,
+    ARGS_AT,
     ARGS_BATCHES,
     ARGS_CACHE,
     ARGS_CAS,
@@ -37,6 +39,7 @@ enum args_flag {
     ARGS_DESCRIPTION,
     ARGS_DIR,
     ARGS_DRY_RUN,
+    ARGS_EXCLUDE,
     ARGS_EXPAND,
     ARGS_EXPIRES_IN,
     ARGS_FENCE_ENV,
@@ -55,6 +58,8 @@ enum args_flag {
     ARGS_HOST,
     ARGS_ID,
     ARGS_IGNORE_CASE,
+    ARGS_INCLUDE_LOCKS,
+    ARGS_INCLUDE_TTL,
     ARGS_INSECURE_PEERS,
     ARGS_INTERVAL,
     ARGS_KEEP_TOKENS,
@@ -62,11 +67,15 @@ enum args_flag {
     ARGS_KILL_TIMEOUT,
     ARGS_LEARNER,
     ARGS_LIMIT,
+    ARGS_MAX_AGE,
+    ARGS_MAX_SIZE,
     ARGS_MAX_TOKEN_TTL,
+    ARGS_MAX_VERSIONS,
     ARGS_MESSAGE,
     ARGS_META,
     ARGS_NODE,
     ARGS_NODE_IDENTITY,
+    ARGS_NO_EXCLUDE,
     ARGS_NO_IDENTITIES,
     ARGS_NO_POLICIES,
     ARGS_NO_ROLES,
@@ -82,12 +91,14 @@ enum args_flag {
     ARGS_SELECTOR,
     ARGS_SERVICE_IDENTITY,
     ARGS_SIGNAL,
+    ARGS_SINCE,
     ARGS_SPLAY,
     ARGS_STALE,
     ARGS_START_AFTER,
     ARGS_TAG,
     ARGS_TAGS,
     ARGS_TIMEOUT,
+    ARGS_TO,
     ARGS_TRY,
     ARGS_TTL,
     ARGS_UPCASE,
@@ -134,6 +145,15 @@ struct args {
     const char *message;                   /* of ARGS_MESSAGE */
     const char *fence_env;                 /* of ARGS_FENCE_ENV */
     const char *start_after;               /* of ARGS_START_AFTER */
+    struct point at;                       /* of ARGS_AT */
+    struct point since;                    /* of ARGS_SINCE */
+    struct point to;                       /* of ARGS_TO */
+    uint64_t max_size;                     /* of ARGS_MAX_SIZE */
+    uint64_t max_versions;                 /* of ARGS_MAX_VERSIONS */
+    uint64_t max_age_ms;                   /* of ARGS_MAX_AGE */
+    struct args_list excludes;             /* of ARGS_EXCLUDE */
+    bool include_locks;                    /* of ARGS_INCLUDE_LOCKS */
+    bool include_ttl;                      /* of ARGS_INCLUDE_TTL */
     uint64_t port;                         /* of ARGS_PORT */
     const char *address;                   /* of ARGS_ADDRESS */
     const char *tags;                      /* of ARGS_TAGS */

@@ -65,6 +65,8 @@ static const struct {
                  {ARGS_TRY, ARGS_WAIT, "--try and --wait"},
                  {ARGS_HOST, ARGS_ALL, "--host and --all"},
                  {ARGS_NODE, ARGS_ALL, "--node and --all"},
+                 {ARGS_FROM, ARGS_SINCE, "--from and --since"},
+                 {ARGS_EXCLUDE, ARGS_NO_EXCLUDE, "--exclude and --no-exclude"},
                  {ARGS_ONCE, ARGS_SPLAY, "--once and --splay"},
                  {ARGS_ONCE, ARGS_SIGNAL, "--once and --signal"},
                  {ARGS_ONCE, ARGS_DEBOUNCE, "--once and --debounce"}};

@@ -39,7 +39,10 @@ void client_response_reset(struct client_response *response)
     struct rk_buf body = response->body;
 
     rk_buf_reset(&body);
-    *response = (struct client_response){.body = body};
+    if (response->cursor != NULL) {
+        rk_buf_reset(response->cursor);
+    }
+    *response = (struct client_response){.body = body, .cursor = response->cursor};
 }
 
 void client_call(const struct client_request *request, struct client_response *response)

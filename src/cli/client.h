@@ -64,7 +64,11 @@ struct client_response {
     uint32_t status; /* of HTTP; 0: no answer came, see error */
     struct rk_buf body;
     enum client_outcome outcome;
-    bool has_more;                /* a listing goes on behind this page */
+    bool has_more; /* a listing goes on behind this page */
+    /* Set by a caller that wants X-Raftkv-Continue-After, which is stored as it was sent. Borrowed. */
+    struct rk_buf *cursor;
+    bool has_at; /* the response has X-Raftkv-At */
+    uint64_t at_index;
     uint64_t index;               /* X-Consul-Index; 0: there was none */
     char source[RK_IP_TEXT_SIZE]; /* X-Raftkv-Source; "": there was none */
     char error[256];              /* "" when an answer came */

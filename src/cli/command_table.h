@@ -108,8 +108,21 @@
       "command when the keys change.")                                                             \
     X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE), cmd_help, "[COMMAND]",                          \
       "Show the usage and flags of a command.")                                                    \
-    X("kv", "get", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_STALE, ARGS_CONSISTENT), cmd_kv_get,         \
-      "KEY [--recurse] [--stale | --consistent]", "Print the value of a key.")                     \
+    X("history", "configure", 0, 0,                                                                \
+      ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_VERSIONS, ARGS_MAX_AGE, ARGS_EXCLUDE, ARGS_NO_EXCLUDE,     \
+                ARGS_INCLUDE_LOCKS, ARGS_INCLUDE_TTL),                                             \
+      cmd_history_configure,                                                                       \
+      "[--max-size SIZE] [--max-versions N] [--max-age TIME] [--exclude PREFIX]...",               \
+      "Change how much key history the cluster retains, and of which keys.")                       \
+    X("history", "disable", 0, 0, ARGS_LIST(ARGS_YES), cmd_history_disable, "[--yes]",             \
+      "Stop recording the history of keys, and erase all of it.")                                  \
+    X("history", "enable", 0, 0, NO_FLAGS, cmd_history_enable, "",                                 \
+      "Start recording the history of keys.")                                                      \
+    X("history", "status", 0, 0, NO_FLAGS, cmd_history_status, "",                                 \
+      "Show the settings and the size of the key history.")                                        \
+    X("kv", "get", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_AT, ARGS_STALE, ARGS_CONSISTENT),            \
+      cmd_kv_get, "KEY [--recurse] [--at POINT] [--stale | --consistent]",                         \
+      "Print the value of a key.")                                                                 \
     X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_MESSAGE), cmd_kv_put,      \
       "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [-m TEXT]",                      \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
@@ -120,9 +133,24 @@
     X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS, ARGS_MESSAGE), cmd_kv_rename,                      \
       "KEY NEW_KEY [--cas N] [-m TEXT]",                                                           \
       "Rename a key atomically. The command fails if NEW_KEY already exists.")                     \
-    X("kv", "list", 0, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER),    \
-      cmd_kv_list, "[PREFIX] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
+    X("kv", "list", 0, 1,                                                                          \
+      ARGS_LIST(ARGS_AT, ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER), cmd_kv_list,  \
+      "[PREFIX] [--at POINT] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
       "List the keys that start with PREFIX, one per line.")                                       \
+    X("kv", "log", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_LIMIT, ARGS_SINCE), cmd_kv_log,              \
+      "KEY [--recurse] [--since POINT] [--limit N]",                                               \
+      "Show who changed a key or folder, when and why, newest first.")                             \
+    X("kv", "diff", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_SINCE, ARGS_FROM, ARGS_TO), cmd_kv_diff,    \
+      "KEY [--recurse] [--since POINT | --from POINT] [--to POINT]",                               \
+      "Show the last change of a key or folder, or its changes between two points, as a unified "  \
+      "diff.")                                                                                     \
+    X("kv", "revert", 1, 1,                                                                        \
+      ARGS_LIST(ARGS_RECURSE, ARGS_TO, ARGS_YES, ARGS_DRY_RUN, ARGS_BATCHES, ARGS_MESSAGE),        \
+      cmd_kv_revert, "KEY [--recurse] --to POINT [--yes | --dry-run] [--batches] [-m TEXT]",       \
+      "Roll a key or folder back to an earlier state.")                                            \
+    X("kv", "forget", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_YES), cmd_kv_forget,                      \
+      "KEY [--recurse] [--yes]",                                                                   \
+      "Permanently erase the history of a key or folder. Current values are kept.")                \
     X("kv", "grep", 1, 2,                                                                          \
       ARGS_LIST(ARGS_IGNORE_CASE, ARGS_KEYS_ONLY, ARGS_FROM_SNAPSHOT, ARGS_STALE,                  \
                 ARGS_CONSISTENT),                                                                  \

@@ -64,6 +64,27 @@ static bool time_store(const char *value, void *field)
     return true;
 }
 
+static bool age_store(const char *value, void *field)
+{
+    return strcmp(value, "0") == 0 ? number_store(value, field) : time_store(value, field);
+}
+
+static bool size_store(const char *value, void *field)
+{
+    return rk_typed_size(value, field) == RK_OK;
+}
+
+static bool point_store(const char *value, void *field)
+{
+    return point_parse(value, field);
+}
+
+static bool on_off_store(const char *value, void *field)
+{
+    *(bool *)field = strcmp(value, "on") == 0;
+    return *(bool *)field || strcmp(value, "off") == 0;
+}
+
 static bool signal_store(const char *value, void *field)
 {
     *(int *)field = signals_find(value);
@@ -108,7 +129,7 @@ static const struct flag_type a_switch = {switch_store, ""};
 static const struct flag_type a_text = {text_store, ""};
 static const struct flag_type an_id = {name_store, "the id of an instance"};
 static const struct flag_type a_node = {name_store, "the name of a node"};
-static const struct flag_type a_source = {name_store, "a URL or a file"};
+static const struct flag_type a_source = {name_store, "a URL, a file or a point in the history"};
 static const struct flag_type a_directory = {name_store, "a directory"};
 static const struct flag_type a_cache_file = {name_store, "a file name"};
 static const struct flag_type a_shell_command = {name_store, "a shell command"};
@@ -119,6 +140,12 @@ static const struct flag_type a_number = {number_store, "a number from 0 to 2^64
 static const struct flag_type a_port = {port_store, "a port, from 0 to 65535"};
 static const struct flag_type a_day_count = {days_store, "a number of days, from 1 to 36500"};
 static const struct flag_type a_time = {time_store, "a time such as 30s or 5m"};
+static const struct flag_type an_age = {age_store, "a time such as 30d, or 0"};
+static const struct flag_type a_size = {size_store, "a size such as 64MiB"};
+static const struct flag_type a_point = {point_store, POINT_FORMS};
+static const struct flag_type on_or_off = {on_off_store, "on or off"};
+static const struct flag_type a_prefix = {policy_store,
+                                          "one of up to 64 non-empty prefixes in UTF-8"};
 static const struct flag_type a_signal = {signal_store,
                                           "one of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH"};
 static const struct flag_type a_list = {list_store,
@@ -133,7 +160,28 @@ static const struct args_flag_row flags[] = {
     {"flags", "N", ARGS_FLAGS, FIELD(a_number, flags),
      "Store the unsigned 64-bit integer N with the value, for use by applications."},
     {"recurse", NULL, ARGS_RECURSE, NO_VALUE,
-     "Treat KEY as a prefix and include every key that starts with it."},
+     "Treat KEY as a prefix and include every key that starts with it. For `kv log`, `diff`, "
+     "`revert` and `forget`, KEY is a folder: `app` means `app/`."},
+    {"at", "POINT", ARGS_AT, FIELD(a_point, at),
+     "Read from the history, as of POINT: an index, an RFC 3339 time, or an age such as 1h."},
+    {"since", "POINT", ARGS_SINCE, FIELD(a_point, since),
+     "Show the changes after POINT: an index, an RFC 3339 time, or an age such as 1h."},
+    {"to", "POINT", ARGS_TO, FIELD(a_point, to),
+     "State to revert to, or to compare with: an index, an RFC 3339 time, or an age such as 1h."},
+    {"max-size", "SIZE", ARGS_MAX_SIZE, FIELD(a_size, max_size),
+     "Memory that the history may use, such as 64MiB."},
+    {"max-versions", "N", ARGS_MAX_VERSIONS, FIELD(a_number, max_versions),
+     "Versions to keep of each key. With 0, there is no limit."},
+    {"max-age", "TIME", ARGS_MAX_AGE, FIELD(an_age, max_age_ms),
+     "How long to keep old versions, such as 30d. With 0, there is no limit."},
+    {"exclude", "PREFIX", ARGS_EXCLUDE, FIELD(a_prefix, excludes),
+     "Erase and stop recording the history of the keys that start with PREFIX. May be repeated. "
+     "The list replaces the previous one."},
+    {"no-exclude", NULL, ARGS_NO_EXCLUDE, NO_VALUE, "Clear the list of excluded prefixes."},
+    {"include-locks", "SWITCH", ARGS_INCLUDE_LOCKS, FIELD(on_or_off, include_locks),
+     "Whether to record locks: `on` or `off`."},
+    {"include-ttl", "SWITCH", ARGS_INCLUDE_TTL, FIELD(on_or_off, include_ttl),
+     "Whether to record keys with a TTL: `on` or `off`."},
     {"message", "TEXT", ARGS_MESSAGE, FIELD(a_message, message),
      "Record TEXT in the history as the reason for the change. The short form is `-m`."},
     {"yes", NULL, ARGS_YES, NO_VALUE, "Do not ask for confirmation."},
@@ -158,7 +206,8 @@ static const struct args_flag_row flags[] = {
     {"fence-env", "VARIABLE", ARGS_FENCE_ENV, FIELD(a_variable, fence_env),
      "Environment variable that passes the fencing token to the command (default: "
      "`RAFTKV_FENCE`)."},
-    {"limit", "N", ARGS_LIMIT, FIELD(a_number, limit), "List at most N keys."},
+    {"limit", "N", ARGS_LIMIT, FIELD(a_number, limit),
+     "List at most N keys. For `kv log`, list at most N versions (default: 100; 0 lists all)."},
     {"start-after", "KEY", ARGS_START_AFTER, FIELD(a_text, start_after),
      "List only the keys that sort after KEY."},
     {"try", NULL, ARGS_TRY, NO_VALUE,
@@ -224,7 +273,8 @@ static const struct args_flag_row flags[] = {
     {"kill-timeout", "TIME", ARGS_KILL_TIMEOUT, FIELD(a_time, kill_timeout_ms),
      "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s)."},
     {"from", "SOURCE", ARGS_FROM, FIELD(a_source, from),
-     "URL of a Consul agent, or a file written by `consul snapshot save`."},
+     "For `migrate consul`, the URL of a Consul agent or a file written by `consul snapshot save`. "
+     "For `kv diff`, the same as `--since`."},
     {"from-token-file", "FILE", ARGS_FROM_TOKEN_FILE, FIELD(a_text, from_token_file),
      "File that contains a management token of the source (default: the token in "
      "`CONSUL_HTTP_TOKEN`, otherwise `CONSUL_HTTP_TOKEN_FILE`)."},

@@ -107,6 +107,21 @@ static void source_take(const char *data, size_t size, struct client_response *r
     }
 }
 
+static void position_take(const char *data, size_t size, struct client_response *response)
+{
+    const char *cursor = header_value(data, size, "X-Raftkv-Continue-After:");
+    const char *at = header_value(data, size, "X-Raftkv-At:");
+
+    response->has_more = response->has_more || cursor != NULL;
+    while (cursor != NULL && response->cursor != NULL && cursor<data + size && * cursor> ' ') {
+        rk_buf_append_byte(response->cursor, (uint8_t)*cursor++);
+    }
+    if (at != NULL && *at >= '0' && *at <= '9') {
+        response->has_at = true;
+        response->at_index = strtoull(at, NULL, 10);
+    }
+}
+
 size_t transfer_header_take(char *data, size_t size, size_t count, void *context)
 {
     struct client_response *response = context;
@@ -119,9 +134,6 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
         response->outcome =
             strncmp(outcome, "not-done", 8) == 0 ? CLIENT_OUTCOME_NOT_DONE : CLIENT_OUTCOME_UNKNOWN;
     }
-    if (header_value(data, header_size, "X-Raftkv-Continue-After:") != NULL) {
-        response->has_more = true;
-    }
     /* The line has no NUL, and strtoull() would skip the line break after an empty value. */
     if (index != NULL && *index >= '0' && *index <= '9') {
         response->index = strtoull(index, NULL, 10);
@@ -133,6 +145,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     omission_take(data, header_size, response);
     readable_take(data, header_size, &response->readable);
     source_take(data, header_size, response);
+    position_take(data, header_size, response);
     return header_size;
 }
 

@@ -9,6 +9,7 @@
 #include "base/text/json_read.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
+#include "cli/history/history_support.h"
 #include "cli/input.h"
 #include "cli/kv/kv_request.h"
 #include "cli/output.h"
@@ -242,6 +243,9 @@ static enum cli_exit keys_print(const struct cli *cli, struct rk_bytes body, boo
 static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
                                  const struct client_response *response)
 {
+    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, "kv list", response)) {
+        return CLI_REFUSED;
+    }
     if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
         fputs(args->json ? "[]\n" : "", cli->out);
         return CLI_DONE;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "cli/entry.h"
+#include "cli/history/history_support.h"
 #include "cli/kv/kv_file.h"
 #include "cli/kv/kv_request.h"
 #include "cli/output.h"
@@ -59,6 +60,9 @@ static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
 static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
                                 const struct client_response *response)
 {
+    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, "kv get", response)) {
+        return CLI_REFUSED;
+    }
     if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
         if (args_has(args, ARGS_RECURSE)) {
             fputs(args->json ? "[]\n" : "", cli->out); /* nothing below it is an answer too */

@@ -43,6 +43,10 @@ void kv_url_flags(struct rk_buf *url, const struct args *args)
         kv_url_flag(url, "start-after=");
         client_append_key(url, args->start_after);
     }
+    if (args_has(args, ARGS_AT)) {
+        kv_url_flag(url, "at=");
+        rk_buf_append_text(url, args->at.text);
+    }
     if (args_has(args, ARGS_RECURSE)) {
         kv_url_flag(url, "recurse");
     }

@@ -54,6 +54,8 @@ void watch_tests_add(TCase *tcase);
 void service_run_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_env.c. */
 void env_tests_add(TCase *tcase);
+/* Adds the tests of test_cli_history.c. */
+void history_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_discovery.c. */
 void discovery_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_tls.c. */

@@ -554,6 +554,7 @@ TEST_SUITE(cli)
     watch_tests_add(tcase);
     service_run_tests_add(tcase);
     env_tests_add(tcase);
+    history_tests_add(tcase);
     discovery_tests_add(tcase);
     tls_tests_add(tcase);
     acl_tests_add(tcase);

@@ -1,0 +1,176 @@
+/* raftkv history: shows and changes the cluster's history settings. */
+#include <jansson.h>
+#include <string.h>
+
+#include "base/text/json_write.h"
+#include "base/text/typed.h"
+#include "cli/change.h"
+#include "cli/confirm.h"
+#include "cli/history/history_support.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+
+enum { STATUS_OK = 200, BODY_SIZE_MAX = 4 << 20 };
+
+/* Sends `body` with PUT, or a GET if it is NULL. */
+static enum cli_exit config_call(const struct cli *cli, const char *what,
+                                 const struct rk_bytes *body, struct client_response *response)
+{
+    const struct client_request request = {.method = body != NULL ? "PUT" : "GET",
+                                           .url = "/v1/history/config",
+                                           .body = body != NULL ? *body : output_text(NULL),
+                                           .timeout_ms = CLIENT_CALL_TIMEOUT_MS,
+                                           .is_repeatable = true};
+
+    client_call(&request, response);
+    return response->status == STATUS_OK ? CLI_DONE : history_support_refused(cli, what, response);
+}
+
+static const char *switch_text(const json_t *config, const char *name)
+{
+    return json_is_true(json_object_get(config, name)) ? "on" : "off";
+}
+
+static void config_print(FILE *out, const json_t *config)
+{
+    const json_t *excluded = json_object_get(config, "Exclude");
+    const uint64_t max_versions = reply_take_number(config, "MaxVersions");
+    const uint64_t max_size = reply_take_number(config, "MaxSize");
+    const uint64_t size_limit = reply_take_number(config, "SizeLimit");
+    char size[RK_SIZE_TEXT_SIZE];
+    char age[64];
+
+    fprintf(out, "history        %s\n", switch_text(config, "Enabled"));
+    fprintf(out, "size           %s\n", rk_size_text(reply_take_number(config, "Size"), size));
+    fprintf(out, "versions       %llu\n",
+            (unsigned long long)reply_take_number(config, "Versions"));
+    fprintf(out, "max-size       %s", rk_size_text(max_size, size));
+    if (size_limit < max_size) {
+        fprintf(out, " (max-state-size leaves room for %s)", rk_size_text(size_limit, size));
+    }
+    fputc('\n', out);
+    fprintf(out, "max-versions   %s\n",
+            max_versions > 0 ? point_of_index(max_versions).text : "no limit");
+    reply_take_text(config, "MaxAge", age, sizeof(age));
+    fprintf(out, "max-age        %s\n", strcmp(age, "0s") != 0 ? age : "no limit");
+    fprintf(out, "include-locks  %s\n", switch_text(config, "IncludeLocks"));
+    fprintf(out, "include-ttl    %s\n", switch_text(config, "IncludeTTL"));
+    for (size_t i = 0; i < json_array_size(excluded); i++) {
+        fputs("exclude        ", out);
+        output_escaped(out, output_text(json_string_value(json_array_get(excluded, i))));
+        fputc('\n', out);
+    }
+}
+
+static json_t *config_read(const struct cli *cli, const char *what,
+                           struct client_response *response)
+{
+    if (config_call(cli, what, NULL, response) != CLI_DONE) {
+        return NULL;
+    }
+    json_t *config = reply_parse(response);
+    if (!json_is_boolean(json_object_get(config, "Enabled"))) {
+        fprintf(cli->err, "raftkv: %s: the response is not a history configuration\n", what);
+        json_decref(config);
+        return NULL;
+    }
+    return config;
+}
+
+enum cli_exit cmd_history_status(struct cli *cli, const struct args *args)
+{
+    struct client_response response;
+
+    client_response_init(&response);
+    json_t *config = config_read(cli, "history status", &response);
+    const enum cli_exit result = config != NULL ? CLI_DONE : CLI_REFUSED;
+    if (config != NULL && args->json) {
+        change_print(cli, &response);
+    } else if (config != NULL) {
+        config_print(cli->out, config);
+    }
+    json_decref(config);
+    client_response_done(&response);
+    return result;
+}
+
+static enum cli_exit config_write(const struct cli *cli, const struct args *args, const char *what,
+                                  struct rk_bytes body)
+{
+    struct client_response response;
+
+    client_response_init(&response);
+    const enum cli_exit result = config_call(cli, what, &body, &response);
+    if (result == CLI_DONE && args->json) {
+        change_print(cli, &response);
+    }
+    client_response_done(&response);
+    return result;
+}
+
+enum cli_exit cmd_history_enable(struct cli *cli, const struct args *args)
+{
+    return config_write(cli, args, "history enable", output_text("{\"Enabled\":true}"));
+}
+
+enum cli_exit cmd_history_disable(struct cli *cli, const struct args *args)
+{
+    if (!confirm_ask(cli, args, "history disable",
+                     "Stop recording, and permanently erase the history of all keys?")) {
+        return CLI_REFUSED;
+    }
+    return config_write(cli, args, "history disable", output_text("{\"Enabled\":false}"));
+}
+
+static void settings_write(const struct args *args, struct rk_buf *body)
+{
+    struct rk_json json;
+
+    rk_json_init(&json, body, false);
+    rk_json_object_begin(&json);
+    if (args_has(args, ARGS_MAX_SIZE)) {
+        rk_json_member_u64(&json, "MaxSize", args->max_size);
+    }
+    if (args_has(args, ARGS_MAX_VERSIONS)) {
+        rk_json_member_u64(&json, "MaxVersions", args->max_versions);
+    }
+    if (args_has(args, ARGS_MAX_AGE)) {
+        char age[32];
+        (void)snprintf(age, sizeof(age), "%llums", (unsigned long long)args->max_age_ms);
+        rk_json_member_text(&json, "MaxAge", age);
+    }
+    if (args_has(args, ARGS_INCLUDE_LOCKS)) {
+        rk_json_member_bool(&json, "IncludeLocks", args->include_locks);
+    }
+    if (args_has(args, ARGS_INCLUDE_TTL)) {
+        rk_json_member_bool(&json, "IncludeTTL", args->include_ttl);
+    }
+    if (args_has(args, ARGS_EXCLUDE, ARGS_NO_EXCLUDE)) {
+        rk_json_name(&json, "Exclude");
+        rk_json_array_begin(&json);
+        for (uint32_t i = 0; i < args->excludes.count; i++) {
+            rk_json_text(&json, args->excludes.values[i]);
+        }
+        rk_json_array_end(&json);
+    }
+    rk_json_object_end(&json);
+}
+
+enum cli_exit cmd_history_configure(struct cli *cli, const struct args *args)
+{
+    struct rk_buf body;
+    enum cli_exit result = CLI_USAGE;
+
+    if (args_has_none(args)) {
+        return cli_usage(cli, args);
+    }
+    rk_buf_init(&body, BODY_SIZE_MAX);
+    settings_write(args, &body);
+    if (rk_buf_status(&body) == RK_OK) {
+        result = config_write(cli, args, "history configure", rk_buf_bytes(&body));
+    } else {
+        fputs("raftkv: history configure: the prefixes are too long\n", cli->err);
+    }
+    rk_buf_done(&body);
+    return result;
+}

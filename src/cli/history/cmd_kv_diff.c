@@ -1,0 +1,272 @@
+/* raftkv kv diff: compares a key or folder at two points in the history. */
+
+#include <string.h>
+
+#include "base/min.h"
+#include "base/text/json_write.h"
+#include "cli/diff.h"
+#include "cli/history/history_call.h"
+#include "cli/history/history_support.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+
+enum { PAGE_SIZE_MAX = 1000 };
+
+/* The keys at one point. */
+struct side {
+    json_t *entries; /* in key order */
+    uint64_t index;
+    bool is_current;
+};
+
+struct comparison {
+    struct history_call call;
+    struct side before;
+    struct side after;
+    json_t *changed_keys; /* an object whose names are the keys with a version after before.index */
+    bool as_json;
+    uint64_t count; /* of the differences printed */
+};
+
+/* Reads the current keys if `point` is NULL. */
+static bool side_read(struct history_call *call, const struct point *point, struct side *ret)
+{
+    history_call_url(call, "/v1/kv/");
+    if (point != NULL) {
+        history_call_parameter(call, "at", point->text);
+    }
+    if (!history_call_send(call, "GET") && !history_call_is_empty(call)) {
+        (void)history_call_refused(call);
+        return false;
+    }
+    if (point != NULL && !history_support_honors_at(call->cli, call->what, &call->response)) {
+        return false;
+    }
+    if (!history_call_is_empty(call) && (!json_is_array(call->body) || call->response.has_more)) {
+        fputs("raftkv: kv diff: the response is not a complete list of entries\n", call->cli->err);
+        return false;
+    }
+    *ret = (struct side){.entries = json_incref(call->body),
+                         .index = call->response.at_index,
+                         .is_current = point == NULL};
+    return true;
+}
+
+/* The history omits locks, keys with a TTL and excluded prefixes. Those keys exist now, but are missing from
+ * a read of the past, so only the log can tell them from new keys. */
+static bool changed_keys_read(struct comparison *comparison)
+{
+    struct history_call *call = &comparison->call;
+    const struct point since = point_of_index(comparison->before.index);
+
+    comparison->changed_keys = json_object();
+    do {
+        if (!history_call_versions(call, &since, PAGE_SIZE_MAX)) {
+            return false;
+        }
+        for (size_t i = 0; i < json_array_size(call->body); i++) {
+            const char *key =
+                json_string_value(json_object_get(json_array_get(call->body, i), "Key"));
+            (void)json_object_set_new(comparison->changed_keys, key, json_true());
+        }
+    } while (call->cursor.size > 0);
+    return true;
+}
+
+static bool last_change_find(struct history_call *call, struct point *ret)
+{
+    if (!history_call_versions(call, NULL, 1)) {
+        return false;
+    }
+    const json_t *version = json_array_get(call->body, 0);
+    const uint64_t index = reply_take_number(version, "Index");
+    if (index == 0 || !json_is_string(json_object_get(version, "Time"))) {
+        fputs("raftkv: kv diff: the history has no change of ", call->cli->err);
+        output_escaped(call->cli->err, output_text(*call->key != '\0' ? call->key : "any key"));
+        fputs(version == NULL && !call->is_recursive ? "; for a folder, add --recurse\n" : "\n",
+              call->cli->err);
+        return false;
+    }
+    *ret = point_of_index(index);
+    return true;
+}
+
+/* Without `from`, the comparison shows the single change at `to`, which defaults to the last change. */
+static bool sides_read(struct comparison *comparison, const struct point *from,
+                       const struct point *to)
+{
+    struct history_call *call = &comparison->call;
+    struct point found;
+
+    if (from != NULL) {
+        return side_read(call, from, &comparison->before) &&
+               side_read(call, to, &comparison->after);
+    }
+    if ((to == NULL && !last_change_find(call, &found)) ||
+        !side_read(call, to != NULL ? to : &found, &comparison->after)) {
+        return false;
+    }
+    found = point_of_index(comparison->after.index > 0 ? comparison->after.index - 1 : 0);
+    return side_read(call, &found, &comparison->before);
+}
+
+static void label_make(const struct side *side, const json_t *entry, struct rk_buf *label)
+{
+    struct rk_buf key;
+
+    rk_buf_init(label, (4 * RK_KEY_SIZE_MAX) + 64);
+    if (entry == NULL) {
+        rk_buf_append_text(label, "/dev/null");
+        return;
+    }
+    history_key_take(entry, &key);
+    rk_buf_append(label, key.data, key.size);
+    rk_buf_done(&key);
+    rk_buf_append_text(label, side->is_current ? "\t(current)" : "\t(index ");
+    if (!side->is_current) {
+        rk_buf_append_u64(label, side->index);
+        rk_buf_append_byte(label, ')');
+    }
+}
+
+static bool member_differs(const json_t *before, const json_t *after, const char *name)
+{
+    return !json_equal(json_object_get(before, name), json_object_get(after, name));
+}
+
+static void unified_print(const struct comparison *comparison, const json_t *before,
+                          const json_t *after)
+{
+    FILE *out = comparison->call.cli->out;
+    struct rk_buf labels[2];
+    struct rk_buf values[2];
+
+    label_make(&comparison->before, before, &labels[0]);
+    label_make(&comparison->after, after, &labels[1]);
+    history_value_take(before, &values[0]);
+    history_value_take(after, &values[1]);
+    diff_print(out, (struct diff_side){rk_buf_bytes(&labels[0]), rk_buf_bytes(&values[0])},
+               (struct diff_side){rk_buf_bytes(&labels[1]), rk_buf_bytes(&values[1])});
+    if (before != NULL && after != NULL && member_differs(before, after, "Flags")) {
+        fputs("The flags differ.\n", out);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        rk_buf_done(&labels[i]);
+        rk_buf_done(&values[i]);
+    }
+}
+
+static void json_value_write(struct rk_json *json, const char *name, const json_t *entry)
+{
+    const char *base64 = json_string_value(json_object_get(entry, "Value"));
+
+    rk_json_name(json, name);
+    if (entry == NULL) {
+        rk_json_null(json);
+    } else {
+        rk_json_text(json, base64 != NULL ? base64 : "");
+    }
+}
+
+static void json_print(const struct comparison *comparison, const json_t *before,
+                       const json_t *after)
+{
+    const char *action = after == NULL ? "delete" : "update";
+    struct rk_json json;
+    struct rk_buf text;
+    struct rk_buf key;
+
+    rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
+    history_key_take(before != NULL ? before : after, &key);
+    rk_json_init(&json, &text, false);
+    rk_json_object_begin(&json);
+    rk_json_member_bytes(&json, "Key", "KeyBytes", rk_buf_bytes(&key));
+    rk_json_member_text(&json, "Action", before == NULL ? "create" : action);
+    json_value_write(&json, "Before", before);
+    json_value_write(&json, "After", after);
+    rk_json_object_end(&json);
+    fputc(comparison->count == 0 ? '[' : ',', comparison->call.cli->out);
+    output_bytes(comparison->call.cli->out, rk_buf_bytes(&text));
+    rk_buf_done(&key);
+    rk_buf_done(&text);
+}
+
+/* One of the entries may be NULL. */
+static void pair_compare(struct comparison *comparison, const json_t *before, const json_t *after)
+{
+    const char *key = json_string_value(json_object_get(after, "Key"));
+    const bool is_unrecorded = before == NULL && comparison->changed_keys != NULL &&
+                               json_object_get(comparison->changed_keys, key) == NULL;
+
+    if (!is_unrecorded &&
+        (member_differs(before, after, "Value") || member_differs(before, after, "Flags"))) {
+        (comparison->as_json ? json_print : unified_print)(comparison, before, after);
+        comparison->count++;
+    }
+}
+
+/* NULL, the end of a side, sorts last. */
+static int entries_order(const json_t *left, const json_t *right)
+{
+    struct rk_buf keys[2];
+
+    if (left == NULL || right == NULL) {
+        return left == NULL ? 1 : -1;
+    }
+    history_key_take(left, &keys[0]);
+    history_key_take(right, &keys[1]);
+    const size_t shared = rk_min_u64(keys[0].size, keys[1].size);
+    int order = shared > 0 ? memcmp(keys[0].data, keys[1].data, shared) : 0;
+    if (order == 0) {
+        order = (int)keys[0].size - (int)keys[1].size;
+    }
+    rk_buf_done(&keys[0]);
+    rk_buf_done(&keys[1]);
+    return order;
+}
+
+static void sides_compare(struct comparison *comparison)
+{
+    const json_t *before = comparison->before.entries;
+    const json_t *after = comparison->after.entries;
+
+    for (size_t i = 0, j = 0; i < json_array_size(before) || j < json_array_size(after);) {
+        const int order = entries_order(json_array_get(before, i), json_array_get(after, j));
+        const json_t *left = order <= 0 ? json_array_get(before, i++) : NULL;
+        const json_t *right = order >= 0 ? json_array_get(after, j++) : NULL;
+        pair_compare(comparison, left, right);
+    }
+    if (comparison->as_json) {
+        fputs(comparison->count == 0 ? "[]\n" : "]\n", comparison->call.cli->out);
+    }
+}
+
+enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
+{
+    struct comparison comparison = {.as_json = args->json};
+    struct history_call *call = &comparison.call;
+    struct point from = args->since;
+
+    if (args->from != NULL && !point_parse(args->from, &from)) {
+        fputs("raftkv: kv diff: --from must be " POINT_FORMS "\n", cli->err);
+        return CLI_USAGE;
+    }
+    if (!history_call_init(call, cli, args, "kv diff")) {
+        return CLI_USAGE;
+    }
+    const bool is_read =
+        sides_read(&comparison, args_has(args, ARGS_FROM, ARGS_SINCE) ? &from : NULL,
+                   args_has(args, ARGS_TO) ? &args->to : NULL);
+    if (is_read) {
+        cli_omission_tell(cli, call->what, &call->response);
+    }
+    const bool is_complete = is_read && (!call->is_recursive || changed_keys_read(&comparison));
+    if (is_complete) {
+        sides_compare(&comparison);
+    }
+    json_decref(comparison.before.entries);
+    json_decref(comparison.after.entries);
+    json_decref(comparison.changed_keys);
+    history_call_done(call);
+    return is_complete ? CLI_DONE : CLI_REFUSED;
+}

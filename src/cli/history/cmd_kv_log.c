@@ -1,0 +1,191 @@
+/* raftkv kv log: prints the versions of a key or folder, newest first. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/min.h"
+#include "base/utf8.h"
+#include "cli/history/history_call.h"
+#include "cli/input.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+
+enum { LIMIT_DEFAULT = 100, PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32, ACCESSOR_SHOWN_SIZE = 8 };
+
+/* Unlike output_escaped(), this also escapes tabs, which separate the columns. */
+static void cell_print(FILE *file, struct rk_bytes text)
+{
+    uint32_t start = 0;
+
+    for (uint32_t i = 0; text.size > 0 && i <= text.size; i++) {
+        if (i < text.size && text.data[i] != '\t' && text.data[i] != '\n') {
+            continue;
+        }
+        output_escaped(file, (struct rk_bytes){.data = text.data + start, .size = i - start});
+        if (i < text.size) {
+            fputs(text.data[i] == '\t' ? "\\t" : "\\n", file);
+        }
+        start = i + 1;
+    }
+}
+
+static struct rk_bytes member_text(const json_t *object, const char *name)
+{
+    const json_t *text = json_object_get(object, name);
+
+    return (struct rk_bytes){.data = (const uint8_t *)json_string_value(text),
+                             .size = (uint32_t)json_string_length(text)};
+}
+
+static void member_print(FILE *file, const json_t *object, const char *name)
+{
+    const struct rk_bytes text = member_text(object, name);
+
+    cell_print(file, text.size > 0 ? text : output_text("-"));
+}
+
+/* Anyone who can create a token chooses its description, so the start of the accessor ID is shown as well. */
+static void author_print(FILE *file, const json_t *author)
+{
+    const struct rk_bytes description = member_text(author, "Description");
+    struct rk_bytes accessor = member_text(author, "AccessorID");
+
+    if (accessor.size > 0) {
+        accessor.size = (uint32_t)rk_min_u64(accessor.size, ACCESSOR_SHOWN_SIZE);
+        cell_print(file, description);
+        fputs(description.size > 0 ? " (" : "(", file);
+        cell_print(file, accessor);
+        fputs(") ", file);
+    }
+    member_print(file, author, "Address");
+}
+
+static void value_print(FILE *file, const json_t *version)
+{
+    struct rk_buf value;
+
+    history_value_take(version, &value);
+    struct rk_bytes shown = rk_buf_bytes(&value);
+    if (json_is_true(json_object_get(version, "Deleted"))) {
+        fputs(json_is_true(json_object_get(version, "Prefix")) ? "(prefix deleted)" : "(deleted)",
+              file);
+    } else if (json_is_true(json_object_get(version, "ValueMissing"))) {
+        fputs("(not recorded)", file);
+    } else if (shown.size == 0) {
+        fputs("(empty)", file);
+    } else if (!input_is_text(shown)) {
+        fprintf(file, "(binary, %u bytes)", shown.size);
+    } else {
+        shown.size = rk_utf8_prefix_size(shown.data, shown.size, PREVIEW_SIZE_MAX);
+        cell_print(file, shown);
+        fputs(shown.size < value.size ? "..." : "", file);
+    }
+    rk_buf_done(&value);
+}
+
+static void row_print(FILE *file, const json_t *version, bool shows_key)
+{
+    const uint64_t index = reply_take_number(version, "Index"); /* 0: from a restored backup */
+
+    fprintf(file, "%s\t", index > 0 ? point_of_index(index).text : "-");
+    member_print(file, version, "Time");
+    fputc('\t', file);
+    member_print(file, version, "Cause");
+    fputc('\t', file);
+    if (shows_key) {
+        struct rk_buf key;
+        history_key_take(version, &key);
+        cell_print(file, rk_buf_bytes(&key));
+        rk_buf_done(&key);
+        fputc('\t', file);
+    }
+    value_print(file, version);
+    fputc('\t', file);
+    author_print(file, json_object_get(version, "Author"));
+    fputc('\t', file);
+    member_print(file, version, "Message");
+    fputc('\n', file);
+}
+
+static void table_print(const struct history_call *call, bool is_first)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *table = open_memstream(&text, &size);
+
+    RK_ASSERT(table != NULL);
+    if (is_first) {
+        fprintf(table, "INDEX\tTIME\tCAUSE\t%sVALUE\tAUTHOR\tMESSAGE\n",
+                call->is_recursive ? "KEY\t" : "");
+    }
+    for (size_t i = 0; i < json_array_size(call->body); i++) {
+        row_print(table, json_array_get(call->body, i), call->is_recursive);
+    }
+    (void)fclose(table);
+    output_tabbed(call->cli->out,
+                  (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)size});
+    free(text);
+}
+
+/* Copies the elements of the page as the node wrote them, which keeps 64-bit flags exact. */
+static void elements_print(const struct history_call *call, bool is_first)
+{
+    const struct rk_bytes array = input_trim(rk_buf_bytes(&call->response.body));
+
+    fputc(is_first ? '[' : ',', call->cli->out);
+    output_bytes(call->cli->out, (struct rk_bytes){.data = array.data + 1, .size = array.size - 2});
+}
+
+static enum cli_exit log_finish(const struct history_call *call, const struct args *args,
+                                uint64_t count)
+{
+    FILE *err = call->cli->err;
+
+    cli_omission_tell(call->cli, call->what, &call->response);
+    if (count == 0 && !call->is_recursive && !args_has(args, ARGS_SINCE)) {
+        fputs("raftkv: kv log: no history of the key ", err);
+        output_escaped(err, output_text(call->key));
+        fputs("; for a folder, add --recurse\n", err);
+        return CLI_REFUSED;
+    }
+    if (args->json) {
+        fputs(count == 0 ? "[]\n" : "]\n", call->cli->out);
+    }
+    if (call->cursor.size > 0) {
+        (void)fflush(call->cli->out);
+        fputs("raftkv: kv log: older versions follow; raise --limit, or use --limit 0 for all\n",
+              err);
+    }
+    return CLI_DONE;
+}
+
+static enum cli_exit log_print(struct history_call *call, const struct args *args)
+{
+    const struct point *since = args_has(args, ARGS_SINCE) ? &args->since : NULL;
+    uint64_t limit = args_has(args, ARGS_LIMIT) ? args->limit : LIMIT_DEFAULT;
+    uint64_t count = 0;
+
+    limit = limit == 0 ? UINT64_MAX : limit;
+    do {
+        if (!history_call_versions(call, since, rk_min_u64(limit - count, PAGE_SIZE_MAX))) {
+            return CLI_REFUSED;
+        }
+        if (json_array_size(call->body) > 0) {
+            (args->json ? elements_print : table_print)(call, count == 0);
+        }
+        count += json_array_size(call->body);
+    } while (call->cursor.size > 0 && count < limit && ferror(call->cli->out) == 0);
+    return log_finish(call, args, count);
+}
+
+enum cli_exit cmd_kv_log(struct cli *cli, const struct args *args)
+{
+    struct history_call call;
+
+    if (!history_call_init(&call, cli, args, "kv log")) {
+        return CLI_USAGE;
+    }
+    const enum cli_exit result = log_print(&call, args);
+    history_call_done(&call);
+    return result;
+}

@@ -1,0 +1,210 @@
+/* raftkv kv revert: shows the plan of a rollback, asks for confirmation, and applies it. */
+#include <string.h>
+
+#include "cli/confirm.h"
+#include "cli/history/history_call.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+
+enum {
+    BATCH_SIZE = 10000,
+    SHOWN_MAX = 100, /* changes listed before the question */
+};
+
+enum action { ACTION_CREATE, ACTION_UPDATE, ACTION_DELETE, ACTION_SKIP, ACTIONS_COUNT };
+static const char *const action_names[ACTIONS_COUNT] = {"create", "update", "delete", "skip"};
+
+struct revert {
+    struct history_call call;
+    const struct args *args;
+    struct point to; /* resolved to an index by the first response */
+    uint64_t guard;
+    json_t *changes;
+    uint64_t counts[ACTIONS_COUNT];
+    uint64_t changed; /* keys written so far */
+    uint64_t index;   /* of the last write */
+};
+
+static bool request_send(struct revert *revert, bool is_write)
+{
+    struct history_call *call = &revert->call;
+
+    history_call_url(call, "/v1/history/revert/");
+    history_call_parameter(call, "to", revert->to.text);
+    if (is_write) {
+        history_call_number(call, "cas", revert->guard);
+    }
+    if (args_has(revert->args, ARGS_BATCHES)) {
+        history_call_number(call, "limit", BATCH_SIZE);
+        history_call_continue(call);
+    }
+    if (!history_call_send(call, is_write ? "PUT" : "GET")) {
+        (void)history_call_refused(call);
+        return false;
+    }
+    const char *cursor = json_string_value(json_object_get(call->body, "ContinueAfter"));
+    rk_buf_append_text(&call->cursor, cursor != NULL ? cursor : "");
+    return true;
+}
+
+/* Returns ACTIONS_COUNT for an unknown action. */
+static enum action action_of(const json_t *change)
+{
+    const char *name = json_string_value(json_object_get(change, "Action"));
+    enum action action = ACTION_CREATE;
+
+    while (action < ACTIONS_COUNT && (name == NULL || strcmp(name, action_names[action]) != 0)) {
+        action++;
+    }
+    return action;
+}
+
+static bool page_take(struct revert *revert)
+{
+    const json_t *changes = json_object_get(revert->call.body, "Changes");
+
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const enum action action = action_of(json_array_get(changes, i));
+        if (action == ACTIONS_COUNT) {
+            return false;
+        }
+        revert->counts[action]++;
+        (void)json_array_append(revert->changes, json_array_get(changes, i));
+    }
+    return json_is_array(changes) && json_is_number(json_object_get(revert->call.body, "To"));
+}
+
+/* The guard of the first page covers all batches, so no batch can overwrite a write that the plan did not show. */
+static bool plan_read(struct revert *revert)
+{
+    struct history_call *call = &revert->call;
+
+    for (bool is_first = true; is_first || call->cursor.size > 0; is_first = false) {
+        if (!request_send(revert, false)) {
+            return false;
+        }
+        if (!page_take(revert)) {
+            fputs("raftkv: kv revert: the response is not a plan\n", call->cli->err);
+            return false;
+        }
+        if (call->cursor.size > 0 && !args_has(revert->args, ARGS_BATCHES)) {
+            fputs(
+                "raftkv: kv revert: too large for one atomic revert, which can examine 65,536 "
+                "keys, change 16,384 and write 32 MiB; pass --batches to revert in several steps\n",
+                call->cli->err);
+            return false;
+        }
+        if (is_first) {
+            revert->to = point_of_index(reply_take_number(call->body, "To"));
+            revert->guard = reply_take_number(call->body, "Index");
+        }
+    }
+    return true;
+}
+
+static void plan_print(const struct revert *revert, FILE *file)
+{
+    const size_t count = json_array_size(revert->changes);
+    const size_t shown =
+        count > SHOWN_MAX && !args_has(revert->args, ARGS_DRY_RUN) ? SHOWN_MAX : count;
+
+    for (size_t i = 0; i < shown; i++) {
+        const json_t *change = json_array_get(revert->changes, i);
+        struct rk_buf key;
+        history_key_take(change, &key);
+        fprintf(file, "%-6s ", action_names[action_of(change)]);
+        output_escaped(file, rk_buf_bytes(&key));
+        fputc('\n', file);
+        rk_buf_done(&key);
+    }
+    if (shown < count) {
+        fprintf(file, "... and %zu more (--dry-run lists all)\n", count - shown);
+    }
+    fprintf(file, "Revert to index %s: %llu to create, %llu to update, %llu to delete.\n",
+            revert->to.text, (unsigned long long)revert->counts[ACTION_CREATE],
+            (unsigned long long)revert->counts[ACTION_UPDATE],
+            (unsigned long long)revert->counts[ACTION_DELETE]);
+    if (revert->counts[ACTION_SKIP] > 0) {
+        fprintf(file, "Skipped because of a lock or a TTL: %llu.\n",
+                (unsigned long long)revert->counts[ACTION_SKIP]);
+    }
+}
+
+static bool plan_apply(struct revert *revert)
+{
+    struct history_call *call = &revert->call;
+
+    do {
+        if (!request_send(revert, true)) {
+            if (revert->changed > 0) {
+                fprintf(call->cli->err,
+                        "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu "
+                        "keys; run the command again with --to %s to plan the rest\n",
+                        (unsigned long long)revert->changed, revert->to.text);
+            }
+            return false;
+        }
+        revert->changed += reply_take_number(call->body, "Changed");
+        revert->index = reply_take_number(call->body, "Index");
+    } while (call->cursor.size > 0);
+    return true;
+}
+
+static void result_print(const struct revert *revert, bool is_applied)
+{
+    FILE *out = revert->call.cli->out;
+
+    if (revert->args->json) {
+        fprintf(out, "{\"To\":%s,\"Changes\":", revert->to.text);
+        (void)json_dumpf(revert->changes, out, JSON_COMPACT);
+        fprintf(out, ",\"Applied\":%s,\"Changed\":%llu,\"Index\":%llu}\n",
+                is_applied ? "true" : "false", (unsigned long long)revert->changed,
+                (unsigned long long)(is_applied ? revert->index : revert->guard));
+    } else if (is_applied) {
+        fprintf(out, "Reverted %llu %s at index %llu.\n", (unsigned long long)revert->changed,
+                revert->changed == 1 ? "key" : "keys", (unsigned long long)revert->index);
+    }
+}
+
+static enum cli_exit revert_run(struct revert *revert)
+{
+    const struct args *args = revert->args;
+    const struct cli *cli = revert->call.cli;
+
+    if (!plan_read(revert)) {
+        return CLI_REFUSED;
+    }
+    const bool applies = json_array_size(revert->changes) > revert->counts[ACTION_SKIP] &&
+                         !args_has(args, ARGS_DRY_RUN);
+    if (!args->json) {
+        plan_print(revert, cli->out);
+    } else if (applies && !args_has(args, ARGS_YES)) {
+        plan_print(revert, cli->err);
+    }
+    if (json_array_size(revert->changes) == 0 && !args->json && !revert->call.is_recursive) {
+        fputs("Nothing to revert. For a folder, add --recurse.\n", cli->out);
+    }
+    if (applies &&
+        (!confirm_ask(cli, args, "kv revert", "Apply these changes?") || !plan_apply(revert))) {
+        return CLI_REFUSED;
+    }
+    result_print(revert, applies);
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
+{
+    struct revert revert = {.args = args, .to = args->to};
+
+    if (!args_has(args, ARGS_TO)) {
+        return cli_usage(cli, args);
+    }
+    if (!history_call_init(&revert.call, cli, args, "kv revert")) {
+        return CLI_USAGE;
+    }
+    revert.changes = json_array();
+    const enum cli_exit result = revert_run(&revert);
+    json_decref(revert.changes);
+    history_call_done(&revert.call);
+    return result;
+}
