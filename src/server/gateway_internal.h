@@ -81,6 +81,9 @@ struct gateway_loop {
     size_t cache_size_published;
     struct gateway_turns renderings;
     struct gateway_turns streams;
+    const struct api_route
+        *queued_route; /* of the last read that was rendered without a turn, in vain */
+    parameter_set queued_parameters;
     uint64_t render_us;    /* spent on new renderings in this iteration */
     uint64_t gzip_paid_us; /* the time at which past compression no longer counts */
     uint32_t gzips_count;

@@ -134,6 +134,8 @@ static void finish_large(const struct reading *reading, struct http_response *re
     if (!turn_take(reading)) {
         http_response_done(response);
         call->api.is_backup = false;
+        call->loop->queued_route = call->api.route;
+        call->loop->queued_parameters = call->api.parameters.given;
         root_let_go(reading);
         return;
     }
@@ -193,6 +195,16 @@ static void render_in_turn(const struct reading *reading)
     loop->renderings.is_paused = loop->render_us >= RUN_RENDER_US;
 }
 
+/* The size of an uncached response shows only when it is rendered. While similar reads are waiting, this one is
+ * probably large too, and rendering its beginning would be wasted. */
+static bool is_like_queued(const struct call *call)
+{
+    const struct gateway_loop *loop = call->loop;
+
+    return !TAILQ_EMPTY(&loop->renderings.waiters) && call->api.route == loop->queued_route &&
+           call->api.parameters.given == loop->queued_parameters;
+}
+
 static void read_from(struct call *call, uint32_t slot, const struct sm_root *root)
 {
     struct reading reading = {.call = call, .slot = slot, .root = root, .expires_ms = UINT64_MAX};
@@ -200,10 +212,14 @@ static void read_from(struct call *call, uint32_t slot, const struct sm_root *ro
     call->read.ready_version = rk_min_u64(call->read.ready_version, root->version);
     (void)gateway_acl_adopt(call, root);
     identify(&reading);
-    if (reading.identity.size == 0 && !call->read.must_stream) {
-        render(&reading);
-    } else if (call->read.must_stream || !cache_serve(&reading)) {
+    const bool is_shared = reading.identity.size > 0;
+    if (is_shared && !call->read.must_stream && cache_serve(&reading)) {
+        return;
+    }
+    if (is_shared || call->read.must_stream || is_like_queued(call)) {
         render_in_turn(&reading);
+    } else {
+        render(&reading);
     }
 }
 
