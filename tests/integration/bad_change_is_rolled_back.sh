@@ -25,7 +25,7 @@ refuses() { # MESSAGE ARGUMENT...
 }
 
 last_index() {
-    raftkv kv log / --recurse --limit 1 --json | jq '.[0].Index'
+    raftkv kv log / --recurse --limit 1 --json 2>/dev/null | jq '.[0].Index'
 }
 
 cluster_new 1
@@ -66,7 +66,8 @@ note "a write between the plan and the confirmation fails the revert"
 python3 - "$good" <<'END' || fail "the revert overwrote a concurrent write"
 import pty, subprocess, sys
 keyboard, terminal = pty.openpty()
-revert = subprocess.Popen(["raftkv", "kv", "revert", "app2/a", "--to", sys.argv[1]], stdin=terminal, stdout=subprocess.PIPE)
+revert = subprocess.Popen(["raftkv", "kv", "revert", "app2/a", "--to", sys.argv[1]],
+                          stdin=terminal, stdout=subprocess.PIPE)
 assert revert.stdout.readline() == b"update app2/a\n"
 subprocess.run(["raftkv", "kv", "put", "app2/a", "3"], check=True)
 with open(keyboard, "wb", buffering=0) as keys:
@@ -84,6 +85,9 @@ prints_json .Changed 16500 kv revert big --recurse --to "$good" --yes --batches
 prints '' kv list big/
 
 note "forget, and the settings"
+refuses "requires --from" kv diff app/a --to 1h
+run kv forget app --yes
+grep -q "add --recurse" "$WORK/err" || fail "forget did not warn that it erased nothing"
 refuses --yes kv forget app --recurse
 run kv forget app --recurse --yes
 refuses 410 kv diff app --recurse --since 1

@@ -81,10 +81,7 @@ static bool last_change_find(struct history_call *call, struct point *ret)
     const json_t *version = json_array_get(call->body, 0);
     const uint64_t index = reply_take_number(version, "Index");
     if (index == 0 || !json_is_string(json_object_get(version, "Time"))) {
-        fputs("raftkv: kv diff: the history has no change of ", call->cli->err);
-        output_escaped(call->cli->err, output_text(*call->key != '\0' ? call->key : "any key"));
-        fputs(version == NULL && !call->is_recursive ? "; for a folder, add --recurse\n" : "\n",
-              call->cli->err);
+        history_call_miss_report(call, "the history has no change");
         return false;
     }
     *ret = point_of_index(index);
@@ -236,6 +233,9 @@ static void sides_compare(struct comparison *comparison)
         const json_t *right = order >= 0 ? json_array_get(after, j++) : NULL;
         pair_compare(comparison, left, right);
     }
+    if (before == NULL && after == NULL) {
+        history_call_miss_report(&comparison->call, "at both points, there is no value");
+    }
     if (comparison->as_json) {
         fputs(comparison->count == 0 ? "[]\n" : "]\n", comparison->call.cli->out);
     }
@@ -249,6 +249,11 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
 
     if (args->from != NULL && !point_parse(args->from, &from)) {
         fputs("raftkv: kv diff: --from must be " POINT_FORMS "\n", cli->err);
+        return CLI_USAGE;
+    }
+    if (args_has(args, ARGS_TO) && !args_has(args, ARGS_FROM, ARGS_SINCE) &&
+        strchr(args->to.text, 'T') != NULL) {
+        fputs("raftkv: kv diff: --to with a time or an age requires --from\n", cli->err);
         return CLI_USAGE;
     }
     if (!history_call_init(call, cli, args, "kv diff")) {

@@ -9,6 +9,13 @@ static enum cli_exit forget_run(struct history_call *call, const struct args *ar
                                 ? "Permanently erase the history of all keys?"
                                 : "Permanently erase the history of every key in this folder?";
 
+    /* With --recurse missing or misplaced, the user would otherwise believe that a secret is gone. */
+    if (!history_call_versions(call, NULL, 1)) {
+        return CLI_REFUSED;
+    }
+    if (json_array_size(call->body) == 0) {
+        history_call_miss_report(call, "no history");
+    }
     if (!confirm_ask(call->cli, args, call->what,
                      call->is_recursive ? of_folder
                                         : "Permanently erase the history of this key?")) {

@@ -143,9 +143,7 @@ static enum cli_exit log_finish(const struct history_call *call, const struct ar
 
     cli_omission_tell(call->cli, call->what, &call->response);
     if (count == 0 && !call->is_recursive && !args_has(args, ARGS_SINCE)) {
-        fputs("raftkv: kv log: no history of the key ", err);
-        output_escaped(err, output_text(call->key));
-        fputs("; for a folder, add --recurse\n", err);
+        history_call_miss_report(call, "no history");
         return CLI_REFUSED;
     }
     if (args->json) {

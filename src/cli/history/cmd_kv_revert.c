@@ -181,8 +181,8 @@ static enum cli_exit revert_run(struct revert *revert)
     } else if (applies && !args_has(args, ARGS_YES)) {
         plan_print(revert, cli->err);
     }
-    if (json_array_size(revert->changes) == 0 && !args->json && !revert->call.is_recursive) {
-        fputs("Nothing to revert. For a folder, add --recurse.\n", cli->out);
+    if (json_array_size(revert->changes) == 0) {
+        history_call_miss_report(&revert->call, "no differences");
     }
     if (applies &&
         (!confirm_ask(cli, args, "kv revert", "Apply these changes?") || !plan_apply(revert))) {

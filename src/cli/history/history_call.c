@@ -4,6 +4,7 @@
 
 #include "base/text/parse.h"
 #include "cli/history/history_support.h"
+#include "cli/output.h"
 #include "cli/readable.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
@@ -113,6 +114,19 @@ bool history_call_is_empty(const struct history_call *call)
 enum cli_exit history_call_refused(const struct history_call *call)
 {
     return history_support_refused(call->cli, call->what, &call->response);
+}
+
+void history_call_miss_report(const struct history_call *call, const char *finding)
+{
+    FILE *err = call->cli->err;
+
+    (void)fflush(call->cli->out);
+    fprintf(err, "raftkv: %s: %s %s ", call->what, finding,
+            call->is_recursive ? "in the folder" : "of the key");
+    output_escaped(err, output_text(*call->key != '\0' ? call->key : "/"));
+    fputs(call->is_recursive ? "; for a single key, omit --recurse\n"
+                             : "; for a folder, add --recurse\n",
+          err);
 }
 
 bool history_call_versions(struct history_call *call, const struct point *since, uint64_t limit)

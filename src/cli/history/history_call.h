@@ -45,6 +45,9 @@ bool history_call_is_empty(const struct history_call *call);
 /* Reports why the request failed. Returns CLI_REFUSED. */
 enum cli_exit history_call_refused(const struct history_call *call);
 
+/* Reports `finding` about the key or folder, with a hint in case the user meant the other. */
+void history_call_miss_report(const struct history_call *call, const char *finding);
+
 /* Reads the next page of at most `limit` versions into call->body, which is NULL if there are none. `since` may be
  * NULL. */
 RK_MUST_USE bool history_call_versions(struct history_call *call, const struct point *since,
