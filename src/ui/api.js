@@ -12,11 +12,19 @@ export const token = {
   set: (secret) => sessionStorage.setItem(TOKEN_ITEM, secret),
 };
 
+/** @param {Violation} violation */
+function describe({ Key, Line, Column, Path, Rule, Message }) {
+  const place = [Key, Line && `line ${Line}`, Line && Column && `column ${Column}`].filter(Boolean).join(', ');
+  return `${place}: ${Message} (${Path && `at ${Path}, `}rule: ${Rule})`;
+}
+
 export class ApiError extends Error {
   /** @param {number} status 0: no answer @param {string} message @param {boolean} mayBeDone */
   constructor(status, message, mayBeDone) {
     super(mayBeDone ? `${message} (The change may or may not have been made.)` : message);
     this.status = status;
+    /** @type {Violation | null} */
+    this.violation = null;
   }
 }
 
@@ -58,6 +66,10 @@ export async function request(path, options = {}) {
   link.deniesByDefault = response.headers.get('X-Consul-Default-ACL-Policy') === 'deny';
   if (response.ok || (response.status === 404 && !isWrite)) {
     return response;
+  }
+  if (response.status === 422 && (response.headers.get('Content-Type') || '').includes('json')) {
+    const violation = await response.json();
+    throw Object.assign(new ApiError(422, describe(violation), false), { violation });
   }
   const text = (await response.text()).trim() || `Status ${response.status}`;
   throw new ApiError(response.status, text, response.headers.get('X-Raftkv-Outcome') === 'unknown');

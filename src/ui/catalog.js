@@ -44,21 +44,6 @@ export function healthCounts(counts) {
     counts[rank] > 0 && state(tone, `${number(counts[rank])} ${word === 'No checks' ? 'unchecked' : word.toLowerCase()}`)));
 }
 
-/**
- * @template T
- * @param {T[]} items @param {(item: T) => string} nameOf
- */
-export function groupBy(items, nameOf) {
-  /** @type {Map<string, T[]>} */
-  const groups = new Map();
-  for (const item of items) {
-    const group = groups.get(nameOf(item)) || [];
-    group.push(item);
-    groups.set(nameOf(item), group);
-  }
-  return groups;
-}
-
 export class CatalogPoller {
   /** @param {AbortSignal} signal @param {() => Promise<number>} load returns the number of items that it read */
   constructor(signal, load) {

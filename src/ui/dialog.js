@@ -51,10 +51,13 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
   };
   // A request that was sent cannot be cancelled, and its result (such as a new secret) must not be lost.
   dialog.addEventListener('cancel', (event) => isBusy && event.preventDefault());
-  dialog.append(h('form', { submit: onSubmit, keydown: onKey }, h('h2', {}, title), ...children, errors,
-    div('buttons', canCancel && button('Cancel', () => isBusy || dialog.close()), confirm)));
+  const cancel = canCancel && h('button', { type: 'button', autofocus: isDanger, click: () => isBusy || dialog.close() }, 'Cancel');
+  dialog.append(h('form', { submit: onSubmit, keydown: onKey }, h('h2', {}, title), ...children, errors, div('buttons', cancel, confirm)));
   document.body.append(dialog);
   dialog.showModal();
+  if (document.activeElement && document.activeElement.matches('.diff')) {
+    confirm.focus(); // there is no field, and Enter should confirm
+  }
   return new Promise((resolve) => dialog.addEventListener('close', () => {
     dialog.remove();
     resolve(dialog.returnValue === 'yes');

@@ -7,9 +7,9 @@ const CONTEXT_LINES = 3;
 const ROWS_STEP = 500;
 
 /** @typedef {import('./diff.js').DiffRow} DiffRow */
-/** @typedef {{label: string, bytes: Uint8Array | null}} Side `bytes` is null if the key does not exist */
+/** @typedef {{label: string, bytes?: Uint8Array | null}} Side `bytes` is null for a missing key, and omitted if unknown */
 
-/** @param {Uint8Array | null} bytes */
+/** @param {Side['bytes']} bytes */
 function linesOf(bytes) {
   const text = bytes && textOf(bytes);
   if (bytes && text === null) {
@@ -19,17 +19,17 @@ function linesOf(bytes) {
 }
 
 /**
- * Marks the part of `line` that differs from `other`, including a carriage return, which is otherwise invisible.
+ * Marks the words of `line` that differ from `other`, including a carriage return, which is otherwise invisible.
  * @param {string} line @param {string | undefined} other
  */
 function markChange(line, other) {
   if (other === undefined) {
     return [visible(line)];
   }
-  const characters = [...line];
-  const [head, tail] = commonEnds(characters, [...other]);
-  const [before, changed, after] = [[0, head], [head, characters.length - tail], [characters.length - tail]]
-    .map((range) => visible(characters.slice(...range).join('')));
+  const [words, otherWords] = [line, other].map((text) => text.match(/\w+|./gsu) || []);
+  const [head, tail] = commonEnds(words, otherWords);
+  const [before, changed, after] = [[0, head], [head, words.length - tail], [words.length - tail]]
+    .map((range) => visible(words.slice(...range).join('')));
   return [before, changed && h('mark', {}, changed.replaceAll('\r', '\\r')), after];
 }
 
@@ -82,7 +82,7 @@ function renderRows(rows, a, b, isFolded) {
 }
 
 /** @param {Side} side */
-const titleOf = ({ label, bytes }) => div('', label, bytes ? bytes.length === 0 && ' (empty)' : ' (does not exist)');
+const titleOf = ({ label, bytes }) => div('', label, bytes === null ? ' (does not exist)' : bytes && bytes.length === 0 && ' (empty)');
 
 /** @param {Side} before @param {Side} after */
 export function diffView(before, after) {

@@ -1,11 +1,15 @@
 // One key. It follows the store until it is edited; from then on another's change is shown beside the edit,
 // and can be overwritten only by the button under that very version.
-import { ask, explain, openDialog, toast } from './dialog.js';
+import { ApiError } from './api.js';
+import { explain, openDialog, toast } from './dialog.js';
 import { diffView } from './diff_view.js';
 import { button, div, fill, h, notice, span } from './dom.js';
 import { bytesOf, number, textOf, visible } from './format.js';
 import { jsonFault } from './highlight.js';
-import { readEntry, remove, save, versionOf } from './kv.js';
+import { authorOf, messageField, readHistory, timeOf } from './history.js';
+import { KeyHistory } from './key_history.js';
+import { readEntry, remove, save, valueOf, versionOf } from './kv.js';
+import { parameter, setParameters } from './url.js';
 import { ValueField } from './value.js';
 
 /** @param {Entry | null} entry */
@@ -18,8 +22,15 @@ function factsOf(entry) {
     entry.Session && h('a', { class: 'tag accent', href: '#locks' }, `locked by ${entry.Session.slice(0, 8)}`)];
 }
 
-/** @param {Entry | null} entry */
-const valueOf = (entry) => entry && bytesOf(entry.Value);
+/**
+ * The author, time and message of the write that produced `entry`, if the history has recorded that write.
+ * @param {Version | undefined} latest @param {Entry | null} entry
+ */
+function attribution(latest, entry) {
+  return latest && latest.Time && (entry ? latest.Index === entry.ModifyIndex : latest.Deleted) &&
+    h('p', { class: 'attribution' }, latest.Deleted ? 'Deleted ' : 'Changed ', timeOf(latest), latest.Author && span('', ' by ', authorOf(latest)),
+      latest.Message && span('', ': ', h('q', {}, visible(latest.Message))));
+}
 
 export class Editor {
   /** @param {string} key */
@@ -38,10 +49,33 @@ export class Editor {
     this.conflict = h('div', { class: 'conflict', role: 'alert' });
     this.saveButton = button('Save', () => this.save(this.base), 'primary');
     this.deleteButton = button('Delete', () => this.remove(this.base));
+    /** @type {Entry | null} */
+    this.current = null;
+    this.hasHistory = false;
+    this.message = ''; // kept until the write succeeds
+    this.lastChange = div('last-change');
+    this.violation = h('div', { class: 'violation', role: 'alert' });
+    this.history = new KeyHistory(key, () => valueOf(this.current));
+    this.valueTab = div('', this.conflict, this.violation, this.field.element,
+      div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)), this.lastChange);
+    this.tabs = [button('Value', () => this.openTab('')), button('History', () => this.openTab('history'))];
     this.element = h('section', { class: 'card editor', tabindex: '-1', keydown: (event) => this.onKey(event) },
-      div('bar', h('h2', { class: 'mono' }, visible(key)), this.facts), this.conflict, this.field.element,
-      div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)));
+      div('bar', h('h2', { class: 'mono' }, visible(key)), this.facts, div('tabs', ...this.tabs)), this.valueTab, this.history.element);
+    this.showTab();
     this.enable();
+  }
+
+  /** @param {string} tab */
+  openTab(tab) {
+    setParameters({ tab, version: '', compare: '' });
+    this.showTab();
+    dispatchEvent(new Event('outdated'));
+  }
+
+  showTab() {
+    this.valueTab.hidden = parameter('tab') === 'history';
+    this.history.element.hidden = !this.valueTab.hidden;
+    this.tabs.forEach((tab, at) => tab.setAttribute('aria-current', String(this.valueTab.hidden === (at === 1))));
   }
 
   isEdited() {
@@ -50,7 +84,7 @@ export class Editor {
 
   /** @param {KeyboardEvent} event */
   onKey(event) {
-    if ((event.ctrlKey || event.metaKey) && (event.key === 'Enter' || event.key === 's')) {
+    if ((event.ctrlKey || event.metaKey) && (event.key === 'Enter' || event.key === 's') && !this.valueTab.hidden) {
       event.preventDefault();
       this.saveButton.click();
     }
@@ -63,18 +97,24 @@ export class Editor {
 
   async refresh() {
     const read = ++this.reads;
-    const entry = await readEntry(this.key);
+    const [entry, { versions: [latest], disabled }] = await Promise.all([readEntry(this.key), readHistory(this.key, 'limit=1')]);
     if (read !== this.reads || this.isWriting) {
       return;
     }
+    this.current = entry;
+    this.hasHistory = !disabled;
+    fill(this.lastChange, attribution(latest, entry));
     if (this.isLoaded && versionOf(entry) === versionOf(this.base)) {
       this.rebase(entry);
     } else if (entry && this.isLoaded && textOf(bytesOf(entry.Value)) === this.field.loadedText()) {
       this.rebase(entry); // our own write, or a change of its lock: no value would be lost
     } else if (this.isEdited()) {
-      this.showConflict(entry);
+      this.showConflict(entry, latest);
     } else {
       this.adopt(entry);
+    }
+    if (this.valueTab.hidden) {
+      await this.history.refresh();
     }
   }
 
@@ -89,13 +129,15 @@ export class Editor {
 
   /** @param {Entry | null} entry */
   adopt(entry) {
+    fill(this.violation);
     this.field.loadBytes(bytesOf(entry && entry.Value));
     this.rebase(entry);
   }
 
-  /** @param {Entry | null} theirs */
-  showConflict(theirs) {
+  /** @param {Entry | null} theirs @param {Version | undefined} latest */
+  showConflict(theirs, latest) {
     fill(this.conflict, notice('warn', h('strong', {}, `Another client ${theirs ? 'changed' : 'deleted'} this key.`),
+      attribution(latest, theirs),
       diffView({ label: 'When you began editing', bytes: valueOf(this.base) },
         { label: theirs ? `Now, at index ${number(theirs.ModifyIndex)}` : 'Now', bytes: valueOf(theirs) }),
       div('buttons', button('Discard my changes', () => this.adopt(theirs)),
@@ -106,19 +148,24 @@ export class Editor {
   async save(base) {
     const [text, typed] = [this.field.text(), this.field.area.value];
     const fault = jsonFault(text);
-    const message = h('input', { 'aria-label': 'Message', placeholder: 'Message (optional)', maxlength: '300', autofocus: true });
+    const message = messageField(this.message);
+    message.autofocus = true;
     if (await openDialog({ title: `Save ${visible(this.key)}?`, verb: fault ? 'Save anyway' : 'Save', size: 'wide' },
       fault && notice('warn', `This is not valid JSON: ${fault}`),
       diffView({ label: 'Current value', bytes: valueOf(base) }, { label: 'New value', bytes: new TextEncoder().encode(text) }),
-      message)) {
+      this.hasHistory && message)) {
+      this.message = message.value;
       this.change(() => save(this.key, base, text, message.value), 'Saved', typed);
     }
   }
 
   /** @param {Entry | null} base */
   async remove(base) {
-    if (await ask('Delete this key?', `${visible(this.key)} cannot be recovered after it is deleted.`, 'Delete')) {
-      this.change(() => remove(this.key, base), 'Deleted', this.field.area.value);
+    const message = messageField();
+    const text = this.hasHistory ? `You can restore ${visible(this.key)} later, unless it is excluded from the history or its history expires.`
+      : `${visible(this.key)} cannot be recovered after it is deleted.`;
+    if (await openDialog({ title: 'Delete this key?', verb: 'Delete', isDanger: true }, h('p', {}, text), this.hasHistory && message)) {
+      this.change(() => remove(this.key, base, message.value), 'Deleted', this.field.area.value);
     }
   }
 
@@ -128,13 +175,20 @@ export class Editor {
       return;
     }
     this.isWriting = true;
+    fill(this.violation);
     try {
       const isDone = await write().finally(() => { this.isWriting = false; });
       this.field.loaded = isDone ? typed : this.field.loaded;
+      this.message = isDone ? '' : this.message;
       toast(isDone ? done : `Not ${done.toLowerCase()}: the key has changed.`, isDone ? 'good' : 'warn');
       await this.refresh();
     } catch (error) {
-      toast(explain(error), 'bad');
+      if (error instanceof ApiError && error.violation) {
+        fill(this.violation, notice('bad', h('strong', {}, 'Not saved: the value violates its schema.'), h('p', {}, visible(error.message))));
+        this.field.markLine(error.violation.Line, error.violation.Column);
+      } else {
+        toast(explain(error), 'bad');
+      }
     }
   }
 }

@@ -5,7 +5,7 @@ import { Editor } from './editor.js';
 import { count, visible } from './format.js';
 import { listFolder, search } from './kv.js';
 import { Table } from './table.js';
-import { folderLink, keyLink, parameter, searchBox } from './url.js';
+import { folderLink, keyLink, linkTo, parameter, searchBox } from './url.js';
 
 /** @param {{name: string, folder: string, query: string, isOpen: boolean}} row */
 function cellsOf({ name, folder, query, isOpen }) {
@@ -41,7 +41,8 @@ export class Keys {
     this.previous = button('Previous', () => this.turn(this.starts.slice(0, -1)));
     this.next = button('Next', () => this.turn([...this.starts, this.page.next]));
     this.detail = div('detail');
-    this.element = div('', heading('Keys', this.crumbs, this.search, button('New key', () => this.create())),
+    this.changes = h('a', { class: 'button' }, 'Recent changes');
+    this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, button('New key', () => this.create())),
       div('split', div('', this.table.element, div('buttons pager', this.note, this.previous, this.next)), this.detail));
     signal.addEventListener('abort', () => this.load++);
   }
@@ -50,6 +51,7 @@ export class Keys {
     const [folder, key] = [parameter('in'), parameter('key')];
     this.editor = key ? new Editor(key) : null;
     this.detail.replaceChildren(this.editor ? this.editor.element : div('blank', 'Choose a key to see and edit its value.'));
+    this.changes.href = linkTo('changes', { prefix: folder });
     fill(this.crumbs, ...crumbsOf(folder));
     if (folder !== this.folder || this.search.value !== this.query) {
       this.folder = folder;

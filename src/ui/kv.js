@@ -1,5 +1,6 @@
 // Keys through the API. Every change is a compare-and-set.
 import { escapeKey, read, write } from './api.js';
+import { bytesOf } from './format.js';
 
 export const PAGE_SIZE = 100;
 const SCAN_SIZE = 10000;
@@ -7,11 +8,11 @@ const SCAN_SIZE = 10000;
 /** @typedef {{names: string[], next: string}} Page `next` is escaped; empty: it is the last */
 
 /** @param {string} key */
-function pathOf(key) {
+export function pathOf(key, route = 'kv') {
   if (key.startsWith('/')) { // the node would drop the slash, and another key would be changed
     throw new Error('A key that begins with a slash can only be reached by a transaction.');
   }
-  return `kv/${escapeKey(key)}`;
+  return `${route}/${escapeKey(key)}`;
 }
 
 /** @param {string} folder @param {string} after @param {string} query @returns {Promise<Page>} */
@@ -43,10 +44,13 @@ export async function* search(folder, after, text) {
 }
 
 /** @param {string} key @returns {Promise<Entry | null>} */
-export async function readEntry(key) {
-  const response = await read(pathOf(key));
+export async function readEntry(key, query = '') {
+  const response = await read(pathOf(key) + query);
   return response.ok ? JSON.parse((await response.text()).replace(/,"Flags":(\d+)/, ',"Flags":"$1"'))[0] : null;
 }
+
+/** @param {Entry | null} entry */
+export const valueOf = (entry) => entry && bytesOf(entry.Value);
 
 /**
  * 0: there is no such key.
@@ -65,6 +69,6 @@ export function save(key, base, text, message) {
 
 /**
  * False: `base` is out of date.
- * @param {string} key @param {Entry | null} base
+ * @param {string} key @param {Entry | null} base @param {string} message
  */
-export const remove = (key, base) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}`);
+export const remove = (key, base, message) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}`, undefined, message);

@@ -4,6 +4,7 @@
 // It asks for the node's status, and reads more only if the node has applied something. A hidden tab asks nothing.
 import { Access } from './access.js';
 import { deadline, link, request, token } from './api.js';
+import { Changes } from './changes.js';
 import { ask, askToken, askTokenOnce, explain } from './dialog.js';
 import { byId, fill, h, notice, state } from './dom.js';
 import { Keys } from './keys.js';
@@ -19,7 +20,9 @@ const PULSE_MS = 1500;
 const STATUS_TIMEOUT_MS = 6000;
 
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
-const VIEWS = { overview: Overview, services: Services, keys: Keys, locks: Locks, watch: Watch, nodes: Nodes, access: Access };
+const VIEWS = {
+  overview: Overview, services: Services, keys: Keys, locks: Locks, watch: Watch, changes: Changes, nodes: Nodes, access: Access,
+};
 
 let shown = open(sectionName());
 let pulseTimer = 0;

@@ -1,12 +1,12 @@
 // The Nodes section: one row per catalog node, or the selected node with its instances.
 import { readJson } from './api.js';
-import { CatalogPoller, countStates, groupBy, healthCounts, healthLabel, rankOf, STATES } from './catalog.js';
+import { CatalogPoller, countStates, healthCounts, healthLabel, rankOf, STATES } from './catalog.js';
 import { button, div, fill, h, heading, span, tags } from './dom.js';
 import { count, matches, number, visible } from './format.js';
 import { isMaintenance } from './health.js';
 import { addressButton, checkOutput, findInstances, instanceTable, metaLabels, readInstances } from './instances.js';
 import { endNodeMaintenance, removeNode, startNodeMaintenance } from './service_actions.js';
-import { Table } from './table.js';
+import { groupBy, Table } from './table.js';
 import { linkTo, parameter, searchBox } from './url.js';
 
 const COLUMNS = ['Node', 'Node health', 'Address', 'Instances', 'Meta', 'Actions', 'Output'];

@@ -7,6 +7,21 @@ const ROWS_STEP = 200;
 /** @param {Element} row @returns {HTMLElement[]} */
 export const controlsOf = (row) => /** @type {HTMLElement[]} */ ([...row.querySelectorAll('a, button')]);
 
+/**
+ * @template T
+ * @param {T[]} items @param {(item: T) => string} nameOf
+ */
+export function groupBy(items, nameOf) {
+  /** @type {Map<string, T[]>} */
+  const groups = new Map();
+  for (const item of items) {
+    const group = groups.get(nameOf(item)) || [];
+    group.push(item);
+    groups.set(nameOf(item), group);
+  }
+  return groups;
+}
+
 /** @template T */
 export class Table {
   /**

@@ -30,6 +30,14 @@ interface Entry { Value: string | null; Flags: string; ModifyIndex: number; Sess
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
 interface HeldLock { Key: string; Session: string; AcquireIndex: number }
 
+interface Version {
+  Key: string; Index: number; Time: string | null; Cause: string; Deleted: boolean; Value: string | null;
+  Author: { AccessorID: string; Description: string; Address: string } | null; Message: string;
+  Prefix?: boolean; ValueMissing?: boolean;
+}
+interface RevertPlan { Index: number; Changes: { Key: string; Action: string }[]; ContinueAfter?: string }
+interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string }
+
 interface AclLink { ID: string; Name: string }
 
 /** A token, policy or role. */

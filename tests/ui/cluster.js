@@ -55,6 +55,19 @@ class Member {
     return this.call('PUT', path, content);
   }
 
+  async authorToken(Description) {
+    return (await this.put('acl/token', { Description, Policies: [{ Name: 'global-management' }] })).SecretID;
+  }
+
+  async putAs(secret, key, body, message) {
+    const headers = { 'X-Consul-Token': secret, 'X-Raftkv-Message': encodeURIComponent(message) };
+    assert((await this.fetch(`/v1/kv/${encodeURIComponent(key)}`, { method: 'PUT', headers, body })).ok);
+  }
+
+  holds(key, value) {
+    return until(`${key} is ${value}`, async () => await this.value(key) === value);
+  }
+
   async value(key) {
     const response = await this.fetch(`/v1/kv/${encodeURIComponent(`/${key}`)}?raw`);
     return response.status === 404 ? null : response.text();

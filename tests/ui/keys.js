@@ -1,8 +1,5 @@
 'use strict';
 const assert = require('assert');
-const { until } = require('./wait');
-
-const stored = (node, key, value) => until(`${key} is ${value}`, async () => await node.value(key) === value);
 
 exports['a key is found and changed with the keyboard alone'] = async ({ page, node }) => {
   await node.put('kv/deep/down/zebra', '');
@@ -15,9 +12,9 @@ exports['a key is found and changed with the keyboard alone'] = async ({ page, n
   await page.sees('.keys tbody tr:only-child');
   await page.press('ArrowDown', 'Enter');
   await page.sees('textarea:read-write');
-  await page.press('Tab', ...'1/2');
+  await page.press('Tab', 'Tab', 'Tab', ...'1/2');
   await page.save();
-  await stored(node, 'deep/down/zebra', '1/2');
+  await node.holds('deep/down/zebra', '1/2');
 };
 
 exports['a lost compare-and-set shows the other value and overwrites nothing'] = async ({ page, node }) => {
@@ -33,7 +30,7 @@ exports['a lost compare-and-set shows the other value and overwrites nothing'] =
   await page.click('button', 'Overwrite with mine');
   await page.sees('dialog del', 'faster');
   await page.press('Enter');
-  await stored(node, 'race', 'mine');
+  await node.holds('race', 'mine');
   await page.misses('.conflict ins');
   await node.put('kv/race', 'followed live');
   await page.sees('.code', 'followed live');
@@ -48,7 +45,7 @@ exports['saving keeps flags, time to live and line ends; binary is read-only'] =
   await page.click('.keys a', 'dos');
   await page.type('textarea', 'c\nd');
   await page.save();
-  await stored(node, 'dos', 'c\r\nd');
+  await node.holds('dos', 'c\r\nd');
   assert.match(await (await node.fetch('/v1/kv/dos')).text(), /"Flags":18446744073709551615,.*"TTL":"1h/);
 };
 
@@ -62,10 +59,10 @@ exports['invalid JSON, leaving an edit and deleting are asked about'] = async ({
   await page.click('dialog button', 'Cancel');
   await page.click('button', 'Save');
   await page.click('dialog button', 'Save anyway');
-  await stored(node, '..', '{"a": 1,}');
+  await node.holds('..', '{"a": 1,}');
   await page.click('button', 'Delete');
   await page.click('dialog button', 'Delete');
-  await stored(node, '..', null);
+  await node.holds('..', null);
 };
 
 exports['a large folder comes in pages, and is searched to its end'] = async ({ page, node }) => {
@@ -84,6 +81,7 @@ exports['a search survives opening a result, reloading and going back'] = async 
   await node.setAll(['url/a&b 1', 'url/a&b 2', 'url/other']);
   await page.open(node, 'keys?in=url/');
   await page.type('input', 'a&b');
+  await page.reload();
   await page.sees('.pager', 'Searched');
   await page.click('.keys a', 'a&b 2');
   await page.sees('.editor h2', 'a&b 2');

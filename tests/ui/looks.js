@@ -34,7 +34,14 @@ async function writeShop(node) {
   for (let batch = 0; batch < 5; batch++) {
     await node.setAll(Array.from({ length: 1000 }, (_, i) => `shop/${TEAMS[i % 10]}/setting-${batch * 1000 + i}`));
   }
-  await node.put('kv/shop/checkout.json', JSON.stringify(CONFIG, null, 2));
+  const [alice, pipeline] = [await node.authorToken('Alice Meyer'), await node.authorToken('Config sync')];
+  for (const [author, changes, message] of [[pipeline, { timeout_ms: 2000, providers: ['card'] }, 'Import from git'],
+    [alice, { timeout_ms: 2000 }, 'Accept invoices'], [pipeline, { retries: 0, sandbox: true }, 'Release 2.4'],
+    [alice, {}, 'Leave the sandbox and retry again']]) {
+    await node.putAs(author, 'shop/checkout.json', JSON.stringify({ ...CONFIG, ...changes }, null, 2), message);
+  }
+  await node.setAll(Array.from({ length: 40 }, (_, i) => `shop/coupons/spring-${i}`));
+  await node.call('DELETE', 'kv/shop/coupons/?recurse');
   await node.lock('service/postgres/leader', 'patroni-1');
   await node.lock('jobs/invoices', 'nightly-billing');
 }
@@ -54,7 +61,9 @@ const PAGES = [
   ['nodes', 'nodes', '41 nodes'],
   ['node', 'nodes?node=host-22', '15 instances'],
   ['locks', 'locks', '2 locks'],
-  ['tokens', 'access', '4 tokens'],
+  ['tokens', 'access', '6 tokens'],
+  ['changes', 'changes', 'Accept invoices'],
+  ['history', 'keys?in=shop/&key=shop/checkout.json&tab=history', 'Accept invoices'],
   ['keys', 'keys?in=shop/&key=shop/checkout.json', 'Valid JSON'],
 ];
 
@@ -72,6 +81,7 @@ exports['every section fits three widths'] = async ({ page }) => {
     await page.sees('main', text);
     await portray(page, name);
   }
+  await page.sees('.editor:has(.history[hidden])');
   await page.type('textarea', JSON.stringify({ ...CONFIG, retries: 5, providers: ['card', 'invoice', 'wallet'] }, null, 2));
   await page.press('Control+Enter');
   await page.sees('dialog .diff');

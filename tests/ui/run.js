@@ -6,7 +6,7 @@ const { Browser } = require('./browser');
 const { startCluster } = require('./cluster');
 
 // The last suite stops nodes.
-const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'failures'];
+const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'failures'];
 
 async function passes(name, test, browser, members) {
   const page = await browser.newPage();

@@ -66,3 +66,22 @@ exports['markup in ACL descriptions, node metadata and URL parameters stays text
   await page.open(node, `nodes?node=${encodeURIComponent(HOSTILE)}`);
   await staysText(page, 'h1');
 };
+
+exports['markup in authors, messages and old values stays text'] = async ({ page }) => {
+  const { node, manager } = await securedNode();
+  const author = await node.authorToken(HOSTILE);
+  await node.putAs(author, `marked/${HOSTILE}`, HOSTILE, `${HOSTILE}\u202e`);
+  await page.emulate(360, 740, 'light');
+  await page.openWithToken(node, 'changes?prefix=marked/', manager);
+  await staysText(page, '.log a', '.log .author', '.log [data-label=Message]');
+  await page.sees('.log [data-label=Message]', '\\u202e');
+  await page.click('.log button', 'Roll back');
+  await staysText(page, 'dialog h2', 'dialog del');
+  await page.press('Escape');
+  await page.click('.log a');
+  await staysText(page, '.versions .author', '.versions [data-label=Message]', '.diff ins');
+  await page.click('button', 'Value');
+  await page.type('textarea', 'mine');
+  await node.putAs(author, `marked/${HOSTILE}`, 'theirs', HOSTILE);
+  await staysText(page, '.conflict .author', '.conflict q');
+};

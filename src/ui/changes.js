@@ -1,0 +1,120 @@
+// The Changes section: the recorded history of all keys under a prefix, one row per write.
+import { explain, toast } from './dialog.js';
+import { commonEnds } from './diff.js';
+import { button, div, fill, h, heading, span } from './dom.js';
+import { count, matches, number, visible } from './format.js';
+import { authorOf, causeOf, historyOff, timeOf, VersionList, writeIdOf } from './history.js';
+import { rollBack } from './rollback.js';
+import { groupBy, Table } from './table.js';
+import { keyLink, searchBox } from './url.js';
+
+const PAGE_SIZE = 100;
+const LARGE_PAGE_SIZE = 1000;
+const LARGE_PAGES_MAX = 20;
+const LISTED_KEYS_MAX = 3;
+
+/** @typedef {{version: Version, keys: string[], size: number, scope: string}} Row `scope` is what a rollback covers */
+
+/**
+ * The deepest folder that contains all the keys.
+ * @param {string[]} keys
+ */
+function commonFolder(keys) {
+  const prefix = keys.reduce((common, key) => common.slice(0, commonEnds(common, key)[0]));
+  return prefix.slice(0, prefix.lastIndexOf('/') + 1);
+}
+
+/** @param {Version[]} versions those of one write @param {string} query @returns {Row[]} */
+function rowOf(versions, query) {
+  const found = versions.filter(({ Key, Cause, Author, Message }) => matches(query, [Key, Cause, Message, ...Object.values(Author || {})]));
+  const keys = found.map(({ Key }) => Key);
+  return found.slice(0, 1).map((first) => ({ version: { ...first, Value: null, Deleted: found.every(({ Deleted }) => Deleted) },
+    keys: keys.slice(0, LISTED_KEYS_MAX), size: keys.length, scope: keys.length > 1 ? commonFolder(keys) : first.Key }));
+}
+
+/** @param {Row} row */
+function cellsOf({ version, keys, size, scope }) {
+  const links = keys.map((key) => (version.Prefix ? span('', 'All keys under ', span('mono', visible(key) || '/'))
+    : h('a', { class: 'mono', href: keyLink(key, { tab: 'history', version: writeIdOf(version) }) }, visible(key))));
+  const undo = () => rollBack(scope, size > 1, version.Index - 1);
+  return [div('stack', ...links, size > keys.length && span('muted', `and ${number(size - keys.length)} more`)),
+    causeOf(version), authorOf(version), visible(version.Message), timeOf(version),
+    version.Index > 0 && version.Time && !version.Prefix && div('actions', button('Roll back', undo, 'quiet'))];
+}
+
+/**
+ * Groups the loaded versions by write. The oldest write is omitted if it may continue on the next page.
+ * @param {VersionList} list
+ */
+function writesOf({ versions, next }) {
+  const writes = [...groupBy(versions, writeIdOf).values()];
+  return next && writes.length > 1 ? writes.slice(0, -1) : writes;
+}
+
+/**
+ * One write, such as a recursive delete, can fill many pages. Loads until more than `shown` writes are complete.
+ * @param {VersionList} list @param {number} shown
+ */
+async function completeWrite(list, shown) {
+  const complete = () => new Set(list.versions.map(writeIdOf)).size - 1;
+  for (let page = 0; page < LARGE_PAGES_MAX && list.next && complete() <= shown; page++) {
+    await list.loadOlder(LARGE_PAGE_SIZE);
+  }
+}
+
+export class Changes {
+  constructor() {
+    this.list = new VersionList('', true, PAGE_SIZE);
+    this.summary = span('muted');
+    this.prefix = searchBox('Key prefix', () => {
+      this.navigate();
+      dispatchEvent(new Event('outdated'));
+    }, 'prefix', 'text');
+    this.search = searchBox('Filter', () => this.show());
+    /** @type {Table<Row>} */
+    this.table = new Table('log', ['Key', 'Change', 'Author', 'Message', 'Time', 'Actions'], ({ version }) => writeIdOf(version), cellsOf);
+    this.older = button('Load older changes', () => this.loadOlder().catch((error) => toast(explain(error), 'bad')), 'quiet more');
+    this.older.hidden = true;
+    this.table.element.append(this.older);
+    this.off = div('');
+    this.element = div('', heading('Recent changes', this.summary, this.prefix, this.search), this.table.element, this.off);
+  }
+
+  navigate() {
+    this.list = new VersionList(this.prefix.value.replace(/^\/+/, ''), true, PAGE_SIZE);
+  }
+
+  /** @param {NodeStatus} _node @param {boolean} changed */
+  async refresh(_node, changed) {
+    const { list } = this;
+    if (changed || !list.isLoaded) {
+      await list.refresh();
+      await completeWrite(list, 0);
+      this.show();
+    }
+  }
+
+  async loadOlder() {
+    const { list } = this;
+    const shown = writesOf(list).length;
+    await list.loadOlder();
+    await completeWrite(list, shown);
+    this.table.limit = Math.max(this.table.limit, writesOf(list).length);
+    this.show();
+  }
+
+  show() {
+    const { list } = this;
+    if (!list.isLoaded) {
+      return;
+    }
+    const writes = writesOf(list);
+    const rows = writes.flatMap((versions) => rowOf(versions, this.search.value));
+    this.table.element.hidden = this.prefix.hidden = this.search.hidden = Boolean(list.disabled);
+    this.older.hidden = !list.next;
+    fill(this.off, list.disabled && historyOff(list.disabled));
+    fill(this.summary, !list.disabled &&
+      `${this.search.value && `${number(rows.length)} of `}${list.next && 'the latest '}${count(writes.length, 'change')}`);
+    this.table.show(rows, this.search.value ? 'None of the loaded changes matches.' : 'No changes are recorded.');
+  }
+}

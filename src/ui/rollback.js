@@ -1,0 +1,72 @@
+// Rolls a key or prefix back, after showing what would change.
+import { hasStatus, messageOf, readJson, send } from './api.js';
+import { explain, openDialog, toast } from './dialog.js';
+import { diffView } from './diff_view.js';
+import { div, h, notice, span, state } from './dom.js';
+import { count, number, visible } from './format.js';
+import { messageField } from './history.js';
+import { pathOf, readEntry, valueOf } from './kv.js';
+
+const LISTED_KEYS_MAX = 200;
+const SKIPPED = 'Locks and keys with a TTL are skipped.';
+
+/** @type {Record<string, Tone>} */
+const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'plain' };
+
+/** @param {RevertPlan} plan */
+function planView({ Changes }) {
+  const totals = Object.keys(TONES).map((action) => {
+    const total = Changes.filter(({ Action }) => Action === action).length;
+    return total > 0 && state(TONES[action], `${count(total, 'key')} to ${action}`);
+  });
+  return [div('counts', ...totals), h('div', { class: 'plan', tabindex: '0', role: 'group', 'aria-label': 'Affected keys' },
+    ...Changes.slice(0, LISTED_KEYS_MAX).map(({ Key, Action }) => div('', state(TONES[Action], Action), span('mono', visible(Key)))),
+    Changes.length > LISTED_KEYS_MAX && h('p', { class: 'muted' }, `and ${number(Changes.length - LISTED_KEYS_MAX)} more`))];
+}
+
+/** @param {string} key @param {number} index */
+async function valueView(key, index) {
+  const [current, target] = await Promise.all([readEntry(key), readEntry(key, `?at=${index}`)]);
+  return [diffView({ label: 'Current value', bytes: valueOf(current) }, { label: 'After the rollback', bytes: valueOf(target) })];
+}
+
+/** @param {string} key @param {boolean} isPrefix @param {number} index */
+async function confirmAndApply(key, isPrefix, index) {
+  const path = `${pathOf(key, 'history/revert')}?to=${index}${isPrefix ? '&recurse' : ''}`;
+  const name = visible(key) || 'all keys';
+  /** @type {RevertPlan} */
+  const plan = await readJson(path);
+  const changed = plan.Changes.filter(({ Action }) => Action !== 'skip').length;
+  if (plan.ContinueAfter) {
+    throw new Error(`This rollback is too large for one atomic write (over ${count(changed, 'key')}). Use raftkv kv revert, which can work in batches.`);
+  }
+  if (changed === 0) {
+    toast(`Nothing to roll back: ${name} would not change.${plan.Changes.length > 0 ? ` ${SKIPPED}` : ''}`, 'warn');
+    return;
+  }
+  const preview = isPrefix ? planView(plan) : await valueView(key, index);
+  const message = messageField();
+  const submit = () => send('PUT', `${path}&cas=${plan.Index}`, undefined, message.value).catch((error) => {
+    throw hasStatus(error, 409) ? new Error(`${messageOf(error)}. Nothing was rolled back. Close this dialog and try again.`) : error;
+  });
+  const text = `${isPrefix ? 'Every key under this prefix' : 'The key'} returns to its state at index ${number(index)}, ` +
+    'which undoes all later changes. The rollback is recorded as a new change.';
+  if (await openDialog({ title: `Roll back ${name}?`, verb: 'Roll back', isDanger: true, size: isPrefix ? 'medium' : 'wide', submit },
+    h('p', {}, text), ...preview, changed < plan.Changes.length && h('p', { class: 'muted' }, SKIPPED), message)) {
+    toast(`Rolled back ${count(changed, 'key')}`);
+  }
+}
+
+/** @param {string} key @param {boolean} isPrefix @param {number} index the state after this index is restored */
+export async function rollBack(key, isPrefix, index) {
+  try {
+    await confirmAndApply(key, isPrefix, index);
+  } catch (error) {
+    if (hasStatus(error, 410)) {
+      openDialog({ title: 'This point is no longer in the history', verb: 'Close', canCancel: false },
+        h('p', {}, 'The rollback needs versions that the cluster has not kept. Nothing was changed.'), notice('warn', messageOf(error)));
+    } else {
+      toast(explain(error), 'bad');
+    }
+  }
+}

@@ -1,0 +1,158 @@
+'use strict';
+const assert = require('assert');
+const { securedNode, startCluster } = require('./cluster');
+const { until } = require('./wait');
+
+exports['the history shows who changed what, and rolls a key back'] = async ({ page }) => {
+  const { node, manager } = await securedNode();
+  const alice = await node.authorToken('Alice');
+  await node.putAs(alice, 'app/pool', 'size = 10\nidle = 2', 'first');
+  await node.putAs(alice, 'app/pool', 'size = 0\nidle = 2', 'Größe & 100%');
+  await page.openWithToken(node, 'keys?key=app/pool', manager);
+  await page.sees('.last-change', 'by Alice');
+  await page.type('textarea', 'size = 0\nidle = 3');
+  await page.save('più & 5%');
+  await page.sees('.last-change', 'più & 5%');
+  await page.click('button', 'History');
+  await page.click('.versions tr:nth-child(2) button');
+  await page.reload();
+  await page.sees('.versions tr:has([aria-current=true])', 'Größe & 100%');
+  assert.deepStrictEqual(await page.texts('.diff :is(del, ins)'), ['size = 10', 'size = 0']);
+  await page.click('.versions tr:nth-child(2) button');
+  await page.press('ArrowDown', 'Enter');
+  await page.click('button', 'Compare with current');
+  await page.sees('.diff ins', 'idle = 3');
+  await page.click('button', 'Roll back to this version');
+  await page.sees('dialog ins', 'size = 10');
+  await page.type('dialog input', 'outage');
+  await page.press('Enter');
+  await node.holds('app/pool', 'size = 10\nidle = 2');
+  await page.sees('.versions tbody tr:first-child', 'revert');
+  await page.sees('.versions tbody tr:first-child', 'outage');
+};
+
+exports['a conflict names the other author'] = async ({ page }) => {
+  const { node, manager } = await securedNode();
+  await node.put('kv/app/shared', 'first');
+  await page.openWithToken(node, 'keys?key=app/shared', manager);
+  await page.type('textarea', 'mine');
+  await node.putAs(await node.authorToken('Bob'), 'app/shared', 'theirs', 'hotfix');
+  await page.sees('.conflict .attribution', 'by Bob');
+  await page.sees('.conflict q', 'hotfix');
+  await page.screenshot('conflict-author');
+};
+
+exports['a deleted key is found in the recent changes and restored'] = async ({ page, node }) => {
+  await node.put('kv/gone/key', 'precious');
+  await node.call('DELETE', 'kv/gone/key');
+  await page.open(node, 'keys?in=gone/');
+  await page.click('a.button', 'Recent changes');
+  await page.sees('.heading', '2 changes');
+  await page.click('.log a', 'gone/key');
+  await page.sees('.diff del', 'precious');
+  await page.screenshot('deleted-key');
+  await page.click('button', 'Restore key');
+  await page.click('dialog button', 'Roll back');
+  await node.holds('gone/key', 'precious');
+};
+
+exports['a recursive delete is one change, and its rollback fails after another write'] = async ({ page, node }) => {
+  await node.setAll(Array.from({ length: 300 }, (_, i) => `tree/${i % 2 ? 'a' : 'b'}/${i}`));
+  await node.call('DELETE', 'kv/tree/?recurse');
+  await page.open(node, 'changes?prefix=tree');
+  await page.sees('.log tbody tr:first-child', 'and 297 more');
+  await page.click('.log button', 'Roll back');
+  await page.sees('dialog', '300 keys to create');
+  await node.put('kv/tree/late', 'x');
+  await page.click('dialog button', 'Roll back');
+  await page.sees('dialog .notice', 'Nothing was rolled back');
+  assert.deepStrictEqual(await node.get('kv/tree/?keys'), ['tree/late']);
+  await page.screenshot('rollback-refused');
+  await page.press('Escape');
+  await page.sees('.log tbody tr:first-child', 'tree/late');
+  await page.click('.log tr:nth-child(2) button', 'Roll back');
+  await page.sees('dialog', '1 key to delete');
+  await page.click('dialog button', 'Roll back');
+  await page.sees('#toast', 'Rolled back 301 keys');
+  assert.strictEqual((await node.get('kv/tree/?keys')).length, 300);
+};
+
+exports['older changes are loaded on request, and a link finds an older version'] = async ({ page, node }) => {
+  await node.put('kv/busy', 'oldest');
+  const [{ ModifyIndex }] = await node.get('kv/busy');
+  await Promise.all(Array.from({ length: 109 }, (_, i) => node.put('kv/busy', `value ${i}`)));
+  await page.open(node, 'changes?prefix=busy');
+  await page.click('button', 'Load older changes');
+  await page.sees('.heading', '110 changes');
+  await node.put('kv/busy', 'newest');
+  await page.sees('.heading', '111 changes');
+  await page.open(node, `keys?key=busy&tab=history&version=${ModifyIndex}`);
+  await page.sees('.diff ins', 'oldest');
+};
+
+exports['an expired version and a disabled history are explained'] = async ({ page }) => {
+  const { node, manager } = await securedNode();
+  await node.put('history/config', { MaxVersions: 2 });
+  await node.setAll(['short/a', 'short/b', 'short/c']);
+  for (const value of ['1', '2', '3', '4', '5']) {
+    await node.put('kv/short/a', value);
+  }
+  await page.openWithToken(node, 'changes?prefix=short', manager);
+  await page.click('.log tr:last-child button', 'Roll back');
+  await page.sees('dialog h2', 'no longer in the history');
+  await page.screenshot('history-gone');
+  await page.press('Enter');
+  await page.click('.log a', 'short/a');
+  await page.click('.versions tr:nth-child(2):last-child button');
+  await page.click('button', 'Roll back to this version');
+  await page.click('dialog button', 'Roll back');
+  await node.holds('short/a', '4');
+  await node.put('history/config', { Enabled: false });
+  await page.open(node, 'changes');
+  await page.sees('.empty', 'History is off');
+  await page.screenshot('history-off');
+  await page.open(node, 'keys?key=short/a&tab=history');
+  await page.sees('.history .empty', 'History is off');
+  await page.click('button', 'Value');
+  await page.type('textarea', '6');
+  await page.save();
+  await node.holds('short/a', '6');
+  await node.put('history/config', { Enabled: true, MaxVersions: 1000 });
+};
+
+exports['a schema violation is shown at its line, and the edit is kept'] = async ({ page, node }) => {
+  await node.put('kv/typed/db', '{"port": "old"}');
+  await node.put('schema/typed/?format=json', { properties: { port: { type: 'integer' } } });
+  await page.open(node, 'keys?key=typed/db');
+  await page.type('textarea', '{\n  "host": "db",\n  "port": "5432"\n}');
+  await page.save('move the database');
+  await page.sees('.violation', 'line 3');
+  assert.deepStrictEqual(await page.texts('.invalid'), ['  "port": "5432"']);
+  assert.strictEqual(await page.evaluate('{ const area = document.activeElement; area.value.slice(area.selectionStart) }'), '"5432"\n}');
+  await page.screenshot('violation');
+  await page.type('textarea', '{"port": 5432}');
+  await page.misses('.invalid');
+  await page.save();
+  await page.sees('.last-change', 'move the database');
+  await page.misses('.violation .notice');
+  await page.click('button', 'History');
+  await page.click('button', 'Undo this change');
+  await page.click('dialog button', 'Roll back');
+  await page.sees('dialog .notice', 'typed/db, line 1');
+};
+
+exports['versions from a restored backup are listed separately'] = async ({ page }) => {
+  const [source, target] = (await Promise.all([startCluster(1), startCluster(1)])).flat();
+  for (const value of ['one', 'two', 'three']) {
+    const before = Date.now();
+    await until('the clock advances', () => Date.now() > before + 1); // restored versions are identified by their time
+    await source.put('kv/saved', value);
+  }
+  await target.put('snapshot', Buffer.from(await (await source.fetch('/v1/snapshot')).arrayBuffer()));
+  await page.open(target, 'keys?key=saved&tab=history');
+  await page.click('.versions tr:nth-last-child(2) button');
+  await page.sees('.diff ins', 'two');
+  await page.sees('.diff del', 'one');
+  await page.misses('.history button', 'Roll back');
+  await Promise.all([source.kill(), target.kill()]);
+};
