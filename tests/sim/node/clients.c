@@ -154,6 +154,7 @@ static void fill_operation(struct world *world, struct op *op)
     case OP_REGISTER:
     case OP_SERVICES:
     case OP_HEARTBEAT:
+    case OP_HISTORY_CONFIG:
         break; /* their own files fill them */
     }
 }
@@ -387,6 +388,9 @@ void client_answered(struct op *op, const struct http_response *response)
     op->answers++;
     op->http_status = response->status;
     op->claimed = claim_of(op, response);
+    if (op->kind == OP_HISTORY_CONFIG) {
+        return;
+    }
     if (op->kind == OP_ADMIN) {
         operator_answered(world, op, response);
         return;

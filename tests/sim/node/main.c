@@ -136,5 +136,9 @@ int main(int argc, char **argv)
         (void)fputs("something never came to pass: the runs prove nothing\n", stderr);
         return 1;
     }
+    if (arguments.runs >= RUNS_DEFAULT && counts.history_reads < counts.history_reads_refused) {
+        (void)fputs("most reads of the key history were refused, so few were verified\n", stderr);
+        return 1;
+    }
     return 0;
 }

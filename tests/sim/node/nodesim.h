@@ -83,6 +83,11 @@
     X(checks_expired)           \
     X(services_announced)       \
     X(services_looked_for)      \
+    X(history_reads)            \
+    X(history_reads_refused)    \
+    X(history_across_terms)     \
+    X(history_from_snapshots)   \
+    X(history_after_restores)   \
     X(sqlite_runs)
 
 /* How often things came to pass: the table of what a batch is worth. */

@@ -560,6 +560,7 @@ void oracle_claimed(struct op *op, const char *outcome)
                op->http_status, outcome[0] != '\0' ? " " : "", outcome, op->witness, op->value);
     if (op->claimed == OP_DONE && is_read) {
         claimed_read(op);
+        oracle_history_read(op);
         if (op->kind == OP_WAIT) {
             oracle_wait_answered(op);
         }

@@ -21,6 +21,10 @@ uint32_t value_at(const struct world *world, uint32_t key, raft_index index);
 void oracle_announced(struct world *world, raft_index index, const struct sm_command *command);
 void oracle_announcer_answered(struct op *op, const struct http_response *response);
 
+/* oracles_history.c */
+void oracle_history_open(struct world *world);
+void oracle_history_read(const struct op *op); /* its host has just answered it */
+
 /* oracles_lock.c */
 bool op_is_lock(const struct op *op);
 void oracle_lock_committed(struct world *world, const struct rk_frame *frame,

@@ -588,6 +588,7 @@ uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_count
     operator_open(&world);
     restorer_open(&world);
     faults_open(&world);
+    oracle_history_open(&world);
     run_until(&world, (uint64_t)world.knobs.duration_ms * MS);
     if (heal(&world)) {
         oracle_end(&world);

@@ -181,7 +181,8 @@ enum op_kind {
     OP_RESTORE,
     OP_REGISTER, /* or take out */
     OP_SERVICES,
-    OP_HEARTBEAT
+    OP_HEARTBEAT,
+    OP_HISTORY_CONFIG
 };
 enum op_state { OP_OPEN, OP_DONE, OP_NOT_DONE, OP_UNKNOWN };
 
