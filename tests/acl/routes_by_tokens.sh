@@ -1,5 +1,5 @@
 #!/bin/bash
-# Who gets what: every row of the route table with seven tokens (table.py), then case by case (cases.py, roles.py).
+# Who gets what: every row of the route table with seven tokens (table.py), then case by case (the other scripts).
 # shellcheck source-path=SCRIPTDIR source=../integration/lib.sh
 . "$(dirname "$0")/../integration/lib.sh"
 
@@ -9,5 +9,6 @@ cluster_start
 "$RK_BUILD/tests/acl/list_routes" | python3 -B "$here/table.py" "${CLIENT[1]}" || fail "the table of routes"
 AUDIT=$WORK/audit python3 -B "$here/cases.py" "${CLIENT[1]}" || fail "the cases"
 AUDIT=$WORK/audit python3 -B "$here/roles.py" "${CLIENT[1]}" || fail "the cases for roles"
+AUDIT=$WORK/audit python3 -B "$here/history.py" "${CLIENT[1]}" || fail "the cases for key history"
 node_stop 1
 finish
