@@ -40,7 +40,7 @@ void rk_ip_write(const uint8_t address[RK_IP_SIZE], char text[RK_IP_TEXT_SIZE])
         RK_ASSERT(written != NULL);
         return;
     }
-    /* Every write to a key records its client's address, and inet_ntop() calls sprintf(). */
+    /* Every write to a key records its client's address, and inet_ntop() is slow. */
     for (uint32_t i = MAPPED_SIZE; i < RK_IP_SIZE; i++) {
         text += rk_u64_write(address[i], text);
         *text++ = i + 1 < RK_IP_SIZE ? '.' : '\0';
