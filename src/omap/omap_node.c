@@ -206,13 +206,26 @@ uint32_t omap_branch_slot(const struct omap_node *branch, struct rk_bytes key)
     return found ? slot : slot - 1;
 }
 
+/* The cut's key has at least `skip` bytes. A cut after a prefix compares like the greatest key with that prefix. */
+static uint64_t hint_of_cut(struct omap_cut cut, uint32_t skip)
+{
+    const uint32_t size = cut.key.size - skip;
+    const uint64_t padding = cut.side == OMAP_AFTER_PREFIX && size < 8 ? UINT64_MAX >> 8 * size : 0;
+    return hint_of(cut.key, skip) | padding;
+}
+
 uint32_t omap_node_cut_slot(const struct omap_node *node, struct omap_cut cut)
 {
     uint32_t low = keys_first(node);
     uint32_t high = node->count;
+    if (low < high && node->skip > 0 && node_compare_skipped(node, cut.key) != 0) {
+        return omap_cut_is_above(cut, node->keys[low]) ? high - low : 0;
+    }
+    const uint64_t hint = low < high ? hint_of_cut(cut, node->skip) : 0;
     while (low < high) {
         const uint32_t middle = (low + high) / 2;
-        if (omap_cut_is_above(cut, node->keys[middle])) {
+        if (node->hints[middle] != hint ? node->hints[middle] < hint
+                                        : omap_cut_is_above(cut, node->keys[middle])) {
             low = middle + 1;
         } else {
             high = middle;

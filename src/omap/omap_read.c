@@ -4,6 +4,16 @@
 #include "omap/omap.h"
 #include "omap/omap_node.h"
 
+enum { PREFETCH_DISTANCE = 4, CACHE_LINE_SIZE = 64, ITEM_PREFETCH_SIZE = 2 * CACHE_LINE_SIZE };
+
+/* In a large map, the time goes into cache misses. This lets them overlap. */
+static void prefetch(const void *start, size_t size)
+{
+    for (size_t offset = 0; offset < size; offset += CACHE_LINE_SIZE) {
+        __builtin_prefetch((const uint8_t *)start + offset);
+    }
+}
+
 const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes key)
 {
     const struct omap_node *node = root;
@@ -190,6 +200,9 @@ struct omap_place omap_last_before(const struct omap_node *root, struct omap_cut
 struct omap_place omap_next(const struct omap_node *root, struct omap_place place)
 {
     RK_ASSERT(place.item != NULL);
+    if (place.slot + PREFETCH_DISTANCE < place.leaf->count) {
+        prefetch(place.leaf->keys[place.slot + PREFETCH_DISTANCE], ITEM_PREFETCH_SIZE);
+    }
     if (place.slot + 1 < place.leaf->count) {
         return omap_place_at(place.leaf, place.slot + 1);
     }

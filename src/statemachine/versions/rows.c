@@ -21,12 +21,25 @@ _Static_assert(UNDO_FIXED_SIZE + SM_ANNOTATED_FIXED_SIZE + SM_AUTHOR_ADDRESS_SIZ
                    UNDO_VALUE_EXTRA,
                "the largest record fits a snapshot");
 
+#define POSITION_MAX ((UINT64_C(1) << 56) - 1)
+
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
-static void put_big_endian(uint8_t *to, uint64_t value)
+/* Writes 8 bytes that sort like the position: its length, its significant bytes, and padding. Leading zeros would
+ * fill the hints by which the map tells keys apart without reading them. A position above POSITION_MAX sorts last. */
+static void put_position(uint8_t *to, uint64_t position)
 {
-    for (uint32_t i = 0; i < sizeof(value); i++) {
-        to[i] = (uint8_t)(value >> (56 - 8 * i));
+    uint32_t size = 0;
+
+    memset(to, position > POSITION_MAX ? UINT8_MAX : 0, sizeof(position));
+    if (position <= POSITION_MAX) {
+        while (position >> 8 * size != 0) {
+            size++;
+        }
+        to[0] = (uint8_t)size;
+        for (; size > 0; size--, position >>= 8) {
+            to[size] = (uint8_t)position;
+        }
     }
 }
 
@@ -46,7 +59,7 @@ struct rk_bytes undo_row_prefix(struct row_key *row, struct sm_versions_scope sc
 struct rk_bytes undo_row_key(struct row_key *row, struct rk_bytes key, uint64_t position)
 {
     (void)undo_row_prefix(row, (struct sm_versions_scope){.key = key});
-    put_big_endian(&row->bytes[key.size + 1], position);
+    put_position(&row->bytes[key.size + 1], position);
     return (struct rk_bytes){.data = row->bytes, .size = key.size + UNDO_KEY_EXTRA};
 }
 
@@ -232,7 +245,7 @@ struct rk_bytes note_row_key(struct row_key *row, enum note_kind kind, struct rk
 struct rk_bytes note_author_key(struct row_key *row, uint64_t position)
 {
     row->bytes[0] = NOTE_AUTHOR;
-    put_big_endian(&row->bytes[1], position);
+    put_position(&row->bytes[1], position);
     return (struct rk_bytes){.data = row->bytes, .size = 1 + sizeof(position)};
 }
 
@@ -326,8 +339,6 @@ void versions_state_encode(const struct sm_versions_state *state, uint8_t ret[VE
 
 enum rk_status versions_state_decode(struct rk_bytes bytes, struct sm_versions_state *ret)
 {
-    const uint64_t position_max = UINT64_C(1) << 60;
-
     if (bytes.size != VERSIONS_STATE_SIZE || rk_le_u64(bytes.data) > 15) {
         return RK_CORRUPT;
     }
@@ -346,7 +357,7 @@ enum rk_status versions_state_decode(struct rk_bytes bytes, struct sm_versions_s
                                                       .max_age_ms = state.max_age_ms,
                                                       .wall_ms = state.wall_ms};
     if (!sm_versions_config_is_legal(&config) || state.size_cap > SM_VERSIONS_SIZE_MAX ||
-        state.offset > position_max || state.restored_index > position_max ||
+        state.offset > POSITION_MAX / 2 || state.restored_index > POSITION_MAX / 2 ||
         state.floor_ms > SM_WALL_MS_MAX || state.oldest_ms > SM_WALL_MS_MAX ||
         state.swept_ms > SM_WALL_MS_MAX) {
         return RK_CORRUPT;

@@ -12,7 +12,7 @@
 #include "omap/omap.h"
 #include "statemachine/versions/versions.h"
 
-/* -- the records map: a key, a NUL and a big-endian position -- */
+/* -- the records map: a key, a NUL and a position -- */
 
 enum undo_bit {
     UNDO_DELETES = 1,
@@ -63,7 +63,7 @@ bool undo_wrote(const struct sm_versions_state *state, const struct undo_record 
 /* -- the notes map: one of these bytes, then a name. `flags` holds a time or a count. -- */
 
 enum note_kind {
-    NOTE_AUTHOR = 'a',   /* a big-endian position: an author, and how many records share it */
+    NOTE_AUTHOR = 'a',   /* a position: an author, and how many records share it */
     NOTE_FLOOR = 'f',    /* a key that still has records: its newest evicted record */
     NOTE_GAP = 'g',      /* the start of a key range: its end, and its newest missing write */
     NOTE_SWEEP = 's',    /* no name: the key at which the current sweep continues */
