@@ -1,0 +1,127 @@
+/* When the leader enables and trims the key history, and what it does with annotated writes. */
+#include "statemachine/versions/versions.h"
+#include "unit/node/propose/leader_fixture.h"
+
+/* Runs and commits the upkeep until it has nothing to propose. Returns the number of entries. */
+static uint64_t settle(void)
+{
+    const raft_index before = context->view.last.index;
+
+    for (uint32_t i = 0; i < 4; i++) {
+        const raft_index last = context->view.last.index;
+        advance_ms(20);
+        quota_turn(&proposals->quota, context, proposals->peers);
+        history_upkeep_turn(&fixture.node->history_upkeep);
+        if (context->view.last.index > last) {
+            commit();
+        }
+    }
+    return context->view.last.index - before;
+}
+
+static void report_levels(uint32_t level_of_n3)
+{
+    acknowledge("n2");
+    acknowledge("n3");
+    fixture_peer("n2")->feature_level = SM_VERSIONS_LEVEL;
+    fixture_peer("n3")->feature_level = level_of_n3;
+}
+
+static void start_new_cluster(uint32_t level_of_n3)
+{
+    report_levels(level_of_n3);
+    context->standing = STANDING_FORMING;
+    history_upkeep_turn(&fixture.node->history_upkeep);
+    context->standing = STANDING_MEMBER;
+}
+
+static enum rk_status put(uint32_t value_size, uint64_t wall_ms)
+{
+    static const uint8_t zeros[1000];
+    const struct sm_command inner = {
+        .type = SM_COMMAND_KV_PUT,
+        .put = {.key = {(const uint8_t *)"k", 1}, .value = {zeros, value_size}}};
+    struct rk_buf encoded;
+
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&inner, &encoded);
+    const enum rk_status status = add_command(
+        &(struct sm_command){.type = SM_COMMAND_ANNOTATED,
+                             .annotated = {.wall_ms = wall_ms, .command = rk_buf_bytes(&encoded)}});
+    rk_buf_done(&encoded);
+    if (status == RK_OK) {
+        commit();
+    }
+    return status;
+}
+
+static struct sm_versions_usage usage(void)
+{
+    const struct sm_root root = sm_view(context->sm);
+
+    return sm_versions_usage(&root);
+}
+
+START_TEST(new_cluster_records_its_first_write)
+{
+    start_new_cluster(SM_VERSIONS_LEVEL);
+    ck_assert_int_eq(put(1, 1), RK_NOT_LEADER);
+    commit();
+    (void)settle();
+    ck_assert_int_eq(put(1, 1), RK_OK);
+    ck_assert_uint_eq(usage().count, 1);
+    ck_assert_uint_eq(settle(), 0);
+    ck_assert_uint_eq(history_upkeep_deadline_ms(&fixture.node->history_upkeep), UINT64_MAX);
+}
+END_TEST
+
+/* The second case is a cluster that was bootstrapped with an older member. */
+START_TEST(upgraded_cluster_stays_below_level_7)
+{
+    if (_i == 1) {
+        start_new_cluster(SM_VERSIONS_LEVEL - 1);
+    }
+    report_levels(SM_VERSIONS_LEVEL);
+    ck_assert_uint_eq(settle(), 0);
+    ck_assert_int_eq(put(1, 1), RK_OK);
+    ck_assert_uint_eq(omap_total(sm_view(context->sm).kv).count, 1);
+    ck_assert_uint_lt(sm_feature_level(context->sm), SM_VERSIONS_LEVEL);
+}
+END_TEST
+
+START_TEST(leader_corrects_the_time_of_a_member_whose_clock_is_ahead)
+{
+    start_new_cluster(SM_VERSIONS_LEVEL);
+    commit();
+    (void)settle();
+    ck_assert_int_eq(put(1, 86400000), RK_OK);
+    ck_assert_uint_eq(sm_view(context->sm).versions.state.wall_ms, 1);
+}
+END_TEST
+
+START_TEST(history_gives_way_to_data_under_max_state_size)
+{
+    start_new_cluster(SM_VERSIONS_LEVEL);
+    commit();
+    (void)settle();
+    for (uint32_t i = 0; i < 100; i++) {
+        ck_assert_int_eq(put(900 + i, 1), RK_OK);
+    }
+    fixture.options.max_state_size = 64 << 10;
+    quota_turn(&proposals->quota, context, proposals->peers);
+    ck_assert_uint_gt(context->state_size, context->state_limit);
+    ck_assert_int_eq(put(1000, 1), RK_OK);
+    ck_assert_uint_eq(settle(), 1);
+    ck_assert_uint_le(usage().size, 16 << 10);
+    ck_assert_uint_gt(usage().count, 0);
+}
+END_TEST
+
+TEST_SUITE(history_upkeep)
+{
+    tcase_add_checked_fixture(tcase, leader_open_upgraded, fixture_close);
+    tcase_add_test(tcase, new_cluster_records_its_first_write);
+    tcase_add_loop_test(tcase, upgraded_cluster_stays_below_level_7, 0, 2);
+    tcase_add_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead);
+    tcase_add_test(tcase, history_gives_way_to_data_under_max_state_size);
+}
