@@ -53,7 +53,8 @@ static bool decide(const struct sm_revert_plan *plan, const struct undo_record *
         ret->action = exists ? SM_REVERT_UPDATE : SM_REVERT_CREATE;
         ret->value = old->value;
         ret->flags = old->flags;
-        ret->index = old->modify_index;
+        /* The end of a session changes the modify index of its keys without writing a value. */
+        ret->index = old->lock_index == 0 ? old->modify_index : 0;
     }
     return true;
 }

@@ -27,7 +27,7 @@ struct sm_revert_change {
     struct rk_bytes key;
     struct rk_bytes value; /* to write, for SM_REVERT_CREATE and SM_REVERT_UPDATE */
     uint64_t flags;
-    raft_index index; /* at which that value was written */
+    raft_index index; /* at which that value was written; 0 if unknown */
 };
 
 struct sm_revert_plan {
