@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The budget for one request. It is enough for a typical configuration file of 512 KiB. */
+/* The budget for one value. It is enough for a typical configuration file of 512 KiB. */
 enum { SCHEMA_BUDGET_STEPS = 7000000 };
 
 struct schema_budget {

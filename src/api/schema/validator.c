@@ -103,9 +103,35 @@ void validator_respond(const struct validator *validator, const struct api_call 
     validator_render(validator, &json);
 }
 
-static bool value_visit(void *validator, const struct sm_schema_value *value)
+/* The largest transaction is twice the size of the largest value. */
+enum { WRITE_STEPS = 2 * SCHEMA_BUDGET_STEPS };
+
+struct write_validation {
+    struct validator validator;
+    int64_t steps;     /* remaining for all values of the write */
+    bool is_too_large; /* the last value was not at fault: earlier ones used up its budget */
+};
+
+static bool value_visit(void *context, const struct sm_schema_value *value)
 {
-    return validator_check(validator, value);
+    struct write_validation *write = context;
+    struct schema_budget *budget = &write->validator.budget;
+    const int64_t granted = write->steps < SCHEMA_BUDGET_STEPS ? write->steps : SCHEMA_BUDGET_STEPS;
+
+    budget->steps = granted;
+    const bool is_valid = validator_check(&write->validator, value);
+    write->steps -= granted - budget->steps;
+    write->is_too_large = budget->steps < 0 && granted < SCHEMA_BUDGET_STEPS;
+    return is_valid;
+}
+
+/* `raftkv kv sync --batches` recognizes the first word, and retries with a smaller batch. */
+static void too_large_respond(const struct sm_command *command, struct http_response *response)
+{
+    answer_text(response, 413,
+                command->type == SM_COMMAND_KV_REVERT
+                    ? "The revert is too large to validate. Revert a smaller prefix"
+                    : "Transaction is too large to validate. Use smaller transactions");
 }
 
 /* A violation would reveal the schema to a caller who may not write the key. */
@@ -121,15 +147,16 @@ static bool is_authorized(const struct api_call *call, const struct sm_command *
 enum api_action validator_propose(struct api_call *call, const struct sm_command *command,
                                   size_t bytes_size, struct http_response *response)
 {
-    struct validator validator;
+    struct write_validation write;
 
     if (call->root == NULL || call->root->schemas == NULL || !is_authorized(call, command)) {
         return propose(call, command, bytes_size);
     }
-    validator_init(&validator, call->root);
-    const bool is_valid = sm_command_visit_values(call->root, command, value_visit, &validator);
-    validator_done(&validator);
-    if (is_valid && validator.has_validated) {
+    write.steps = WRITE_STEPS;
+    validator_init(&write.validator, call->root);
+    const bool is_valid = sm_command_visit_values(call->root, command, value_visit, &write);
+    validator_done(&write.validator);
+    if (is_valid && write.validator.has_validated) {
         call->validated_index = call->root->last_applied;
     }
     /* The retry of a completed write gets the recorded result, even if the schema has changed since. */
@@ -138,8 +165,10 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
     }
     /* This node may not have applied a change that relaxed or deleted the schema. */
     call->wants_refresh = !call->is_fresh;
-    if (call->is_fresh) {
-        validator_respond(&validator, call, response);
+    if (call->is_fresh && write.is_too_large) {
+        too_large_respond(command, response);
+    } else if (call->is_fresh) {
+        validator_respond(&write.validator, call, response);
     }
     return API_RESPOND;
 }

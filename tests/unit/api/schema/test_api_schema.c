@@ -169,6 +169,32 @@ START_TEST(retry_gets_its_result_although_the_schema_changed)
 }
 END_TEST
 
+/* Each value is a string of 3,000 letters, for which the pattern takes more than half of a value's budget. */
+static const struct answer *costly_txn(uint32_t count)
+{
+    static char body[32 << 10];
+    char *at = body;
+
+    for (uint32_t i = 0; i < count; i++) {
+        at = stpcpy(at, i == 0 ? "[" : ",");
+        at = stpcpy(at, "{\"KV\":{\"Verb\":\"set\",\"Key\":\"costly\",\"Value\":\"");
+        for (uint32_t k = 0; k < 1000; k++) {
+            at = stpcpy(at, "YWFh");
+        }
+        at = stpcpy(at, "\"}}");
+    }
+    (void)stpcpy(at, "]");
+    return put("/v1/txn", body);
+}
+
+START_TEST(valid_value_is_not_blamed_for_the_work_on_its_transaction)
+{
+    ck_assert_uint_eq(put("/v1/schema/costly?format=yaml", "pattern: (a?){700}$")->status, 200);
+    ck_assert_uint_eq(costly_txn(2)->status, 200);
+    expect_part(costly_txn(4), 413, "Transaction is too large to validate");
+}
+END_TEST
+
 TEST_SUITE(api_schema)
 {
     tcase_add_checked_fixture(tcase, setup, harness_close);
@@ -182,5 +208,6 @@ TEST_SUITE(api_schema)
     tcase_add_test(tcase, setting_a_schema_reports_existing_keys);
     tcase_add_test(tcase, pages_of_a_report_cover_each_key_once);
     tcase_add_test(tcase, value_is_checked_without_being_written);
+    tcase_add_test(tcase, valid_value_is_not_blamed_for_the_work_on_its_transaction);
     tcase_add_test(tcase, retry_gets_its_result_although_the_schema_changed);
 }
