@@ -24,6 +24,9 @@ static enum document_format detect_format(struct rk_bytes text)
 {
     (void)text_take(&text, "\xef\xbb\xbf");
     skip_whitespace(&text);
+    if (text_take(&text, "//") || text_take(&text, "/*")) {
+        return DOCUMENT_JSON;
+    }
     if (!text_take(&text, "{")) {
         return DOCUMENT_YAML;
     }

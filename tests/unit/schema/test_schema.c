@@ -124,6 +124,7 @@ END_TEST
 static const char *const bad_schemas[][2] = {
     {"", "1:1  schema: a schema must be an object or a boolean, found null"},
     {"{\"type\": \"object\",}", "1:18  syntax: invalid JSON: JSON does not allow a trailing comma"},
+    {"// ports\n{\"type\": \"object\"}", "1:1  syntax: invalid JSON: JSON does not allow comments"},
     {"properties:\n  a: string", "2:6 /properties/a schema: a schema must be an object"},
     {"items: {maxlenght: 1}",
      "1:9 /items/maxlenght schema: unsupported keyword \"maxlenght\"; did you mean \"maxLength\"?"},
