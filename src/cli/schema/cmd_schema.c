@@ -28,7 +28,8 @@ static json_t *ask(const struct cli *cli, const struct change *request)
 
     client_response_init(&response);
     if (change_ask(cli, request, &response) == CLI_DONE) {
-        reply = reply_parse(&response);
+        /* reply_parse() turns integers into reals, which --json would print as 1.0. */
+        reply = json_loadb((const char *)response.body.data, response.body.size, 0, NULL);
         if (reply == NULL) {
             fprintf(cli->err, "raftkv: %s: the response is not JSON\n", request->what);
         }
