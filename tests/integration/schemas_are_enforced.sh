@@ -25,7 +25,7 @@ cli 2 'absent.json' schema set app/ "$WORK/absent.json"
 cli 0 'Keys checked: 1. Violations: 1.' schema set app/ "$WORK/integer.json"
 cli 0 '{"type": "integer"}' schema get app/
 cli 0 $'app/\tjson' schema list
-cli 3 '"Rule":"type"' schema check --json
+cli 3 '"Line":1,"Column":1,"Path":"","Rule":"type"' schema check --json
 cli 3 'rule "type"' schema check app/x "$WORK/integer.json"
 cli 1 'no schema applies' schema check ap/x "$WORK/integer.json"
 cli 1 'rule "type"' kv put app/x true
@@ -43,15 +43,25 @@ put "$LEADER" app/old 2
 cli 1 'rule "type"' kv revert app/old --to $((fixed - 1)) --yes
 cli 0 '' kv revert app/old --to "$fixed" --yes
 
-# write_while_lagging SCHEMA VALUE STATUS: a paused follower receives the write before it learns of the schema.
+# The end of a session gives its key a new modify index without validating the value.
+http PUT "$(url "$LEADER")/v1/session/create"
+session=$(jq -r .ID <<<"$BODY")
+http PUT "$(url "$LEADER")/v1/kv/held?acquire=$session" -d true
+cli 0 'Violations: 1.' schema set held "$WORK/integer.json"
+http PUT "$(url "$LEADER")/v1/session/destroy/$session"
+http PUT "$(url "$LEADER")/v1/kv/held" -d 1
+cli 1 'rule "type"' kv revert held --to $(($(header X-Consul-Index) - 1)) --yes
+
+# write_while_lagging SCHEMA VALUE STATUS: a paused follower finds both the write and the new schema when it resumes,
+# and usually validates the write against the old schema.
 write_while_lagging() {
     leader_find
     local follower=$((LEADER % 3 + 1)) connection line
-    exec {connection}<>"/dev/tcp/${CLIENT[follower]/://}"
+    exec {connection}<>"/dev/tcp/${CLIENT[$follower]/://}"
     node_pause "$follower"
+    cli 0 '' schema set app/ "$WORK/$1"
     printf 'PUT /v1/kv/app/x HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: k%s\r\nContent-Length: %s\r\n\r\n%s' \
         $((++ROUND)) ${#2} "$2" >&"$connection"
-    cli 0 '' schema set app/ "$WORK/$1"
     node_resume "$follower"
     read -r -t 60 line <&"$connection"
     exec {connection}>&-
