@@ -48,9 +48,9 @@ CASES = [
     lookup(1000, ", gzip", encoding="gzip"),
     *(lookup(size, ", changing", changing_size=size) for size in SIZES),
     lookup(1000, ", changing, gzip", changing_size=1000, encoding="gzip"),
-    lookup(200, ", 1,000 clients", clients=1000),
     Case("`catalog/services`", "catalog/services"),
     Case("100 keys with `?recurse`", "kv/tree/?recurse"),
+    lookup(200, ", 1,000 clients", clients=1000),  # last, because it leaves a backlog
 ]
 ACL_CASES = [lookup(size, ", ACLs") for size in SIZES]
 
@@ -88,8 +88,8 @@ class Server:
 
     def fill(self, has_acls: bool) -> None:
         if has_acls:
-            bootstrapped = wait_for("the first token", lambda: self.send("PUT", "acl/bootstrap"))
-            self.token = bootstrapped["SecretID"]
+            first = wait_for("the first token", lambda: self.send("PUT", "acl/bootstrap?insecure-peers"))
+            self.token = first["SecretID"]
         wait_for("a leader", lambda: self.register("s10", 0))
         for size in SIZES:
             for host in range(size):
@@ -165,7 +165,7 @@ def measure(server: Server, case: Case, seconds: int) -> Result:
     rejected = sum(map(int, re.findall(r"responses: (\d+)", text)))
     broken = sum(map(int, re.findall(r"(?:connect|read|write|timeout) (\d+)", text)))
     count = int(re.findall(r"(\d+) requests in", text)[0])
-    require(count > rejected, f"{case.name}: no request to {server.process.args[0]!r} succeeded")
+    require(count > rejected, f"{case.name}: no request to {server.process.args[0]!r} succeeded\n{text}")
     rate = float(re.findall(r"Requests/sec:\s*([\d.]+)", text)[0]) * (count - rejected) / count
     wait_for("the server to finish abandoned requests", lambda: is_idle(server), every_s=0)
     return Result(rate, cpu / (count - rejected) * 1e6, rejected + broken,
@@ -185,7 +185,9 @@ def row(servers: list[Server], case: Case, seconds: int) -> list[str]:
     for result in results:
         changes = f" ({result.change_rate:.0f} changes/s)" if case.changing_size else ""
         cells += [f"{result.rate:,.0f}{changes}", f"{result.cpu_us:,.0f}"]
-    return cells + [f"{ours.rate / other.rate:.1f}" for other in others]
+    cells += [f"{ours.rate / other.rate:.1f}" for other in others]
+    print(*cells, sep="  ", file=sys.stderr)
+    return cells
 
 
 def receive_until(stream: socket.socket, text: bytes) -> None:
