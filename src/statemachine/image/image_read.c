@@ -290,9 +290,19 @@ static bool counts_are_legal(const struct omap_total *totals)
            totals[SM_IMAGE_SESSIONS].count <= SM_SESSIONS_MAX;
 }
 
+/* A restore adds the backup's last index to the offset, and the sum must fit a position. */
+static bool positions_are_restorable(const struct sm_image_reader *checker)
+{
+    const struct sm_versions_state *state = &checker->sm->versions.state;
+    const uint64_t max = UINT64_C(1) << 53;
+
+    return !state->is_configured || (state->offset <= max && checker->last_applied <= max);
+}
+
 enum rk_status sm_image_check(const struct sm_image_reader *checker, struct sm_image_summary *ret)
 {
-    if (checker->has_failed || checker->type == 0 || !counts_are_legal(checker->totals)) {
+    if (checker->has_failed || checker->type == 0 || !counts_are_legal(checker->totals) ||
+        !positions_are_restorable(checker)) {
         return RK_CORRUPT;
     }
     const struct sm_root root = sm_publish(checker->sm);

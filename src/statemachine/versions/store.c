@@ -350,8 +350,9 @@ void sm_versions_restore(struct sm_versions *restored, const struct sm_versions 
         }
         *state = current->state;
         put_excludes(restored, versions_excludes(current->notes.root));
+    } else {
+        state->offset += backup_index;
     }
-    state->offset += backup_index;
     state->restored_index = place->index;
     state->floor_position = versions_position(state, place->index);
     state->evictions = current->state.evictions;

@@ -119,7 +119,7 @@ END_TEST
 
 TEST_SUITE(history_upkeep)
 {
-    tcase_add_checked_fixture(tcase, leader_open_upgraded, fixture_close);
+    tcase_add_checked_fixture(tcase, leader_open, fixture_close);
     tcase_add_test(tcase, new_cluster_records_its_first_write);
     tcase_add_loop_test(tcase, upgraded_cluster_stays_below_level_7, 0, 2);
     tcase_add_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead);
