@@ -13,6 +13,8 @@ RESULTS=/srv/results
 CONF=/etc/raftkv/raftkv.conf
 EXAMPLES=/usr/share/doc/raftkv/deploy
 DROP_INS=/etc/systemd/system/raftkvd.service.d
+TIMER_DROP_INS=/etc/systemd/system/raftkv-backup.timer.d
+BACKUPS=/var/lib/raftkv-backups
 MEMBERS=n1=127.0.0.1:8300,n2=n2.test:8320,n3=n3.test:8330
 
 unit() {
@@ -90,6 +92,33 @@ journal_has_priorities() {
     eventually says '^time=.*event=started' journal --priority=info..info
 }
 
+# Purging keeps the backups and the timer's stamp, which purging_leaves_no_file would find.
+backup_traces_remove() {
+    systemctl disable --now raftkv-backup.timer || true
+    systemctl stop raftkv-backup.service || true
+    rm -rf $BACKUPS /etc/raftkv/backup.env $TIMER_DROP_INS /var/lib/systemd/timers/stamp-raftkv-backup.timer
+    systemctl daemon-reload
+}
+
+backup_timer_saves_and_rotates_once_enabled() {
+    local old=$BACKUPS/raftkv-20000101T000000Z.rkb
+    trap backup_traces_remove EXIT
+    not systemctl is-enabled raftkv-backup.timer
+    not systemctl is-active raftkv-backup.timer
+    timeout 50 systemctl start raftkv-backup.service
+    says '^directory raftkv 700$' stat -c '%F %U %a' $BACKUPS
+    mv $BACKUPS/raftkv-*.rkb $old
+
+    echo BACKUP_KEEP=1 >/etc/raftkv/backup.env
+    mkdir $TIMER_DROP_INS
+    printf '[Timer]\nOnActiveSec=1s\nAccuracySec=1ms\nRandomizedDelaySec=0\n' >$TIMER_DROP_INS/soon.conf
+    systemctl daemon-reload
+    systemctl enable --now raftkv-backup.timer
+    eventually test ! -e $old
+    eventually says '^inactive$' systemctl show --value --property=ActiveState raftkv-backup.service
+    says '^greeting:1:hello$' raftkv kv grep hello --from-snapshot $BACKUPS/raftkv-*.rkb
+}
+
 upgrade_keeps_data_and_configuration_and_restarts_in_order() {
     local before
     before=$(unit MainPID)
@@ -163,6 +192,7 @@ step page_and_metrics_are_served
 step ordinary_user_runs_both_programs_from_another_folder
 step confined_node_runs_checks_and_serves_dns
 step journal_has_priorities
+step backup_timer_saves_and_rotates_once_enabled
 step upgrade_keeps_data_and_configuration_and_restarts_in_order
 step watchdog_restarts_a_node_that_hangs
 step credentials_give_the_node_tls
@@ -170,5 +200,5 @@ step removing_stops_the_node_and_keeps_its_data
 step purging_leaves_no_file
 step first_of_three_starts_and_says_what_it_waits_for
 step confined_node_resolves_the_names_of_its_peers
-not grep -q ^FAIL $RESULTS || journalctl --unit=raftkvd --lines=40 | sed 's/^/    /'
+not grep -q ^FAIL $RESULTS || journalctl --unit=raftkvd --unit=raftkv-backup --lines=40 | sed 's/^/    /'
 echo "all has run"
