@@ -158,6 +158,14 @@ const char *node_expect_after(const char *skipped, const char *start)
     return request;
 }
 
+void node_expect_silence(int time_ms)
+{
+    struct pollfd news = {.fd = listener, .events = POLLIN};
+
+    ck_assert_msg(poll(&news, 1, time_ms) == 0, "unexpected request; raftkv said: %.2000s",
+                  errors_read());
+}
+
 void node_answer(const char *answer)
 {
     (void)send(connection, answer, strlen(answer), MSG_NOSIGNAL);

@@ -28,6 +28,8 @@ int process_end(void);
 const char *node_expect(const char *start);
 /* The same, while requests that begin with `skipped` get an empty 200. */
 const char *node_expect_after(const char *skipped, const char *start);
+/* Fails if a request arrives within `time_ms`. */
+void node_expect_silence(int time_ms);
 /* "" closes the connection without a word. */
 void node_answer(const char *answer);
 /* node_expect() and node_answer(). */

@@ -276,6 +276,20 @@ START_TEST(env_skips_a_change_that_is_reverted_within_the_splay)
 }
 END_TEST
 
+/* The delay is shorter than the silence in one of 10^7 runs. A slow machine cannot fail the test. */
+START_TEST(env_waits_for_the_splay_and_can_be_stopped_meanwhile)
+{
+    START(ENV, "--splay=1000h", SERVER);
+    begin();
+    node_serve(WAIT(1), KEYS(2, A2));
+    node_serve(READ, KEYS(2, A2));
+    node_expect_silence(300);
+    process_signal(SIGTERM);
+    ck_assert_int_eq(process_end(), 128 + SIGTERM);
+    ck_assert_str_eq(err_text, "");
+}
+END_TEST
+
 static char directory[64];
 static char cache[96];
 
@@ -460,6 +474,7 @@ void env_tests_add(TCase *tcase)
     tcase_add_test(tcase, env_starts_nothing_when_validation_times_out);
     tcase_add_test(tcase, env_can_be_stopped_during_validation);
     tcase_add_test(tcase, env_skips_a_change_that_is_reverted_within_the_splay);
+    tcase_add_test(tcase, env_waits_for_the_splay_and_can_be_stopped_meanwhile);
     tcase_add_test(tcase, env_does_not_overwrite_a_file_that_is_no_cache);
     tcase_add_test(tcase, service_watch_runs_the_command_unless_only_check_output_changes);
     tcase_add_test(tcase, service_watch_keeps_an_instance_that_has_become_hidden);
