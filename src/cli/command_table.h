@@ -110,9 +110,9 @@
       "Show the usage and flags of a command.")                                                    \
     X("history", "configure", 0, 0,                                                                \
       ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_VERSIONS, ARGS_MAX_AGE, ARGS_EXCLUDE, ARGS_NO_EXCLUDE,     \
-                ARGS_INCLUDE_LOCKS, ARGS_INCLUDE_TTL),                                             \
+                ARGS_INCLUDE_LOCKS, ARGS_INCLUDE_TTL, ARGS_YES),                                   \
       cmd_history_configure,                                                                       \
-      "[--max-size SIZE] [--max-versions N] [--max-age TIME] [--exclude PREFIX]...",               \
+      "[--max-size SIZE] [--max-versions N] [--max-age TIME] [--exclude PREFIX]... [--yes]",       \
       "Change how much key history the cluster retains, and of which keys.")                       \
     X("history", "disable", 0, 0, ARGS_LIST(ARGS_YES), cmd_history_disable, "[--yes]",             \
       "Stop recording the history of keys, and erase all of it.")                                  \

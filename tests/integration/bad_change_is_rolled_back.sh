@@ -55,7 +55,10 @@ prints_json 'map([.Key, .Action])' '[["app/a","update"],["app/b","delete"],["app
 prints_json 'map([.Key, .Action])' '[["app/b","delete"]]' kv diff app --recurse --to "$(raftkv kv log app/b --json | jq '.[0].Index')"
 
 note "a revert needs consent, and stays in its folder"
-refuses --yes kv revert app --recurse --to "$good"
+refuses --yes kv revert app --recurse --to "$good" --json
+[ "$(jq -c '[.Applied, .Changed]' "$WORK/out")" = '[false,0]' ] || fail "a refused revert printed: $(cat "$WORK/out")"
+refuses "the key is empty" kv revert '' --recurse --to "$good" --yes
+! raftkv kv revert app --recurse --to "$good" --yes &>/dev/full || fail "a revert succeeded without showing its plan"
 prints_json '[.Applied, (.Changes | length)]' '[false,3]' kv revert app --recurse --to "$good" --dry-run
 prints 2 kv get app/a
 prints_json '[.Applied, .Changed]' '[true,3]' kv revert app --recurse --to "$good" --yes -m undo
@@ -89,10 +92,14 @@ refuses "requires --from" kv diff app/a --to 1h
 run kv forget app --yes
 grep -q "add --recurse" "$WORK/err" || fail "forget did not warn that it erased nothing"
 refuses --yes kv forget app --recurse
+refuses "the key is empty" kv forget '' --recurse --yes
 run kv forget app --recurse --yes
 refuses 410 kv diff app --recurse --since 1
+refuses --yes history configure --exclude app2/
+refuses usage history configure --yes
 prints_json length 3 kv log app2/a
-run history configure --max-versions 5 --max-age 2d --exclude tmp/ --include-ttl on
+run history configure --max-versions 5 --max-age 2d --include-ttl on
+run history configure --exclude tmp/ --yes
 prints_json '[.MaxVersions, .MaxAge, .Exclude, .IncludeTTL]' '[5,"48h0m0s",["tmp/"],true]' history status
 run history disable --yes
 refuses "raftkv history enable" kv log app2/a

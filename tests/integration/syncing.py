@@ -103,8 +103,9 @@ def only_differences_are_written_in_one_transaction() -> None:
     assert after["app/db/url"]["ModifyIndex"] == after["app/empty"]["ModifyIndex"]
     sync("--check")
     sync("--check", "--delete", status=3)
+    assert json.loads(sync("--delete", "--dry-run", "--json"))["Applied"] is False
     assert json.loads(sync("--delete", "--yes", "--json")) == {
-        "Changes": [{"Key": "app/old", "Action": "delete"}], "Applied": 1}
+        "Changes": [{"Key": "app/old", "Action": "delete"}], "Applied": True, "Changed": 1}
     assert live() == {"app/same": "1\r\n", "app/db/url": "new", "app/empty": "", **outside}
     sync("--check", "--token", "unknown", status=1)
     run("kv", "sync", "conf", "", "--yes", status=2, says="the prefix is empty")

@@ -161,8 +161,13 @@ enum cli_exit cmd_history_configure(struct cli *cli, const struct args *args)
     struct rk_buf body;
     enum cli_exit result = CLI_USAGE;
 
-    if (args_has_none(args)) {
+    if (args_has_only(args, ARGS_YES)) {
         return cli_usage(cli, args);
+    }
+    if (args_has(args, ARGS_EXCLUDE) &&
+        !confirm_ask(cli, args, "history configure",
+                     "Permanently erase the history of the excluded prefixes?")) {
+        return CLI_REFUSED;
     }
     rk_buf_init(&body, BODY_SIZE_MAX);
     settings_write(args, &body);

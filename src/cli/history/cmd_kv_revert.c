@@ -139,8 +139,9 @@ static bool plan_apply(struct revert *revert)
             if (revert->changed > 0) {
                 fprintf(call->cli->err,
                         "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu "
-                        "keys; run the command again with --to %s to plan the rest\n",
-                        (unsigned long long)revert->changed, revert->to.text);
+                        "%s; run the command again with --to %s to plan the rest\n",
+                        (unsigned long long)revert->changed, revert->changed == 1 ? "key" : "keys",
+                        revert->to.text);
             }
             return false;
         }
@@ -181,15 +182,18 @@ static enum cli_exit revert_run(struct revert *revert)
     } else if (applies && !args_has(args, ARGS_YES)) {
         plan_print(revert, cli->err);
     }
+    if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
+        fputs("raftkv: kv revert: cannot print the plan; nothing was written\n", cli->err);
+        return CLI_REFUSED;
+    }
     if (json_array_size(revert->changes) == 0) {
         history_call_miss_report(&revert->call, "no differences");
     }
-    if (applies &&
-        (!confirm_ask(cli, args, "kv revert", "Apply these changes?") || !plan_apply(revert))) {
-        return CLI_REFUSED;
-    }
-    result_print(revert, applies);
-    return CLI_DONE;
+    const bool is_applied = applies &&
+                            confirm_ask(cli, args, "kv revert", "Apply these changes?") &&
+                            plan_apply(revert);
+    result_print(revert, is_applied);
+    return is_applied || !applies ? CLI_DONE : CLI_REFUSED;
 }
 
 enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)

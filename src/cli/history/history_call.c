@@ -23,8 +23,9 @@ bool history_call_init(struct history_call *call, const struct cli *cli, const s
         fprintf(cli->err, "raftkv: %s: the key is too long\n", what);
         return false;
     }
-    if (*key == '\0' && !call->is_recursive) {
-        fprintf(cli->err, "raftkv: %s: the key is empty; add --recurse to include all keys\n",
+    /* An unset shell variable must not select the whole store. */
+    if (*key == '\0' && (!call->is_recursive || (args->words_count > 2 && *typed == '\0'))) {
+        fprintf(cli->err, "raftkv: %s: the key is empty; to include all keys, pass / --recurse\n",
                 what);
         return false;
     }

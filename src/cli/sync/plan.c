@@ -139,6 +139,7 @@ void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out)
         fputs(i > 0 ? "," : "", out);
         output_bytes(out, rk_buf_bytes(&buf));
     }
-    fprintf(out, "],\"Applied\":%u}\n", applied_count);
+    fprintf(out, "],\"Applied\":%s,\"Changed\":%u}\n",
+            applied_count > 0 && applied_count == plan->count ? "true" : "false", applied_count);
     rk_buf_done(&buf);
 }

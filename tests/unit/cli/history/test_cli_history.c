@@ -115,7 +115,7 @@ START_TEST(revert_guards_every_batch_with_the_first_plan)
         "update app/a\nupdate app/b\nRevert to index 5: 0 to create, 2 to update, 0 to delete.\n");
     ck_assert_int_eq(process_end(), CLI_REFUSED);
     ck_assert_contains(err_text,
-                       "earlier batches changed 1 keys; run the command again with --to 5");
+                       "earlier batches changed 1 key; run the command again with --to 5");
 }
 END_TEST
 
