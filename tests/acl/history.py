@@ -1,4 +1,4 @@
-"""history.py ADDRESS -- permissions for the key history at one bootstrapped node; AUDIT names its audit log."""
+"""history.py ADDRESS -- permissions for key history at a bootstrapped node; AUDIT names its audit log."""
 import os
 import pathlib
 

@@ -52,8 +52,8 @@ def furnish():
     done(ROOT, "PUT", f"kv/the-key?acquire={session}")
     done(ROOT, "PUT", "event/fire/the-event")
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
-    return {"": "", "key": "the-key", "prefix": "the-key", "session": session, "service": "web", "check": "beat",
-            "node-name": "box", "state": "any", "event": "the-event",
+    return {"": "", "key": "the-key", "prefix": "the-key", "session": session, "service": "web",
+            "check": "beat", "node-name": "box", "state": "any", "event": "the-event",
             "query": done(ROOT, "POST", "query", QUERY)["ID"]}
 
 

@@ -122,7 +122,8 @@ static const struct {
     bool is_enforced;
     enum api_action write;
 } states[] = {
-    {OPTIONS_ACL_OFF, true, false, true, false, API_PROPOSE},
+    {OPTIONS_ACL_OFF, true, true, true, false, API_PROPOSE},
+    {OPTIONS_ACL_OFF, true, false, true, false, API_READ}, /* history may need the author */
     {OPTIONS_ACL_ON, false, true, false, true, API_READ},
     {OPTIONS_ACL_AUTO, true, true, false, true, API_READ},
     {OPTIONS_ACL_AUTO, false, true, false, false, API_PROPOSE},

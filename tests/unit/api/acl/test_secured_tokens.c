@@ -350,7 +350,8 @@ START_TEST(entry_is_authorized_with_its_own_default_policy_and_the_current_token
     const struct uuid secret = secured_token("");
     const struct uuid accessor = secured_uuid("AccessorID");
     secured_expect(secret.text, "PUT kv/a", "", 200, "true");
-    const struct rk_bytes body = rk_frame_body(rk_buf_bytes(&secured.frame));
+    const struct rk_bytes body =
+        sm_command_unannotated(rk_frame_body(rk_buf_bytes(&secured.frame)));
     const struct rk_bytes copy = {.data = memcpy(entry, body.data, body.size), .size = body.size};
 
     expect_replay(copy, NULL);
