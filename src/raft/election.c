@@ -236,6 +236,9 @@ void raft_election_request(struct raft *raft, const struct raft_message *message
     } else if (is_pre_vote && !is_up_to_date(raft, message->vote_request.last)) {
         raft_loss_hint_skip_turn(raft, message->from);
     }
+    if (is_pre_vote && !is_granted) {
+        raft_loss_hint_note_refusal(raft);
+    }
     struct raft_message *answer =
         raft_answer(raft, RAFT_VOTE_RESPONSE, message, is_granted && !is_pre_vote);
     answer->vote_response = (struct raft_vote_response){

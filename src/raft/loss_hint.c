@@ -53,7 +53,8 @@ void raft_loss_hint_take(struct raft *raft, raft_node_id leader)
     if (raft->leaseless_term != raft->hard_state.term) {
         return;
     }
-    const uint64_t turns = count_rivals(raft, 0, raft->options.id);
+    const uint64_t turns =
+        raft->hint.is_rival_refused ? 0 : count_rivals(raft, 0, raft->options.id);
     raft->hint = (struct raft_loss_hint){
         .until_ms = raft->now_ms + raft->options.election_timeout_ms,
         .campaign_ms = raft->now_ms + grace_ms(raft) + turns * turn_ms(raft),
@@ -90,6 +91,23 @@ void raft_loss_hint_skip_turn(struct raft *raft, raft_node_id candidate)
     }
 }
 
+/* The only other survivor observed the loss first. It cannot win without this node, so its turn is over. */
+void raft_loss_hint_note_refusal(struct raft *raft)
+{
+    raft->hint.is_rival_refused = count_rivals(raft, 0, UINT64_MAX) == 1;
+}
+
+/* The voters may be slow to persist their votes, and a new campaign would discard those votes. */
+static bool is_awaiting_votes(const struct raft *raft)
+{
+    for (uint32_t i = 0; i < raft->peers_count; i++) {
+        if (raft->peers[i].vote == PROGRESS_VOTE_REFUSED) {
+            return false;
+        }
+    }
+    return raft->role == RAFT_CANDIDATE;
+}
+
 void raft_loss_hint_deadline(struct raft *raft)
 {
     struct raft_loss_hint *hint = &raft->hint;
@@ -101,6 +119,8 @@ void raft_loss_hint_deadline(struct raft *raft)
         hint->campaign_ms = 0;
     } else if (writes_pending(&raft->writes)) { /* pitfall 36 */
         hint->campaign_ms = raft->now_ms + grace_ms(raft);
+    } else if (is_awaiting_votes(raft)) {
+        raft_loss_hint_postpone(raft);
     } else {
         raft_loss_hint_postpone(raft);
         hint->doublings += hint->doublings < DOUBLINGS_MAX;

@@ -122,6 +122,49 @@ START_TEST(an_election_on_slow_disks_is_not_interrupted_for_ever)
 }
 END_TEST
 
+/* Each vote takes longer to persist than the delay between early campaigns. */
+START_TEST(a_candidate_that_nobody_has_refused_waits_for_its_votes)
+{
+    start((struct cluster_options){
+        .nodes_count = 3, .seed = (uint64_t)_i, .persist_ms_min = 220, .persist_ms_max = 240});
+    crash_leader();
+    hint_followers(2);
+    expect_leader_after(TIMEOUT_MS * 6 / 10, follower(0));
+}
+END_TEST
+
+/* The other voter grants the pre-vote, but then votes for somebody else. */
+START_TEST(a_candidate_that_was_refused_campaigns_again_early)
+{
+    start((struct cluster_options){.nodes_count = 3, .persist_ms_min = 20, .persist_ms_max = 20});
+    crash_leader();
+    hint_followers(2);
+    cluster_elapse(cluster, TURN_MS / 4);
+    ck_assert_int_eq(cluster_view(cluster, follower(0)).role, RAFT_CANDIDATE);
+    cluster_inject(cluster, &(struct raft_message){
+                                .type = RAFT_VOTE_REQUEST,
+                                .from = 9,
+                                .to = follower(1),
+                                .term = term + 1,
+                                .vote_request = {.last = cluster_view(cluster, follower(1)).last}});
+    cluster_elapse(cluster, 2 * TURN_MS - TURN_MS / 2);
+    cluster_cut(cluster, follower(0), follower(1));
+    cluster_elapse(cluster, 4 * (uint64_t)TURN_MS);
+    ck_assert_int_eq(cluster_view(cluster, follower(0)).role, RAFT_PRE_CANDIDATE);
+}
+END_TEST
+
+START_TEST(a_pre_vote_that_arrived_before_the_hint_costs_no_turn)
+{
+    start((struct cluster_options){.nodes_count = 3, .seed = (uint64_t)_i});
+    crash_leader();
+    hint(follower(0));
+    cluster_elapse(cluster, TURN_MS / 4);
+    hint(follower(1));
+    expect_leader_after(TURN_MS / 2, follower(1));
+}
+END_TEST
+
 START_TEST(hints_at_a_minority_cause_no_election)
 {
     const uint32_t count = _i == 0 ? 3 : 5;
@@ -227,6 +270,9 @@ TEST_SUITE(raft_loss_hint)
     tcase_add_test(tcase, the_next_voter_campaigns_when_the_first_is_down_too);
     tcase_add_loop_test(tcase, a_campaign_that_came_too_early_is_repeated, 0, SEEDS);
     tcase_add_loop_test(tcase, an_election_on_slow_disks_is_not_interrupted_for_ever, 0, SEEDS);
+    tcase_add_loop_test(tcase, a_candidate_that_nobody_has_refused_waits_for_its_votes, 0, SEEDS);
+    tcase_add_loop_test(tcase, a_pre_vote_that_arrived_before_the_hint_costs_no_turn, 0, SEEDS);
+    tcase_add_test(tcase, a_candidate_that_was_refused_campaigns_again_early);
     tcase_add_loop_test(tcase, hints_at_a_minority_cause_no_election, 0, 2);
     tcase_add_test(tcase, a_leader_with_a_lease_is_waited_for);
     tcase_add_loop_test(tcase, a_message_from_the_leader_withdraws_the_hint, 0, 3);
