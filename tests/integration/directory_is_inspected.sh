@@ -39,8 +39,8 @@ inspects
 [ "$(everything)" = "$before" ] || fail "something in the directory has changed"
 [ "$(of .node)" = n1 ] || fail "node $(of .node)"
 [ "$(of .configuration.cluster_id)" = "$cluster" ] || fail "cluster $(of .configuration.cluster_id)"
-[ "$(of '.log.entries[-1].command.type')" = put ] || fail "the last entry is $(of '.log.entries[-1]')"
-[ "$(of '.log.entries[-1].command | .key + " " + (.value_size | tostring) + " " + (.value | length | tostring)')" = \
+[ "$(of '.log.entries[-1].command.command.type')" = put ] || fail "the last entry is $(of '.log.entries[-1]')"
+[ "$(of '.log.entries[-1].command.command | .key + " " + (.value_size | tostring) + " " + (.value | length | tostring)')" = \
     'long 2000 256' ] || fail "the last entry is $(of '.log.entries[-1]')"
 [ "$(of '.log.entries[-1].index')" = "$(of .log.last_index)" ] || fail "last_index $(of .log.last_index)"
 [ "$(of '.log.entries | length')" = "$(($(of .log.last_index) - $(of .log.base_index)))" ] || fail "not all entries"
