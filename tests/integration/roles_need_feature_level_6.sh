@@ -31,7 +31,7 @@ accessor_is_free() {
     [ "$STATUS" = 200 ]
 }
 
-start
+start --feature-level-max 6
 accessor_is_free || fail "cannot create a token"
 wait_for 20 "the token to expire" token_has_expired
 ! accessor_is_free || fail "a token was removed below level 6"
@@ -52,7 +52,7 @@ done
 node_stop 1
 
 rm -r "$WORK/d1"
-start
+start --feature-level-max 6
 as_root PUT snapshot "@$WORK/backup"
 expect_status 200
 as_root GET acl/role/name/kept
