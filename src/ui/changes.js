@@ -13,7 +13,7 @@ const LARGE_PAGE_SIZE = 1000;
 const LARGE_PAGES_MAX = 20;
 const LISTED_KEYS_MAX = 3;
 
-/** @typedef {{version: Version, keys: string[], size: number, scope: string}} Row `scope` is what a rollback covers */
+/** @typedef {{version: Version, keys: string[], prefixes: string[]}} Row `prefixes` were deleted without a record of their keys */
 
 /**
  * The deepest folder that contains all the keys.
@@ -27,19 +27,21 @@ function commonFolder(keys) {
 /** @param {Version[]} versions those of one write @param {string} query @returns {Row[]} */
 function rowOf(versions, query) {
   const found = versions.filter(({ Key, Cause, Author, Message }) => matches(query, [Key, Cause, Message, ...Object.values(Author || {})]));
-  const keys = found.map(({ Key }) => Key);
+  const namesOf = (/** @type {boolean} */ isPrefix) => found.filter(({ Prefix = false }) => Prefix === isPrefix).map(({ Key }) => Key);
   return found.slice(0, 1).map((first) => ({ version: { ...first, Value: null, Deleted: found.every(({ Deleted }) => Deleted) },
-    keys: keys.slice(0, LISTED_KEYS_MAX), size: keys.length, scope: keys.length > 1 ? commonFolder(keys) : first.Key }));
+    keys: namesOf(false), prefixes: namesOf(true) }));
 }
 
 /** @param {Row} row */
-function cellsOf({ version, keys, size, scope }) {
-  const links = keys.map((key) => (version.Prefix ? span('', 'All keys under ', span('mono', visible(key) || '/'))
-    : h('a', { class: 'mono', href: keyLink(key, { tab: 'history', version: writeIdOf(version) }) }, visible(key))));
-  const undo = () => rollBack(scope, size > 1, version.Index - 1);
-  return [div('stack', ...links, size > keys.length && span('muted', `and ${number(size - keys.length)} more`)),
+function cellsOf({ version, keys, prefixes }) {
+  const folders = prefixes.map((prefix) =>
+    span('', 'Deleted all keys under ', span('mono', visible(prefix) || '/'), span('muted', ' (too large to roll back)')));
+  const links = keys.slice(0, LISTED_KEYS_MAX).map((key) =>
+    h('a', { class: 'mono', href: keyLink(key, { tab: 'history', version: writeIdOf(version) }) }, visible(key)));
+  const undo = () => (keys.length > 1 ? rollBack(commonFolder(keys), version.Index - 1, new Set(keys)) : rollBack(keys[0], version.Index - 1));
+  return [div('stack', ...folders, ...links, keys.length > links.length && span('muted', `and ${number(keys.length - links.length)} more`)),
     causeOf(version), authorOf(version), visible(version.Message), timeOf(version),
-    version.Index > 0 && version.Time && !version.Prefix && div('actions', button('Roll back', undo, 'quiet'))];
+    version.Index > 0 && version.Time && prefixes.length === 0 && div('actions', button('Roll back', undo, 'quiet'))];
 }
 
 /**

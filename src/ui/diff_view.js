@@ -7,7 +7,10 @@ const CONTEXT_LINES = 3;
 const ROWS_STEP = 500;
 
 /** @typedef {import('./diff.js').DiffRow} DiffRow */
-/** @typedef {{label: string, bytes?: Uint8Array | null}} Side `bytes` is null for a missing key, and omitted if unknown */
+/**
+ * @typedef {{label: string, bytes?: Uint8Array | null, isUnknown?: boolean}} Side `bytes` is null for a missing key.
+ *   If one side is unknown, the lines of the other side are not marked as changed.
+ */
 
 /** @param {Side['bytes']} bytes */
 function linesOf(bytes) {
@@ -87,7 +90,7 @@ const titleOf = ({ label, bytes }) => div('', label, bytes === null ? ' (does no
 /** @param {Side} before @param {Side} after */
 export function diffView(before, after) {
   const [a, b] = [linesOf(before.bytes), linesOf(after.bytes)];
-  const rows = diffRows(a, b);
+  const rows = diffRows(a, b).map((row) => (before.isUnknown || after.isUnknown ? { ...row, isSame: true } : row));
   const looksSame = rows.every((row) => row.isSame);
   const [x, y] = [before.bytes, after.bytes];
   const note = looksSame && x && y && (x.length === y.length && x.every((byte, at) => byte === y[at])

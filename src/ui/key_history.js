@@ -19,7 +19,8 @@ function sideOf(version) {
     return { label: 'No earlier version in the history' };
   }
   const label = version.Index ? `Index ${number(version.Index)}` : 'From a restored backup';
-  return version.ValueMissing ? { label: `${label} (value not recorded)` } : { label, bytes: version.Deleted ? null : bytesOf(version.Value) };
+  return version.ValueMissing ? { label: `${label} (value not recorded)`, isUnknown: true }
+    : { label, bytes: version.Deleted ? null : bytesOf(version.Value) };
 }
 
 export class KeyHistory {
@@ -113,7 +114,7 @@ export class KeyHistory {
     this.diff.replaceChildren(withCurrent ? diffView(sideOf(version), { label: 'Current value', bytes: this.currentValue() })
       : diffView(sideOf(previous), sideOf(version)));
     const [label, target] = at > 0 ? ['Roll back to this version', version] : [version.Deleted ? 'Restore key' : 'Undo this change', previous];
-    this.action.replaceChildren(target && target.Index > 0 ? button(label, () => rollBack(this.key, false, target.Index)) : '');
+    this.action.replaceChildren(target && target.Index > 0 && !target.ValueMissing ? button(label, () => rollBack(this.key, target.Index)) : '');
     /** @type {Element} */ (this.table.body.querySelector('[aria-current=true]') || this.table.body).scrollIntoView({ block: 'nearest' });
   }
 }

@@ -13,15 +13,29 @@ const SKIPPED = 'Locks and keys with a TTL are skipped.';
 /** @type {Record<string, Tone>} */
 const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'plain' };
 
-/** @param {RevertPlan} plan */
-function planView({ Changes }) {
+/** @param {RevertPlan['Changes']} changes @param {string} label */
+function planView(changes, label) {
   const totals = Object.keys(TONES).map((action) => {
-    const total = Changes.filter(({ Action }) => Action === action).length;
+    const total = changes.filter(({ Action }) => Action === action).length;
     return total > 0 && state(TONES[action], `${count(total, 'key')} to ${action}`);
   });
-  return [div('counts', ...totals), h('div', { class: 'plan', tabindex: '0', role: 'group', 'aria-label': 'Affected keys' },
-    ...Changes.slice(0, LISTED_KEYS_MAX).map(({ Key, Action }) => div('', state(TONES[Action], Action), span('mono', visible(Key)))),
-    Changes.length > LISTED_KEYS_MAX && h('p', { class: 'muted' }, `and ${number(Changes.length - LISTED_KEYS_MAX)} more`))];
+  return [div('counts', ...totals), h('div', { class: 'plan', tabindex: '0', role: 'group', 'aria-label': label },
+    ...changes.slice(0, LISTED_KEYS_MAX).map(({ Key, Action }) => div('', state(TONES[Action], Action), span('mono', visible(Key)))),
+    changes.length > LISTED_KEYS_MAX && h('p', { class: 'muted' }, `and ${number(changes.length - LISTED_KEYS_MAX)} more`))];
+}
+
+/**
+ * The server reverts whole prefixes. Keys that the user did not select are listed separately, and need explicit consent.
+ * @param {RevertPlan} plan @param {Set<string>} selected
+ */
+function prefixView({ Changes }, selected) {
+  const isExpected = (/** @type {RevertPlan['Changes'][0]} */ { Key, Action }) => selected.has(Key) || Action === 'skip';
+  const [expected, others] = [Changes.filter(isExpected), Changes.filter((change) => !isExpected(change))];
+  const consent = h('input', { type: 'checkbox', required: true });
+  return [...expected.length > 0 ? planView(expected, 'Selected keys') : [], ...others.length > 0 ? [
+    notice('warn', h('strong', {}, `This also undoes changes to ${count(others.length, 'other key')}.`),
+      ' To avoid that, cancel and roll back each key from its History tab.'), ...planView(others, 'Other keys'),
+    div('choices', h('label', {}, consent, `I accept the rollback of ${count(others.length, 'other key')}`))] : []];
 }
 
 /** @param {string} key @param {number} index */
@@ -30,37 +44,40 @@ async function valueView(key, index) {
   return [diffView({ label: 'Current value', bytes: valueOf(current) }, { label: 'After the rollback', bytes: valueOf(target) })];
 }
 
-/** @param {string} key @param {boolean} isPrefix @param {number} index */
-async function confirmAndApply(key, isPrefix, index) {
-  const path = `${pathOf(key, 'history/revert')}?to=${index}${isPrefix ? '&recurse' : ''}`;
+/** @param {string} key @param {number} index @param {Set<string>} [selected] */
+async function confirmAndApply(key, index, selected) {
+  const path = `${pathOf(key, 'history/revert')}?to=${index}${selected ? '&recurse' : ''}`;
   const name = visible(key) || 'all keys';
   /** @type {RevertPlan} */
   const plan = await readJson(path);
   const changed = plan.Changes.filter(({ Action }) => Action !== 'skip').length;
   if (plan.ContinueAfter) {
-    throw new Error(`This rollback is too large for one atomic write (over ${count(changed, 'key')}). Use raftkv kv revert, which can work in batches.`);
+    throw new Error(`Rolling back ${name} to index ${index} is too large for one atomic write. Use raftkv kv revert --batches.`);
   }
   if (changed === 0) {
     toast(`Nothing to roll back: ${name} would not change.${plan.Changes.length > 0 ? ` ${SKIPPED}` : ''}`, 'warn');
     return;
   }
-  const preview = isPrefix ? planView(plan) : await valueView(key, index);
+  const preview = selected ? prefixView(plan, selected) : await valueView(key, index);
   const message = messageField();
   const submit = () => send('PUT', `${path}&cas=${plan.Index}`, undefined, message.value).catch((error) => {
     throw hasStatus(error, 409) ? new Error(`${messageOf(error)}. Nothing was rolled back. Close this dialog and try again.`) : error;
   });
-  const text = `${isPrefix ? 'Every key under this prefix' : 'The key'} returns to its state at index ${number(index)}, ` +
+  const text = `${selected ? 'Every key under this prefix' : 'The key'} returns to its state at index ${number(index)}, ` +
     'which undoes all later changes. The rollback is recorded as a new change.';
-  if (await openDialog({ title: `Roll back ${name}?`, verb: 'Roll back', isDanger: true, size: isPrefix ? 'medium' : 'wide', submit },
+  if (await openDialog({ title: `Roll back ${name}?`, verb: 'Roll back', isDanger: true, size: selected ? 'medium' : 'wide', submit },
     h('p', {}, text), ...preview, changed < plan.Changes.length && h('p', { class: 'muted' }, SKIPPED), message)) {
     toast(`Rolled back ${count(changed, 'key')}`);
   }
 }
 
-/** @param {string} key @param {boolean} isPrefix @param {number} index the state after this index is restored */
-export async function rollBack(key, isPrefix, index) {
+/**
+ * @param {string} key @param {number} index the state after this index is restored
+ * @param {Set<string>} [selected] if present, `key` is a prefix, and these are the keys under it that the user chose
+ */
+export async function rollBack(key, index, selected) {
   try {
-    await confirmAndApply(key, isPrefix, index);
+    await confirmAndApply(key, index, selected);
   } catch (error) {
     if (hasStatus(error, 410)) {
       openDialog({ title: 'This point is no longer in the history', verb: 'Close', canCancel: false },

@@ -82,3 +82,21 @@ exports['editing a token keeps its other fields and does not overwrite a newer c
   await page.click('dialog button', 'Delete');
   await until('the token is deleted', async () => (await node.fetch(`/v1/${path}`)).status === 404);
 };
+
+for (const [tab, kind, hidden] of [['tokens', 'token', { Local: true, ExpirationTTL: '1h' }], ['roles', 'role', { Name: 'kept' }]]) {
+  exports[`changing the description of a ${kind} changes no other field`] = async ({ page }) => {
+    const { node, manager } = await securedNode();
+    const created = await node.put(`acl/${kind}`, { ...hidden, Description: 'before', Policies: [{ Name: 'global-management' }],
+      ServiceIdentities: [{ ServiceName: 'web', Datacenters: ['dc8', 'dc9'] }], NodeIdentities: [{ NodeName: 'edge', Datacenter: 'dc9' }],
+      TemplatedPolicies: [{ TemplateName: 'builtin/service', TemplateVariables: { Name: 'api' }, Datacenters: ['dc9'] }] });
+    const id = created.AccessorID || created.ID;
+    const read = async () => ({ ...await node.get(`acl/${kind}/${id}`), Hash: '', ModifyIndex: 0 });
+    const before = await read();
+    await page.openWithToken(node, `access?tab=${tab}&q=${id}`, manager);
+    await page.click('td button', 'Edit');
+    await page.type(field('Description'), 'after');
+    await page.press('Enter');
+    await page.sees('#toast', 'Saved');
+    assert.deepStrictEqual(await read(), { ...before, Description: 'after' });
+  };
+}

@@ -72,9 +72,60 @@ exports['a recursive delete is one change, and its rollback fails after another 
   await page.sees('.log tbody tr:first-child', 'tree/late');
   await page.click('.log tr:nth-child(2) button', 'Roll back');
   await page.sees('dialog', '1 key to delete');
+  await page.click('dialog label', 'rollback of 1 other key');
   await page.click('dialog button', 'Roll back');
   await page.sees('#toast', 'Rolled back 301 keys');
   assert.strictEqual((await node.get('kv/tree/?keys')).length, 300);
+};
+
+exports['a rollback needs consent for keys outside its row, and skips locks'] = async ({ page, node }) => {
+  await node.setAll(['mixed/a/1', 'mixed/b/1', 'mixed/leader']);
+  await node.put('kv/mixed/unrelated', 'keep');
+  await node.lock('mixed/leader', 'holder');
+  await page.open(node, 'changes?prefix=mixed');
+  await page.click('.log tr:last-child button', 'Roll back');
+  await page.sees('dialog .notice', 'also undoes changes to 1 other key');
+  await page.sees('dialog', '1 key to skip');
+  assert.deepStrictEqual(await page.texts('[aria-label="Other keys"] .mono'), ['mixed/unrelated']);
+  await page.screenshot('rollback-other-keys');
+  await page.click('dialog button', 'Roll back');
+  await page.sees('dialog [type=checkbox]:focus:invalid');
+  assert.strictEqual(await node.value('mixed/unrelated'), 'keep');
+  await page.click('dialog label', 'I accept');
+  await page.click('dialog button', 'Roll back');
+  await page.sees('#toast', 'Rolled back 3 keys');
+  assert.deepStrictEqual(await node.get('kv/mixed/?keys'), ['mixed/leader']);
+};
+
+exports['a value that was not recorded is not compared or restored'] = async ({ page, node }) => {
+  await node.put('kv/partial', 'first');
+  await node.put('kv/partial?ttl=1h', 'lost');
+  await node.put('kv/partial?ttl=1h', 'unrecorded');
+  await node.put('kv/partial', 'last');
+  await page.open(node, 'keys?key=partial&tab=history');
+  await page.click('.versions tr:nth-last-child(2) button');
+  await page.sees('.diff', 'value not recorded');
+  await page.screenshot('value-missing');
+  assert.deepStrictEqual(await page.texts('.diff :is(del, ins)'), []);
+  await page.misses('.history button', 'Roll back');
+};
+
+exports['a rollback and a recursive delete that are too large are explained'] = async ({ page }) => {
+  const [node] = await startCluster(1);
+  await node.setAll(['huge/a1', 'huge/a2']);
+  for (let batch = 0; batch < 17; batch++) {
+    await node.setAll(Array.from({ length: 1000 }, (_, i) => `huge/b${batch}/${i}`));
+  }
+  await page.open(node, 'changes?prefix=huge/a');
+  await page.click('.log button', 'Roll back');
+  await page.sees('#toast', 'too large for one atomic write');
+  await page.misses('dialog');
+  await node.put('txn', [{ KV: { Verb: 'delete-tree', Key: 'huge/' } }, { KV: { Verb: 'set', Key: 'huge-note', Value: 'eA==' } }]);
+  await page.open(node, 'changes');
+  await page.sees('.log tbody tr:first-child', 'Deleted all keys under huge/ (too large');
+  await page.screenshot('too-large');
+  assert.deepStrictEqual(await page.texts('.log tbody tr:first-child :is(a, button)'), ['huge-note']);
+  await node.kill();
 };
 
 exports['older changes are loaded on request, and a link finds an older version'] = async ({ page, node }) => {
