@@ -152,6 +152,16 @@ START_TEST(enforcement_follows_the_setting_and_the_known_tokens)
 }
 END_TEST
 
+START_TEST(without_acls_only_writes_to_keys_wait_for_a_starting_node)
+{
+    has_caught_up = false;
+    start(OPTIONS_ACL_OFF, false);
+    ck_assert_int_eq(begin(HTTP_DELETE, "/v1/kv/a"), API_READ);
+    ck_assert_int_eq(begin(HTTP_PUT, "/v1/session/renew/5ec2e75e-0000-4000-8000-000000000000"),
+                     API_PROPOSE);
+}
+END_TEST
+
 /* Its log may hold a write or a restore that suggests tokens, in a cluster that has none. */
 START_TEST(listing_is_not_filtered_for_tokens_that_turn_out_not_to_exist)
 {
@@ -219,6 +229,7 @@ TEST_SUITE(gateway_acl)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, enforcement_follows_the_setting_and_the_known_tokens, 0,
                         sizeof(states) / sizeof(states[0]));
+    tcase_add_test(tcase, without_acls_only_writes_to_keys_wait_for_a_starting_node);
     tcase_add_test(tcase, listing_is_not_filtered_for_tokens_that_turn_out_not_to_exist);
     tcase_add_test(tcase, diverged_member_without_tokens_forwards_member_requests);
     tcase_add_test(tcase, upload_is_accepted_only_with_a_valid_token);
