@@ -181,5 +181,8 @@ struct omap_newest {
  * prunes most of the tree. */
 void omap_visit_newest(const struct omap_node *root, struct rk_bytes prefix,
                        struct omap_newest *newest);
+/* The same for the items between two cuts. `low` is not after `high`. */
+void omap_visit_newest_range(const struct omap_node *root, struct omap_cut low,
+                             struct omap_cut high, struct omap_newest *newest);
 
 #endif

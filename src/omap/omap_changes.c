@@ -105,9 +105,13 @@ static void visit_newest(const struct omap_node *node, const struct omap_cut *lo
 void omap_visit_newest(const struct omap_node *root, struct rk_bytes prefix,
                        struct omap_newest *newest)
 {
-    const struct omap_cut low = {.key = prefix, .side = OMAP_BEFORE};
-    const struct omap_cut high = {.key = prefix, .side = OMAP_AFTER_PREFIX};
+    omap_visit_newest_range(root, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE},
+                            (struct omap_cut){.key = prefix, .side = OMAP_AFTER_PREFIX}, newest);
+}
 
+void omap_visit_newest_range(const struct omap_node *root, struct omap_cut low,
+                             struct omap_cut high, struct omap_newest *newest)
+{
     if (root != NULL) {
         visit_newest(root, &low, &high, newest);
     }

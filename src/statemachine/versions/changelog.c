@@ -203,8 +203,7 @@ static void visit(void *context, const struct omap_item *item)
     }
     if ((2 * record.position == query->after_position &&
          omap_bytes_compare(record.key, query->after_key) <= 0) ||
-        (search->count == search->capacity && is_listed_after(candidate, search->heap[0])) ||
-        !may_read(query, record.key)) {
+        (search->count == search->capacity && is_listed_after(candidate, search->heap[0]))) {
         return;
     }
     if (search->count == search->capacity) {
@@ -213,6 +212,43 @@ static void visit(void *context, const struct omap_item *item)
     heap_push(search, candidate);
     if (search->count == search->capacity && search->heap[0].position - 1 > search->walk.after) {
         search->walk.after = search->heap[0].position - 1;
+    }
+}
+
+/* Returns the cut among the records up to which the keys of the scope are as readable as `key`. */
+static struct omap_cut range_end(const struct sm_versions_query *query, struct rk_bytes key,
+                                 struct row_key *row)
+{
+    const struct omap_cut end = acl_key_range_end(query->reader, key);
+
+    /* A rule's name with a NUL would cut among the records of one key. */
+    if (end.side == OMAP_AFTER || (end.key.size > 0 && memchr(end.key.data, 0, end.key.size))) {
+        return (struct omap_cut){.key = undo_row_key(row, key, UINT64_MAX), .side = OMAP_AFTER};
+    }
+    return versions_has_prefix(end.key, query->scope.key)
+               ? end
+               : (struct omap_cut){.key = query->scope.key, .side = OMAP_AFTER_PREFIX};
+}
+
+/* Takes a step for each of the reader's rules, instead of one for each hidden record. */
+static void visit_readable(const struct omap_node *records, struct search *search)
+{
+    const struct sm_versions_query *query = search->query;
+    const struct omap_item *item =
+        undo_next_changed(records, query->scope.key, (struct omap_cut){.side = OMAP_BEFORE}, 0);
+    struct row_key row;
+
+    while (item != NULL) {
+        const struct rk_bytes key = undo_key_of(item);
+        const struct omap_cut end = range_end(query, key, &row);
+        if (may_read(query, key)) {
+            omap_visit_newest_range(records, (struct omap_cut){.key = key, .side = OMAP_BEFORE},
+                                    end, &search->walk);
+        }
+        item = omap_first_after(records, end).item;
+        if (item != NULL && !versions_has_prefix(undo_key_of(item), query->scope.key)) {
+            break;
+        }
     }
 }
 
@@ -230,7 +266,11 @@ static void list_prefix(const struct sm_root *root, struct page *page)
     };
     struct undo_record record;
 
-    omap_visit_newest(root->versions.records, query->scope.key, &search.walk);
+    if (query->reader == NULL) {
+        omap_visit_newest(root->versions.records, query->scope.key, &search.walk);
+    } else {
+        visit_readable(root->versions.records, &search);
+    }
     page->count = search.count;
     while (search.count > 0) {
         undo_read(search.heap[0].item, &record);

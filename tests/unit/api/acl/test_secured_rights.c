@@ -602,6 +602,34 @@ START_TEST(failed_transaction_keeps_its_errors)
 }
 END_TEST
 
+/* The log is searched range by range, so the keys lie on both sides of each rule's boundaries. */
+START_TEST(change_log_has_exactly_the_readable_keys)
+{
+    static const char *const keys[] = {"a",     "a/",   "a/b", "a/b/", "a/b/c", "a/b/c1",
+                                       "a/b/d", "a/b0", "a/c", "a/c1", "a0",    "b"};
+    static const char *const prefixes[] = {"", "a", "a/", "a/b/", "a/b/c", "a/c", "b"};
+    const struct uuid secret =
+        secured_token("key_prefix `a/` {policy=read} key_prefix `a/b/` {policy=deny} "
+                      "key `a/b/c` {policy=read} key `a/c` {policy=deny} key `b` {policy=read}");
+    const char *const readable = "011010010101";
+    const char *prefix = prefixes[_i];
+
+    secured_do("PUT history/config", "{'Enabled':true}");
+    for (size_t i = 0; i < 2 * strlen(readable); i++) {
+        secured_do(formatted("PUT kv/%s?flags=%zu", keys[i / 2], i), "");
+    }
+    ck_assert_uint_eq(secured_send(secret.text, formatted("GET kv/%s?history&recurse", prefix), ""),
+                      200);
+    for (size_t i = 0; i < 2 * strlen(readable); i++) {
+        const char *found = strstr(secured.body, formatted("\"Flags\":%zu,", i));
+        const bool is_listed =
+            readable[i / 2] == '1' && strncmp(keys[i / 2], prefix, strlen(prefix)) == 0;
+        ck_assert_msg((found != NULL) == is_listed, "%s in %s", keys[i / 2], secured.body);
+        ck_assert(found == NULL || strstr(found + 1, formatted("\"Flags\":%zu,", i)) == NULL);
+    }
+}
+END_TEST
+
 TEST_SUITE(secured_rights)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
@@ -626,4 +654,5 @@ TEST_SUITE(secured_rights)
     tcase_add_test(tcase, index_of_a_hidden_service_is_that_of_a_missing_one);
     tcase_add_test(tcase, services_and_nodes_are_denied_in_any_case);
     tcase_add_test(tcase, failed_transaction_keeps_its_errors);
+    tcase_add_loop_test(tcase, change_log_has_exactly_the_readable_keys, 0, 7);
 }
