@@ -36,6 +36,8 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->token = NULL;
     call->validated_index = 0;
     call->events = NULL;
+    call->is_paused = false;
+    call->survey = NULL;
     call->is_backup = false;
     call->is_monitor = false;
     call->body_usage = NULL;
@@ -505,6 +507,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
 {
     RK_ASSERT(call->action == API_READ);
     *ret_streams = false;
+    call->is_paused = false;
     if (api_is_still_allowed(call, root, node)) {
         call->route->finish_read(call, root, node, response, ret_streams);
     } else {
@@ -625,6 +628,7 @@ void api_end(struct api_call *call)
     if (call->events != NULL) {
         call->events_free(call->events);
     }
+    rk_heap_free(call->survey);
     rk_buf_done(&call->message);
     rk_buf_done(&call->warnings);
     rk_buf_done(&call->frame);

@@ -65,6 +65,8 @@ struct rk_json_usage;
 
 enum { API_KEY_ROOM_SIZE = 128, API_QUERY_ROOM_SIZE = 64 };
 
+struct kv_survey;
+
 struct api_call {
     const struct api_options *options;
     const struct http_request *request;
@@ -95,6 +97,10 @@ struct api_call {
     struct api_events *events; /* owned; not NULL: the body goes on with these, for the server
                                     to render; made by api_finish_read() */
     void (*events_free)(struct api_events *events); /* set together with `events` */
+
+    bool is_paused;           /* see api_finish_read() */
+    struct kv_survey *survey; /* owned; the progress of a listing with ?at=, or NULL */
+
     struct rk_buf frame;          /* API_PROPOSE: to be taken over by the proposer */
     struct rk_buf fallback_frame; /* see api_fall_back(); usually empty */
     const char *fallback_warning; /* static text; set together with `fallback_frame` */
@@ -160,7 +166,8 @@ void api_validate_again(struct api_call *call);
 
 /* The root is as fresh as asked for. For a large answer the response gets a stream that goes on
  * reading `root` after this returns; then *ret_streams is true, and the caller keeps the root's
- * version held until response->stream is closed. */
+ * version held until response->stream is closed. If call->is_paused is set afterwards, the read
+ * needs more time: discard the response, and call again later with the same root or a newer one. */
 void api_finish_read(struct api_call *call, const struct sm_root *root,
                      const struct node_view *node, struct http_response *response,
                      bool *ret_streams);

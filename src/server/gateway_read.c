@@ -167,6 +167,12 @@ static void render(const struct reading *reading)
         return;
     }
     gateway_turn_end(call);
+    if (call->api.is_paused) {
+        http_response_done(&response);
+        root_let_go(reading);
+        gateway_wait(call, NULL);
+        return;
+    }
     if (reading->identity.size > 0 && (response.status == 200 || response.status == 404)) {
         entry_add(reading);
         root_let_go(reading);

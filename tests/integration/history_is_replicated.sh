@@ -117,6 +117,10 @@ done
 original=$(tree_checksum 1)
 call 200 GET 1 'kv/tree/?keys&limit=1'
 before=$(header X-Consul-Index)
+# Skipping the 10,000 newer keys takes several iterations of the event loop, both before and during the response.
+call 404 GET 2 "kv/tree/?keys&at=$good"
+call 200 GET 2 "kv/?keys&limit=5&at=$good"
+expect_json . '["app/mode","app/other"]'
 call 200 DELETE 2 'kv/tree/?recurse'
 put 2 tree/new 1
 [ "$(tree_checksum 3 "&at=$before")" = "$original" ] || fail "the earlier listing differs from the original"

@@ -10,11 +10,25 @@
 #include "api/api.h"
 #include "base/text/json_write.h"
 
+/* The status and the continuation header of a listing precede its body. With ?at=, finding them may mean skipping any
+ * number of keys that did not exist yet, so the search is done in slices. This is its state between them. */
+struct kv_survey {
+    raft_index at;
+    bool has_keys;
+    bool has_more; /* keys follow the page */
+    bool is_done;
+    uint64_t count; /* elements of the page so far */
+    uint32_t skipped_size;
+    uint32_t last_size;
+    uint8_t skipped[RK_KEY_SIZE_MAX]; /* the search resumes at this key */
+    uint8_t last[RK_KEY_SIZE_MAX];    /* the page's last element so far */
+};
+
 /* The listing of a GET with `keys` or `recurse` (api_kv_list.c). True: entries, or an empty list at the root;
  * false: nothing below the prefix, the response is untouched. A listing that does not fit
  * KV_LIST_SLICE_SIZE goes on as a stream over `root`. With `limit` it ends after so many elements, and
  * if more follow, X-Raftkv-Continue-After says which `start-after` goes on there. If `at` is not 0, the keys are
- * listed as they were after that index, which history_point_resolve() has returned. */
+ * listed as they were after that index, which history_point_resolve() has returned; that may set call->is_paused. */
 enum { KV_LIST_SLICE_SIZE = 64 * 1024 };
 bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_index at,
                     struct http_response *response, bool *ret_streams);

@@ -10,6 +10,8 @@
 #include "base/text/parse.h"
 #include "statemachine/versions/versions.h"
 
+enum { SKIPS_PER_SLICE = 2048 };
+
 /* Rendered a slice at a time: no turn of the loop depends on how many keys there are. */
 struct kv_list {
     struct http_stream stream; /* first: the stream is the list */
@@ -18,6 +20,9 @@ struct kv_list {
     struct sm_kv_cursor cursor; /* borrows root, prefix and jump_to */
     raft_index at;              /* not 0: `past` is used instead of `cursor` */
     struct sm_versions_cursor past;
+    uint32_t skips_left; /* in this slice; at 0, `past` pauses after the key `skipped` */
+    struct rk_bytes skipped;
+    struct rk_buf end;   /* not empty: the last element, which the continuation header names */
     struct rk_json json; /* writes into chunk */
     struct rk_buf chunk; /* what is rendered and not yet sent: a slice and one entry */
     size_t chunk_sent;
@@ -59,6 +64,7 @@ static void list_free(struct kv_list *list)
     rk_buf_done(&list->prefix);
     rk_buf_done(&list->separator);
     rk_buf_done(&list->jump_to);
+    rk_buf_done(&list->end);
     rk_heap_free(list);
 }
 
@@ -115,12 +121,13 @@ static void hidden_skip(struct kv_list *list, struct rk_bytes key)
     }
 }
 
+/* Returns false at the end, and at a pause. */
 static bool entry_next(struct kv_list *list, struct sm_kv_entry *entry)
 {
     if (list->at == 0) {
         return access_next_key(list->access, &list->cursor, entry);
     }
-    while (!list->is_at_end) {
+    while (!list->is_at_end && list->skips_left > 0) {
         const enum sm_versions_step step = sm_versions_cursor_next(&list->past, entry);
         if (step == SM_VERSIONS_END) {
             break;
@@ -130,6 +137,8 @@ static bool entry_next(struct kv_list *list, struct sm_kv_entry *entry)
         } else if (step == SM_VERSIONS_FOUND) {
             return true;
         }
+        list->skipped = entry->key;
+        list->skips_left--;
     }
     return false;
 }
@@ -147,18 +156,19 @@ static bool element_next(struct kv_list *list, struct sm_kv_entry *entry, struct
         name->size = size;
         group_skip(list, *name);
     }
-    return true;
+    return list->end.size == 0 || omap_bytes_compare(*name, rk_buf_bytes(&list->end)) <= 0;
 }
 
-/* Renders until the chunk holds a slice or everything is there. */
+/* Renders until the chunk holds a slice, too many keys were skipped, or everything is there. */
 static void slice_render(struct kv_list *list)
 {
     struct sm_kv_entry entry;
     struct rk_bytes name;
 
-    while (!list->is_done && list->chunk.size < KV_LIST_SLICE_SIZE) {
+    list->skips_left = SKIPS_PER_SLICE;
+    while (!list->is_done && list->skips_left > 0 && list->chunk.size < KV_LIST_SLICE_SIZE) {
         if (!element_next(list, &entry, &name)) {
-            list->is_done = true;
+            list->is_done = list->skips_left > 0;
         } else if (list->keys_only) {
             rk_json_bytes(&list->json, name);
         } else {
@@ -167,6 +177,8 @@ static void slice_render(struct kv_list *list)
     }
     if (list->is_done) {
         rk_json_array_end(&list->json);
+    } else if (list->chunk.size == 0) {
+        rk_buf_append_byte(&list->chunk, ' '); /* a stream that yields nothing has ended */
     }
     RK_ASSERT(rk_buf_status(&list->chunk) == RK_OK);
 }
@@ -178,7 +190,7 @@ static size_t list_read(struct http_stream *stream, uint8_t *data, size_t size)
 
     while (filled < size) {
         if (list->chunk_sent == list->chunk.size) {
-            if (list->is_done) {
+            if (list->is_done || (filled > 0 && list->at != 0)) {
                 break;
             }
             rk_buf_reset(&list->chunk);
@@ -230,7 +242,9 @@ static struct kv_list *list_new(const struct api_call *call, const struct sm_roo
                                                  .size = (uint32_t)strlen(separator)});
     rk_buf_init(&list->jump_to, RK_TARGET_SIZE_MAX + 1);
     rk_buf_init(&list->chunk, ANSWER_BODY_SIZE_MAX);
+    rk_buf_init(&list->end, RK_KEY_SIZE_MAX);
     list->at = at;
+    list->skips_left = SKIPS_PER_SLICE;
     if (at == 0) {
         sm_kv_cursor_init(&list->cursor, &list->root, rk_buf_bytes(&list->prefix));
     } else {
@@ -265,58 +279,112 @@ bool kv_list_continuation_add(const struct api_call *call, struct rk_buf *value,
     return true;
 }
 
-/* Headers leave before a body that is streamed, so the page is walked through once before: it has
- * KV_LIST_LIMIT_MAX elements at most. False: where to go on cannot be said. */
-static bool continuation_say(const struct api_call *call, const struct sm_root *root, raft_index at,
-                             struct http_response *response)
-{
-    struct kv_list *list = page_new(call, root, at);
-    struct sm_kv_entry entry;
-    struct rk_bytes last = {.size = 0};
-    struct rk_bytes name;
-    struct rk_buf value;
-    bool fits = true;
+/* -- the survey -- */
 
-    while (element_next(list, &entry, &name)) {
-        last = name;
+/* Continues the survey's search where it paused. */
+static struct kv_list *survey_resume(struct kv_survey *survey, struct kv_list *list)
+{
+    if (survey->skipped_size > 0) {
+        sm_versions_cursor_seek(
+            &list->past, (struct rk_bytes){.data = survey->skipped, .size = survey->skipped_size});
     }
-    list->left = 1;
-    if (last.size > 0 && element_next(list, &entry, &name)) {
-        rk_buf_init(&value, 3 * RK_KEY_SIZE_MAX + 1);
-        rk_percent_encode(last, "", &value);
-        fits = kv_list_continuation_add(call, &value, response);
-    }
-    list_free(list);
-    return fits;
+    return list;
 }
 
-static bool has_keys(const struct api_call *call, const struct sm_root *root, raft_index at)
+/* Frees the list. Returns false if its search has paused. */
+static bool survey_save(struct kv_survey *survey, struct kv_list *list)
+{
+    const bool is_paused = list->skips_left == 0;
+
+    survey->skipped_size = is_paused ? list->skipped.size : 0;
+    if (is_paused) {
+        rk_bytes_copy(survey->skipped, list->skipped);
+    }
+    list_free(list);
+    return !is_paused;
+}
+
+static bool survey_first_key(const struct api_call *call, const struct sm_root *root,
+                             struct kv_survey *survey)
 {
     struct sm_kv_cursor cursor;
     struct sm_kv_entry entry;
 
-    if (at == 0) {
+    if (survey->at == 0) {
         sm_kv_cursor_init(&cursor, root, request_key(call));
-        return access_next_key(call->access, &cursor, &entry);
+        survey->has_keys = access_next_key(call->access, &cursor, &entry);
+        return true;
     }
-    struct kv_list *list = list_new(call, root, at);
-    const bool has = entry_next(list, &entry);
-    list_free(list);
-    return has;
+    struct kv_list *list = survey_resume(survey, list_new(call, root, survey->at));
+    survey->has_keys = entry_next(list, &entry);
+    return survey_save(survey, list);
+}
+
+/* Walks through the page, which has at most KV_LIST_LIMIT_MAX elements, and one element further. */
+static bool survey_page(const struct api_call *call, const struct sm_root *root,
+                        struct kv_survey *survey)
+{
+    struct kv_list *list = survey_resume(survey, page_new(call, root, survey->at));
+    struct sm_kv_entry entry;
+    struct rk_bytes last = {.size = 0};
+    struct rk_bytes name;
+
+    list->left = UINT64_MAX;
+    while (survey->count < call->parameters.limit && element_next(list, &entry, &name)) {
+        last = name;
+        survey->count++;
+    }
+    if (last.size > 0) {
+        rk_bytes_copy(survey->last, last);
+        survey->last_size = last.size;
+    }
+    survey->has_more = survey->count == call->parameters.limit && element_next(list, &entry, &name);
+    return survey_save(survey, list);
+}
+
+/* Returns false if the survey has paused. */
+static bool survey_run(const struct api_call *call, const struct sm_root *root,
+                       struct kv_survey *survey)
+{
+    if (!survey->is_done) {
+        survey->is_done =
+            (survey->has_keys || survey_first_key(call, root, survey)) &&
+            (!survey->has_keys || call->parameters.limit == 0 || survey_page(call, root, survey));
+    }
+    return survey->is_done;
 }
 
 bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_index at,
                     struct http_response *response, bool *ret_streams)
 {
-    const bool keys_only = call->parameters.keys;
+    struct kv_survey fresh = {.at = at};
+    struct kv_survey *survey = call->survey != NULL ? call->survey : &fresh;
+    struct rk_buf value;
 
-    if (!has_keys(call, root, at) && !(keys_only && request_key(call).size == 0)) {
-        return false;
-    }
-    if (call->parameters.limit > 0 && !continuation_say(call, root, at, response)) {
+    if (!survey_run(call, root, survey)) {
+        if (call->survey == NULL) {
+            call->survey = rk_heap_alloc(sizeof(fresh));
+            *call->survey = fresh;
+        }
+        call->is_paused = true;
         return true;
     }
+    if (!survey->has_keys && !(call->parameters.keys && request_key(call).size == 0)) {
+        return false;
+    }
+    const struct rk_bytes end = {.data = survey->last,
+                                 .size = survey->has_more ? survey->last_size : 0};
+    if (end.size > 0) {
+        rk_buf_init(&value, 3 * RK_KEY_SIZE_MAX + 1);
+        rk_percent_encode(end, "", &value);
+        if (!kv_list_continuation_add(call, &value, response)) {
+            return true;
+        }
+    }
     struct kv_list *list = page_new(call, root, at);
+    if (call->survey != NULL) { /* unrecorded keys may have left the page during a pause */
+        rk_buf_append(&list->end, end.data, end.size);
+    }
     answer_json_begin(call, response, &list->json);
     list->json.buf = &list->chunk;
     rk_json_array_begin(&list->json);

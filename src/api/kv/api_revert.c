@@ -73,8 +73,9 @@ static bool plan_step(struct answer_list *list)
     struct sm_revert_plan *plan = &((struct plan_list *)list)->plan;
     struct rk_json *json = &list->json;
     struct sm_revert_change change;
+    bool differs = false;
 
-    if (!sm_revert_plan_next(plan, &change)) {
+    if (!sm_revert_plan_step(plan, &change, &differs)) {
         rk_json_array_end(json);
         if (plan->has_more) {
             continuation_render(json, plan->last_key);
@@ -82,10 +83,12 @@ static bool plan_step(struct answer_list *list)
         rk_json_object_end(json);
         return false;
     }
-    rk_json_object_begin(json);
-    kv_key_render(json, change.key);
-    rk_json_member_text(json, "Action", actions[change.action]);
-    rk_json_object_end(json);
+    if (differs) {
+        rk_json_object_begin(json);
+        kv_key_render(json, change.key);
+        rk_json_member_text(json, "Action", actions[change.action]);
+        rk_json_object_end(json);
+    }
     return true;
 }
 

@@ -2,6 +2,7 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/kv/api_kv.h"
 #include "api/request.h"
 #include "api/timestamp.h"
 #include "base/clock.h"
@@ -140,6 +141,9 @@ bool history_point_resolve(const struct api_call *call, const struct sm_root *ro
     if (!history_is_enabled(root)) {
         (void)history_answer_disabled(response);
         return false;
+    }
+    if (call->survey != NULL) { /* a listing that was paused stays at its index */
+        asked = (struct sm_versions_point){.index = call->survey->at};
     }
     if (!is_in_the_past(call, root, parameter, asked, response)) {
         return false;

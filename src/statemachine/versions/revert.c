@@ -69,25 +69,36 @@ static bool is_written_after_guard(const struct sm_revert_plan *plan, struct rk_
                            versions_position(&versions->state, plan->revert.guard), &record);
 }
 
-bool sm_revert_plan_next(struct sm_revert_plan *plan, struct sm_revert_change *ret)
+bool sm_revert_plan_step(struct sm_revert_plan *plan, struct sm_revert_change *ret,
+                         bool *ret_differs)
 {
     const uint32_t limit = plan->revert.limit > 0 ? plan->revert.limit : SM_REVERT_CHANGES_MAX;
     struct undo_record record;
 
-    while (next_changed(plan, &record)) {
-        const bool differs = decide(plan, &record, ret);
-        const bool writes = differs && ret->action != SM_REVERT_SKIP;
-        const uint64_t bytes = writes ? (uint64_t)ret->key.size + ret->value.size : 0;
-        if (plan->keys_count == SM_REVERT_KEYS_MAX || (writes && plan->changes_count == limit) ||
-            plan->bytes + bytes > SM_REVERT_BYTES_MAX) {
-            plan->has_more = true;
-            return false;
-        }
-        plan->last_key = record.key;
-        plan->keys_count++;
-        plan->changes_count += writes;
-        plan->bytes += bytes;
-        plan->is_conflict = plan->is_conflict || is_written_after_guard(plan, record.key);
+    if (!next_changed(plan, &record)) {
+        return false;
+    }
+    *ret_differs = decide(plan, &record, ret);
+    const bool writes = *ret_differs && ret->action != SM_REVERT_SKIP;
+    const uint64_t bytes = writes ? (uint64_t)ret->key.size + ret->value.size : 0;
+    if (plan->keys_count == SM_REVERT_KEYS_MAX || (writes && plan->changes_count == limit) ||
+        plan->bytes + bytes > SM_REVERT_BYTES_MAX) {
+        plan->has_more = true;
+        return false;
+    }
+    plan->last_key = record.key;
+    plan->keys_count++;
+    plan->changes_count += writes;
+    plan->bytes += bytes;
+    plan->is_conflict = plan->is_conflict || is_written_after_guard(plan, record.key);
+    return true;
+}
+
+bool sm_revert_plan_next(struct sm_revert_plan *plan, struct sm_revert_change *ret)
+{
+    bool differs = false;
+
+    while (sm_revert_plan_step(plan, ret, &differs)) {
         if (differs) {
             return true;
         }

@@ -46,6 +46,9 @@ void sm_revert_plan_init(struct sm_revert_plan *plan, const struct sm_root *root
                          const struct sm_command_revert *revert);
 /* Returns the next change in key order, or false at the end of the scope or at a limit. */
 bool sm_revert_plan_next(struct sm_revert_plan *plan, struct sm_revert_change *ret);
+/* The same, but examines only one key, so that the caller can bound its work. *ret is valid if *ret_differs. */
+bool sm_revert_plan_step(struct sm_revert_plan *plan, struct sm_revert_change *ret,
+                         bool *ret_differs);
 
 /* The body of the result of an accepted revert. */
 struct sm_revert_outcome {

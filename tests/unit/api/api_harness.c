@@ -116,6 +116,11 @@ static void read_do(struct api_call *call, struct http_response *response)
         return;
     }
     api_finish_read(call, &root, &harness.node, response, &harness.answer.streamed);
+    for (; call->is_paused; harness.answer.pauses++) {
+        http_response_done(response);
+        http_response_init(response, RK_REQUEST_SIZE_MAX);
+        api_finish_read(call, &root, &harness.node, response, &harness.answer.streamed);
+    }
 }
 
 /* The stream outlives the call, as it does in the server: the call has been ended before. */
@@ -134,6 +139,7 @@ static void body_take(struct http_response *response)
         size = response->stream->read(response->stream, place, harness.stream_step);
         ck_assert_uint_le(size, harness.stream_step);
         whole.size -= harness.stream_step - size;
+        harness.answer.slices++;
     }
     harness.answer.body_size = whole.size;
     rk_buf_append_byte(&whole, '\0');

@@ -17,7 +17,9 @@ struct answer {
     raft_index after;
     uint64_t wait_us;
     bool streamed;
-    char *body; /* with a NUL behind it */
+    uint32_t pauses; /* before the response began */
+    uint32_t slices; /* reads of the stream */
+    char *body;      /* with a NUL behind it */
     size_t body_size;
     struct http_response response; /* its headers */
 };

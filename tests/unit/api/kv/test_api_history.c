@@ -286,6 +286,55 @@ START_TEST(read_at_an_index_equals_the_read_at_that_time)
 }
 END_TEST
 
+static void many_keys_put(const char *prefix)
+{
+    char target[64];
+
+    for (int i = 0; i < 7000; i++) {
+        snprintf(target, sizeof(target), "/v1/kv/%s%d", prefix, i);
+        put(target, "");
+    }
+}
+
+/* A slice without elements is sent as a space. */
+static void expect_sliced(const char *target, const char *expected, const char *continuation)
+{
+    char *end = get(target)->body;
+
+    for (const char *at = end; *at != '\0'; at++) {
+        *end = *at;
+        end += *at != ' ';
+    }
+    *end = '\0';
+    ck_assert_str_eq(harness.answer.body, expected);
+    ck_assert_pstr_eq(header("X-Raftkv-Continue-After"), continuation);
+    ck_assert_uint_ge(harness.answer.pauses + harness.answer.slices, 3);
+}
+
+START_TEST(keys_created_later_are_skipped_in_slices)
+{
+    put("/v1/kv/b/1", "");
+    put("/v1/kv/b/2", "");
+    ck_assert_uint_eq(written("/v1/kv/d", ""), 5);
+    many_keys_put("a/");
+    many_keys_put("c/");
+    many_keys_put("e/");
+
+    expect_sliced("/v1/kv/a/?keys&at=5", "", NULL);
+    ck_assert_uint_eq(harness.answer.status, 404);
+    expect_sliced("/v1/kv/?keys&at=5", "[\"b/1\",\"b/2\",\"d\"]", NULL);
+    ck_assert_uint_ge(harness.answer.slices, 9);
+    expect_sliced("/v1/kv/?keys&at=5&limit=2", "[\"b/1\",\"b/2\"]", "b%2F2");
+    expect_sliced("/v1/kv/?keys&at=5&limit=1&separator=/", "[\"b/\"]", "b%2F");
+    expect_sliced("/v1/kv/?keys&at=5&limit=2&start-after=b/1", "[\"b/2\",\"d\"]", NULL);
+    ck_assert_uint_ge(harness.answer.pauses, 9);
+
+    del("/v1/kv/a/?recurse");
+    expect_sliced("/v1/history/revert/a/?recurse&to=5", "{\"To\":5,\"Index\":21006,\"Changes\":[]}",
+                  NULL);
+}
+END_TEST
+
 START_TEST(time_of_a_version_reads_that_version)
 {
     char target[128];
@@ -459,6 +508,7 @@ TEST_SUITE(api_history)
     tcase_add_test(tcase, large_history_is_streamed);
     tcase_add_test(tcase, history_blocks_on_its_key_or_prefix);
     tcase_add_loop_test(tcase, read_at_an_index_equals_the_read_at_that_time, 0, COUNT(reads));
+    tcase_add_test(tcase, keys_created_later_are_skipped_in_slices);
     tcase_add_test(tcase, time_of_a_version_reads_that_version);
     tcase_add_test(tcase, missing_version_fails_the_whole_prefix_with_the_oldest_point);
     tcase_add_loop_test(tcase, bad_read_is_rejected_with_the_cause, 0, COUNT(bad_reads));
