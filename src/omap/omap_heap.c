@@ -4,7 +4,7 @@
 #include "base/heap.h"
 #include "omap/omap_node.h"
 
-enum { RETIRED_CHUNK_COUNT = 240 };
+enum { RETIRED_CHUNK_COUNT = 240, PREFETCH_DISTANCE = 4 };
 
 /* A queue, oldest first: versions never fall along it. Its length is bounded by how long an old
  * root is held, which is for the holder's owner to bound. */
@@ -119,6 +119,9 @@ static void retired_free_first(struct omap_heap *heap, struct omap_retired *queu
     void *thing = chunk->things[chunk->first];
     const enum omap_retired_kind kind = (enum omap_retired_kind)chunk->kinds[chunk->first];
     chunk->first++;
+    if (chunk->first + PREFETCH_DISTANCE < chunk->end) {
+        __builtin_prefetch(chunk->things[chunk->first + PREFETCH_DISTANCE]);
+    }
     if (kind == OMAP_RETIRED_SUBTREE) {
         dropping_push(heap, thing);
     } else if (kind == OMAP_RETIRED_NODE) {

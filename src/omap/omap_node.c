@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/le.h"
 
 static size_t node_size(uint32_t level)
 {
@@ -82,22 +83,13 @@ struct omap_node *omap_node_own(struct omap_heap *heap, struct omap_node *node)
     struct omap_node *copy = omap_node_new(heap, node->level);
     copy->count = node->count;
     copy->skip = node->skip;
+    memcpy(copy->common, node->common, sizeof(copy->common));
     slots_copy(copy, 0, node, 0, node->count);
     omap_retire(heap, OMAP_RETIRED_NODE, node);
     return copy;
 }
 
 /* --- totals --- */
-
-void omap_total_add(struct omap_total *total, const struct omap_total *more)
-{
-    total->count += more->count;
-    total->digest += more->digest;
-    total->size += more->size;
-    if (more->index_max > total->index_max) {
-        total->index_max = more->index_max;
-    }
-}
 
 void omap_node_sum(const struct omap_node *node, struct omap_total *ret)
 {
@@ -120,10 +112,7 @@ static uint64_t hint_of(struct rk_bytes key, uint32_t skip)
 {
     uint64_t hint = 0;
     if (key.size >= skip + 8) {
-        for (uint32_t i = 0; i < 8; i++) {
-            hint = hint << 8 | key.data[skip + i];
-        }
-        return hint;
+        return __builtin_bswap64(rk_le_u64(&key.data[skip]));
     }
     for (uint32_t i = 0; i < 8; i++) {
         hint = hint << 8 | (skip + i < key.size ? key.data[skip + i] : 0U);
@@ -131,11 +120,17 @@ static uint64_t hint_of(struct rk_bytes key, uint32_t skip)
     return hint;
 }
 
+/* Returns the bytes that all keys of the node have in common. `slot` holds one of these keys. */
+static const uint8_t *node_common(const struct omap_node *node, uint32_t slot)
+{
+    return node->skip <= OMAP_COMMON_SIZE ? node->common : omap_item_key(node->keys[slot]).data;
+}
+
 /* Compares `key` with the bytes that all keys of the node have in common. */
 static int node_compare_skipped(const struct omap_node *node, struct rk_bytes key)
 {
-    struct rk_bytes skipped = omap_item_key(node->keys[keys_first(node)]);
-    skipped.size = node->skip;
+    const struct rk_bytes skipped = {.data = node_common(node, keys_first(node)),
+                                     .size = node->skip};
     const struct rk_bytes start = {.data = key.data,
                                    .size = key.size < node->skip ? key.size : node->skip};
     return omap_bytes_compare(start, skipped);
@@ -218,8 +213,11 @@ uint32_t omap_node_cut_slot(const struct omap_node *node, struct omap_cut cut)
 {
     uint32_t low = keys_first(node);
     uint32_t high = node->count;
-    if (low < high && node->skip > 0 && node_compare_skipped(node, cut.key) != 0) {
-        return omap_cut_is_above(cut, node->keys[low]) ? high - low : 0;
+    const int skipped = low < high && node->skip > 0 ? node_compare_skipped(node, cut.key) : 0;
+    if (skipped != 0) {
+        const bool is_above = skipped > 0 || (cut.side == OMAP_AFTER_PREFIX &&
+                                              omap_cut_is_above(cut, node->keys[low]));
+        return is_above ? high - low : 0;
     }
     const uint64_t hint = low < high ? hint_of_cut(cut, node->skip) : 0;
     while (low < high) {
@@ -243,11 +241,17 @@ static void node_rehint(struct omap_node *node)
     if (first >= node->count) {
         return;
     }
+    for (uint32_t slot = first; slot < node->count; slot++) {
+        omap_prefetch(node->keys[slot], 2 * OMAP_CACHE_LINE_SIZE);
+    }
     const struct rk_bytes low = omap_item_key(node->keys[first]);
     const struct rk_bytes high = omap_item_key(node->keys[node->count - 1]);
     while (node->skip < low.size && node->skip < high.size &&
            low.data[node->skip] == high.data[node->skip]) {
         node->skip++;
+    }
+    if (node->skip <= OMAP_COMMON_SIZE) {
+        memcpy(node->common, low.data, node->skip);
     }
     for (uint32_t slot = first; slot < node->count; slot++) {
         node->hints[slot] = hint_of(omap_item_key(node->keys[slot]), node->skip);
@@ -273,11 +277,8 @@ static void node_set_key(struct omap_node *node, uint32_t slot, struct omap_item
         node_rehint(node);
         return;
     }
-    const uint32_t other = slot == first ? first + 1 : first;
-    struct rk_bytes skipped = omap_item_key(node->keys[other]);
-    RK_ASSERT(skipped.size >= node->skip);
-    if (key.size >= node->skip &&
-        (node->skip == 0 || memcmp(key.data, skipped.data, node->skip) == 0)) {
+    const uint8_t *common = node_common(node, slot == first ? first + 1 : first);
+    if (key.size >= node->skip && memcmp(key.data, common, node->skip) == 0) {
         node->hints[slot] = hint_of(key, node->skip);
     } else {
         node_rehint(node);

@@ -6,7 +6,8 @@
  * Every node has at least one entry. All leaves are on level 0.
  *
  * To compare without leaving the node, it keeps 8 bytes of each key as a big-endian number, taken
- * behind the `skip` bytes that all its keys have in common.
+ * behind the `skip` bytes that all its keys have in common. It also has a copy of the common bytes if
+ * they fit, because reading them from an item would cost a cache miss on every level.
  */
 #ifndef RK_OMAP_OMAP_NODE_H
 #define RK_OMAP_OMAP_NODE_H
@@ -20,6 +21,8 @@
 enum {
     OMAP_FANOUT = 32,
     OMAP_FILL_MIN = 8, /* below it a deletion joins the node with a neighbour */
+    OMAP_COMMON_SIZE = 42,
+    OMAP_CACHE_LINE_SIZE = 64,
 };
 
 /* Numbers kept only when they are not the usual one, in this order behind the fixed part. */
@@ -44,6 +47,7 @@ struct omap_node {
     uint16_t count;   /* entries, 1 .. OMAP_FANOUT */
     uint16_t level;   /* 0: leaf */
     uint16_t skip;    /* bytes that all keys have in common; maybe not all of them */
+    uint8_t common[OMAP_COMMON_SIZE];
     uint64_t hints[OMAP_FANOUT];
     struct omap_item *keys[OMAP_FANOUT]; /* leaf: items. Branch: separators, keys[0] is NULL */
 };
@@ -75,6 +79,37 @@ static inline struct omap_total omap_item_total(const struct omap_item *item)
                                .size = omap_size_of(item->key_size, item->value_size)};
 }
 
+static inline void omap_total_add(struct omap_total *total, const struct omap_total *more)
+{
+    total->count += more->count;
+    total->digest += more->digest;
+    total->size += more->size;
+    if (more->index_max > total->index_max) {
+        total->index_max = more->index_max;
+    }
+}
+
+/* In a large map, the time goes into cache misses. This lets them overlap. */
+static inline void omap_prefetch(const void *start, size_t size)
+{
+#pragma GCC unroll 16
+    for (size_t offset = 0; offset < size; offset += OMAP_CACHE_LINE_SIZE) {
+        __builtin_prefetch((const uint8_t *)start + offset);
+    }
+}
+
+/* Returns a child of the branch, and prefetches the parts of it that a search reads. */
+static inline struct omap_node *omap_descend(const struct omap_node *branch, uint32_t slot)
+{
+    struct omap_node *child = ((const struct omap_branch *)branch)->children[slot];
+
+    omap_prefetch(child, sizeof(*child) + OMAP_CACHE_LINE_SIZE - 1);
+    if (branch->level > 1) {
+        omap_prefetch(((struct omap_branch *)child)->children, sizeof(child) * OMAP_FANOUT);
+    }
+    return child;
+}
+
 /* Nodes. */
 struct omap_node *omap_node_new(struct omap_heap *heap, uint32_t level);
 void omap_node_free(struct omap_heap *heap, struct omap_node *node); /* it alone, at once */
@@ -85,7 +120,6 @@ struct omap_node *omap_node_own(struct omap_heap *heap, struct omap_node *node);
 struct omap_branch *omap_branch(struct omap_node *node);                  /* level > 0 (asserted) */
 const struct omap_branch *omap_branch_read(const struct omap_node *node); /* the same */
 void omap_node_sum(const struct omap_node *node, struct omap_total *ret);
-void omap_total_add(struct omap_total *total, const struct omap_total *more);
 
 /* NULL: the leaf has no such key. */
 const struct omap_item *omap_leaf_find(const struct omap_node *leaf, struct rk_bytes key);

@@ -4,15 +4,7 @@
 #include "omap/omap.h"
 #include "omap/omap_node.h"
 
-enum { PREFETCH_DISTANCE = 4, CACHE_LINE_SIZE = 64, ITEM_PREFETCH_SIZE = 2 * CACHE_LINE_SIZE };
-
-/* In a large map, the time goes into cache misses. This lets them overlap. */
-static void prefetch(const void *start, size_t size)
-{
-    for (size_t offset = 0; offset < size; offset += CACHE_LINE_SIZE) {
-        __builtin_prefetch((const uint8_t *)start + offset);
-    }
-}
+enum { PREFETCH_DISTANCE = 4, ITEM_PREFETCH_SIZE = 2 * OMAP_CACHE_LINE_SIZE };
 
 const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes key)
 {
@@ -21,7 +13,7 @@ const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes 
         return NULL;
     }
     while (node->level > 0) {
-        node = omap_branch_read(node)->children[omap_branch_slot(node, key)];
+        node = omap_descend(node, omap_branch_slot(node, key));
     }
     return omap_leaf_find(node, key);
 }
@@ -56,7 +48,7 @@ static void sum_after(struct omap_total *total, const struct omap_node *node, st
     while (node->level > 0) {
         const uint32_t slot = omap_node_cut_slot(node, cut);
         sum_slots(total, node, slot + 1, node->count);
-        node = omap_branch_read(node)->children[slot];
+        node = omap_descend(node, slot);
     }
     sum_slots(total, node, omap_node_cut_slot(node, cut), node->count);
 }
@@ -66,7 +58,7 @@ static void sum_before(struct omap_total *total, const struct omap_node *node, s
     while (node->level > 0) {
         const uint32_t slot = omap_node_cut_slot(node, cut);
         sum_slots(total, node, 0, slot);
-        node = omap_branch_read(node)->children[slot];
+        node = omap_descend(node, slot);
     }
     sum_slots(total, node, 0, omap_node_cut_slot(node, cut));
 }
@@ -91,7 +83,7 @@ struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut
     uint32_t from = omap_node_cut_slot(node, low);
     uint32_t to = omap_node_cut_slot(node, high);
     while (node->level > 0 && from == to) {
-        node = omap_branch_read(node)->children[from];
+        node = omap_descend(node, from);
         from = omap_node_cut_slot(node, low);
         to = omap_node_cut_slot(node, high);
     }
@@ -100,8 +92,8 @@ struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut
         return total;
     }
     sum_slots(&total, node, from + 1, to);
-    sum_after(&total, omap_branch_read(node)->children[from], low);
-    sum_before(&total, omap_branch_read(node)->children[to], high);
+    sum_after(&total, omap_descend(node, from), low);
+    sum_before(&total, omap_descend(node, to), high);
     return total;
 }
 
@@ -118,7 +110,7 @@ const struct omap_item *omap_item_at_size(const struct omap_node *root, uint64_t
         } else if (node->level == 0) {
             return node->keys[slot];
         } else {
-            node = omap_branch_read(node)->children[slot];
+            node = omap_descend(node, slot);
             slot = 0;
         }
     }
@@ -165,7 +157,7 @@ struct omap_place omap_first_after(const struct omap_node *root, struct omap_cut
         if (slot + 1 < node->count) {
             next = branch->children[slot + 1];
         }
-        node = branch->children[slot];
+        node = omap_descend(node, slot);
     }
     const uint32_t slot = omap_node_cut_slot(node, cut);
     if (slot < node->count) {
@@ -187,21 +179,23 @@ struct omap_place omap_last_before(const struct omap_node *root, struct omap_cut
         if (slot > 0) {
             previous = branch->children[slot - 1];
         }
-        node = branch->children[slot];
+        node = omap_descend(node, slot);
     }
     const uint32_t slot = omap_node_cut_slot(node, cut);
     if (slot == 0 && previous == NULL) {
         return place_none();
     }
     const struct omap_node *leaf = slot > 0 ? node : rightmost_leaf(previous);
-    return omap_place_at(leaf, (slot > 0 ? slot : leaf->count) - 1);
+    const struct omap_place place = omap_place_at(leaf, (slot > 0 ? slot : leaf->count) - 1);
+    omap_prefetch(place.item, ITEM_PREFETCH_SIZE);
+    return place;
 }
 
 struct omap_place omap_next(const struct omap_node *root, struct omap_place place)
 {
     RK_ASSERT(place.item != NULL);
     if (place.slot + PREFETCH_DISTANCE < place.leaf->count) {
-        prefetch(place.leaf->keys[place.slot + PREFETCH_DISTANCE], ITEM_PREFETCH_SIZE);
+        omap_prefetch(place.leaf->keys[place.slot + PREFETCH_DISTANCE], ITEM_PREFETCH_SIZE);
     }
     if (place.slot + 1 < place.leaf->count) {
         return omap_place_at(place.leaf, place.slot + 1);

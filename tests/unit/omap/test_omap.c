@@ -11,7 +11,7 @@
 #include "support/quick.h"
 #include "support/run.h"
 
-enum { MODEL_MAX = 4096, KEY_MAX = 24 };
+enum { MODEL_MAX = 4096, KEY_MAX = OMAP_COMMON_SIZE + 8 };
 
 struct model_entry {
     uint8_t key[KEY_MAX];
@@ -248,7 +248,9 @@ static void check_prefix(const struct omap_node *root, const struct model *expec
 static struct rk_bytes random_key(uint8_t *bytes, uint32_t size_min)
 {
     static const uint8_t alphabet[] = {0x00, 'a', 'b', '/', 0xff};
-    const uint32_t common = rk_prng_chance(&prng, 500) ? 9 : 0; /* beyond one hint */
+    /* Common prefixes beyond one hint, and around the size that a node can store. */
+    static const uint32_t commons[] = {0, 0, 9, OMAP_COMMON_SIZE - 1};
+    const uint32_t common = commons[rk_prng_below(&prng, sizeof(commons) / sizeof(commons[0]))];
     const uint32_t size = size_min + (uint32_t)rk_prng_below(&prng, 6);
     memset(bytes, 'c', common);
     for (uint32_t i = common; i < common + size; i++) {
