@@ -260,7 +260,7 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
 
     for (uint32_t i = 0; i < WINDOW_KEYS && freed < wanted && victim_covers(victim, key); i++) {
         const struct omap_total held = held_by(versions, key);
-        if (held.size > victim->size_to_keep && (i == 0 || held.count >= VICTIM_BUSY_RECORDS)) {
+        if (held.size > victim->size_to_keep && (i == 0 || held.count >= victim->count_min)) {
             const uint64_t excess = held.size - victim->size_to_keep;
             const struct bounds bounds = {.count = held.count - 1 < ENTRY_WORK_MAX ? held.count - 1
                                                                                    : ENTRY_WORK_MAX,

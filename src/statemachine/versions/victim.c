@@ -2,7 +2,11 @@
 
 #include "statemachine/versions/rows.h"
 
-enum { SAMPLES_COUNT = 16 };
+enum {
+    SAMPLES_COUNT = 16,
+    BUSY_RECORDS = 8,  /* a key with so many records is busy */
+    LARGE_SIZE = 2048, /* a key with several records of this total size is large */
+};
 
 struct sample {
     struct rk_bytes key;
@@ -36,7 +40,7 @@ static void take_samples(const struct omap_node *records, uint64_t seed, struct 
 
 static bool is_busy(const struct sample *sample)
 {
-    return sample->held.count >= VICTIM_BUSY_RECORDS;
+    return sample->held.count >= BUSY_RECORDS;
 }
 
 /* Busy keys count double, so they lose versions before a larger prefix of quiet keys does. */
@@ -129,6 +133,27 @@ static const struct sample *largest(const struct samples *samples, uint64_t coun
     return found;
 }
 
+/* Halves the largest keys with at least `count_min` records. Returns false unless a quarter of the samples have so
+ * many records and `size_min` bytes. */
+static bool choose_largest(const struct samples *samples, uint64_t count_min, uint64_t size_min,
+                           struct victim *victim)
+{
+    const struct sample *key = largest(samples, count_min);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        const struct omap_total *held = &samples->items[i].held;
+        count += held->count >= count_min && held->size >= size_min;
+    }
+    if (key == NULL || 4 * count < samples->count) {
+        return false;
+    }
+    victim->first = key->key;
+    victim->size_to_keep = key->held.size / 2;
+    victim->count_min = count_min;
+    return true;
+}
+
 /* Starts at the oldest sample, and evicts up to the median position. */
 static void choose_oldest(const struct samples *samples, struct victim *victim)
 {
@@ -161,17 +186,15 @@ struct victim victim_choose(const struct omap_node *records, uint64_t seed)
         return (struct victim){.first = key->key,
                                .prefix = key->key,
                                .is_flat = true,
-                               .size_to_keep = key->held.size / 2};
+                               .size_to_keep = key->held.size / 2,
+                               .count_min = BUSY_RECORDS};
     }
     const uint32_t total_weight = weight_in(&samples, &victim);
     while (!victim.is_flat && narrow(&samples, total_weight, &victim)) {
     }
-    const uint32_t busy_count = weight_in(&samples, &victim) - samples.count;
-    key = largest(&samples, VICTIM_BUSY_RECORDS);
-    if (key != NULL && 4 * busy_count >= samples.count) {
-        victim.first = key->key;
-        victim.size_to_keep = key->held.size / 2;
-    } else {
+    /* Many busy keys with large values fill the history before any of them has BUSY_RECORDS. */
+    if (!choose_largest(&samples, BUSY_RECORDS, 0, &victim) &&
+        !choose_largest(&samples, 2, LARGE_SIZE, &victim)) {
         choose_oldest(&samples, &victim);
     }
     return victim;

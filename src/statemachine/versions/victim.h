@@ -3,7 +3,8 @@
  * The choice is made from samples that are evenly spaced by size, so recording a write maintains no ranking:
  *   1. A key with more than a sixteenth of the history loses its oldest versions.
  *   2. Otherwise the search narrows to the largest prefix, as long as that has a quarter of the samples.
- *   3. There, busy keys lose their oldest versions. If there are few, the oldest records of all keys go.
+ *   3. There, busy keys lose their oldest versions. If there are few, large keys do. If there are few of those too,
+ *      the oldest records of all keys go.
  *
  * Thread: any, on a held root.
  */
@@ -12,13 +13,12 @@
 
 #include "omap/omap.h"
 
-enum { VICTIM_BUSY_RECORDS = 8 }; /* a key with so many records is busy */
-
 struct victim {
     struct rk_bytes first;  /* the key at which eviction starts */
     struct rk_bytes prefix; /* eviction stops at the first key outside it */
     bool is_flat;           /* or at the first key with a separator after the prefix */
-    uint64_t size_to_keep;  /* of each busy key; 0: evict by position instead */
+    uint64_t size_to_keep;  /* of each key; 0: evict by position instead */
+    uint64_t count_min;     /* keys with fewer records keep all, except for the first key */
     uint64_t position;      /* records up to this position are evicted */
 };
 
