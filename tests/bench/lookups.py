@@ -3,10 +3,13 @@
 
 Measures service lookups and listings on one RaftKV node and, if CONSUL names its program, on one Consul
 server. The two servers take turns for each row. Also measures the cost of a change to a service with many
-watch streams. Fails if RaftKV rejects a request. Needs wrk and 2,100 file descriptors."""
+watch streams. Fails if RaftKV rejects a request. A slow server is measured for longer than SECONDS.
+Needs wrk and 2,100 file descriptors."""
+import concurrent.futures
 import contextlib
 import http.client
 import json
+import math
 import os
 import re
 import resource
@@ -26,6 +29,8 @@ from programs import cpu_s, environment_prepare, free_port, require, running, wa
 
 SIZES = (10, 200, 1000)
 CHANGE_INTERVAL_S = 0.01
+REQUESTS_PER_CLIENT_MIN = 10
+SECONDS_MAX = 16
 STREAMS = 200
 STREAM_CHANGES = 50
 READ_RULES = " ".join(f'{kind}_prefix "" {{ policy = "read" }}' for kind in ("service", "node"))
@@ -133,10 +138,15 @@ def started(build: str, has_acls: bool) -> Iterator[list[Server]]:
 
 
 class Result(NamedTuple):
-    rate: float
-    cpu_us: float
+    successes: int
     failures: int
-    change_rate: float
+    seconds: float
+    cpu_s: float
+    changes: int
+
+    @property
+    def rate(self) -> float:
+        return self.successes / self.seconds
 
 
 def keep_changing(server: Server, size: int, is_over: threading.Event) -> None:
@@ -146,30 +156,37 @@ def keep_changing(server: Server, size: int, is_over: threading.Event) -> None:
         due += CHANGE_INTERVAL_S
 
 
-def measure(server: Server, case: Case, seconds: int) -> Result:
-    seconds *= 3 if case.clients >= 1000 else 1  # wrk does not count the requests that are open at the end
+def measure_once(server: Server, case: Case, seconds: int) -> Result:
     is_over = threading.Event()
-    writer = threading.Thread(target=keep_changing, args=(server, case.changing_size, is_over))
     server.connection.close()  # the server may have closed it meanwhile
-    cpu_before, changes_before = cpu_s([server.process]), server.changes
-    writer.start()
-    try:
-        text = subprocess.check_output(
-            ["wrk", "-t1", f"-c{case.clients}", f"-d{seconds}s", "--timeout", "30s",
-             "-H", f"Accept-Encoding: {case.encoding}", "-H", f"X-Consul-Token: {server.token}",
-             f"http://127.0.0.1:{server.port}/v1/{case.path}"], text=True)
-    finally:
-        is_over.set()
-        writer.join()
-    cpu = cpu_s([server.process]) - cpu_before
+    cpu_before, changes_before, began = cpu_s([server.process]), server.changes, time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writer = pool.submit(keep_changing, server, case.changing_size, is_over)
+        try:
+            text = subprocess.check_output(
+                ["wrk", "-t1", f"-c{case.clients}", f"-d{seconds}s", "--timeout", "30s",
+                 "-H", f"Accept-Encoding: {case.encoding}", "-H", f"X-Consul-Token: {server.token}",
+                 f"http://127.0.0.1:{server.port}/v1/{case.path}"], text=True)
+        finally:
+            is_over.set()
+        took_s, cpu = time.monotonic() - began, cpu_s([server.process]) - cpu_before
+        writer.result()
     rejected = sum(map(int, re.findall(r"responses: (\d+)", text)))
     broken = sum(map(int, re.findall(r"(?:connect|read|write|timeout) (\d+)", text)))
     count = int(re.findall(r"(\d+) requests in", text)[0])
-    require(count > rejected, f"{case.name}: no request to {server.process.args[0]!r} succeeded\n{text}")
-    rate = float(re.findall(r"Requests/sec:\s*([\d.]+)", text)[0]) * (count - rejected) / count
-    wait_for("the server to finish abandoned requests", lambda: is_idle(server), every_s=0)
-    return Result(rate, cpu / (count - rejected) * 1e6, rejected + broken,
-                  (server.changes - changes_before) / seconds)
+    rate = float(re.findall(r"Requests/sec:\s*([\d.]+)", text)[0])
+    wait_for("the server to finish abandoned requests", lambda: is_idle(server), timeout_s=120, every_s=0)
+    return Result(count - rejected, rejected + broken, count / rate if rate else took_s, cpu,
+                  server.changes - changes_before)
+
+
+def measure(server: Server, case: Case, seconds: int) -> Result:
+    """wrk does not count the requests that are open at the end, so a short run understates a slow server."""
+    wanted = REQUESTS_PER_CLIENT_MIN * case.clients
+    result = measure_once(server, case, seconds)
+    if result.successes >= wanted or result.failures > 0 or seconds >= SECONDS_MAX:
+        return result
+    return measure_once(server, case, min(SECONDS_MAX, math.ceil(seconds * wanted / (result.successes + 1))))
 
 
 def is_idle(server: Server) -> bool:
@@ -180,12 +197,14 @@ def is_idle(server: Server) -> bool:
 
 def row(servers: list[Server], case: Case, seconds: int) -> list[str]:
     ours, *others = results = [measure(server, case, seconds) for server in servers]
-    require(ours.failures == 0, f"{case.name}: {ours.failures} requests to RaftKV failed")
+    require(ours.successes > 0 and ours.failures == 0, f"{case.name}: RaftKV failed: {ours}")
     cells = [case.name]
     for result in results:
-        changes = f" ({result.change_rate:.0f} changes/s)" if case.changing_size else ""
-        cells += [f"{result.rate:,.0f}{changes}", f"{result.cpu_us:,.0f}"]
-    cells += [f"{ours.rate / other.rate:.1f}" for other in others]
+        notes = f" ({result.changes / result.seconds:.0f} changes/s)" if case.changing_size else ""
+        notes += f" ({result.failures:,} failed)" if result.failures else ""
+        cells += [f"{result.rate:,.0f}{notes}",
+                  f"{result.cpu_s / result.successes * 1e6:,.0f}" if result.successes else "n/a"]
+    cells += [f"{ours.rate / other.rate:.1f}" if other.successes else "n/a" for other in others]
     print(*cells, sep="  ", file=sys.stderr)
     return cells
 
@@ -233,8 +252,8 @@ def main() -> None:
     titles = ["request", "RaftKV requests/s", "RaftKV CPU µs", "Consul requests/s", "Consul CPU µs", "ratio"]
     stream_titles = ["instances", "CPU ms per change", f"ms until all {STREAMS} streams have the event"]
     print("\n".join([*table(titles[:len(rows[0])], rows), "", *table(stream_titles, stream_rows), ""]))
-    print(f"Each rate was measured for {seconds} s ({3 * seconds} s with 1,000 clients). "
-          "RaftKV rejected no request.")
+    print(f"Each rate was measured for {seconds} s, or for up to {SECONDS_MAX} s if the server completed "
+          f"fewer than {REQUESTS_PER_CLIENT_MIN} requests per client. RaftKV rejected no request.")
     if os.getenv("CONSUL"):
         version = subprocess.check_output([os.environ["CONSUL"], "version"], text=True).splitlines()[0]
         print(f"The comparison is with {version}.")
