@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "http/server_internal.h"
 
 enum {
     SPARES_MAX = 256,
@@ -92,4 +93,9 @@ void http_exchange_put_back(struct http_exchange_pool *pool, struct http_exchang
     exchange->next_spare = pool->spares;
     pool->spares = exchange;
     pool->spares_count++;
+}
+
+uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange)
+{
+    return http_watch_unsent_ms(&exchange->connection->watch);
 }

@@ -126,6 +126,17 @@ static uint64_t bytes_acknowledged(int socket)
     return info.tcpi_bytes_acked;
 }
 
+uint32_t http_watch_unsent_ms(const struct http_watch *watch)
+{
+    struct tcp_info info = {.tcpi_last_data_sent = 0};
+    socklen_t size = sizeof info;
+
+    if (getsockopt(watch->socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+        return UINT32_MAX;
+    }
+    return info.tcpi_last_data_sent;
+}
+
 static bool answer_may_go_on(struct http_watch *watch)
 {
     const uint64_t acknowledged = bytes_acknowledged(watch->socket);

@@ -83,6 +83,9 @@ struct http_watch *http_reaper_next(const struct http_reaper *reaper,
 /* When something may expire; UINT64_MAX when nothing can. */
 uint64_t http_reaper_deadline_ms(const struct http_reaper *reaper);
 
+/* The time since the kernel last sent data on the watched socket; UINT32_MAX if it cannot tell. */
+uint32_t http_watch_unsent_ms(const struct http_watch *watch);
+
 /* The next watch whose time is up, now in HTTP_PHASE_NONE: its connection is to be closed. NULL:
  * no more. */
 struct http_watch *http_reaper_expired(struct http_reaper *reaper, uint64_t now_ms);

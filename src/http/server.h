@@ -116,6 +116,8 @@ void http_exchange_suspend(struct http_exchange *exchange);
 void http_exchange_hold(struct http_exchange *exchange);
 /* Whether the peer went away while the exchange was held. */
 bool http_exchange_is_orphan(const struct http_exchange *exchange);
+/* While a response is sent: the time since the peer last had room for more of it. */
+uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange);
 
 /* For a stream, in its read(), that has nothing to send now and returns HTTP_STREAM_WAIT: the exchange
  * goes on when http_server_complete() has come. on_complete then answers nothing: it returns, and

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/min.h"
 #include "options/memory.h"
 #include "server/gateway_internal.h"
 
@@ -39,6 +40,7 @@ struct held_stream {
     struct http_stream stream; /* first */
     struct http_stream *inner; /* NULL: aborted */
     struct gateway_loop *loop;
+    struct http_exchange *exchange; /* NULL: it has ended */
     uint32_t slot;
     uint64_t memory_at_start;
     uint64_t read_ms; /* when its connection last took data */
@@ -82,14 +84,34 @@ void gateway_held_begin(struct call *call, uint32_t slot, struct http_response *
     held->stream = (struct http_stream){.read = held_read, .close = held_close};
     held->inner = response->stream;
     held->loop = loop;
+    held->exchange = call->request.exchange;
     held->slot = slot;
     held->memory_at_start = node_state_bytes(loop->gateway->node);
     held->read_ms = rk_monotonic_ms();
     held->is_backup = call->api.is_backup;
     call->read.turn = NULL; /* the stream may outlive the call */
+    call->read.slot = slot;
     gateway_slot_hold(loop, slot);
     loop->held[slot] = held;
     response->stream = &held->stream;
+}
+
+void gateway_held_end(const struct call *call)
+{
+    struct held_stream *held = call->loop->held[call->read.slot];
+
+    if (held != NULL && held->exchange == call->request.exchange) {
+        held->exchange = NULL;
+    }
+}
+
+/* The socket's buffer holds megabytes, so a slow client can read for many seconds before the stream is read again. */
+static void progress_refresh(struct held_stream *held, uint64_t now_ms)
+{
+    if (held->exchange != NULL && now_ms - held->read_ms >= STALLED_MS) {
+        held->read_ms =
+            now_ms - rk_min_u64(now_ms - held->read_ms, http_exchange_stalled_ms(held->exchange));
+    }
 }
 
 /* Backups are exempt, because the HTTP server enforces a minimum rate for them. */
@@ -100,14 +122,15 @@ void gateway_held_make_room(struct gateway_loop *loop)
     if (TAILQ_EMPTY(&loop->streams.waiters) || loop->streams.free_count > 0) {
         return;
     }
+    const uint64_t now_ms = rk_monotonic_ms();
     for (uint32_t slot = 0; slot < GATEWAY_SLOTS_PER_LOOP; slot++) {
         struct held_stream *held = loop->held[slot];
-        if (held != NULL && !held->is_backup &&
-            (slowest == NULL || held->read_ms < slowest->read_ms)) {
-            slowest = held;
+        if (held != NULL && !held->is_backup) {
+            progress_refresh(held, now_ms);
+            slowest = slowest == NULL || held->read_ms < slowest->read_ms ? held : slowest;
         }
     }
-    const uint64_t stalled_ms = slowest == NULL ? 0 : rk_monotonic_ms() - slowest->read_ms;
+    const uint64_t stalled_ms = slowest == NULL ? 0 : now_ms - slowest->read_ms;
     if (stalled_ms >= STALLED_MS) {
         rk_log(RK_LOG_WARN, "quota", "stalled_response_aborted", RK_U64("stalled_ms", stalled_ms),
                RK_END);

@@ -34,7 +34,7 @@ struct call_read {
     struct gateway_turns *turn;    /* of which it has one, or NULL */
     struct cached_response *entry; /* a reference to its response, or NULL */
     struct http_stream *source;    /* owned; not NULL while this call renders `entry` */
-    uint32_t slot;                 /* holds the root of `source` */
+    uint32_t slot;                 /* holds the root of `source`, or of the response's stream */
     struct gzip_packer *gzip;      /* owned; not NULL while this call compresses `entry` */
     uint32_t gzip_offset;          /* bytes of the body that were compressed */
 };
@@ -190,6 +190,8 @@ void gateway_slot_hold(struct gateway_loop *loop, uint32_t slot);
 void gateway_slot_release(struct gateway_loop *loop, uint32_t slot);
 /* Makes the stream of `response` release the root in `slot`, and the call's turn, when it is closed. */
 void gateway_held_begin(struct call *call, uint32_t slot, struct http_response *response);
+/* Detaches the call's stream, if it has one, from the exchange. */
+void gateway_held_end(const struct call *call);
 /* Aborts a stream whose client has stopped reading, if another request is waiting for its turn. */
 void gateway_held_make_room(struct gateway_loop *loop);
 /* Returns the size of the largest state that this node is expected to hold: about a third of its memory. */

@@ -298,6 +298,7 @@ void gateway_read_end(struct call *call)
     gateway_wait_cancel(call);
     gateway_turn_end(call);
     gateway_render_end(call);
+    gateway_held_end(call);
 }
 
 /* --- the loop --- */

@@ -479,6 +479,12 @@ bool http_exchange_is_orphan(const struct http_exchange *exchange)
     return false;
 }
 
+uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange)
+{
+    (void)exchange;
+    return UINT32_MAX;
+}
+
 bool http_server_is_draining(const struct http_server *server)
 {
     return server->host->world->is_over;
