@@ -1,4 +1,4 @@
-"""listings.py cache LEADER FOLLOWER | crowds NODE
+"""listings.py cache LEADER FOLLOWER | snapshot LEADER PID LOG FOLLOWER PID LOG | crowds NODE
 
 The cases of cached_responses_are_current.sh and large_reads_wait_their_turn.sh. Each node has one HTTP
 thread, and so one cache. RK_SEED selects another sequence of random writes."""
@@ -9,8 +9,10 @@ import http.client
 import itertools
 import json
 import os
+import pathlib
 import random
 import re
+import signal
 import socket
 import sys
 import threading
@@ -225,6 +227,55 @@ def cache(leader: str, follower: str) -> None:
     reads_are_linearizable(root, follower)
 
 
+def events_until(stream: http.client.HTTPResponse, *texts: bytes) -> None:
+    missing = set(texts)
+    while missing:
+        line = stream.readline()
+        assert line, f"the stream ended without {missing}"
+        missing = {text for text in missing if text not in line}
+
+
+def snapshot_take(root: Client, pid: int, log: pathlib.Path) -> None:
+    taken = log.read_text().count("event=taken")
+    for number in range(10):
+        root.put("kv/filler", number)
+    os.kill(pid, signal.SIGUSR1)
+    wait_for("a snapshot", lambda: log.read_text().count("event=taken") > taken)
+
+
+def snapshot(leader: str, leader_pid: str, leader_log: str, follower: str, pid: str, log: str) -> None:
+    """A follower learns of changes only from a snapshot. Its cache and its watch streams must notice them."""
+    def register(host: str, output: str) -> None:
+        root.put("catalog/register", {"Node": host, "Address": "127.0.0.1", "Service": {"Service": "late"},
+                                      "Check": {"Name": "c", "ServiceID": "late", "Output": output}})
+
+    root, reader = Client(leader, ROOT), Client(follower, ROOT)
+    paths = ["health/service/late", "catalog/nodes", "kv/late/?recurse"]
+    for host in "abcde":
+        register(f"late-{host}", "old")
+        root.put(f"kv/late/{host}", b"old")
+    before = [reader.get(path) for path in paths]
+    stream = Client(follower, ROOT).send("GET", "watch-service/late").connection.getresponse()
+    events_until(stream, b"event: listed")
+    installed = pathlib.Path(log).read_text().count("event=installed")
+
+    os.kill(int(pid), signal.SIGSTOP)
+    try:
+        for number in range(40):  # more than the leader sends ahead
+            root.put("kv/filler", bytes([number]) * 500000)
+        register("late-b", "new output")
+        root.put("catalog/deregister", {"Node": "late-d"})
+        root.send("DELETE", "kv/late/c").receive()
+        for _ in range(2):  # the log is kept from the snapshot before the last
+            snapshot_take(root, int(leader_pid), pathlib.Path(leader_log))
+    finally:
+        os.kill(int(pid), signal.SIGCONT)
+    events_until(stream, b"new output", b"event: delete", b'"late-d"')
+    wait_for("the installation", lambda: pathlib.Path(log).read_text().count("event=installed") > installed)
+    for path, old in zip(paths, before):
+        assert old.body != reader.get(path).body == root.get(path).body, path
+
+
 # --- large_reads_wait_their_turn.sh ---
 
 def crowd_is_served(address: str, paths: list[str]) -> None:
@@ -267,14 +318,29 @@ def stall(address: str, path: str) -> socket.socket:
 
 
 def stalled_readers_do_not_starve_others(client: Client) -> None:
-    """The listing is too large for the cache, and the stalled readers take all 55 streams."""
+    """The listing is too large for the cache. One slow reader and 54 stalled ones take all streams."""
+    def read_slowly() -> bytes:
+        parts = []
+        while not is_over.wait(0.02):
+            parts.append(slow.read(1024))
+        return b"".join(parts) + slow.read()
+
     for number in range(14):
         client.put(f"kv/huge/{number}", b"x" * 500000)
-    stalled = [stall(client.address, "kv/huge/?recurse") for _ in range(55)]
-    for line in stalled:
-        assert line.recv(12) == b"HTTP/1.1 200"
-    assert client.get(unique("kv/medium/?recurse")).status == 200
-    assert len(json.loads(client.get("kv/huge/?recurse").body)) == 14
+    is_over = threading.Event()
+    slow = http.client.HTTPResponse(stall(client.address, "kv/huge/?recurse"))
+    slow.begin()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        slow_body = pool.submit(read_slowly)
+        try:
+            stalled = [stall(client.address, "kv/huge/?recurse") for _ in range(54)]
+            for line in stalled:
+                assert line.recv(12) == b"HTTP/1.1 200"
+            assert client.get(unique("kv/medium/?recurse")).status == 200
+            body = client.get("kv/huge/?recurse").body
+        finally:
+            is_over.set()
+        assert len(json.loads(body)) == 14 and slow_body.result() == body
     assert client.metric("response_cache_bytes") <= 32 << 20
 
 
@@ -295,4 +361,4 @@ def crowds(address: str) -> None:
 
 
 if __name__ == "__main__":
-    {"cache": cache, "crowds": crowds}[sys.argv[1]](*sys.argv[2:])
+    {"cache": cache, "snapshot": snapshot, "crowds": crowds}[sys.argv[1]](*sys.argv[2:])
