@@ -37,8 +37,9 @@ THREADS = ["rk-http", "rk-node", "rk-disk"]
 
 def wrk(cluster, op, clients, seconds):
     """Rate, p50 and p99 in ms."""
-    out = subprocess.run(["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "-s", f"{HERE}/{op}.lua",
-                          cluster.url(cluster.leader)], check=True, capture_output=True, text=True).stdout
+    out = subprocess.run(["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "--timeout", "10s",
+                          "-s", f"{HERE}/{op}.lua", cluster.url(cluster.leader)],
+                         check=True, capture_output=True, text=True).stdout
     rate, p50, p99, bad = out.strip().split("\n")[-1].split()
     if bad != "0":
         raise SystemExit(f"{op} with {clients} clients: {bad} bad answers")
