@@ -14,6 +14,27 @@ static void check_same(const struct rk_buf *buf, struct rk_bytes bytes)
     RK_ASSERT(memcmp(buf->data, bytes.data, bytes.size) == 0);
 }
 
+/* Applies two entries: one enables the key history, and one gives it a record. */
+static void start_key_history(struct sm *sm)
+{
+    const struct sm_command commands[] = {
+        {.type = SM_COMMAND_VERSIONS_CONFIG,
+         .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}},
+        {.type = SM_COMMAND_KV_PUT, .put.key = {.data = (const uint8_t *)"a", .size = 1}},
+    };
+
+    for (raft_index index = 1; index <= 2; index++) {
+        const struct sm_place place = {.term = 1, .index = index, .time_ms = index};
+        struct sm_result result;
+        struct rk_buf buf;
+        rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
+        sm_command_encode(&commands[index - 1], &buf);
+        RK_ASSERT(sm_apply(sm, &place, rk_buf_bytes(&buf), &result) == RK_OK);
+        sm_result_done(&result);
+        rk_buf_done(&buf);
+    }
+}
+
 static void check_command(struct rk_bytes bytes)
 {
     struct sm_command command = {.type = SM_COMMAND_KV_DELETE};
@@ -29,7 +50,8 @@ static void check_command(struct rk_bytes bytes)
 
     struct sm_result result;
     struct sm *sm = sm_new();
-    for (raft_index index = 1; index <= 3; index++) {
+    start_key_history(sm);
+    for (raft_index index = 3; index <= 5; index++) {
         const struct sm_place place = {.term = 1, .index = index, .time_ms = index};
         RK_ASSERT(sm_apply(sm, &place, bytes, &result) == RK_OK);
         sm_result_done(&result);

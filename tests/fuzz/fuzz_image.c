@@ -1,12 +1,14 @@
 /* fuzz_image.c -- an image whose bytes are anything: reading stays inside them, and what is taken
  * for an image is exactly what the writer writes of the state it made. A record is a byte of type
- * and two of size before its body. */
+ * and two of size before its body. The key history of such a state must also survive commands. */
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/le.h"
+#include "base/limits.h"
 #include "fuzz/fuzz.h"
 #include "statemachine/image/image.h"
+#include "statemachine/versions/versions.h"
 
 enum { HEAD_SIZE = 3 };
 
@@ -58,9 +60,48 @@ static void check_written_the_same(struct sm *sm, struct rk_bytes rest)
     sm_image_writer_init(&writer, &root);
     while (sm_image_write(&writer, &buf, &written)) {
         const bool has_record = take_record(&rest, &type, &body);
+        if (!has_record && written == SM_IMAGE_HISTORY) {
+            break; /* the recent events are optional */
+        }
         RK_ASSERT(has_record && type == written);
         RK_ASSERT(buf.size == body.size && memcmp(buf.data, body.data, body.size) == 0);
         rk_buf_reset(&buf);
+    }
+    rk_buf_done(&buf);
+}
+
+/* The reader checks each row of the key history, but not whether the rows agree with each other. */
+static void use_key_history(struct sm *sm)
+{
+    const struct sm_root root = sm_view(sm);
+    const struct rk_bytes key = {.data = (const uint8_t *)"a/a", .size = 3};
+    const struct sm_command commands[] = {
+        {.type = SM_COMMAND_KV_REVERT,
+         .revert = {.is_prefix = true, .to = root.last_applied - 1, .guard = root.last_applied}},
+        {.type = SM_COMMAND_KV_PUT, .put.key = key},
+        {.type = SM_COMMAND_KV_FORGET, .forget.key = key},
+        {.type = SM_COMMAND_KV_DELETE_PREFIX},
+        {.type = SM_COMMAND_VERSIONS_TRIM,
+         .versions_trim = {.wall_ms = root.versions.state.wall_ms, .size_cap = 1024}},
+        {.type = SM_COMMAND_VERSIONS_TRIM, .versions_trim.wall_ms = SM_WALL_MS_MAX},
+    };
+    struct sm_place place = {.term = 1, .index = root.last_applied, .time_ms = root.time_ms};
+    struct sm_version versions[8];
+    struct sm_result result;
+    struct rk_buf buf;
+
+    if (!root.versions.state.is_enabled || root.last_applied > UINT32_MAX) {
+        return;
+    }
+    (void)sm_versions_log(&root, &(struct sm_versions_query){.scope.is_prefix = true}, versions, 8);
+    rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
+    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+        rk_buf_reset(&buf);
+        sm_command_encode(&commands[i], &buf);
+        place.index++;
+        const enum rk_status status = sm_apply(sm, &place, rk_buf_bytes(&buf), &result);
+        RK_ASSERT(status == RK_OK);
+        sm_result_done(&result);
     }
     rk_buf_done(&buf);
 }
@@ -72,6 +113,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (sm != NULL) {
         check_written_the_same(sm, bytes);
+        use_key_history(sm);
         sm_free(sm);
     }
     return 0;
