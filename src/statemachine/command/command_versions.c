@@ -244,6 +244,7 @@ static void forget_apply(struct sm *sm, const struct sm_place *place,
     const struct gap_mark newest = evict_scope(&sm->versions, scope);
     if (newest.position > 0) {
         gaps_add(&sm->versions, scope.key, scope, newest);
+        evict_to_limit(&sm->versions); /* the gap can be larger than the records were */
     }
     sm_history_forget(&sm->history, scope.key, scope.is_prefix);
 }

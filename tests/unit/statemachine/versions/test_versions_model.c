@@ -413,4 +413,6 @@ END_TEST
 TEST_SUITE(versions_model)
 {
     tcase_add_loop_test(tcase, reads_at_an_index_match_the_model, 0, SEEDS);
+    /* With this seed, a forget adds more to a full history than it removes. */
+    tcase_add_loop_test(tcase, reads_at_an_index_match_the_model, 39, 40);
 }
