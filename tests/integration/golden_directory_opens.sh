@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 and 6 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 7 still open, and replay to the same state.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -46,4 +46,21 @@ expect_field kv/lock '.[0] | [.LockIndex, .Session]' '[1,null]'
 # The query template and the token with a chosen secret still work.
 expect_field query/find-web/explain '.Query | [.Service.Service, .Service.Failover.NearestN, .Token]' '["web",2,"<hidden>"]'
 TOKEN=not-a-uuid expect_field kv/app/restored '.[0].Value' '"MQ=="'
+node_stop 1
+
+for name in level-7 level-7-snapshot; do
+    directory_open $name
+    # A revert undid a put and a delete. The two oldest versions came through two restores.
+    expect_field 'kv/app/a?history' 'map([.Cause, .Value, .Message] | join(" "))' \
+        '["revert Mg== undo","delete  oops","put Mw== ","put Mg== second","put MQ== first"]'
+    expect_field 'kv/app/a?history' '.[0].Author.Address' '"127.0.0.1"'
+    expect_field kv/app/b '.[0].Value' '"Nw=="'
+    # One old version was forgotten, and another one was too old.
+    expect_field 'kv/secret?history' 'map(.Value)' '["bmV3"]'
+    expect_field 'kv/aged?history' 'map(.Value)' '["Mg=="]'
+    expect_field history/config '[.MaxSize, .MaxVersions, .Exclude]' '[1048576,50,["cache/"]]'
+    expect_field schemas 'map([.Prefix, .Format])' '[["app/","yaml"]]'
+    as "$TOKEN" 422 PUT 1 kv/app/a -d text
+    node_stop 1
+done
 finish
