@@ -309,7 +309,9 @@ enum api_action api_begin(struct api_call *call, const struct api_options *optio
                           const struct http_request *request, const struct node_view *node,
                           struct http_response *response)
 {
-    return api_begin_at(call, NULL, true, options, request, node, response);
+    static const struct sm_root empty;
+
+    return api_begin_at(call, &empty, false, options, request, node, response);
 }
 
 static enum api_action refresh(struct api_call *call)

@@ -73,7 +73,7 @@ struct api_call {
     const struct api_route *route;
     struct api_access *access; /* borrowed; NULL: nothing is judged */
     /* This node's latest state, which may lag behind the leader's. It is set only while the route's `begin`
-     * function runs, and is NULL after api_begin(). */
+     * function runs. api_begin() passes an empty state that is not fresh. */
     const struct sm_root *root;
     bool is_fresh;      /* `root` has everything that was committed before the request arrived */
     bool is_proposal;   /* `frame` holds one, even if it is refused */

@@ -55,7 +55,7 @@ bool attribution_message_take(struct api_call *call, struct http_response *respo
         answer_text(response, 400, fault);
         return false;
     }
-    if (call->root != NULL && !sm_versions_want_annotation(call->root)) {
+    if (!sm_versions_want_annotation(call->root)) {
         warning_add(call, "the message is not recorded, because key history is disabled");
     }
     return true;

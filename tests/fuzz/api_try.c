@@ -23,30 +23,42 @@ static const struct api_options options = {.key_size_max = 64,
 static struct sm *store;
 static raft_index store_index;
 
-static void store_put(const char *key, const char *value)
+static void store_apply(const struct sm_command *command)
 {
-    const struct sm_command command = {
-        .type = SM_COMMAND_KV_PUT,
-        .put = {.key = {.data = (const uint8_t *)key, .size = (uint32_t)strlen(key)},
-                .value = {.data = (const uint8_t *)value, .size = (uint32_t)strlen(value)}}};
     struct sm_result result;
     struct rk_buf buf;
 
     rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&command, &buf);
+    sm_command_encode(command, &buf);
     const struct sm_place place = {.term = 1, .index = ++store_index};
-    RK_ASSERT(sm_apply(store, &place, rk_buf_bytes(&buf), &result) == RK_OK);
+    RK_ASSERT(sm_apply(store, &place, rk_buf_bytes(&buf), &result) == RK_OK && result.accepted);
     sm_result_done(&result);
     rk_buf_done(&buf);
+}
+
+static struct rk_bytes text_of(const char *text)
+{
+    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
+}
+
+static void store_put(const char *key, const char *value)
+{
+    store_apply(&(struct sm_command){.type = SM_COMMAND_KV_PUT,
+                                     .put = {.key = text_of(key), .value = text_of(value)}});
 }
 
 static void store_make(void)
 {
     store = sm_new();
+    store_apply(&(struct sm_command){
+        .type = SM_COMMAND_VERSIONS_CONFIG,
+        .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}});
     store_put("a/x/1", "one");
     store_put("a/y", "");
     store_put("a\xff\xff", "<&>");
     store_put("b", "two");
+    store_apply(&(struct sm_command){.type = SM_COMMAND_SCHEMA,
+                                     .schema = {.prefix = text_of("a/x"), .text = text_of("{}")}});
 }
 
 static const char *header(const struct http_response *response, const char *name)
@@ -157,7 +169,7 @@ static void finish_write(struct api_call *call, const struct node_view *node,
                             &(struct rk_frame_place){.term = 1, .index = 9}) != 0);
     RK_ASSERT(rk_frame_read(rk_buf_bytes(&call->frame), &frame, &size) == RK_OK);
     RK_ASSERT(size == call->frame.size);
-    RK_ASSERT(sm_command_decode(frame.body, &command) == RK_OK);
+    RK_ASSERT(sm_command_decode(sm_command_unannotated(frame.body), &command) == RK_OK);
     check_command(&command);
     struct sm *fresh = sm_new();
     RK_ASSERT(sm_apply(fresh, &(struct sm_place){.term = 1, .index = 9}, frame.body, &result) ==
@@ -166,6 +178,14 @@ static void finish_write(struct api_call *call, const struct node_view *node,
     RK_ASSERT(response->status == 200 || !result.accepted);
     sm_result_done(&result);
     sm_free(fresh);
+}
+
+/* Consul clients do not send these reads, so their statuses and headers may differ from Consul's. */
+static bool is_extension(const struct api_call *call)
+{
+    return strncmp(call->route->path, "/v1/schema", 10) == 0 ||
+           strncmp(call->route->path, "/v1/history/", 12) == 0 ||
+           (call->parameters.given & (PARAMETER(history) | PARAMETER(at))) != 0;
 }
 
 static void finish_read(struct api_call *call, const struct node_view *node,
@@ -181,6 +201,10 @@ static void finish_read(struct api_call *call, const struct node_view *node,
     }
     api_finish_read(call, &root, node, response, &streams);
     RK_ASSERT(!streams); /* the store is small */
+    if (is_extension(call)) {
+        RK_ASSERT(response->status < 500);
+        return;
+    }
     RK_ASSERT(response->status == 200 || response->status == 404 || response->status == 409);
     RK_ASSERT((header(response, "X-Consul-Index") != NULL) ==
               (call->request->method == HTTP_GET && has_index));
@@ -197,7 +221,8 @@ static void try_request(const struct http_request *request)
     if (node.meters == NULL) {
         node.meters = rk_meters_new(1, 0);
     }
-    switch (api_begin(&call, &options, request, &node, &response)) {
+    const struct sm_root root = sm_publish(store);
+    switch (api_begin_at(&call, &root, true, &options, request, &node, &response)) {
     case API_PROPOSE:
         finish_write(&call, &node, &response);
         break;

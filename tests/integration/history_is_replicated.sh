@@ -35,7 +35,7 @@ enable_history() {
 
 # shellcheck disable=SC2317 # wait_for calls it
 has_snapshot_after() {
-    [[ $(fetch "$1" /metrics) =~ $'\n'raftkv_raft_snapshot_index\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -gt "$2" ]
+    [[ $(fetch "$1" /metrics) =~ [[:cntrl:]]raftkv_raft_snapshot_index\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -gt "$2" ]
 }
 
 # --- an upgraded cluster ---

@@ -248,7 +248,7 @@ static enum api_action config_propose(struct api_call *call,
     const struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
                                        .versions_config = *config};
 
-    if (config->is_enabled || (call->root != NULL && call->root->versions.state.is_configured)) {
+    if (config->is_enabled || call->root->versions.state.is_configured) {
         return propose(call, &command, config->excludes.size);
     }
     if (waits_for_refresh(call)) {

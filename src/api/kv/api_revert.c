@@ -154,7 +154,7 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
     }
     /* A retry gets the recorded response even if the versions are gone by now. Should that record expire first, no
      * history reaches the target index, and nothing is changed. */
-    if (call->root != NULL && propose_is_retry(call)) {
+    if (propose_is_retry(call)) {
         revert->to = UINT64_MAX;
         return propose(call, &command, bytes_size);
     }

@@ -149,7 +149,7 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
 {
     struct write_validation write;
 
-    if (call->root == NULL || call->root->schemas == NULL || !is_authorized(call, command)) {
+    if (call->root->schemas == NULL || !is_authorized(call, command)) {
         return propose(call, command, bytes_size);
     }
     write.steps = WRITE_STEPS;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/router.h"
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 
@@ -238,6 +239,29 @@ START_TEST(limit_is_looked_at_where_something_is_listed)
 }
 END_TEST
 
+/* A peer may relay any request as an administrative one, and the leader then begins it without the state. */
+START_TEST(route_that_needs_the_state_asks_for_it)
+{
+    static const struct {
+        enum http_method method;
+        const char *target;
+    } requests[] = {{HTTP_PUT, "/v1/schema/a"},
+                    {HTTP_PUT, "/v1/history/revert/a?to=1"},
+                    {HTTP_DELETE, "/v1/history/kv/a"}};
+    const struct http_request request = {.method = requests[_i].method,
+                                         .method_name = route_method_name(requests[_i].method),
+                                         .target = requests[_i].target};
+    struct http_response response;
+    struct api_call call;
+
+    ck_assert_int_eq(api_begin(&call, &harness.options, &request, &harness.node, &response),
+                     API_READ);
+    ck_assert(call.wants_refresh);
+    api_end(&call);
+    http_response_done(&response);
+}
+END_TEST
+
 TEST_SUITE(api_target)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -253,6 +277,7 @@ TEST_SUITE(api_target)
     tcase_add_test(tcase, plus_is_a_space_in_the_query_alone);
     tcase_add_test(tcase, case_32_methods_that_are_not_allowed);
     tcase_add_test(tcase, case_33_unknown_routes);
+    tcase_add_loop_test(tcase, route_that_needs_the_state_asks_for_it, 0, 3);
     tcase_add_loop_test(tcase, of_several_mistakes_one_is_told, 0,
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, of_a_repeated_parameter_the_first_value_counts);
