@@ -125,7 +125,12 @@ for i in 1 35 70; do
     expect_get "$hurt" "key$i" "$i" stale
 done
 
-# A row in the middle of the log, and then the last.
+# A row in the middle of the log, and then the last. A node does not read the rows that its snapshot covers.
+node_stop "$hurt"
+EXTRA[$hurt]='--snapshot-entries 100000'
+node_start "$hurt"
+cluster_wait
+put 1 after-the-snapshot yes
 for row in 'SELECT max(idx) - 2 FROM log' 'SELECT max(idx) FROM log'; do
     put 1 "more" "$row"
     put 1 "yet-more" "$row"

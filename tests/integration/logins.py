@@ -337,6 +337,7 @@ class Logins(unittest.TestCase):
                 pending = pool.submit(self.login, 403, method, self.key.jwt())
                 self.assertTrue(server.was_asked.wait(120))
                 self.call(200, verb, "acl/auth-method/" + method, body)
+                self.call(200, "GET", "acl/auth-methods")  # makes a follower apply the change
                 server.is_open.set()
                 self.assertIn(word, pending.result())
 
