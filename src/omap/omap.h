@@ -28,6 +28,7 @@ enum { OMAP_KEY_SIZE_MAX = RK_KEY_SIZE_MAX + 32 };
 struct omap_item; /* one key and what belongs to it; immutable */
 struct omap_node;
 struct omap_retired_chunk;
+struct omap_spares;
 
 /* The contents of an item. */
 struct omap_entry {
@@ -76,6 +77,7 @@ struct omap_heap {
     struct omap_retired unpinned; /* retired nodes that are newer than the pinned root */
     struct omap_dropping dropping[OMAP_DEPTH_MAX];
     uint32_t dropping_depth;
+    struct omap_spares *spares; /* NULL: freed blocks are not kept */
 };
 
 struct omap {
@@ -85,6 +87,8 @@ struct omap {
 
 /* The first version to build is `version`. */
 void omap_heap_init(struct omap_heap *heap, uint64_t version);
+/* Makes an empty heap reuse up to 256 KiB of freed nodes and items, which pays for large maps that change often. */
+void omap_heap_keep_spares(struct omap_heap *heap);
 /* Frees all that is retired, whoever holds it; every map on `heap` was cleared before. */
 void omap_heap_done(struct omap_heap *heap);
 /* Frees what was retired while a version <= `oldest_version` was built, that is: every root held

@@ -29,6 +29,7 @@ void omap_heap_done(struct omap_heap *heap)
         left = omap_heap_reclaim(heap, UINT64_MAX, UINT32_MAX);
     }
     RK_ASSERT(heap->memory == 0);
+    omap_spares_done(heap);
     rk_heap_free(heap->retired.first);
     rk_heap_free(heap->unpinned.first);
     heap->retired = heap->unpinned = (struct omap_retired){.first = NULL};

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/heap.h"
 #include "base/le.h"
 #include "base/limits.h"
 #include "omap/omap_node.h"
@@ -95,7 +94,7 @@ struct omap_item *omap_item_new(struct omap_heap *heap, const struct omap_entry 
                                 (size_t)(entry->lock_index != 0);
     const size_t size = offsetof(struct omap_item, bytes) + extras_count * sizeof(uint64_t) +
                         entry->key.size + entry->value.size;
-    struct omap_item *item = rk_heap_alloc(size);
+    struct omap_item *item = omap_alloc(heap, size);
     item->modify_index = entry->modify_index;
     item->digest = omap_entry_hash(entry);
     item->key_size = (uint16_t)entry->key.size;
@@ -114,7 +113,6 @@ struct omap_item *omap_item_new(struct omap_heap *heap, const struct omap_entry 
     bytes_copy(&item->bytes[item->key_offset], entry->key);
     bytes_copy(&item->bytes[item->key_offset + item->key_size], entry->value);
     RK_ASSERT(item_size(item) == size);
-    heap->memory += size;
     return item;
 }
 
@@ -130,18 +128,16 @@ struct omap_item *omap_separator_new(struct omap_heap *heap, const struct omap_i
     }
     RK_ASSERT(common < right->key_size); /* left < right */
     const uint32_t size = common + 1;
-    struct omap_item *item = rk_heap_alloc(offsetof(struct omap_item, bytes) + size);
+    struct omap_item *item = omap_alloc(heap, offsetof(struct omap_item, bytes) + size);
     *item = (struct omap_item){.key_size = (uint16_t)size};
     memcpy(item->bytes, right_key, size);
-    heap->memory += item_size(item);
     return item;
 }
 
 void omap_item_free(struct omap_heap *heap, struct omap_item *item)
 {
     if (item != NULL) {
-        heap->memory -= item_size(item);
-        rk_heap_free(item);
+        omap_free(heap, item, item_size(item));
     }
 }
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/heap.h"
 #include "base/le.h"
 
 static size_t node_size(uint32_t level)
@@ -35,19 +34,17 @@ const struct omap_branch *omap_branch_read(const struct omap_node *node)
 struct omap_node *omap_node_new(struct omap_heap *heap, uint32_t level)
 {
     RK_ASSERT(level < OMAP_DEPTH_MAX);
-    struct omap_node *node = rk_heap_alloc(node_size(level));
+    struct omap_node *node = omap_alloc(heap, node_size(level));
     node->version = heap->version;
     node->count = 0;
     node->level = (uint16_t)level;
     node->skip = 0;
-    heap->memory += node_size(level);
     return node;
 }
 
 void omap_node_free(struct omap_heap *heap, struct omap_node *node)
 {
-    heap->memory -= node_size(node->level);
-    rk_heap_free(node);
+    omap_free(heap, node, node_size(node->level));
 }
 
 void omap_node_discard(struct omap_heap *heap, struct omap_node *node)

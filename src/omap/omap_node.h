@@ -63,6 +63,12 @@ enum omap_retired_kind { OMAP_RETIRED_NODE, OMAP_RETIRED_ITEM, OMAP_RETIRED_SUBT
 /* Keeps `thing` until reclaim. A NODE goes alone, a SUBTREE with all below. NULL is allowed. */
 void omap_retire(struct omap_heap *heap, enum omap_retired_kind kind, void *thing);
 
+/* The memory of items and nodes. Both functions update heap->memory. */
+void *omap_alloc(struct omap_heap *heap, size_t size);
+void omap_free(struct omap_heap *heap, void *block, size_t size);
+/* Frees the spare blocks, and stops keeping them. */
+void omap_spares_done(struct omap_heap *heap);
+
 /* Items. */
 struct omap_item *omap_item_new(struct omap_heap *heap, const struct omap_entry *entry);
 /* The shortest key that is above `left`'s and not above `right`'s. */

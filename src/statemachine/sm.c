@@ -40,6 +40,9 @@ struct sm *sm_new(void)
 {
     struct sm *sm = rk_heap_zalloc(1, sizeof(*sm));
     omap_heap_init(&sm->heap, 1);
+#ifndef RK_VERIFY /* sanitizers must see every free */
+    omap_heap_keep_spares(&sm->heap);
+#endif
     for (uint32_t i = 0; i < SM_MAPS_COUNT; i++) {
         omap_init(sm_map(sm, i), &sm->heap);
     }

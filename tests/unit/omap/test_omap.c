@@ -280,6 +280,9 @@ static void random_step(uint64_t index, bool is_often)
 START_TEST(random_changes_leave_what_a_sorted_array_holds)
 {
     rk_prng_seed(&prng, (uint64_t)_i);
+    if (_i >= 2) {
+        omap_heap_keep_spares(&heap);
+    }
     for (uint64_t step = 1; step <= 8000; step++) {
         uint8_t bytes[KEY_MAX];
         random_step(step, _i % 2 == 1);
@@ -449,12 +452,29 @@ START_TEST(what_a_version_replaced_goes_when_all_roots_have_that_version)
 }
 END_TEST
 
+START_TEST(a_spare_block_serves_only_sizes_that_fit)
+{
+    omap_heap_keep_spares(&heap);
+    void *block = omap_alloc(&heap, 89);
+    omap_free(&heap, block, 89);
+    void *larger = omap_alloc(&heap, 105);
+    void *fitting = omap_alloc(&heap, 104);
+    ck_assert_ptr_ne(larger, block);
+    ck_assert_ptr_eq(fitting, block);
+    ck_assert_uint_eq(heap.memory, 105 + 104);
+    memset(fitting, 1, 104);
+    omap_free(&heap, larger, 105);
+    omap_free(&heap, fitting, 104);
+}
+END_TEST
+
 TEST_SUITE(omap)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, random_changes_leave_what_a_sorted_array_holds, 0, 4);
     tcase_add_loop_test(tcase, held_roots_stay_as_they_were, 0, 4);
     tcase_add_test(tcase, digest_does_not_depend_on_the_shape);
+    tcase_add_test(tcase, a_spare_block_serves_only_sizes_that_fit);
     tcase_add_test(tcase, keys_in_order_fill_the_nodes);
     tcase_add_test(tcase, prefix_delete_touches_only_the_borders);
     tcase_add_test(tcase, what_a_version_replaced_goes_when_all_roots_have_that_version);
