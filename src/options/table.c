@@ -132,6 +132,7 @@ static const struct options_row rows[] = {
      RANGE(20, 10 * MINUTE_MS),
      AT(election_timeout_ms),
      .help = "Minimum time without a message from the leader before a follower starts an election. "
+             "Followers do not wait if a majority sees that the leader's process has exited. "
              "The actual wait is random, between one and two times this value. Choose at least ten "
              "times the round-trip time between nodes, and more than the longest expected disk or "
              "host stall. Use the same value on all nodes, because nodes with different values "
@@ -154,7 +155,8 @@ static const struct options_row rows[] = {
          "heartbeats. With `lease`, the leader skips the heartbeat round. Lease reads are faster "
          "but can return stale data if clocks drift by more than `lease-drift`. Never use `lease` "
          "in a virtual machine that may be paused, snapshotted or migrated, because the leader "
-         "cannot detect that its clock stopped. Nodes may use different values."},
+         "cannot detect that its clock stopped. A crashed leader that uses `lease` is replaced "
+         "only after the election timeout. Nodes may use different values."},
     {.key = "lease-drift",
      .kind = OPTIONS_PERCENT,
      .value = "1%",
@@ -173,7 +175,8 @@ static const struct options_row rows[] = {
      .help = "Highest feature level that this node reports as supported. The cluster accepts a "
              "write only if every member supports the feature level that the write needs. To keep "
              "a downgrade possible, set this to the cluster's current level on one member before "
-             "you upgrade. Remove the setting once you no longer need to downgrade."},
+             "you upgrade. Remove the setting once you no longer need to downgrade. A new cluster "
+             "enables key history only if all members allow level 7."},
     {.section = "Service discovery settings",
      .key = "dns-listen",
      .kind = OPTIONS_ADDRESS,
@@ -288,7 +291,8 @@ static const struct options_row rows[] = {
      .example = "1GiB",
      RANGE(1 << 16, UINT64_C(1) << 50),
      AT(max_state_size),
-     .help = "Size limit for the replicated state. Above this limit, the cluster rejects writes "
+     .help = "Size limit for the replicated state, including the key history. Above this limit, "
+             "the cluster rejects writes "
              "that add data. Reads, deletes, renewals, backups and membership changes keep "
              "working. The cluster uses the smallest value among its voters. The default is "
              "computed from the available memory, which is the smallest of the RAM size, the "
@@ -551,7 +555,8 @@ static const struct options_row rows[] = {
      .example = "2",
      RANGE(1, 64),
      AT(http_threads),
-     .help = "Number of threads that serve client requests. Raft, disk writes and snapshots have "
+     .help = "Number of threads that serve client requests. Each caches up to 32 MiB of responses. "
+             "Raft, disk writes and snapshots have "
              "their own threads. The default depends on the number of usable cores, which is "
              "limited by CPU affinity and by the cgroup CPU quota (rounded up)."},
     {.key = "busy-poll",
