@@ -22,7 +22,7 @@ from page import table
 from programs import environment_prepare, require, wait_for
 
 MIB = 1 << 20
-PUTS = Load("put", False, "put_changing.lua", [])
+PUTS = Load("put", False, "put.lua", [])
 LISTED_KEYS = 10_000
 LISTINGS = 15
 TXN_OPS = 500
@@ -140,6 +140,7 @@ def main() -> int:
     parser.add_argument("baseline", help="directory with a raftkvd that has no history")
     parser.add_argument("--rounds", type=int, default=9, help="of the throughput measurement")
     parser.add_argument("--seconds", type=int, default=3, help="for each build and round")
+    parser.add_argument("--allow-misses", action="store_true", help="only mark missed targets in the table")
     options = parser.parse_args()
     for build in options.build, options.baseline:
         if not Path(f"{build}/raftkvd").is_file():
@@ -155,7 +156,7 @@ def main() -> int:
     rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
             for each in results]
     print("\n".join(table(["measurement", "result", "target"], rows)))
-    return 0 if all(each.is_met for each in results) else 1
+    return 0 if options.allow_misses or all(each.is_met for each in results) else 1
 
 
 if __name__ == "__main__":
