@@ -99,7 +99,6 @@ void http_suspend_orphan(struct http_exchange *exchange)
     hold_end(exchange);
     connection->mhd = NULL;
     connection->watch.socket = -1;
-    exchange->request.is_abandoned = true;
     exchange->request.headers_count = 0;
     exchange->request.method_name = "";
 }

@@ -439,7 +439,7 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         http_exchange_suspend(exchange);
         return;
     }
-    if (call->api.wants_refresh && http_exchange_request(exchange)->is_abandoned) {
+    if (call->api.wants_refresh && http_exchange_is_orphan(exchange)) {
         call->request.status = RK_BUSY; /* it would run without its token and idempotency key */
     }
     if (call->api.wants_refresh && call->request.status == RK_OK) {

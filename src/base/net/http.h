@@ -55,7 +55,6 @@ struct http_request {
         peer[HTTP_PEER_SIZE]; /* the IPv6 address it came from, in which an IPv4 one is mapped; all
                                    * zero: not known */
     struct http_sink *sink;   /* not NULL: the body has gone there, and `body` is empty */
-    bool is_abandoned; /* the client left while the exchange was held, and the headers are gone */
 };
 
 /* The first header of that name (any case), or NULL. */
