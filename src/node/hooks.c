@@ -41,7 +41,8 @@ void node_hook_turn(struct node *node)
 
 struct rk_bytes node_hook_command(struct node *node, struct rk_bytes command)
 {
-    if (atomic_load(&node->hook_signal) != SIGALRM || command.data[0] != SM_COMMAND_KV_PUT) {
+    if (atomic_load(&node->hook_signal) != SIGALRM ||
+        *sm_command_unannotated(command).data != SM_COMMAND_KV_PUT) {
         return command;
     }
     atomic_store(&node->hook_signal, 0);
