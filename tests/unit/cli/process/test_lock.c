@@ -489,9 +489,9 @@ START_TEST(lock_without_its_guard_is_not_given_back)
     ck_assert_int_eq(RUN("lock", "job", "--", "sh", "-c", "kill -KILL $PPID; tail -f /dev/null"),
                      CLI_REFUSED);
     ck_assert_contains(err_text, "the supervisor process was killed");
+    lock_node_stop(node); /* its thread may still be logging the abandoned blocking query */
     ck_assert_ptr_null(strstr(requests, "\"unlock\""));
     ck_assert_ptr_null(strstr(requests, "/session/destroy/"));
-    lock_node_stop(node);
 }
 END_TEST
 
