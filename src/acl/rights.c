@@ -148,12 +148,6 @@ static bool like_at(struct rk_bytes rules, uint32_t place, const struct acl_rule
     return ret->resource == like->resource && ret->is_prefix == like->is_prefix;
 }
 
-static bool begins_with(struct rk_bytes name, struct rk_bytes prefix)
-{
-    return name.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(name.data, prefix.data, prefix.size) == 0);
-}
-
 /* A rule of this policy for a longer name than that of `top` has the verdict, and no other policy overrules it. */
 static bool policy_has_below(const struct acl_rights *rights, struct rk_bytes rules,
                              const struct acl_rule *top, bool verdict)
@@ -161,7 +155,7 @@ static bool policy_has_below(const struct acl_rights *rights, struct rk_bytes ru
     struct acl_rule rule;
 
     for (uint32_t at = acl_rules_rank(rules, top);
-         like_at(rules, at, top, &rule) && begins_with(rule.name, top->name); at++) {
+         like_at(rules, at, top, &rule) && rk_bytes_has_prefix(rule.name, top->name); at++) {
         if (grants(rights, rule, top->level) == verdict &&
             grants(rights, best_match(rights, rule.resource, rule.name, rule.is_prefix),
                    top->level) == verdict) {
@@ -210,7 +204,7 @@ struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room)
 static bool is_before(struct rk_bytes name, struct omap_cut cut)
 {
     return omap_bytes_compare(name, cut.key) < 0 ||
-           (cut.side == OMAP_AFTER_PREFIX && begins_with(name, cut.key));
+           (cut.side == OMAP_AFTER_PREFIX && rk_bytes_has_prefix(name, cut.key));
 }
 
 /* The prefix rule that decides for the key decides up to its end, or to the next rule. */

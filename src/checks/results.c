@@ -101,7 +101,7 @@ static void not_run_take(struct runner *runner, struct job *job, const struct re
 {
     const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
 
-    if (!registry_begins_with(output, REGISTRY_BYTES(NOT_RUN_TEXT))) {
+    if (!rk_bytes_has_prefix(output, REGISTRY_BYTES(NOT_RUN_TEXT))) {
         output_append(&job->output, REGISTRY_BYTES(NOT_RUN_TEXT));
         output_append(&job->output, reason);
         output_append(&job->output, output.size > 0 ? REGISTRY_BYTES("\n") : output);

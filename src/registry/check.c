@@ -26,8 +26,8 @@ bool registry_check_is_script(const struct registry_record *check)
 
 bool registry_check_is_maintenance(const struct registry_item *check)
 {
-    return registry_begins_with(check->id, REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE)) ||
-           registry_begins_with(check->id, REGISTRY_BYTES(REGISTRY_SERVICE_MAINTENANCE));
+    return rk_bytes_has_prefix(check->id, REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE)) ||
+           rk_bytes_has_prefix(check->id, REGISTRY_BYTES(REGISTRY_SERVICE_MAINTENANCE));
 }
 
 /* A client's check has an origin only if it connects somewhere. */

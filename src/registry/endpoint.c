@@ -128,7 +128,7 @@ static struct rk_bytes node_address(const struct registry_root *root, struct rk_
 
 static bool is_loopback(struct rk_bytes address)
 {
-    return registry_begins_with(address, REGISTRY_BYTES("127.")) ||
+    return rk_bytes_has_prefix(address, REGISTRY_BYTES("127.")) ||
            omap_bytes_compare(address, REGISTRY_BYTES("::1")) == 0 ||
            omap_bytes_compare(address, REGISTRY_BYTES("[::1]")) == 0 ||
            omap_bytes_compare(address, REGISTRY_BYTES("localhost")) == 0;
@@ -172,7 +172,7 @@ static void scan(struct search *search, struct rk_bytes address, uint64_t port,
     for (struct omap_place at = omap_first_after(orders, start);
          at.item != NULL && search->budget > 0; at = omap_next(orders, at)) {
         omap_item_read(at.item, &entry);
-        if (!registry_begins_with(entry.key, start.key)) {
+        if (!rk_bytes_has_prefix(entry.key, start.key)) {
             return;
         }
         struct rk_bytes id = {.data = entry.key.data + names_at, .size = entry.key.size - names_at};

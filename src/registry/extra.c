@@ -122,7 +122,7 @@ static struct rk_bytes order_first(const struct registry_root *root, struct rk_b
     if (item != NULL) {
         omap_item_read(item, &entry);
     }
-    if (item == NULL || !registry_begins_with(entry.key, prefix)) {
+    if (item == NULL || !rk_bytes_has_prefix(entry.key, prefix)) {
         return nothing;
     }
     return (struct rk_bytes){.data = entry.key.data + prefix.size,

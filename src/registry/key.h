@@ -69,12 +69,6 @@ static inline struct rk_bytes registry_key_bytes(const struct registry_key *key)
     return (struct rk_bytes){.data = key->bytes, .size = key->size};
 }
 
-static inline bool registry_begins_with(struct rk_bytes text, struct rk_bytes beginning)
-{
-    return text.size >= beginning.size &&
-           (beginning.size == 0 || memcmp(text.data, beginning.data, beginning.size) == 0);
-}
-
 /* A key begins with what it is of; each name is put behind it. Names are within their bounds (asserted). */
 void registry_key_begin(struct registry_key *key, uint8_t row);
 void registry_key_add(struct registry_key *key, struct rk_bytes name);

@@ -99,7 +99,7 @@ bool registry_spellings_next(struct registry_spellings *spellings, struct rk_byt
         return false;
     }
     omap_item_read(spellings->place.item, &entry);
-    if (!registry_begins_with(entry.key, registry_key_bytes(&spellings->prefix))) {
+    if (!rk_bytes_has_prefix(entry.key, registry_key_bytes(&spellings->prefix))) {
         return false;
     }
     spellings->place = omap_next(spellings->orders, spellings->place);

@@ -183,7 +183,7 @@ bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk
     const struct omap_item *changed = omap_next_change(walk->map, start, since);
     if (changed != NULL) {
         omap_item_read(changed, &entry);
-        if (registry_begins_with(entry.key, prefix)) {
+        if (rk_bytes_has_prefix(entry.key, prefix)) {
             end = (struct omap_cut){.key = entry.key, .side = OMAP_BEFORE};
         }
     }
@@ -249,7 +249,7 @@ bool registry_walk_next(struct registry_walk *walk, struct registry_item *ret)
         return false;
     }
     omap_item_read(walk->place.item, &entry);
-    if (!registry_begins_with(entry.key, registry_key_bytes(&walk->prefix))) {
+    if (!rk_bytes_has_prefix(entry.key, registry_key_bytes(&walk->prefix))) {
         return false;
     }
     if (walk->map == walk->root.rows) {

@@ -40,8 +40,7 @@ void registry_tags_add_service(struct registry_tags *tags, const struct registry
     registry_walk_service(&walk, root, service);
     for (; walk.place.item != NULL; walk.place = omap_next(walk.map, walk.place)) {
         omap_item_read(walk.place.item, &entry);
-        if (entry.key.size < walk.prefix.size ||
-            memcmp(entry.key.data, walk.prefix.bytes, walk.prefix.size) != 0) {
+        if (!rk_bytes_has_prefix(entry.key, registry_key_bytes(&walk.prefix))) {
             return;
         }
         if (omap_bytes_compare(before, entry.value) != 0) {

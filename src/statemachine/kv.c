@@ -68,12 +68,6 @@ void sm_kv_cursor_init(struct sm_kv_cursor *cursor, const struct sm_root *root,
         (struct sm_kv_cursor){.root = root, .prefix = prefix, .after = prefix, .inclusive = true};
 }
 
-static bool has_prefix(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(key.data, prefix.data, prefix.size) == 0);
-}
-
 static struct omap_place cursor_advance(const struct sm_kv_cursor *cursor)
 {
     if (cursor->leaf == NULL) {
@@ -92,7 +86,7 @@ bool sm_kv_cursor_next(struct sm_kv_cursor *cursor, struct sm_kv_entry *ret)
     }
     struct sm_kv_entry entry;
     kv_entry_read(cursor->root, place.item, &entry);
-    if (!has_prefix(entry.key, cursor->prefix)) {
+    if (!rk_bytes_has_prefix(entry.key, cursor->prefix)) {
         return false;
     }
     cursor->started = true;

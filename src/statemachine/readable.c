@@ -19,13 +19,13 @@ static raft_index index_of_items(const struct omap_node *map, const struct acl_r
     for (const struct omap_item *item = omap_first_after(map, cut).item; item != NULL;
          item = omap_first_after(map, cut).item) {
         omap_item_read(item, &first);
-        if (!registry_begins_with(first.key, prefix)) {
+        if (!rk_bytes_has_prefix(first.key, prefix)) {
             break;
         }
         cut = acl_key_range_end(rights, first.key);
         if (acl_allows(rights, ACL_KEY, first.key, ACL_READ)) {
             const struct omap_cut low = {.key = first.key, .side = OMAP_BEFORE};
-            const struct omap_cut high = registry_begins_with(cut.key, prefix) ? cut : end;
+            const struct omap_cut high = rk_bytes_has_prefix(cut.key, prefix) ? cut : end;
             index = greater(index, omap_range_total(map, low, high).index_max);
         }
     }
@@ -52,7 +52,7 @@ static raft_index index_of_deletions_above_rules(const struct sm_root *root,
             break; /* rules for keys sort first */
         }
         const raft_index above =
-            registry_begins_with(rule.name, prefix) ? index_of_deletions_above(root, rule.name) : 0;
+            rk_bytes_has_prefix(rule.name, prefix) ? index_of_deletions_above(root, rule.name) : 0;
         if (above > index && acl_allows_some(rights, ACL_KEY, rule.name, ACL_READ)) {
             index = above;
         }

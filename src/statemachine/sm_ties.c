@@ -136,7 +136,7 @@ static bool tie_next(const struct sm *sm, struct rk_bytes prefix, struct rk_byte
     }
     omap_item_read(first.item, &tie);
     *ret = tie.key;
-    return registry_begins_with(tie.key, prefix);
+    return rk_bytes_has_prefix(tie.key, prefix);
 }
 
 static struct rk_uuid session_of(struct rk_bytes tie)

@@ -36,8 +36,7 @@ struct expansion {
 
 static bool skip_prefix(struct rk_bytes *rest, struct rk_bytes prefix)
 {
-    if (prefix.size == 0 || rest->size < prefix.size ||
-        memcmp(rest->data, prefix.data, prefix.size) != 0) {
+    if (prefix.size == 0 || !rk_bytes_has_prefix(*rest, prefix)) {
         return false;
     }
     rest->data += prefix.size;

@@ -213,9 +213,7 @@ static void list_close(struct http_stream *stream)
 static void start_after(struct kv_list *list, const char *text)
 {
     const struct rk_bytes key = {.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-    const bool is_below =
-        key.size >= list->prefix.size &&
-        (list->prefix.size == 0 || memcmp(key.data, list->prefix.data, list->prefix.size) == 0);
+    const bool is_below = rk_bytes_has_prefix(key, rk_buf_bytes(&list->prefix));
     const uint32_t size = list->keys_only && is_below ? group_size(list, key) : 0;
 
     if (size > 0) {

@@ -256,23 +256,18 @@ void api_events_keep_alive(const struct api_events *events, struct rk_buf *chunk
 
 /* --- the phases --- */
 
-static bool begins_with(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(key.data, prefix.data, prefix.size) == 0);
-}
-
 static bool concerns(const struct api_events *events, const struct sm_event *event)
 {
     const struct rk_bytes prefix = rk_buf_bytes(&events->prefix);
 
     if (event->type != SM_EVENT_DELETE_PREFIX) {
-        return begins_with(event->key, prefix) && access_shows(events->access, ACL_KEY, event->key);
+        return rk_bytes_has_prefix(event->key, prefix) &&
+               access_shows(events->access, ACL_KEY, event->key);
     }
-    if (begins_with(event->key, prefix)) {
+    if (rk_bytes_has_prefix(event->key, prefix)) {
         return access_shows_below(events->access, event->key);
     }
-    return begins_with(prefix, event->key) && access_shows_below(events->access, prefix);
+    return rk_bytes_has_prefix(prefix, event->key) && access_shows_below(events->access, prefix);
 }
 
 /* Writes to other keys, or to hidden ones, push an idle stream's place out of the history without waking it. If the

@@ -22,7 +22,7 @@ static struct rk_bytes take_span(struct rk_bytes *text, const char *set)
 
 static bool take_prefix(struct rk_bytes *text, struct rk_bytes prefix)
 {
-    if (text->size < prefix.size || memcmp(text->data, prefix.data, prefix.size) != 0) {
+    if (!rk_bytes_has_prefix(*text, prefix)) {
         return false;
     }
     text->data += prefix.size;

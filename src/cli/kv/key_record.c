@@ -13,12 +13,6 @@ int key_compare(struct rk_bytes a, struct rk_bytes b)
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-bool key_has_prefix(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           key_compare((struct rk_bytes){.data = key.data, .size = prefix.size}, prefix) == 0;
-}
-
 void key_decoder_init(struct key_decoder *decoder, size_t element_size_max)
 {
     rk_buf_init(&decoder->text, element_size_max);

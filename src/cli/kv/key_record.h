@@ -19,7 +19,6 @@ struct key_record {
 
 /* Compares bytewise, which is the order of a listing. */
 int key_compare(struct rk_bytes a, struct rk_bytes b);
-bool key_has_prefix(struct rk_bytes key, struct rk_bytes prefix);
 
 struct key_decoder {
     struct rk_buf text;

@@ -27,7 +27,7 @@ struct reading {
 
 static bool deliver(struct reading *reading, const struct key_record *record)
 {
-    if (key_has_prefix(record->key, reading->prefix)) {
+    if (rk_bytes_has_prefix(record->key, reading->prefix)) {
         progress_show(&reading->progress, reading->count++);
         reading->is_stopped = !reading->source->on_key(reading->source->context, record);
     }

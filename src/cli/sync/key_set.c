@@ -105,7 +105,7 @@ static bool on_key(void *context, const struct key_record *record)
     const struct fetching *fetching = context;
     const char *fault = NULL;
 
-    if (!key_has_prefix(record->key, output_text(fetching->source->prefix))) {
+    if (!rk_bytes_has_prefix(record->key, output_text(fetching->source->prefix))) {
         fault = "the server returned a key outside the prefix";
     } else if (!key_set_add(fetching->set, record, "")) {
         fault = "the keys under the prefix exceed 1 GiB; use a longer prefix";
@@ -182,7 +182,7 @@ bool key_set_has_directory(const struct key_set *set, const struct key_folder *f
             high = middle;
         }
     }
-    for (; low < set->count && key_has_prefix(set->items[low].record.key, prefix); low++) {
+    for (; low < set->count && rk_bytes_has_prefix(set->items[low].record.key, prefix); low++) {
         if (key_file_name_fault(folder, set->items[low].record.key) == NULL) {
             return true;
         }

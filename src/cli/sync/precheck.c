@@ -11,7 +11,7 @@ static bool has_schema(const json_t *schemas, struct rk_bytes key)
     for (size_t i = 0; i < json_array_size(schemas); i++) {
         const char *prefix =
             json_string_value(json_object_get(json_array_get(schemas, i), "Prefix"));
-        if (key_has_prefix(key, output_text(prefix))) {
+        if (rk_bytes_has_prefix(key, output_text(prefix))) {
             return true;
         }
     }

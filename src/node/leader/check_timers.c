@@ -138,7 +138,7 @@ static struct rk_bytes output_of(const struct registry_item *check)
 static bool has_expired(const struct registry_item *check)
 {
     return registry_check_status(check) == REGISTRY_CRITICAL &&
-           registry_begins_with(output_of(check), REGISTRY_BYTES(EXPIRED));
+           rk_bytes_has_prefix(output_of(check), REGISTRY_BYTES(EXPIRED));
 }
 
 static bool is_failing(const struct registry_item *check)

@@ -56,8 +56,8 @@ static bool is_contradicted(const struct host_liveness *liveness,
         !registry_check_is_of_host(&item)) {
         return false;
     }
-    const bool was_revived = registry_begins_with(
-        registry_text(&item.record, REGISTRY_CHECK_OUTPUT), REGISTRY_BYTES(REVIVED_TEXT));
+    const bool was_revived = rk_bytes_has_prefix(registry_text(&item.record, REGISTRY_CHECK_OUTPUT),
+                                                 REGISTRY_BYTES(REVIVED_TEXT));
     const uint64_t limit_ms = was_revived ? HOST_LIVENESS_REVIVED_MS_MAX : HOST_LIVENESS_MS_MAX;
     registry_walk_all(&walk, liveness->root, REGISTRY_CHECK, report->node);
     while (registry_walk_next(&walk, &item)) {

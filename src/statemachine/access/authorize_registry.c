@@ -74,7 +74,7 @@ static bool authorize_reserved_id(const struct sm_authorizer *auth, struct rk_by
 {
     const struct rk_bytes prefix = REGISTRY_BYTES(REGISTRY_SERVICE_MAINTENANCE ":");
 
-    if (registry_begins_with(id, prefix)) {
+    if (rk_bytes_has_prefix(id, prefix)) {
         const struct rk_bytes instance = {.data = id.data + prefix.size,
                                           .size = id.size - prefix.size};
         return authorize_stored(auth, REGISTRY_SERVICE, node, instance, ACL_WRITE);
@@ -98,7 +98,7 @@ static bool authorize_maintenance(const struct sm_authorizer *auth, struct rk_by
 {
     const struct rk_bytes prefix = REGISTRY_BYTES(REGISTRY_SERVICE_MAINTENANCE ":");
 
-    if (!registry_begins_with(id, prefix)) {
+    if (!rk_bytes_has_prefix(id, prefix)) {
         return true;
     }
     const struct rk_bytes named = {.data = id.data + prefix.size, .size = id.size - prefix.size};

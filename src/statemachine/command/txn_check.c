@@ -35,16 +35,10 @@ struct check {
     struct txn_registry registry;
 };
 
-static bool begins_with(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(key.data, prefix.data, prefix.size) == 0);
-}
-
 static bool is_deleted(const struct check *check, struct rk_bytes key)
 {
     for (uint32_t i = 0; i < check->deleted_count; i++) {
-        if (begins_with(key, check->deleted[i])) {
+        if (rk_bytes_has_prefix(key, check->deleted[i])) {
             return true;
         }
     }

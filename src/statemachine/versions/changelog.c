@@ -225,7 +225,7 @@ static struct omap_cut range_end(const struct sm_versions_query *query, struct r
     if (end.side == OMAP_AFTER || (end.key.size > 0 && memchr(end.key.data, 0, end.key.size))) {
         return (struct omap_cut){.key = undo_row_key(row, key, UINT64_MAX), .side = OMAP_AFTER};
     }
-    return versions_has_prefix(end.key, query->scope.key)
+    return rk_bytes_has_prefix(end.key, query->scope.key)
                ? end
                : (struct omap_cut){.key = query->scope.key, .side = OMAP_AFTER_PREFIX};
 }
@@ -246,7 +246,7 @@ static void visit_readable(const struct omap_node *records, struct search *searc
                                     end, &search->walk);
         }
         item = omap_first_after(records, end).item;
-        if (item != NULL && !versions_has_prefix(undo_key_of(item), query->scope.key)) {
+        if (item != NULL && !rk_bytes_has_prefix(undo_key_of(item), query->scope.key)) {
             break;
         }
     }

@@ -156,7 +156,7 @@ static void remove_first(struct sm_versions *versions, struct sm_versions_scope 
     removal_init(ret);
     for (struct omap_place at = omap_first_after(records, start);
          at.item != NULL && ret->count < bounds.count && ret->size < bounds.size &&
-         versions_has_prefix(omap_item_key(at.item), start.key);
+         rk_bytes_has_prefix(omap_item_key(at.item), start.key);
          at = omap_next(records, at)) {
         undo_read(at.item, &record);
         if (record.wall_ms >= bounds.wall_ms) {

@@ -183,7 +183,7 @@ const struct omap_item *undo_next_changed(const struct omap_node *records, struc
         cut = (struct omap_cut){.key = prefix, .side = OMAP_BEFORE};
     }
     const struct omap_item *item = omap_next_change(records, cut, position);
-    return item != NULL && versions_has_prefix(undo_key_of(item), prefix) ? item : NULL;
+    return item != NULL && rk_bytes_has_prefix(undo_key_of(item), prefix) ? item : NULL;
 }
 
 /* A restore gives every key its own index, so the indexes cannot be compared across it. */
@@ -273,7 +273,7 @@ bool versions_list_covers(struct rk_bytes excludes, struct rk_bytes key)
     struct rk_bytes prefix;
 
     while (sm_versions_exclude_next(&excludes, &prefix)) {
-        if (versions_has_prefix(key, prefix)) {
+        if (rk_bytes_has_prefix(key, prefix)) {
             return true;
         }
     }

@@ -97,12 +97,6 @@ static inline uint64_t versions_limit(const struct sm_versions_state *state)
 
 uint64_t versions_size(const struct omap_node *records, const struct omap_node *notes);
 
-static inline bool versions_has_prefix(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(key.data, prefix.data, prefix.size) == 0);
-}
-
 /* -- snapshots -- */
 
 enum { VERSIONS_STATE_SIZE = 112 };

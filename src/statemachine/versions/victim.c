@@ -64,7 +64,7 @@ static uint32_t segment_end(struct rk_bytes key, uint32_t from)
 
 bool victim_covers(const struct victim *victim, struct rk_bytes key)
 {
-    return versions_has_prefix(key, victim->prefix) &&
+    return rk_bytes_has_prefix(key, victim->prefix) &&
            (!victim->is_flat || segment_end(key, victim->prefix.size) == 0);
 }
 

@@ -188,7 +188,7 @@ static void touch_below(struct sm_watch_set *set, enum sm_topic_kind kind, struc
     struct watch_leaf *leaf = watch_tree_below(&set->trees[kind], prefix);
 
     while (leaf != NULL && set->touches_count < TOUCHES_MAX &&
-           watch_key_begins(leaf->key, prefix)) {
+           rk_bytes_has_prefix(leaf->key, prefix)) {
         touch(set, leaf);
         leaf = leaf->next;
     }
@@ -281,7 +281,7 @@ static void touch_service(struct sm_watch_set *set, struct rk_bytes service)
     registry_key_add_folded(&folded, service);
     const struct rk_bytes prefix = registry_key_bytes(&folded);
     for (leaf = watch_tree_below(&set->trees[SM_TOPIC_SERVICE_LOOKUP], prefix);
-         leaf != NULL && watch_key_begins(leaf->key, prefix); leaf = leaf->next) {
+         leaf != NULL && rk_bytes_has_prefix(leaf->key, prefix); leaf = leaf->next) {
         touch(set, leaf);
     }
 }

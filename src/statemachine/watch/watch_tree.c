@@ -52,12 +52,6 @@ static bool is_equal(struct rk_bytes a, struct rk_bytes b)
     return a.size == b.size && common_size(a, b) == a.size;
 }
 
-bool watch_key_begins(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(key.data, prefix.data, prefix.size) == 0);
-}
-
 /* The leaf that shares most with `key`, if any shares anything. */
 static struct watch_leaf *nearest(const struct watch_tree *tree, struct rk_bytes key)
 {
@@ -156,7 +150,7 @@ struct watch_leaf *watch_tree_below(const struct watch_tree *tree, struct rk_byt
         place = place.branch->sides[bit_at(prefix, place.branch->position)];
     }
     struct watch_leaf *first = outermost(place, 0);
-    return first != NULL && watch_key_begins(first->key, prefix) ? first : NULL;
+    return first != NULL && rk_bytes_has_prefix(first->key, prefix) ? first : NULL;
 }
 
 /* Where strings end below a branch there is one leaf. What is deeper shares its key with it, so

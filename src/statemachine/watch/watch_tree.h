@@ -45,7 +45,6 @@ void watch_tree_remove(struct watch_tree *tree, struct watch_leaf *leaf);
 /* The first leaf whose key begins with `prefix`, itself included; NULL: none. The others follow it
  * in the chain. */
 struct watch_leaf *watch_tree_below(const struct watch_tree *tree, struct rk_bytes prefix);
-bool watch_key_begins(struct rk_bytes key, struct rk_bytes prefix);
 
 /* Visits every leaf with whose key `key` begins, itself included. */
 void watch_tree_visit_above(const struct watch_tree *tree, struct rk_bytes key,

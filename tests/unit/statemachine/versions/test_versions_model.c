@@ -80,7 +80,7 @@ static uint32_t number_of(struct rk_bytes key)
 
 static bool is_in(struct sm_versions_scope scope, uint32_t i)
 {
-    return scope.is_prefix ? versions_has_prefix(bytes_of(names[i]), scope.key)
+    return scope.is_prefix ? rk_bytes_has_prefix(bytes_of(names[i]), scope.key)
                            : number_of(scope.key) == i;
 }
 
