@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text/parse.h"
 
 _Static_assert(8 * RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX / 3 * 4 + 1024 <= ANSWER_BODY_SIZE_MAX,
                "one entry, fully escaped, fits a body");
@@ -70,6 +71,17 @@ static uint64_t contact_clamp(uint64_t age_ms)
 {
     const uint64_t age_ms_max = INT64_MAX / 1000000;
     return age_ms < age_ms_max ? age_ms : age_ms_max;
+}
+
+void answer_continuation_render(struct rk_json *json, struct rk_bytes last_key)
+{
+    struct rk_buf encoded;
+
+    rk_buf_init(&encoded, 3 * RK_KEY_SIZE_MAX);
+    rk_percent_encode(last_key, "", &encoded);
+    rk_json_name(json, "ContinueAfter");
+    rk_json_bytes(json, rk_buf_bytes(&encoded));
+    rk_buf_done(&encoded);
 }
 
 void answer_read_headers(struct http_response *response, const struct node_view *node,

@@ -26,6 +26,10 @@ void answer_text_begin(struct http_response *response, uint32_t status);
 void answer_json_begin(const struct api_call *call, struct http_response *response,
                        struct rk_json *json);
 
+/* Adds the field ContinueAfter, which the client passes as ?start-after to get the next page. The key is
+ * percent-encoded because JSON cannot hold arbitrary bytes. */
+void answer_continuation_render(struct rk_json *json, struct rk_bytes last_key);
+
 /* X-Consul-Index, Knownleader and Lastcontact: always all three (clients stop at the first one
  * that is missing). */
 void answer_read_headers(struct http_response *response, const struct node_view *node,

@@ -9,7 +9,6 @@
 #include "api/router.h"
 #include "api/schema/validator.h"
 #include "base/heap.h"
-#include "base/text/parse.h"
 #include "statemachine/versions/revert.h"
 
 _Static_assert((int)KV_LIST_LIMIT_MAX <= (int)SM_REVERT_CHANGES_MAX, "any ?limit is a valid batch");
@@ -43,17 +42,6 @@ static bool request_check(const struct api_call *call, struct http_response *res
            history_point_parse(call, API_PARAMETER_to, &to, response);
 }
 
-static void continuation_render(struct rk_json *json, struct rk_bytes last_key)
-{
-    struct rk_buf escaped;
-
-    rk_buf_init(&escaped, 3 * RK_KEY_SIZE_MAX);
-    rk_percent_encode(last_key, "", &escaped);
-    rk_json_name(json, "ContinueAfter");
-    rk_json_bytes(json, rk_buf_bytes(&escaped));
-    rk_buf_done(&escaped);
-}
-
 /* -- the plan -- */
 
 struct plan_list {
@@ -78,7 +66,7 @@ static bool plan_step(struct answer_list *list)
     if (!sm_revert_plan_step(plan, &change, &differs)) {
         rk_json_array_end(json);
         if (plan->has_more) {
-            continuation_render(json, plan->last_key);
+            answer_continuation_render(json, plan->last_key);
         }
         rk_json_object_end(json);
         return false;
@@ -215,7 +203,7 @@ static void revert_finish(struct api_call *call, const struct sm_result *result,
     rk_json_member_u64(&json, "Changed", outcome.changes_count);
     rk_json_member_u64(&json, "Skipped", outcome.skipped_count);
     if (outcome.continue_after.size > 0) {
-        continuation_render(&json, outcome.continue_after);
+        answer_continuation_render(&json, outcome.continue_after);
     }
     rk_json_object_end(&json);
 }

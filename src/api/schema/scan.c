@@ -3,31 +3,13 @@
 #include <string.h>
 
 #include "api/access.h"
+#include "api/answer.h"
+#include "api/extra.h"
 #include "api/request.h"
 #include "api/schema/validator.h"
-#include "base/text/parse.h"
 
 /* A page ends after a few milliseconds of work, or when its body is large. */
 enum { PAGE_STEPS = SCHEMA_BUDGET_STEPS / 8, KEY_STEPS = 50, PAGE_SIZE_TARGET = 256 << 10 };
-
-static struct rk_bytes start_after(const struct api_call *call)
-{
-    const char *text = call->parameters.start_after != NULL ? call->parameters.start_after : "";
-
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
-/* The key is percent-encoded because JSON cannot hold arbitrary bytes. */
-static void continuation_render(struct rk_json *json, struct rk_bytes key)
-{
-    struct rk_buf encoded;
-
-    rk_buf_init(&encoded, 3 * RK_KEY_SIZE_MAX);
-    rk_percent_encode(key, "/", &encoded);
-    rk_json_name(json, "ContinueAfter");
-    rk_json_bytes(json, rk_buf_bytes(&encoded));
-    rk_buf_done(&encoded);
-}
 
 static bool entry_check(struct validator *validator, const struct sm_schema *schema,
                         const struct sm_kv_entry *entry)
@@ -45,7 +27,7 @@ static bool entry_check(struct validator *validator, const struct sm_schema *sch
 void scan_render(const struct api_call *call, const struct sm_root *root,
                  const struct sm_schema *schema, struct rk_json *json)
 {
-    const struct rk_bytes after = start_after(call);
+    const struct rk_bytes after = extra_bytes(call->parameters.start_after);
     struct validator validator;
     struct sm_kv_cursor cursor;
     struct sm_kv_entry entry;
@@ -77,7 +59,7 @@ void scan_render(const struct api_call *call, const struct sm_root *root,
         call->access != NULL &&
             !acl_allows_all(&call->access->token.rights, ACL_KEY, request_key(call), ACL_READ));
     if (is_full) {
-        continuation_render(json, entry.key);
+        answer_continuation_render(json, entry.key);
     }
     rk_json_object_end(json);
     validator_done(&validator);
