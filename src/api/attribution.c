@@ -14,18 +14,6 @@
 _Static_assert((int)RK_IP_TEXT_SIZE <= (int)SM_AUTHOR_ADDRESS_SIZE_MAX, "any address is recorded");
 _Static_assert(SM_AUTHOR_MESSAGE_SIZE_MAX == 1024, "an error message states this limit");
 
-static bool is_text(struct rk_bytes bytes)
-{
-    for (uint32_t at = 0; at < bytes.size;) {
-        const uint32_t size = rk_utf8_size(bytes.data + at, bytes.size - at);
-        if (size == 0 || bytes.data[at] == '\0') {
-            return false;
-        }
-        at += size;
-    }
-    return true;
-}
-
 static const char *message_decode(const char *header, struct rk_buf *message)
 {
     const enum rk_status status = rk_percent_decode(extra_bytes(header), false, message);
@@ -37,7 +25,7 @@ static const char *message_decode(const char *header, struct rk_buf *message)
         return "Invalid X-Raftkv-Message: the message must be percent-encoded, with %25 for a "
                "percent sign";
     }
-    return is_text(rk_buf_bytes(message))
+    return rk_utf8_is_text(rk_buf_bytes(message))
                ? NULL
                : "Invalid X-Raftkv-Message: the message must be UTF-8 without NUL bytes";
 }

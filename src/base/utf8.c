@@ -1,7 +1,5 @@
 #include "base/utf8.h"
 
-#include <stdbool.h>
-
 static uint32_t size_by_lead(uint8_t lead)
 {
     if (lead < 0x80) {
@@ -36,6 +34,17 @@ uint32_t rk_utf8_size(const uint8_t *data, uint32_t size)
         }
     }
     return wanted;
+}
+
+bool rk_utf8_is_text(struct rk_bytes bytes)
+{
+    for (uint32_t at = 0, size = 0; at < bytes.size; at += size) {
+        size = rk_utf8_size(bytes.data + at, bytes.size - at);
+        if (size == 0 || bytes.data[at] == '\0') {
+            return false;
+        }
+    }
+    return true;
 }
 
 uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_max)

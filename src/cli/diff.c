@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "cli/input.h"
+#include "base/utf8.h"
 #include "cli/output.h"
 
 enum {
@@ -266,7 +266,7 @@ void diff_print(FILE *out, struct diff_side before, struct diff_side after)
                           (after.value.size == 0 ||
                            memcmp(before.value.data, after.value.data, after.value.size) == 0);
 
-    if (!is_equal && !(input_is_text(before.value) && input_is_text(after.value))) {
+    if (!is_equal && !(rk_utf8_is_text(before.value) && rk_utf8_is_text(after.value))) {
         binary_print(out, before, after);
         return;
     }

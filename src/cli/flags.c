@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/text/parse.h"
 #include "base/text/typed.h"
-#include "cli/input.h"
+#include "base/utf8.h"
 #include "cli/output.h"
 #include "cli/signals.h"
 
@@ -100,7 +100,7 @@ static bool list_store(const char *value, void *field)
 
 static bool utf8_store(const char *value, void *field)
 {
-    return input_is_text(output_text(value)) && text_store(value, field);
+    return rk_utf8_is_text(output_text(value)) && text_store(value, field);
 }
 
 static bool message_store(const char *value, void *field)
@@ -110,7 +110,7 @@ static bool message_store(const char *value, void *field)
 
 static bool policy_store(const char *value, void *field)
 {
-    return *value != '\0' && input_is_text(output_text(value)) && list_store(value, field);
+    return *value != '\0' && rk_utf8_is_text(output_text(value)) && list_store(value, field);
 }
 
 static bool format_store(const char *value, void *field)

@@ -42,17 +42,6 @@ enum rk_status input_read(const struct cli *cli, const char *what, const char *p
     return status;
 }
 
-bool input_is_text(struct rk_bytes bytes)
-{
-    for (uint32_t at = 0, size = 0; at < bytes.size; at += size) {
-        size = rk_utf8_size(bytes.data + at, bytes.size - at);
-        if (size == 0 || bytes.data[at] == '\0') {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void text_normalize(struct rk_buf *buf)
 {
     const bool has_mark = buf->size >= 3 && memcmp(buf->data, "\xef\xbb\xbf", 3) == 0;
@@ -74,7 +63,7 @@ enum rk_status input_read_text(const struct cli *cli, const char *what, const ch
     if (status != RK_OK || buf->size == 0) {
         return status;
     }
-    if (!input_is_text(rk_buf_bytes(buf))) {
+    if (!rk_utf8_is_text(rk_buf_bytes(buf))) {
         fprintf(cli->err, "raftkv: %s: %s is not UTF-8 text; save it as UTF-8\n", what,
                 strcmp(path, "-") != 0 ? path : "standard input");
         return RK_INVALID;

@@ -22,9 +22,6 @@ RK_MUST_USE enum rk_status input_read_text(const struct cli *cli, const char *wh
 /* Without blanks and newlines at either end. */
 struct rk_bytes input_trim(struct rk_bytes text);
 
-/* UTF-8 without NUL. */
-bool input_is_text(struct rk_bytes bytes);
-
 /* Reads a file as input_read_text() does, but does not validate it or report a failure. */
 bool input_try_text(const char *path, struct rk_buf *buf);
 

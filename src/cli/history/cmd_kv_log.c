@@ -73,7 +73,7 @@ static void value_print(FILE *file, const json_t *version)
         fputs("(not recorded)", file);
     } else if (shown.size == 0) {
         fputs("(empty)", file);
-    } else if (!input_is_text(shown)) {
+    } else if (!rk_utf8_is_text(shown)) {
         fprintf(file, "(binary, %u bytes)", shown.size);
     } else {
         shown.size = rk_utf8_prefix_size(shown.data, shown.size, PREVIEW_SIZE_MAX);

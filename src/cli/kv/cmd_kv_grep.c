@@ -3,7 +3,7 @@
 
 #include "base/limits.h"
 #include "base/text/json_write.h"
-#include "cli/input.h"
+#include "base/utf8.h"
 #include "cli/kv/key_source.h"
 #include "cli/kv/kv_request.h"
 #include "cli/output.h"
@@ -81,7 +81,8 @@ static struct rk_bytes line_take(struct rk_bytes *rest)
 static bool on_key(void *context, const struct key_record *record)
 {
     struct search *search = context;
-    const bool has_lines = !args_has(search->args, ARGS_KEYS_ONLY) && input_is_text(record->value);
+    const bool has_lines =
+        !args_has(search->args, ARGS_KEYS_ONLY) && rk_utf8_is_text(record->value);
     struct rk_bytes rest = record->value;
 
     for (uint32_t line = 1; line == 1 || rest.size > 0; line++) {

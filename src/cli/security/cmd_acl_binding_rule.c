@@ -1,6 +1,6 @@
 /* raftkv acl binding-rule. */
 #include "base/text/parse.h"
-#include "cli/input.h"
+#include "base/utf8.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/security/acl_call.h"
@@ -39,7 +39,7 @@ static enum cli_exit rule_put(const struct cli *cli, const struct args *args,
                               const struct acl_call *call)
 {
     for (uint32_t i = 3; i < args->words_count; i++) {
-        if (!input_is_text(output_text(args->words[i]))) {
+        if (!rk_utf8_is_text(output_text(args->words[i]))) {
             fprintf(cli->err, "raftkv: %s: an argument is not UTF-8\n", call->what);
             json_decref(call->body);
             return CLI_USAGE;

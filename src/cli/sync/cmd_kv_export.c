@@ -3,7 +3,7 @@
 
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
-#include "cli/input.h"
+#include "base/utf8.h"
 #include "cli/output.h"
 #include "cli/sync/directory_write.h"
 
@@ -22,7 +22,7 @@ static void key_append(struct rk_buf *entry, struct rk_bytes key)
     struct rk_json json;
     bool is_exact = false;
 
-    if (input_is_text(key)) {
+    if (rk_utf8_is_text(key)) {
         rk_buf_append_text(entry, "\t\t\"key\": ");
         rk_json_init(&json, entry, false);
         is_exact = rk_json_bytes(&json, key) && key.size > 0 && key.data[0] != '/';

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/input.h"
+#include "base/utf8.h"
 #include "cli/output.h"
 #include "cli/sync/assignments.h"
 #include "schema/document.h"
@@ -132,7 +132,7 @@ bool expand(const struct expand_format *format, struct rk_bytes text, struct exp
     if (format->next == NULL) {
         return document_expand(format->document, text, expansion);
     }
-    if (!input_is_text(text)) {
+    if (!rk_utf8_is_text(text)) {
         return fail(expansion, 1, "the file is not UTF-8 text; save it as UTF-8");
     }
     return assignments_expand(format->next, text, expansion);
