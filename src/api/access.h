@@ -42,7 +42,6 @@ struct api_access {
     /* Set by the server before api_begin_as(). */
     struct api_guard *guard;
     const struct sm_root *root; /* held until that returns */
-    bool is_fresh;              /* it has all that was committed before the request came */
     bool has_fetched_jwks;      /* the request has begun again because of jwks_source */
 
     const char *secret; /* lent from the request; NULL: anonymous */

@@ -170,13 +170,6 @@ static bool filter_check(const struct api_call *call, struct http_response *resp
     return true;
 }
 
-/* True: not yet. */
-static bool waits_for_refresh(struct api_call *call)
-{
-    call->wants_refresh = !call->access->is_fresh;
-    return call->wants_refresh;
-}
-
 /* Before anything else of the request is looked at. */
 static bool is_admitted(struct api_call *call, const struct node_view *node,
                         struct http_response *response)
@@ -185,7 +178,7 @@ static bool is_admitted(struct api_call *call, const struct node_view *node,
 
     if (call->access != NULL) {
         return access_begin(call, node) &&
-               !(route->is_of_acl && route->finish_write != NULL && waits_for_refresh(call));
+               !(route->is_of_acl && route->finish_write != NULL && api_waits_for_refresh(call));
     }
     if (route->is_of_acl) {
         answer_text(response, 401, "ACL support disabled");
@@ -387,7 +380,7 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
     const bool is_final =
         action == API_RESTORE || (action == API_ADMIN && call->request->method != HTTP_GET);
 
-    if (call->wants_refresh || ((is_refused || is_final) && waits_for_refresh(call))) {
+    if (call->wants_refresh || ((is_refused || is_final) && api_waits_for_refresh(call))) {
         return refresh(call);
     }
     if (is_refused || action == API_RESPOND) {
@@ -401,14 +394,14 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
     return action;
 }
 
-enum api_action api_begin_as(struct api_call *call, struct api_access *access,
+enum api_action api_begin_as(struct api_call *call, struct api_access *access, bool is_fresh,
                              const struct api_options *options, const struct http_request *request,
                              const struct node_view *node, struct http_response *response)
 {
     call_init(call, options, request);
     call->access = access;
     call->root = access->root;
-    call->is_fresh = access->is_fresh;
+    call->is_fresh = is_fresh;
     access_init(access);
     http_response_init(response, ANSWER_BODY_SIZE_MAX);
     call->action = judged_action(call, begin(call, node, response), response);

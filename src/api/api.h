@@ -132,9 +132,17 @@ enum api_action api_begin_at(struct api_call *call, const struct sm_root *root, 
 /* The same, judged by the request's token. A root that is not fresh refuses nothing, for it may lag behind a
  * new token, and lets nothing pass that changes the cluster without being judged again: see wants_refresh.
  * api_begin() is for acl = off, and for what another member has judged and relayed. */
-enum api_action api_begin_as(struct api_call *call, struct api_access *access,
+enum api_action api_begin_as(struct api_call *call, struct api_access *access, bool is_fresh,
                              const struct api_options *options, const struct http_request *request,
                              const struct node_view *node, struct http_response *response);
+
+/* For a route's `begin` function that must not decide on an outdated root. Returns true if the root is not fresh. The
+ * function's result is then ignored, and the request begins again on a fresh root. */
+static inline bool api_waits_for_refresh(struct api_call *call)
+{
+    call->wants_refresh = !call->is_fresh;
+    return call->wants_refresh;
+}
 
 /* After api_begin() on a node that cannot know yet whether ACLs are enforced: a request that would go to the
  * leader becomes an API_READ with wants_refresh. */

@@ -40,7 +40,6 @@ static struct api_access *access_of(struct call *call, const struct sm_root *roo
     }
     call->access->guard = call->loop->guard;
     call->access->root = root;
-    call->access->is_fresh = call->is_fresh;
     call->access->has_fetched_jwks = call->has_fetched_jwks;
     return call->access;
 }
@@ -63,7 +62,8 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
     const bool is_enforced = loop->guard != NULL && enforces(gateway, has_caught_up, root);
     note_enforced(loop, is_enforced);
     if (is_enforced) {
-        (void)api_begin_as(&call->api, access_of(call, root), options, request, view, response);
+        (void)api_begin_as(&call->api, access_of(call, root), call->is_fresh, options, request,
+                           view, response);
         call->access->root = NULL;
         /* The disk only suggests tokens. If there are none, the result must not be filtered. */
         if (!enforces(gateway, true, root)) {

@@ -38,13 +38,6 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
     (void)answer_true(call, response);
 }
 
-/* Returns true if the request must begin again, because this node may not know yet that history was enabled. */
-static bool waits_for_refresh(struct api_call *call)
-{
-    call->wants_refresh = !call->is_fresh;
-    return call->wants_refresh;
-}
-
 /* -- purging -- */
 
 static enum api_action forget_begin(struct api_call *call, const struct node_view *node,
@@ -59,7 +52,8 @@ static enum api_action forget_begin(struct api_call *call, const struct node_vie
         return API_RESPOND;
     }
     if (!history_is_enabled(call->root)) {
-        return waits_for_refresh(call) ? API_READ : history_answer_disabled(response);
+        /* This node may not know yet that history was enabled. */
+        return api_waits_for_refresh(call) ? API_READ : history_answer_disabled(response);
     }
     return propose(call, &command, scope.key.size);
 }
@@ -251,7 +245,7 @@ static enum api_action config_propose(struct api_call *call,
     if (config->is_enabled || call->root->versions.state.is_configured) {
         return propose(call, &command, config->excludes.size);
     }
-    if (waits_for_refresh(call)) {
+    if (api_waits_for_refresh(call)) { /* this node may not know yet that history was enabled */
         return API_READ;
     }
     return config->fields == SM_VERSIONS_FIELD_ENABLED ? answer_true(call, response)

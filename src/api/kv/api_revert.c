@@ -136,8 +136,8 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
     if (!request_check(call, response) || !access_may_do(call->access, call->root, &command)) {
         return API_RESPOND;
     }
-    if (!call->is_fresh) { /* the plan may have come from a node that is ahead of this one */
-        call->wants_refresh = true;
+    /* The plan may have come from a node that is ahead of this one. */
+    if (api_waits_for_refresh(call)) {
         return API_READ;
     }
     /* A retry gets the recorded response even if the versions are gone by now. Should that record expire first, no

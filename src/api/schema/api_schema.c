@@ -115,8 +115,8 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
     struct rk_json json;
 
     (void)node;
-    call->wants_refresh = !call->is_fresh; /* the report must cover all acknowledged writes */
-    if (call->wants_refresh || !schema_parse(call, &schema, response)) {
+    /* The report must cover all acknowledged writes. */
+    if (api_waits_for_refresh(call) || !schema_parse(call, &schema, response)) {
         return API_RESPOND;
     }
     if (call->parameters.dry_run) {

@@ -164,10 +164,12 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
         return propose(call, command, bytes_size);
     }
     /* This node may not have applied a change that relaxed or deleted the schema. */
-    call->wants_refresh = !call->is_fresh;
-    if (call->is_fresh && write.is_too_large) {
+    if (api_waits_for_refresh(call)) {
+        return API_READ;
+    }
+    if (write.is_too_large) {
         too_large_respond(command, response);
-    } else if (call->is_fresh) {
+    } else {
         validator_respond(&write.validator, call, response);
     }
     return API_RESPOND;

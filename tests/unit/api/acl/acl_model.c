@@ -144,9 +144,8 @@ static void present_token(struct exchange *exchange, uint32_t token)
 static void admit(struct exchange *exchange, bool is_fresh)
 {
     exchange->root = sm_publish(model.sm);
-    exchange->access =
-        (struct api_access){.guard = &model.guard, .root = &exchange->root, .is_fresh = is_fresh};
-    (void)api_begin_as(&exchange->call, &exchange->access, &options, &exchange->request,
+    exchange->access = (struct api_access){.guard = &model.guard, .root = &exchange->root};
+    (void)api_begin_as(&exchange->call, &exchange->access, is_fresh, &options, &exchange->request,
                        &model.node, &exchange->response);
 }
 

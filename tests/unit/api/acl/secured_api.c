@@ -152,7 +152,7 @@ uint32_t secured_send(const char *secret, const char *request, const char *body)
     access.guard = &secured.guard;
     access.root = &root;
     const enum api_action action =
-        api_begin_as(&call, &access, &harness.options, &parsed, &harness.node, &response);
+        api_begin_as(&call, &access, true, &harness.options, &parsed, &harness.node, &response);
     if (action == API_PROPOSE) {
         commit(&call, &response);
     } else if (action == API_READ) {

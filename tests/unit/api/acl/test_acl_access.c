@@ -42,8 +42,8 @@ static enum api_action begin(enum http_method method, const char *target, bool i
     request.target = target;
     request.body.size = method == HTTP_PUT ? sizeof(body) - 1 : 0;
     root = sm_publish(sm);
-    caller = (struct api_access){.guard = &guard, .root = &root, .is_fresh = is_fresh};
-    return api_begin_as(&call, &caller, &options, &request, &node, &response);
+    caller = (struct api_access){.guard = &guard, .root = &root};
+    return api_begin_as(&call, &caller, is_fresh, &options, &request, &node, &response);
 }
 
 static void setup(void)

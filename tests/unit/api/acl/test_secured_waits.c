@@ -20,8 +20,8 @@ static enum api_action begin(enum http_method method, const char *path, const ch
     request.method = method;
     request.target = formatted("/v1/%s&token=%s", path, secret);
     root = sm_publish(harness.sm);
-    caller = (struct api_access){.guard = &secured.guard, .root = &root, .is_fresh = true};
-    return api_begin_as(&call, &caller, &harness.options, &request, &harness.node, &response);
+    caller = (struct api_access){.guard = &secured.guard, .root = &root};
+    return api_begin_as(&call, &caller, true, &harness.options, &request, &harness.node, &response);
 }
 
 static void teardown(void)
