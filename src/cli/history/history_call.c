@@ -4,6 +4,7 @@
 
 #include "base/text/parse.h"
 #include "cli/history/history_support.h"
+#include "cli/kv/key_record.h"
 #include "cli/output.h"
 #include "cli/readable.h"
 
@@ -17,9 +18,10 @@ bool history_call_init(struct history_call *call, const struct cli *cli, const s
 
     *call = (struct history_call){
         .cli = cli, .what = what, .is_recursive = args_has(args, ARGS_RECURSE)};
-    const bool lacks_slash = call->is_recursive && *key != '\0' && key[strlen(key) - 1] != '/';
-    if (snprintf(call->key, sizeof(call->key), "%s%s", key, lacks_slash ? "/" : "") >
-        RK_KEY_SIZE_MAX) {
+    const bool fits = call->is_recursive
+                          ? key_folder_prefix(key, call->key)
+                          : snprintf(call->key, sizeof(call->key), "%s", key) <= RK_KEY_SIZE_MAX;
+    if (!fits) {
         fprintf(cli->err, "raftkv: %s: the key is too long\n", what);
         return false;
     }

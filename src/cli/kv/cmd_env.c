@@ -5,6 +5,7 @@
 #include "base/heap.h"
 #include "base/limits.h"
 #include "cli/kv/env_cache.h"
+#include "cli/kv/key_record.h"
 #include "cli/kv/variables.h"
 #include "cli/process/listing_watch.h"
 #include "cli/process/validator.h"
@@ -18,18 +19,6 @@ struct env {
     struct variables accepted; /* with which the command is started */
     struct env_cache cache;    /* path is NULL without --cache */
 };
-
-/* The prefix is a folder: `app` does not mean the keys of `apple`. False: it is too long. */
-static bool prefix_take(struct env *env, const char *typed)
-{
-    const char *path = typed + strspn(typed, "/");
-    const bool lacks_slash = path[0] != '\0' && path[strlen(path) - 1] != '/';
-    const int size =
-        snprintf(env->prefix, sizeof(env->prefix), "%s%s", path, lacks_slash ? "/" : "");
-
-    env->latest.prefix_size = (size_t)size;
-    return (size_t)size < sizeof(env->prefix);
-}
 
 static bool settings_validate(struct env *env)
 {
@@ -228,9 +217,10 @@ enum cli_exit cmd_env(struct cli *cli, const struct args *args)
         fputs("raftkv: env: --validate-timeout requires --validate\n", cli->err);
         return CLI_USAGE;
     }
-    if (!prefix_take(&env, args->words[1])) {
+    if (!key_folder_prefix(args->words[1], env.prefix)) {
         fputs("raftkv: env: the prefix is too long\n", cli->err);
         return CLI_USAGE;
     }
+    env.latest.prefix_size = strlen(env.prefix);
     return child_open(&env.child, cli, args, command) ? env_run(&env) : CLI_REFUSED;
 }

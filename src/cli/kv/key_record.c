@@ -1,5 +1,6 @@
 #include "cli/kv/key_record.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text/json_read.h"
@@ -11,6 +12,15 @@ int key_compare(struct rk_bytes a, struct rk_bytes b)
     const int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
 
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1])
+{
+    const char *name = typed + strspn(typed, "/");
+    const bool lacks_slash = *name != '\0' && name[strlen(name) - 1] != '/';
+
+    return snprintf(ret, RK_KEY_SIZE_MAX + 1, "%s%s", name, lacks_slash ? "/" : "") <=
+           RK_KEY_SIZE_MAX;
 }
 
 void key_decoder_init(struct key_decoder *decoder, size_t element_size_max)

@@ -6,6 +6,7 @@
 #define RK_CLI_KV_KEY_RECORD_H
 
 #include "base/buf.h"
+#include "base/limits.h"
 
 struct key_record {
     struct rk_bytes key;
@@ -19,6 +20,10 @@ struct key_record {
 
 /* Compares bytewise, which is the order of a listing. */
 int key_compare(struct rk_bytes a, struct rk_bytes b);
+
+/* Makes "app/" of "app", "/app" or "app/", so that the prefix does not include "app2/". The whole store is "".
+ * Returns false if the result is longer than a key. */
+RK_MUST_USE bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1]);
 
 struct key_decoder {
     struct rk_buf text;

@@ -30,19 +30,12 @@ void key_report(const struct cli *cli, const char *what, struct rk_bytes name, c
 bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *what,
                      const char *prefix)
 {
-    const struct rk_bytes name = output_text(prefix + strspn(prefix, "/"));
-
-    if (name.size >= RK_KEY_SIZE_MAX || key_has_control_byte(name)) {
+    if (!key_folder_prefix(prefix, folder->text) || key_has_control_byte(output_text(prefix))) {
         fprintf(cli->err, "raftkv: %s: the prefix is too long or contains a control character\n",
                 what);
         return false;
     }
-    rk_bytes_copy(folder->text, name);
-    folder->size = name.size;
-    if (name.size > 0 && name.data[name.size - 1] != '/') {
-        folder->text[folder->size++] = '/';
-    }
-    folder->text[folder->size] = '\0';
+    folder->size = (uint32_t)strlen(folder->text);
     return true;
 }
 

@@ -33,8 +33,7 @@ struct key_folder {
     uint32_t size;
 };
 
-/* Makes "app/" of "app", "/app" or "app/". Returns false, with the cause on cli->err, if no key can have
- * this prefix. */
+/* See key_folder_prefix(). Returns false, with the cause on cli->err, if no key can have this prefix. */
 bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *what,
                      const char *prefix);
 
