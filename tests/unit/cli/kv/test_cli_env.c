@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "unit/cli/cli_process.h"
 
 #define READ              "GET /v1/kv/app/?recurse "
@@ -290,6 +291,38 @@ START_TEST(env_waits_for_the_splay_and_can_be_stopped_meanwhile)
 }
 END_TEST
 
+static uint64_t fixed_random; /* 0: use the real generator */
+
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires these names for --wrap */
+__typeof__(rk_random_u64) __real_rk_random_u64, __wrap_rk_random_u64;
+
+uint64_t __wrap_rk_random_u64(void)
+{
+    return fixed_random != 0 ? fixed_random : __real_rk_random_u64();
+}
+
+/* Copies that draw different random numbers restart at different times. The test has only a lower bound and the
+ * usual deadline, so a slow machine cannot fail it. */
+START_TEST(env_restarts_after_the_random_part_of_the_splay)
+{
+    static const uint64_t delays_ms[] = {1, 200};
+    const uint64_t splay_ms = UINT64_C(1000) * 3600 * 1000;
+
+    fixed_random = (7 * splay_ms) + delays_ms[_i];
+    START(ENV, "--splay=1000h", SERVER);
+    fixed_random = 0; /* the forked process keeps its copy */
+    begin();
+    node_serve(WAIT(1), KEYS(2, A2));
+    (void)node_expect(READ);
+    const uint64_t start_ms = rk_boottime_ms();
+    node_answer(KEYS(2, A2));
+    node_serve(READ, KEYS(2, A2));
+    process_prints("2\n");
+    ck_assert_uint_ge(rk_boottime_ms() - start_ms, delays_ms[_i]);
+    server_end();
+}
+END_TEST
+
 static char directory[64];
 static char cache[96];
 
@@ -475,6 +508,7 @@ void env_tests_add(TCase *tcase)
     tcase_add_test(tcase, env_can_be_stopped_during_validation);
     tcase_add_test(tcase, env_skips_a_change_that_is_reverted_within_the_splay);
     tcase_add_test(tcase, env_waits_for_the_splay_and_can_be_stopped_meanwhile);
+    tcase_add_loop_test(tcase, env_restarts_after_the_random_part_of_the_splay, 0, 2);
     tcase_add_test(tcase, env_does_not_overwrite_a_file_that_is_no_cache);
     tcase_add_test(tcase, service_watch_runs_the_command_unless_only_check_output_changes);
     tcase_add_test(tcase, service_watch_keeps_an_instance_that_has_become_hidden);
