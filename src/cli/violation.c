@@ -33,13 +33,23 @@ void violation_print(FILE *file, const json_t *violation)
     fputc('\n', file);
 }
 
-bool violation_report(FILE *err, const char *what, const struct client_response *response)
+json_t *violation_parse(const struct client_response *response)
 {
     if (response->status != STATUS_VIOLATION || response->body.size == 0) {
-        return false;
+        return NULL;
     }
     json_t *violation = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);
-    const bool is_violation = json_is_string(json_object_get(violation, "Rule"));
+    if (!json_is_string(json_object_get(violation, "Rule"))) {
+        json_decref(violation);
+        return NULL;
+    }
+    return violation;
+}
+
+bool violation_report(FILE *err, const char *what, const struct client_response *response)
+{
+    json_t *violation = violation_parse(response);
+    const bool is_violation = violation != NULL;
 
     if (is_violation) {
         fprintf(err, "raftkv: %s: ", what);

@@ -10,6 +10,9 @@
 
 #include "cli/client.h"
 
+/* Returns the violation in a 422 response, which the caller releases, or NULL for any other response. */
+json_t *violation_parse(const struct client_response *response);
+
 /* Prints the key, the position and the rule on one line. */
 void violation_print(FILE *file, const json_t *violation);
 

@@ -131,6 +131,15 @@ def second_run_writes_nothing():
     migrate_without_writes(0, SNAPSHOT)
 
 
+def schema_violation_names_key_position_and_rule() -> None:
+    call("DELETE", "kv/app/config")
+    assert call("PUT", "schema/app/config", {"properties": {"port": {"maximum": 80}}})[0] == 200
+    migrate(1, SNAPSHOT, says=["raftkv: migrate consul: app/config: line 1, column 10: /port: ",
+                               '(rule "maximum" of the schema for "app/config"); '])
+    assert call("DELETE", "schema/app/config")[0] == 200
+    migrate(0, SNAPSHOT)
+
+
 def differences_need_overwrite():
     policy = get("acl/policy/name/app")
     call("PUT", "kv/app/config", b"changed")
@@ -450,8 +459,8 @@ def acls_need_a_target_with_acls():
 
 GROUPS = {
     "snapshot": [damaged_snapshot_changes_nothing, dry_run_writes_nothing, interrupted_migration_continues,
-                 second_run_writes_nothing, differences_need_overwrite, other_secret_is_a_difference,
-                 bad_command_lines_are_rejected],
+                 second_run_writes_nothing, schema_violation_names_key_position_and_rule,
+                 differences_need_overwrite, other_secret_is_a_difference, bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
              legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
              templated_policy_in_the_spelling_of_a_snapshot_is_verified,

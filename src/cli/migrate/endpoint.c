@@ -1,10 +1,12 @@
 #include "cli/migrate/endpoint.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/violation.h"
 
 enum { ATTEMPTS_MAX = 4, RETRY_MS = 250, QUOTE_SIZE_MAX = 300 };
 
@@ -62,6 +64,29 @@ bool endpoint_is_absent(const struct endpoint *endpoint)
            (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "ACL not found"));
 }
 
+/* Returns false if the response is not a schema violation. */
+static bool violation_record(struct endpoint *endpoint)
+{
+    json_t *violation = violation_parse(&endpoint->response);
+    char *line = NULL;
+    size_t size = 0;
+
+    if (violation == NULL) {
+        return false;
+    }
+    FILE *file = open_memstream(&line, &size);
+    if (file != NULL) {
+        violation_print(file, violation);
+    }
+    const bool is_printed = file != NULL && fclose(file) == 0;
+    if (is_printed) {
+        (void)report_error(endpoint->report, "%.*s", (int)strcspn(line, "\n"), line);
+    }
+    free(line);
+    json_decref(violation);
+    return is_printed;
+}
+
 bool endpoint_fail(struct endpoint *endpoint, const char *path)
 {
     const struct client_response *response = &endpoint->response;
@@ -69,6 +94,9 @@ bool endpoint_fail(struct endpoint *endpoint, const char *path)
     const char *advice = response->advice;
     char cause[QUOTE_SIZE_MAX];
 
+    if (violation_record(endpoint)) {
+        return false;
+    }
     if (endpoint->is_source && advice != NULL) { /* the client's advice names the target's flags */
         advice = response->status == HTTP_STATUS_FORBIDDEN
                      ? "give a management token with --from-token-file or CONSUL_HTTP_TOKEN"
