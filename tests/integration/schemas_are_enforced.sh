@@ -40,6 +40,10 @@ expect_status 404
 http PUT "$(url "$LEADER")/v1/kv/app/old" -d 1
 fixed=$(header X-Consul-Index)
 put "$LEADER" app/old 2
+put "$LEADER" app/new 3
+cli 1 'kv revert: app/old: line 1, column 1: ' kv revert app --recurse --to $((fixed - 1)) --dry-run
+cli 1 '"Applied":false' kv revert app/old --to $((fixed - 1)) --dry-run --json
+cli 0 '1 to update, 1 to delete' kv revert app --recurse --to "$fixed" --dry-run
 cli 1 'rule "type"' kv revert app/old --to $((fixed - 1)) --yes
 cli 0 '' kv revert app/old --to "$fixed" --yes
 

@@ -1,9 +1,9 @@
 /* raftkv kv sync: makes the keys under a prefix equal to the files of a directory. */
 #include "cli/confirm.h"
 #include "cli/output.h"
+#include "cli/schema/precheck.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/directory_read.h"
-#include "cli/sync/precheck.h"
 
 static const char what[] = "kv sync";
 
@@ -47,6 +47,22 @@ static enum cli_exit live_read(struct sync *sync)
     return result;
 }
 
+static bool plan_is_valid(const struct cli *cli, const struct plan *plan)
+{
+    struct precheck check;
+
+    precheck_begin(&check, cli, what);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct key_item *wanted = plan->changes[i].wanted;
+        if (wanted != NULL && precheck_wants(&check, wanted->record.key) &&
+            precheck_rejects(&check, wanted->record.key, wanted->record.value)) {
+            key_report(cli, what, output_text(wanted->origin),
+                       "the rejected value comes from this file");
+        }
+    }
+    return precheck_end(&check);
+}
+
 static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
                               uint32_t *ret_applied)
 {
@@ -71,7 +87,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
         return CLI_REFUSED;
     }
     /* A single transaction needs no precheck, because the server rejects it as a whole. */
-    if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !precheck_plan(cli, plan)) {
+    if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(cli, plan)) {
         fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
         return CLI_REFUSED;
     }
