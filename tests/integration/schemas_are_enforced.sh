@@ -56,6 +56,21 @@ http PUT "$(url "$LEADER")/v1/session/destroy/$session"
 http PUT "$(url "$LEADER")/v1/kv/held" -d 1
 cli 1 'rule "type"' kv revert held --to $(($(header X-Consul-Index) - 1)) --yes
 
+# Each value is within the work limit of one value, but together they exceed the limit of one write.
+jq -n '[range(8) | {key: "large/\(.)", value: ([range(12000)] | tojson | @base64)}]' >"$WORK/large"
+jq -n '{allOf: [range(3) | {uniqueItems: true}]}' >"$WORK/unique.json"
+cli 0 '' schema set large/ "$WORK/unique.json"
+cli 0 '{"Keys":8}' kv import "$WORK/large" --json
+http PUT "$(url "$LEADER")/v1/kv/marker" -d 1
+imported=$(header X-Consul-Index)
+cli 0 '' kv delete large/ --recurse
+# A revert validates only values that are older than their schema.
+cli 0 '' schema delete large/
+cli 0 '' schema set large/ "$WORK/unique.json"
+cli 1 'pass --batches' kv revert large --recurse --to "$imported" --yes
+cli 0 'Reverted 8 keys' kv revert large --recurse --to "$imported" --yes --batches
+cli 0 '' kv delete large/ --recurse
+
 # write_while_lagging SCHEMA VALUE STATUS: a paused follower finds both the write and the new schema when it resumes,
 # and usually validates the write against the old schema.
 write_while_lagging() {

@@ -1,6 +1,7 @@
 /* raftkv kv revert: shows the plan of a rollback, asks for confirmation, and applies it. */
 #include <string.h>
 
+#include "base/min.h"
 #include "base/text/parse.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
@@ -10,6 +11,7 @@
 
 enum {
     STATUS_OK = 200,
+    STATUS_TOO_LARGE = 413,
     BATCH_SIZE = 10000,
     SHOWN_MAX = 100, /* changes listed before the question */
 };
@@ -22,12 +24,14 @@ struct revert {
     const struct args *args;
     struct point to; /* resolved to an index by the first response */
     uint64_t guard;
+    uint64_t batch_size; /* changes per request, with --batches */
     json_t *changes;
     uint64_t counts[ACTIONS_COUNT];
     uint64_t changed; /* keys written so far */
     uint64_t index;   /* of the last write */
 };
 
+/* Returns whether the status is 200, and reports nothing. */
 static bool request_send(struct revert *revert, bool is_write)
 {
     struct history_call *call = &revert->call;
@@ -38,11 +42,10 @@ static bool request_send(struct revert *revert, bool is_write)
         history_call_number(call, "cas", revert->guard);
     }
     if (args_has(revert->args, ARGS_BATCHES)) {
-        history_call_number(call, "limit", BATCH_SIZE);
+        history_call_number(call, "limit", revert->batch_size);
         history_call_continue(call);
     }
     if (!history_call_send(call, is_write ? "PUT" : "GET")) {
-        (void)history_call_refused(call);
         return false;
     }
     const char *cursor = json_string_value(json_object_get(call->body, "ContinueAfter"));
@@ -84,6 +87,7 @@ static bool plan_read(struct revert *revert)
 
     for (bool is_first = true; is_first || call->cursor.size > 0; is_first = false) {
         if (!request_send(revert, false)) {
+            (void)history_call_refused(call);
             return false;
         }
         if (!page_take(revert)) {
@@ -179,19 +183,64 @@ static bool plan_is_valid(const struct revert *revert)
     return precheck_end(&check);
 }
 
+/* Halves the batch size after a 413, which means that validating the batch takes too much work. Returns false if a
+ * smaller batch is not allowed or cannot help. */
+static bool batch_shrink(struct revert *revert)
+{
+    const uint64_t planned = json_array_size(revert->changes) - revert->counts[ACTION_SKIP];
+    const uint64_t remaining = planned > revert->changed ? planned - revert->changed : 0;
+    const uint64_t size = rk_min_u64(revert->batch_size, remaining);
+
+    if (revert->call.response.status != STATUS_TOO_LARGE || !args_has(revert->args, ARGS_BATCHES) ||
+        size < 2) {
+        return false;
+    }
+    revert->batch_size = size / 2;
+    return true;
+}
+
+/* A request clears the cursor, so a copy is needed to repeat a rejected batch. */
+static bool batch_apply(struct revert *revert)
+{
+    struct rk_buf *cursor = &revert->call.cursor;
+    struct rk_buf start;
+
+    rk_buf_init(&start, CLIENT_URL_SIZE_MAX);
+    rk_buf_append(&start, cursor->data, cursor->size);
+    bool is_applied = request_send(revert, true);
+    while (!is_applied && batch_shrink(revert)) {
+        rk_buf_append(cursor, start.data, start.size);
+        is_applied = request_send(revert, true);
+    }
+    rk_buf_done(&start);
+    return is_applied;
+}
+
+static void failure_report(const struct revert *revert)
+{
+    const struct history_call *call = &revert->call;
+
+    (void)history_call_refused(call);
+    if (call->response.status == STATUS_TOO_LARGE && !args_has(revert->args, ARGS_BATCHES)) {
+        fputs("raftkv: pass --batches to revert in several steps, which are not atomic together\n",
+              call->cli->err);
+    }
+    if (revert->changed > 0) {
+        fprintf(call->cli->err,
+                "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu "
+                "%s; run the command again with --to %s to plan the rest\n",
+                (unsigned long long)revert->changed, revert->changed == 1 ? "key" : "keys",
+                revert->to.text);
+    }
+}
+
 static bool plan_apply(struct revert *revert)
 {
     struct history_call *call = &revert->call;
 
     do {
-        if (!request_send(revert, true)) {
-            if (revert->changed > 0) {
-                fprintf(call->cli->err,
-                        "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu "
-                        "%s; run the command again with --to %s to plan the rest\n",
-                        (unsigned long long)revert->changed, revert->changed == 1 ? "key" : "keys",
-                        revert->to.text);
-            }
+        if (!batch_apply(revert)) {
+            failure_report(revert);
             return false;
         }
         revert->changed += reply_take_number(call->body, "Changed");
@@ -251,7 +300,7 @@ static enum cli_exit revert_run(struct revert *revert)
 
 enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
 {
-    struct revert revert = {.args = args, .to = args->to};
+    struct revert revert = {.args = args, .to = args->to, .batch_size = BATCH_SIZE};
 
     if (!args_has(args, ARGS_TO)) {
         return cli_usage(cli, args);

@@ -97,50 +97,66 @@ static enum cli_exit check(struct importing *importing, struct rk_bytes document
     return status == RK_OK ? CLI_DONE : bad_file(importing);
 }
 
-static enum cli_exit batch_send(struct importing *importing)
+/* Adds entries until the batch is full or the file ends. Returns false if an entry is invalid. */
+static bool batch_fill(struct importing *importing)
 {
-    struct client_response response;
+    struct kv_file_entry entry;
+    bool has = true;
 
-    if (importing->batch.ops_count == 0) {
-        return CLI_DONE;
+    for (;;) {
+        const struct kv_file_position before = kv_file_tell(&importing->file);
+        if (kv_file_next(&importing->file, &entry, &has) != RK_OK) {
+            return false;
+        }
+        if (!has || kv_batch_is_full(&importing->batch, &entry)) {
+            kv_file_seek(&importing->file, before);
+            return true;
+        }
+        kv_batch_add(&importing->batch, "set", &entry, 0);
+    }
+}
+
+/* If the batch is too large for the server, the next call writes the first half of its entries. */
+static enum cli_exit batch_write(struct importing *importing)
+{
+    const struct kv_file_position start = kv_file_tell(&importing->file);
+    struct kv_batch *batch = &importing->batch;
+    struct client_response response;
+    enum cli_exit result = CLI_DONE;
+
+    if (!batch_fill(importing)) {
+        return bad_file(importing);
     }
     client_response_init(&response);
     client_call(&(struct client_request){.method = "PUT",
                                          .url = "/v1/txn",
-                                         .body = kv_batch_finish(&importing->batch),
+                                         .body = kv_batch_finish(batch),
                                          .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
                 &response);
-    enum cli_exit result = CLI_DONE;
-    if (response.status != STATUS_OK) {
+    if (response.status == STATUS_OK) {
+        importing->written += batch->ops_count;
+        progress_show(&importing->progress, importing->written);
+    } else if (kv_batch_was_too_large(&response) && batch->ops_count > 1) {
+        batch->ops_max = batch->ops_count / 2;
+        kv_file_seek(&importing->file, start);
+    } else {
         progress_end(&importing->progress);
         result = cli_refused(importing->cli, "kv import", &response);
     }
     client_response_done(&response);
-    importing->written += result == CLI_DONE ? importing->batch.ops_count : 0;
-    kv_batch_reset(&importing->batch);
+    kv_batch_reset(batch);
     return result;
 }
 
 static enum cli_exit write_all(struct importing *importing, struct rk_bytes document)
 {
-    struct kv_file_entry entry;
     enum cli_exit result = CLI_DONE;
-    bool has = true;
 
     if (kv_file_begin(&importing->file, document) != RK_OK) {
         return bad_file(importing);
     }
-    while (result == CLI_DONE && has) {
-        if (kv_file_next(&importing->file, &entry, &has) != RK_OK) {
-            return bad_file(importing);
-        }
-        if (!has || kv_batch_is_full(&importing->batch, &entry)) {
-            result = batch_send(importing);
-            progress_show(&importing->progress, importing->written);
-        }
-        if (has && result == CLI_DONE) {
-            kv_batch_add(&importing->batch, "set", &entry, 0);
-        }
+    while (result == CLI_DONE && importing->written < importing->total) {
+        result = batch_write(importing);
     }
     return result;
 }

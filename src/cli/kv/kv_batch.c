@@ -1,10 +1,13 @@
 #include "cli/kv/kv_batch.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/text/parse.h"
 
 enum {
+    STATUS_TOO_LARGE = 413,
     BATCH_SIZE_MAX = 768 * 1024, /* of keys and values: a node's command has 1 MiB */
     BODY_SIZE_MAX = 6 << 20,
     OP_SIZE = 128, /* of an operation, beside key and value */
@@ -73,4 +76,13 @@ struct rk_bytes kv_batch_finish(struct kv_batch *batch)
     RK_ASSERT(batch->ops_count > 0);
     rk_buf_append_byte(&batch->body, ']');
     return rk_buf_bytes(&batch->body);
+}
+
+/* A value above the server's max-value-size also gets 413, but a smaller batch does not help then. */
+bool kv_batch_was_too_large(const struct client_response *response)
+{
+    static const char start[] = "Transaction";
+
+    return response->status == STATUS_TOO_LARGE && response->body.size >= strlen(start) &&
+           memcmp(response->body.data, start, strlen(start)) == 0;
 }

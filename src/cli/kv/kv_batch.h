@@ -5,6 +5,7 @@
 #ifndef RK_CLI_KV_KV_BATCH_H
 #define RK_CLI_KV_KV_BATCH_H
 
+#include "cli/client.h"
 #include "cli/kv/kv_file.h"
 
 enum {
@@ -32,5 +33,8 @@ void kv_batch_add(struct kv_batch *batch, const char *verb, const struct kv_file
 
 /* Completes a batch that is not empty, and returns the request body, which is valid until the reset. */
 struct rk_bytes kv_batch_finish(struct kv_batch *batch);
+
+/* Whether the server rejected a transaction for its size, so that nothing was written and a smaller one may succeed. */
+bool kv_batch_was_too_large(const struct client_response *response);
 
 #endif

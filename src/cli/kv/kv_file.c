@@ -172,6 +172,17 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
     return status == RK_OK ? value_take(file, &values[VALUE], ret) : status;
 }
 
+struct kv_file_position kv_file_tell(const struct kv_file *file)
+{
+    return (struct kv_file_position){.walk = file->walk, .number = file->number};
+}
+
+void kv_file_seek(struct kv_file *file, struct kv_file_position position)
+{
+    file->walk = position.walk;
+    file->number = position.number;
+}
+
 enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret, bool *ret_has)
 {
     struct rk_json_value element;

@@ -49,6 +49,15 @@ void kv_file_done(struct kv_file *file);
 RK_MUST_USE enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret,
                                         bool *ret_has);
 
+/* A place between two entries, from which they can be read again. */
+struct kv_file_position {
+    struct rk_json_walk walk;
+    uint64_t number;
+};
+
+struct kv_file_position kv_file_tell(const struct kv_file *file);
+void kv_file_seek(struct kv_file *file, struct kv_file_position position);
+
 /* Takes the elements of a JSON array out of bytes that come in pieces. */
 struct kv_split {
     struct rk_buf element;

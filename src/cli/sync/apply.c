@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/text/json_write.h"
+#include "cli/kv/kv_batch.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/reply.h"
@@ -11,7 +12,6 @@
 enum {
     STATUS_OK = 200,
     STATUS_CONFLICT = 409,
-    STATUS_TOO_LARGE = 413,
     STATUS_VIOLATION = 422,
     TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
     OP_SIZE_MIN = 20, /* beside its key and value */
@@ -112,15 +112,6 @@ static void batch_send(struct batch batch, struct client_response *response)
     rk_buf_done(&body);
 }
 
-/* A value above the server's max-value-size also gets 413, but a smaller batch does not help then. */
-static bool is_batch_too_large(const struct client_response *response)
-{
-    static const char start[] = "Transaction";
-
-    return response->status == STATUS_TOO_LARGE && response->body.size >= strlen(start) &&
-           memcmp(response->body.data, start, strlen(start)) == 0;
-}
-
 static void conflicts_report(const struct cli *cli, struct batch batch, const json_t *errors)
 {
     for (size_t i = 0; i < json_array_size(errors) && i < CONFLICTS_SHOWN_MAX; i++) {
@@ -165,7 +156,7 @@ static void cause_report(const struct cli *cli, struct batch batch,
     }
     if (response->status == STATUS_VIOLATION) {
         origin_report(cli, batch, reply);
-    } else if (is_batch_too_large(response)) {
+    } else if (kv_batch_was_too_large(response)) {
         fputs(batches_advice, cli->err);
     }
     json_decref(reply);
@@ -209,7 +200,7 @@ uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct
         if (response.status == STATUS_OK) {
             applied += batch.count;
             progress_show(&progress, applied);
-        } else if (args_has(args, ARGS_BATCHES) && is_batch_too_large(&response) &&
+        } else if (args_has(args, ARGS_BATCHES) && kv_batch_was_too_large(&response) &&
                    batch.count > 1) {
             count_max = batch.count / 2;
         } else {

@@ -1,4 +1,4 @@
-/* How the commands that write keys report a value that violates a schema. */
+/* How the commands that write keys react when the server's validation rejects a write. */
 #include "support/run.h"
 #include "unit/cli/cli_run.h"
 
@@ -32,8 +32,31 @@ START_TEST(other_422_is_printed_as_it_is)
 }
 END_TEST
 
+START_TEST(import_halves_a_batch_that_is_too_large_down_to_one_key)
+{
+    static const char too_large[] =
+        "HTTP/1.1 413 X\r\nConnection: close\r\n\r\nTransaction is too large to validate";
+    static const struct http_stub_answer answers[] = {
+        {NULL, too_large}, {NULL, OK_TRUE}, {NULL, too_large}};
+    static const char *const words[] = {"raftkv", "kv", "import", NULL};
+    struct http_stub *node = http_stub_start_sequence(answers, 3);
+
+    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
+    ck_assert_int_eq(
+        run_words("[{\"key\":\"a\"},{\"key\":\"b\"},{\"key\":\"c\"},{\"key\":\"d\"}]", words),
+        CLI_REFUSED);
+    ck_assert_contains(
+        http_stub_request(node),
+        "\r\n[{\"KV\":{\"Verb\":\"set\",\"Key\":\"c\",\"Flags\":0,\"Value\":\"\"}}]");
+    ck_assert_contains(err_text, "413 Transaction is too large to validate");
+    ck_assert_contains(err_text, "2 of 4 keys were written");
+    http_stub_stop(node);
+}
+END_TEST
+
 TEST_SUITE(violation)
 {
     tcase_add_loop_test(tcase, violation_names_key_position_and_rule, 0, 4);
     tcase_add_test(tcase, other_422_is_printed_as_it_is);
+    tcase_add_test(tcase, import_halves_a_batch_that_is_too_large_down_to_one_key);
 }

@@ -119,6 +119,26 @@ START_TEST(revert_guards_every_batch_with_the_first_plan)
 }
 END_TEST
 
+#define UPDATE(key) "{\"Key\":\"app/" key "\",\"Action\":\"update\"}"
+
+START_TEST(revert_halves_a_batch_that_is_too_large_down_to_one_key)
+{
+    START("kv", "revert", "app", "--recurse", "--to=5", "--batches", "--yes");
+    node_serve("GET " REVERT "5", OK_WITH("") "{\"To\":5,\"Index\":8,\"Changes\":[" UPDATE(
+                                      "0") "," UPDATE("a") "," UPDATE("b") "," UPDATE("c") "]}");
+    node_serve("PUT " REVERT "5&cas=8&limit=10000 ", ANSWER("413"));
+    node_serve("PUT " REVERT "5&cas=8&limit=2 ",
+               OK_WITH("") "{\"Index\":10,\"Changed\":2" CONTINUE "}");
+    node_serve("PUT " REVERT "5&cas=8&limit=2&start-after=app%2Fa ", ANSWER("413"));
+    node_serve("PUT " REVERT "5&cas=8&limit=1&start-after=app%2Fa ", ANSWER("413") "too large");
+    process_prints("update app/0\nupdate app/a\nupdate app/b\nupdate app/c\n"
+                   "Revert to index 5: 0 to create, 4 to update, 0 to delete.\n");
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "413 too large");
+    ck_assert_contains(err_text, "earlier batches changed 2 keys");
+}
+END_TEST
+
 static const struct {
     const char *typed;
     bool is_yes;
@@ -152,5 +172,6 @@ void history_tests_add(TCase *tcase)
     tcase_add_test(tcase, log_escapes_what_users_wrote);
     tcase_add_test(tcase, log_joins_pages_into_one_array);
     tcase_add_test(tcase, revert_guards_every_batch_with_the_first_plan);
+    tcase_add_test(tcase, revert_halves_a_batch_that_is_too_large_down_to_one_key);
     tcase_add_loop_test(tcase, revert_asks_on_a_terminal, 0, sizeof(replies) / sizeof(replies[0]));
 }
