@@ -103,6 +103,7 @@ struct wire_identity {
     bool asked_is_there;        /* the committed configuration has N at the address that N gave */
     char leader_address[RK_ADDRESS_SIZE_MAX + 1]; /* "": none is known */
     uint32_t cluster_level; /* feature level that a member has to read; 0: it does not say */
+    bool is_new_cluster;    /* the cluster has yet to enable key history */
 };
 void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *buf);
 RK_MUST_USE enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *ret,

@@ -25,6 +25,9 @@ void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *b
     if (identity->cluster_level > 0) {
         wire_put_number(&json, "cluster_level", identity->cluster_level);
     }
+    if (identity->is_new_cluster) {
+        wire_put_number(&json, "new_cluster", 1);
+    }
     wire_line_end(&json);
 }
 
@@ -56,6 +59,7 @@ enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *
     WIRE_TEXT(&line, "leader_address", ret->leader_address, RK_ADDRESS_SIZE_MAX);
     ret->asked_is_there = WIRE_OPTIONAL(&line, "asked_is_there", 1) == 1;
     ret->cluster_level = (uint32_t)WIRE_OPTIONAL(&line, "cluster_level", UINT32_MAX);
+    ret->is_new_cluster = WIRE_OPTIONAL(&line, "new_cluster", 1) == 1;
     if (!is_node_name(ret->node_name)) {
         wire_line_refuse(&line, "member name is not a node's name");
     }

@@ -35,8 +35,8 @@ struct node *node_new(const struct node_start_options *start)
     node->health.proposals = &node->proposals;
     node->initial_token =
         (struct initial_token){.proposals = &node->proposals, .command = start->acl_bootstrap};
-    node->history_upkeep = (struct history_upkeep){
-        .proposals = &node->proposals, .time = &node->log.time, .due_ms = UINT64_MAX};
+    history_upkeep_open(&node->history_upkeep, &node->proposals, &node->log.time,
+                        start->new_cluster_path);
     node->token_purge.proposals = &node->proposals;
     check_expiry_open(&node->check_expiry, &node->proposals);
     blocking_queries_open(&node->blocking_queries, context);
@@ -59,6 +59,7 @@ void node_delete(struct node *node)
     blocking_queries_close(&node->blocking_queries);
     snapshots_close(&node->snaps);
     check_expiry_close(&node->check_expiry);
+    history_upkeep_close(&node->history_upkeep);
     proposals_close(&node->proposals);
     receiver_close(&node->receiver);
     consensus_close(&node->consensus);

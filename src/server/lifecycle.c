@@ -157,12 +157,15 @@ static uint32_t slots_of_loops(const struct options *options)
 
 static enum rk_status open_node(struct lifecycle *life)
 {
+    char *new_cluster_path =
+        life->dir != NULL ? rk_heap_text(data_dir_path(life->dir, "new-cluster")) : NULL;
     const struct node_start_options start = {
         .options = life->options,
         .store = life->store,
         .water = life->water,
         .snaps = life->snaps,
         .dir = life->dir,
+        .new_cluster_path = new_cluster_path,
         .board = life->board,
         .peer_connections_max = life->descriptors.peers_max,
         .acl_bootstrap = rk_buf_bytes(&life->acl_bootstrap),
@@ -171,7 +174,10 @@ static enum rk_status open_node(struct lifecycle *life)
     life->water = NULL;
     life->snaps = NULL;
     life->store = NULL; /* the node's, whatever comes of it */
-    return node_start(&start, &life->node, life->message, sizeof(life->message));
+    const enum rk_status status =
+        node_start(&start, &life->node, life->message, sizeof(life->message));
+    rk_heap_free(new_cluster_path);
+    return status;
 }
 
 /* Ports in use must be found before the data directory is touched: nothing is changed on disk by

@@ -2,6 +2,7 @@
  *
  *   raft.db       SQLite: log, hard state, identity
  *   ballast       reserved space, given up only so that a full disk can still be worked on
+ *   new-cluster   exists until a new cluster has enabled key history
  *   snapshots/    (with snapshots)
  *   LOCK          flock()ed while a process runs; holds its pid
  *

@@ -67,6 +67,19 @@ bool files_exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
+bool files_set_marker(const char *path, bool exists)
+{
+    if (exists) {
+        const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+        if (fd < 0 || close(fd) != 0) {
+            return false;
+        }
+    } else if (unlink(path) != 0 && errno != ENOENT) {
+        return false;
+    }
+    return files_sync_directory_of(path);
+}
+
 static enum rk_status copy_bytes(int from, int to)
 {
     char block[64 * 1024];

@@ -35,6 +35,9 @@ RK_MUST_USE enum rk_status files_copy(const char *from, const char *to);
 /* Whether there is something of that name. */
 bool files_exists(const char *path);
 
+/* Durably creates or removes an empty file. On false, errno is set. */
+RK_MUST_USE bool files_set_marker(const char *path, bool exists);
+
 /* Syncs the directory that holds `path`: only then is a new or renamed file sure to be found
  * again (correctness 59). On false, errno is set. */
 RK_MUST_USE bool files_sync_directory_of(const char *path);

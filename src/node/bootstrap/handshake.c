@@ -196,6 +196,7 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
                                    strcmp(member->peer_address, request->peer_address) == 0;
     }
     response->cluster_level = sm_feature_level(bootstrap->context->sm);
+    response->is_new_cluster = bootstrap->context->is_new_cluster;
     peers_tell(bootstrap->peers, bootstrap->context, response->leader_address);
 }
 

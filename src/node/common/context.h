@@ -72,6 +72,7 @@ struct node_context {
     raft_index leader_commit;  /* the highest commit index that a leader has reported */
     uint64_t retry_at_ms;      /* see context_retry_later() */
     bool awaits_initial_token; /* acl-initial-token-file is set, and ACLs are not bootstrapped */
+    bool is_new_cluster;       /* the cluster has yet to enable key history; see history_upkeep.h */
     bool awaits_history;  /* a new cluster is about to enable key history, and writes wait for it */
     bool is_status_stale; /* the event loop must publish the status again */
     bool is_turn_due;     /* the event loop must run again without waiting */

@@ -1,13 +1,32 @@
 #include "node/leader/history_upkeep.h"
 
 #include "base/clock.h"
+#include "base/heap.h"
+#include "node/common/fatal.h"
 #include "statemachine/versions/versions.h"
+#include "storage/files.h"
 
 enum {
     PAUSE_MS = 20,       /* between two proposals */
     CLOCK_LAG_MS = 2000, /* cluster time stands still while the whole cluster is down */
     ROOM_DIVISOR = 4,    /* the history may use this part of the room that the data leaves */
 };
+
+void history_upkeep_open(struct history_upkeep *upkeep, struct proposals *proposals,
+                         const struct cluster_time *time, const char *marker_path)
+{
+    *upkeep = (struct history_upkeep){.proposals = proposals, .time = time, .due_ms = UINT64_MAX};
+    if (marker_path != NULL) {
+        upkeep->marker_path = rk_heap_text(marker_path);
+        upkeep->has_marker = files_exists(marker_path);
+    }
+    proposals->context->is_new_cluster = upkeep->has_marker;
+}
+
+void history_upkeep_close(struct history_upkeep *upkeep)
+{
+    rk_heap_free(upkeep->marker_path);
+}
 
 static void propose(struct history_upkeep *upkeep, const struct sm_command *command)
 {
@@ -18,21 +37,40 @@ static void propose(struct history_upkeep *upkeep, const struct sm_command *comm
 
 /* -- new clusters -- */
 
+/* This syncs on the node thread, but only twice in the life of a data directory. */
+static void marker_update(struct history_upkeep *upkeep)
+{
+    struct node_context *context = upkeep->proposals->context;
+
+    if (upkeep->marker_path == NULL || upkeep->has_marker == context->is_new_cluster) {
+        return;
+    }
+    if (!files_set_marker(upkeep->marker_path, context->is_new_cluster)) {
+        node_fatal(context, RK_IO, "storage_failed", 0);
+    }
+    upkeep->has_marker = context->is_new_cluster;
+}
+
 /* Returns true while writes should wait, so that they are recorded. They do not wait long for an absent member. */
 static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm_root *root)
 {
-    const struct node_context *context = upkeep->proposals->context;
+    struct node_context *context = upkeep->proposals->context;
     const enum feature_support support =
         feature_support(context, upkeep->proposals->peers, SM_VERSIONS_LEVEL);
+    /* A follower may never hear from an older member, but it sees that the leader chose a lower level. */
+    const bool is_level_lower =
+        root->feature_level > RK_FEATURE_LEVEL_FIRST && root->feature_level < SM_VERSIONS_LEVEL;
 
-    if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED) {
-        upkeep->is_new_cluster = false;
+    if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED || is_level_lower) {
+        context->is_new_cluster = false;
         return false;
     }
     if (!context_is_leader(context)) {
         return true; /* it may become the leader before the next call */
     }
-    if (support == FEATURE_SUPPORTED && context_may_propose(context, upkeep->proposed)) {
+    /* After a restart, entries that are not applied yet may already have configured the history. */
+    if (support == FEATURE_SUPPORTED && context_may_propose(context, upkeep->proposed) &&
+        context->applied_term == context->view.hard_state.term) {
         const struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
                                            .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
                                                                .is_enabled = true,
@@ -95,12 +133,12 @@ void history_upkeep_turn(struct history_upkeep *upkeep)
     bool awaits_history = false;
 
     if (context->standing == STANDING_FORMING || context->standing == STANDING_ASKING) {
-        upkeep->is_new_cluster = context->standing == STANDING_FORMING;
+        context->is_new_cluster = context->standing == STANDING_FORMING;
     }
     upkeep->due_ms = UINT64_MAX;
-    if (upkeep->is_new_cluster || context_may_propose(context, upkeep->proposed)) {
+    if (context->is_new_cluster || context_may_propose(context, upkeep->proposed)) {
         const struct sm_root root = sm_view(context->sm);
-        if (upkeep->is_new_cluster) {
+        if (context->is_new_cluster) {
             awaits_history = enable_in_new_cluster(upkeep, &root);
         } else if (context->now_ms < upkeep->pause_until_ms) {
             upkeep->due_ms = upkeep->pause_until_ms;
@@ -109,6 +147,7 @@ void history_upkeep_turn(struct history_upkeep *upkeep)
             trim_if_due(upkeep, &root);
         }
     }
+    marker_update(upkeep);
     context->is_status_stale |= awaits_history != context->awaits_history;
     context->awaits_history = awaits_history;
 }

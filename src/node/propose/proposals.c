@@ -159,6 +159,12 @@ static enum rk_status admit_feature_level(struct proposals *proposals, const str
         feature_admit(&proposals->feature, proposals->context, proposals->peers,
                       rk_frame_body(rk_buf_bytes(frame)), &raise_to);
 
+    /* A lower level would tell the followers of a new cluster not to enable key history. */
+    if (raise_to != 0 && raise_to < SM_VERSIONS_LEVEL && proposals->context->is_new_cluster &&
+        feature_support(proposals->context, proposals->peers, SM_VERSIONS_LEVEL) ==
+            FEATURE_SUPPORTED) {
+        raise_to = SM_VERSIONS_LEVEL;
+    }
     if (raise_to != 0) {
         raise_feature_level(proposals, raise_to);
     }

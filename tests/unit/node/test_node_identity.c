@@ -149,6 +149,30 @@ START_TEST(name_that_the_cluster_waits_for_claims_its_place)
 }
 END_TEST
 
+/* The node may become the leader before the cluster has enabled key history. */
+START_TEST(joining_node_learns_whether_the_cluster_is_new)
+{
+    struct wire_identity identity = member_identity("n2", 0);
+    struct http_exchange exchange;
+    const char *reason = NULL;
+    struct rk_buf body;
+
+    identity.is_new_cluster = _i == 1;
+    handshake_turn(&fixture.node->bootstrap);
+    answer("n2", &identity);
+    history_upkeep_turn(&fixture.node->history_upkeep);
+
+    identity = fixture_new_identity("n3");
+    rk_buf_init(&body, 8192);
+    wire_encode_identity(&identity, &body);
+    fixture_request(&exchange, "/raft/identity", &body);
+    ck_assert_int_eq(wire_decode_identity(rk_buf_bytes(&exchange.body), &identity, &reason), RK_OK);
+    ck_assert_int_eq(identity.is_new_cluster, _i == 1);
+    rk_buf_done(&body);
+    fixture_exchange_done(&exchange);
+}
+END_TEST
+
 /* -- a first entry that is not committed -- */
 
 /* Elected, the first entry on the own disk alone. */
@@ -645,6 +669,7 @@ TEST_SUITE(node_identity)
     tcase_add_test(tcase, name_that_the_cluster_knows_with_another_disk_is_refused);
     tcase_add_test(tcase, name_that_the_cluster_does_not_know_is_refused);
     tcase_add_test(tcase, name_that_the_cluster_waits_for_claims_its_place);
+    tcase_add_loop_test(tcase, joining_node_learns_whether_the_cluster_is_new, 0, 2);
     tcase_add_test(tcase, joining_node_with_a_term_and_no_log_forms_no_cluster);
     tcase_add_test(tcase, joining_node_does_not_care_who_is_left_of_initial_cluster);
     tcase_add_loop_test(tcase, removal_that_may_be_taken_back_keeps_no_node_from_starting, 0, 2);

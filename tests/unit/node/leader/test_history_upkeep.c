@@ -1,5 +1,10 @@
 /* When the leader enables and trims the key history, and what it does with annotated writes. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "statemachine/versions/versions.h"
+#include "storage/files.h"
 #include "unit/node/propose/leader_fixture.h"
 
 /* Runs and commits the upkeep until it has nothing to propose. Returns the number of entries. */
@@ -75,6 +80,51 @@ START_TEST(new_cluster_records_its_first_write)
 }
 END_TEST
 
+/* Discards what the module has in memory, as a restart does. */
+static void reopen(const char *marker_path)
+{
+    history_upkeep_close(&fixture.node->history_upkeep);
+    history_upkeep_open(&fixture.node->history_upkeep, proposals, &fixture.node->log.time,
+                        marker_path);
+}
+
+/* The node restarts before the feature level is raised, or between that and the entry that enables history. */
+START_TEST(new_cluster_enables_history_after_a_restart)
+{
+    char directory[] = "/tmp/raftkv-test-XXXXXX";
+    char marker_path[64];
+
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    (void)snprintf(marker_path, sizeof(marker_path), "%s/new-cluster", directory);
+    reopen(marker_path);
+    start_new_cluster(_i == 0 ? 0 : SM_VERSIONS_LEVEL);
+    commit();
+    ck_assert(!sm_view(context->sm).versions.state.is_enabled);
+
+    reopen(marker_path);
+    report_levels(SM_VERSIONS_LEVEL);
+    (void)settle();
+    ck_assert(sm_view(context->sm).versions.state.is_enabled);
+    ck_assert(!files_exists(marker_path));
+    ck_assert_int_eq(rmdir(directory), 0);
+}
+END_TEST
+
+/* In the second case an earlier leader has chosen level 2, because of an older member that is upgraded by now. */
+START_TEST(new_cluster_enables_history_unless_a_leader_chose_a_lower_level)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 2};
+
+    report_levels(SM_VERSIONS_LEVEL);
+    context->is_new_cluster = _i == 0;
+    (void)proposals_add_own(proposals, &raise);
+    commit();
+    context->is_new_cluster = true;
+    (void)settle();
+    ck_assert_int_eq(sm_view(context->sm).versions.state.is_enabled, _i == 0);
+}
+END_TEST
+
 /* The second case is a cluster that was bootstrapped with an older member. */
 START_TEST(upgraded_cluster_stays_below_level_7)
 {
@@ -121,6 +171,9 @@ TEST_SUITE(history_upkeep)
 {
     tcase_add_checked_fixture(tcase, leader_open, fixture_close);
     tcase_add_test(tcase, new_cluster_records_its_first_write);
+    tcase_add_loop_test(tcase, new_cluster_enables_history_after_a_restart, 0, 2);
+    tcase_add_loop_test(tcase, new_cluster_enables_history_unless_a_leader_chose_a_lower_level, 0,
+                        2);
     tcase_add_loop_test(tcase, upgraded_cluster_stays_below_level_7, 0, 2);
     tcase_add_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead);
     tcase_add_test(tcase, history_gives_way_to_data_under_max_state_size);
