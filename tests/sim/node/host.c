@@ -320,6 +320,7 @@ static enum rk_status open_node(struct host *host, struct high_water *water, cha
         .store = host->store,
         .water = water,
         .snaps = store_snapshots(host),
+        .new_cluster_path = host->new_cluster_path,
         .board = host->board,
     };
 

@@ -301,6 +301,7 @@ static void commit_first(struct host *host, raft_index index)
         oracle_announced(world, index, &command);
         oracle_beater_committed(world, index, &command);
         oracle_restore_committed(world, &frame, &command);
+        oracle_history_committed(world, index, &command);
     }
     rk_buf_done(&buf);
 }

@@ -23,6 +23,10 @@ void oracle_announcer_answered(struct op *op, const struct http_response *respon
 
 /* oracles_history.c */
 void oracle_history_open(struct world *world);
+void oracle_history_committed(struct world *world, raft_index index,
+                              const struct sm_command *command);
+/* True once history is enabled, and also while an absent member prevents that. */
+bool history_has_settled(struct world *world);
 void oracle_history_read(const struct op *op); /* its host has just answered it */
 
 /* oracles_lock.c */

@@ -1,8 +1,8 @@
 /* oracles_history.c -- verifies reads of the key history (O21).
  *
  * Whenever a node answers a read, the oracle repeats earlier reads with ?at= through the API, on that node's current
- * state. The earlier reads may have gone to other nodes, under other leaders, and before snapshots or restores. The
- * oracle draws nothing from the tape. */
+ * state. The earlier reads may have gone to other nodes, under other leaders, and before snapshots or restores. A
+ * refusal must have a cause in the committed log. The oracle draws nothing from the tape. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +45,47 @@ void oracle_history_open(struct world *world)
     }
 }
 
-/* -- reads -- */
+/* -- settings -- */
+
+void oracle_history_committed(struct world *world, raft_index index,
+                              const struct sm_command *command)
+{
+    const struct sm_command_versions_config *config = &command->versions_config;
+    struct history_model *model = &world->history;
+
+    if (command->type != SM_COMMAND_VERSIONS_CONFIG) {
+        return;
+    }
+    if (config->fields == SM_VERSIONS_FIELD_ENABLED && model->enabled_index == 0) {
+        model->enabled_index = index;
+        /* Lock keys are not modeled, so any earlier session may have written one. */
+        bool has_writes = world->sessions_count > 0;
+        for (uint32_t key = 0; key < KEYS_MAX; key++) {
+            has_writes |= world->key_changed[key] != 0;
+        }
+        model->floor_index = has_writes ? index : 0;
+    } else if (config->fields != SM_VERSIONS_FIELD_ENABLED && model->lowered_index == 0) {
+        model->lowered_index = index;
+        model->max_versions =
+            config->fields == SM_VERSIONS_FIELD_VERSIONS ? config->max_versions : 0;
+    }
+}
+
+bool history_has_settled(struct world *world)
+{
+    const struct host *leader = host_leader(world);
+    bool is_blocked = false;
+
+    for (uint32_t i = 0; leader != NULL && i < world->hosts_count; i++) {
+        const struct host *host = &world->hosts[i];
+        is_blocked |=
+            (host->is_frozen || host->is_gone) &&
+            membership_by_name(&leader->node->context.membership, host->options.node_id) != NULL;
+    }
+    return world->history.enabled_index != 0 || is_blocked;
+}
+
+/* -- refusals -- */
 
 struct reading {
     struct world *world;
@@ -55,8 +95,80 @@ struct reading {
     struct http_response response;
 };
 
-/* Returns false if the node reports that it cannot read that index. The caller frees the response. */
-static bool read_at(struct reading *reading, const char *path, raft_index index)
+static bool has_applied(const struct reading *reading, raft_index index)
+{
+    return index != 0 && index <= reading->root->last_applied;
+}
+
+struct changes {
+    uint32_t count;
+    bool has_ttl;
+    bool has_restore;
+};
+
+/* Summarizes the changes of a key from index `first` on that the node has applied. */
+static struct changes changes_from(const struct reading *reading, uint32_t key, raft_index first)
+{
+    const struct world *world = reading->world;
+    struct changes changes = {.count = 0};
+
+    for (raft_index at = world->key_changed[key]; at >= first; at = change_before(world, key, at)) {
+        const uint32_t writer = made_by(world, key, at);
+        if (has_applied(reading, at)) {
+            changes.count++;
+            changes.has_ttl |= writer != 0 && world->ops[writer - 1].ttl_ms > 0;
+            changes.has_restore |= world->committed[at].restored != NULL;
+        }
+    }
+    return changes;
+}
+
+/* Whether anything in the committed log can explain that the history of `key` begins only at `oldest`. */
+static bool may_begin_at(const struct reading *reading, uint32_t key, raft_index oldest)
+{
+    const struct history_model *model = &reading->world->history;
+    const struct changes changes = changes_from(reading, key, oldest);
+    const uint64_t max_versions = has_applied(reading, model->lowered_index)
+                                      ? model->max_versions
+                                      : SM_VERSIONS_PER_KEY_DEFAULT;
+
+    /* The limit on versions evicts only the oldest eighth of a key's records. */
+    return oldest == model->floor_index || changes.has_restore ||
+           changes.count >= max_versions * 3 / 4;
+}
+
+/* Returns why a 409 or 410 for `key` (KEYS_MAX: all keys) at `index` cannot be right, or NULL. */
+static const char *refusal_fault(const struct reading *reading, uint32_t key, raft_index index)
+{
+    const bool is_enabled = has_applied(reading, reading->world->history.enabled_index);
+    const raft_index oldest = header_number(&reading->response, "X-Raftkv-Oldest-Index");
+
+    if (reading->response.status == 409) {
+        return is_enabled ? "history is enabled" : NULL;
+    }
+    if (!is_enabled) {
+        return "history is disabled";
+    }
+    if (oldest == 0) {
+        return key < KEYS_MAX && changes_from(reading, key, index + 1).has_ttl
+                   ? NULL
+                   : "it names no oldest index, and no later write of the key had a TTL";
+    }
+    if (oldest <= index || !has_applied(reading, oldest)) {
+        return "its oldest index is not between the requested index and the last applied one";
+    }
+    for (uint32_t i = 0; i < KEYS_MAX; i++) {
+        if ((key == KEYS_MAX || key == i) && may_begin_at(reading, i, oldest)) {
+            return NULL;
+        }
+    }
+    return "no version up to its oldest index can have been lost";
+}
+
+/* -- reads -- */
+
+/* Returns false if the node rightly reports that it cannot read that index. The caller frees the response. */
+static bool read_at(struct reading *reading, const char *path, uint32_t key, raft_index index)
 {
     static const struct node_view view; /* only two headers depend on it */
     const struct http_request request = {
@@ -73,6 +185,12 @@ static bool read_at(struct reading *reading, const char *path, raft_index index)
     RK_ASSERT(!streams);
     api_end(&call);
     if (response->status == 409 || response->status == 410) {
+        const char *fault = refusal_fault(reading, key, index);
+        if (fault != NULL) {
+            world_fail("O21", "n%u at %" PRIu64 " responds to %s with %u, but %s",
+                       reading->host->number + 1, reading->root->last_applied, reading->target,
+                       response->status, fault);
+        }
         reading->world->counts->history_reads_refused++;
         return false;
     }
@@ -101,7 +219,7 @@ static void read_repeat(struct reading *reading, const struct op *earlier)
     char text[16] = "";
 
     (void)snprintf(path, sizeof(path), "/v1/kv/k%u?raw", earlier->key);
-    if (read_at(reading, path, earlier->witness)) {
+    if (read_at(reading, path, earlier->key, earlier->witness)) {
         if (body->size > 0) {
             memcpy(text, body->data, body->size < sizeof(text) ? body->size : sizeof(text) - 1);
         }
@@ -145,7 +263,7 @@ static void listing_check(struct reading *reading, raft_index index)
 {
     uint32_t values[KEYS_MAX] = {0};
 
-    if (read_at(reading, "/v1/kv/k?recurse", index)) {
+    if (read_at(reading, "/v1/kv/k?recurse", KEYS_MAX, index)) {
         listing_parse(&reading->response, values);
         for (uint32_t key = 0; key < KEYS_MAX; key++) {
             compare(reading, key, values[key], value_at(reading->world, key, index));

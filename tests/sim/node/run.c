@@ -56,12 +56,10 @@ void world_tell(struct world *world, const struct host *host, const char *format
 
 static void remove_directory(struct world *world)
 {
-    for (uint32_t i = 0; i < world->hosts_count && world->directory[0] != '\0'; i++) {
+    for (uint32_t i = 0; i < world->hosts_count; i++) {
         store_destroy(&world->hosts[i]);
     }
-    if (world->directory[0] != '\0') {
-        (void)rmdir(world->directory);
-    }
+    (void)rmdir(world->directory);
 }
 
 _Noreturn void world_fail(const char *oracle, const char *format, ...)
@@ -234,9 +232,6 @@ static void draw_knobs(struct world *world)
 
 static void make_directory(struct world *world)
 {
-    if (!world->knobs.has_water) {
-        return;
-    }
     const bool has_shm = access("/dev/shm", W_OK) == 0;
 
     (void)snprintf(world->directory, sizeof(world->directory), "%s/raftkv-sim-XXXXXX",
@@ -302,9 +297,7 @@ static void world_close(struct world *world)
     for (uint32_t i = 0; i < world->hosts_count; i++) {
         host_done(&world->hosts[i]);
     }
-    if (world->directory[0] != '\0') {
-        (void)rmdir(world->directory);
-    }
+    (void)rmdir(world->directory);
     if (world->knobs.has_sqlite) {
         test_vfs_done();
     }
@@ -552,6 +545,7 @@ static bool heal(struct world *world)
     if (restorer_may_prove(world)) {
         await(world, restorer_has_proved, RESTORE_US, "a backup does not come back");
     }
+    await(world, history_has_settled, HEAL_TIMEOUTS * timeout_us, "key history is not enabled");
     await(world, is_at_rest, quiet_us(world), "the work does not end");
     return true;
 }

@@ -15,8 +15,6 @@
 #include "storage/log_store_sqlite.h"
 #include "unit/storage/storage_vfs.h"
 
-enum { PATH_SIZE = 160 };
-
 static const char *directory_of(const struct host *host, char *path)
 {
     (void)snprintf(path, PATH_SIZE, "%s/n%u/", host->world->directory, host->number + 1);
@@ -60,11 +58,10 @@ void store_make(struct host *host)
     if (!host->world->knobs.has_sqlite) {
         make_in_memory(host);
     }
-    if (host->world->directory[0] != '\0') {
-        char path[PATH_SIZE];
-        const int failed = mkdir(directory_of(host, path), 0700);
-        RK_ASSERT(failed == 0);
-    }
+    char path[PATH_SIZE];
+    const int failed = mkdir(directory_of(host, path), 0700);
+    RK_ASSERT(failed == 0);
+    (void)file_of(host, "new-cluster", host->new_cluster_path);
     (void)sim_heap_use(before);
 }
 
@@ -76,13 +73,10 @@ void store_destroy(struct host *host)
     simfs_free(host->files);
     host->store = NULL;
     host->files = NULL;
-    if (host->world->directory[0] == '\0') {
-        return;
-    }
     if (host->world->knobs.has_sqlite) {
         test_vfs_lose_power_below(directory_of(host, path), 0);
     }
-    static const char *const names[] = {"raft.db", "raft.db-wal", "high-water"};
+    static const char *const names[] = {"raft.db", "raft.db-wal", "high-water", "new-cluster"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         (void)unlink(file_of(host, names[i], path));
     }

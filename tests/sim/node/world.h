@@ -28,6 +28,7 @@ enum {
     LOG_MAX = 16384,           /* entries a run may commit */
     TERMS_MAX = 4096,          /* terms a run may see */
     EVENTS_MAX_WAITING = 65536,
+    PATH_SIZE = 160,
     RECORD_MS_MAX = 3000, /* that a record of a backup is waited for */
     MS = 1000,            /* virtual time is in microseconds */
 };
@@ -112,6 +113,7 @@ struct host {
     struct log_snapshot kept[LOG_SNAPSHOTS_MAX]; /* noted in it, should a start be refused */
     uint32_t kept_count;
     struct simfs *files; /* its snapshots */
+    char new_cluster_path[PATH_SIZE];
     uint64_t incarnation;
     struct image durable;
     struct raft_hard_state promised; /* durable before its latest start */
@@ -325,6 +327,14 @@ struct restored {
     uint32_t values[KEYS_MAX];
 };
 
+/* The settings of the key history, according to the committed log. An index is 0 until that entry is committed. */
+struct history_model {
+    raft_index enabled_index;
+    raft_index floor_index;   /* enabled_index, if a key was written before it */
+    raft_index lowered_index; /* of the first entry that lowered a retention limit */
+    uint64_t max_versions;    /* from lowered_index on; 0: the limit is on size or age */
+};
+
 /* Who follows a stream of events. */
 struct watcher {
     uint32_t number;
@@ -493,9 +503,10 @@ struct world {
     uint64_t lock_delay_ms; /* nobody gets it before, in the time of the log */
     uint64_t fence;         /* greatest token that anybody was given */
     struct ttl_model ttl;
+    struct history_model history;
     uint64_t time_ms; /* of the log */
     struct restorer restorer;
-    char directory[64]; /* of the high-water marks; "": none */
+    char directory[64]; /* holds the hosts' real files */
 };
 
 extern struct world *sim_world; /* the one that runs */
