@@ -1,7 +1,7 @@
-/* The database, format version 2:
+/* The database, format versions 2 and 3:
  *
- *   application_id 0x524b4c47 ("RKLG"), user_version 2
- *   log(idx INTEGER PRIMARY KEY, frame BLOB)        frame: base/frame.h, checked by itself
+ *   application_id 0x524b4c47 ("RKLG"), user_version 2 or 3
+ *   log(idx INTEGER PRIMARY KEY, frame BLOB)        log_rows.h; each frame has its own checksums
  *   hard_state(id = 1, term, vote, checksum)        checksum: CRC-32C of term and vote as two
  *                                                   little-endian u64
  *   meta(key PRIMARY KEY, value, checksum)          checksum: CRC-32C of "key=value"
@@ -28,9 +28,15 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
+#include "base/text/parse.h"
 #include "storage/log_vfs.h"
 
-enum { APPLICATION_ID = 0x524b4c47, FORMAT_VERSION = 2, PATH_SIZE_MAX = 4096 };
+enum {
+    APPLICATION_ID = 0x524b4c47,
+    FORMAT_VERSION = 2,
+    FORMAT_VERSION_PACKED = 3,
+    PATH_SIZE_MAX = 4096
+};
 
 enum rk_status log_db_status(int code)
 {
@@ -86,6 +92,32 @@ void log_db_format_base(struct raft_entry_id base, uint64_t chain, char text[LOG
 {
     (void)snprintf(text, LOG_DB_BASE_SIZE, "%016" PRIx64 " %016" PRIx64 " %016" PRIx64, base.index,
                    base.term, chain);
+}
+
+int log_db_prepare(sqlite3 *db, const char *const *sql, sqlite3_stmt **ret, uint32_t count)
+{
+    int code = SQLITE_OK;
+
+    for (uint32_t i = 0; code == SQLITE_OK && i < count; i++) {
+        code = sqlite3_prepare_v3(db, sql[i], -1, SQLITE_PREPARE_PERSISTENT, &ret[i], NULL);
+    }
+    return code;
+}
+
+void log_db_finalize(sqlite3_stmt *const *statements, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        (void)sqlite3_finalize(statements[i]); /* repeats the error of the last step */
+    }
+}
+
+int log_db_run(sqlite3_stmt *statement)
+{
+    const int code = sqlite3_step(statement);
+    const int reset_code = sqlite3_reset(statement);
+
+    RK_ASSERT(code != SQLITE_ROW);
+    return code == SQLITE_DONE ? reset_code : code;
 }
 
 enum rk_status log_db_query(const struct complaint *complaint, sqlite3 *db, const char *sql,
@@ -260,7 +292,8 @@ enum rk_status log_db_create(const struct complaint *complaint,
 
 /* EXCLUSIVE comes before WAL, so that the WAL's index lives in this process and no -shm file is
  * made that another process could map. A log is written at its end and hardly ever read: of the pages
- * in SQLite's cache only the last few serve again, so half a mebibyte of them does what two do. */
+ * in SQLite's cache only the last few serve again, so half a mebibyte of them does what two do.
+ * Debian's default for secure_delete would make compaction write zeros to every page that it frees. */
 static enum rk_status apply_settings(const struct complaint *complaint, sqlite3 *db)
 {
     enum rk_status status =
@@ -271,7 +304,7 @@ static enum rk_status apply_settings(const struct complaint *complaint, sqlite3 
     if (status == RK_OK && sqlite3_exec(db,
                                         "PRAGMA synchronous = FULL; PRAGMA temp_store = MEMORY;"
                                         "PRAGMA cell_size_check = ON; PRAGMA mmap_size = 0;"
-                                        "PRAGMA cache_size = -512;",
+                                        "PRAGMA cache_size = -512; PRAGMA secure_delete = FAST;",
                                         NULL, NULL, NULL) != SQLITE_OK) {
         status = log_db_refuse(complaint, db, "cannot configure SQLite");
     }
@@ -290,7 +323,8 @@ static enum rk_status fold_wal_in(const struct complaint *complaint, sqlite3 *db
     return code == SQLITE_OK ? RK_OK : log_db_refuse(complaint, db, "cannot checkpoint the WAL");
 }
 
-static enum rk_status check_format(const struct complaint *complaint, sqlite3 *db)
+static enum rk_status check_format(const struct complaint *complaint, sqlite3 *db,
+                                   bool *ret_is_packed)
 {
     char text[32];
     char expected[32];
@@ -305,12 +339,23 @@ static enum rk_status check_format(const struct complaint *complaint, sqlite3 *d
     if (status == RK_OK) {
         status = log_db_query(complaint, db, "PRAGMA user_version", text, sizeof(text));
     }
-    (void)snprintf(expected, sizeof(expected), "%d", FORMAT_VERSION);
-    if (status == RK_OK && strcmp(text, expected) != 0) {
-        return complaint_refuse(complaint, RK_CORRUPT, "format version %s, this program reads %s",
-                                text, expected);
+    uint64_t version = 0;
+    if (status == RK_OK && (rk_parse_u64(text, &version) != RK_OK ||
+                            (version != FORMAT_VERSION && version != FORMAT_VERSION_PACKED))) {
+        return complaint_refuse(complaint, RK_CORRUPT,
+                                "format version %s, this program reads %d and %d", text,
+                                FORMAT_VERSION, FORMAT_VERSION_PACKED);
     }
+    *ret_is_packed = version == FORMAT_VERSION_PACKED;
     return status;
+}
+
+int log_db_mark_packed(sqlite3 *db)
+{
+    char sql[32];
+
+    (void)snprintf(sql, sizeof(sql), "PRAGMA user_version = %d", FORMAT_VERSION_PACKED);
+    return sqlite3_exec(db, sql, NULL, NULL, NULL);
 }
 
 enum rk_status log_db_get_meta(const struct complaint *complaint, sqlite3 *db, const char *key,
@@ -337,14 +382,14 @@ enum rk_status log_db_get_meta(const struct complaint *complaint, sqlite3 *db, c
     return RK_OK;
 }
 
-enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db)
+enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db, bool *ret_is_packed)
 {
     enum rk_status status = apply_settings(complaint, db);
     if (status == RK_OK) {
         status = fold_wal_in(complaint, db);
     }
     if (status == RK_OK) {
-        status = check_format(complaint, db);
+        status = check_format(complaint, db, ret_is_packed);
     }
     return status;
 }

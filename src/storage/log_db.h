@@ -1,5 +1,5 @@
 /* log_db.h -- raft.db as a file: its format, how it is made, and the settings it is opened with.
- * For log_store_sqlite.c and log_db_*.c alone. The schema stands at the head of log_db.c.
+ * For log_store_sqlite.c, log_rows.c and log_db_*.c alone. The schema stands at the head of log_db.c.
  *
  * Thread: the store's. Every failing function has said why in its complaint.
  */
@@ -24,6 +24,13 @@ RK_MUST_USE enum rk_status log_db_refuse(const struct complaint *complaint, sqli
 
 /* Binds all 64 bits, whatever SQLite's sign. */
 void log_db_bind_u64(sqlite3_stmt *statement, int position, uint64_t value);
+
+/* Prepares statements for repeated use, and returns SQLite's code. log_db_finalize() accepts NULL elements. */
+int log_db_prepare(sqlite3 *db, const char *const *sql, sqlite3_stmt **ret, uint32_t count);
+void log_db_finalize(sqlite3_stmt *const *statements, uint32_t count);
+
+/* Runs a statement that returns no row, resets it, and returns SQLite's code. */
+int log_db_run(sqlite3_stmt *statement);
 
 /* Of the row in hard_state. */
 uint32_t log_db_hard_state_checksum(const struct raft_hard_state *hard_state);
@@ -56,7 +63,11 @@ RK_MUST_USE enum rk_status log_db_connect(const struct complaint *complaint, con
 
 /* Exclusive locking, WAL, synchronous=FULL, no automatic checkpoint; folds the WAL in; checks
  * whose file and what version it is. Errors: RK_IO, RK_FULL, RK_CORRUPT. */
-RK_MUST_USE enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db);
+RK_MUST_USE enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db,
+                                        bool *ret_is_packed);
+
+/* Changes the format version to 3 (log_rows.h) in the current transaction. Returns SQLite's code. */
+int log_db_mark_packed(sqlite3 *db);
 
 /* Runs a query that returns one row of one column; its text goes to `ret`.
  * Errors: RK_IO, RK_CORRUPT; *ret is then untouched. */

@@ -77,6 +77,9 @@ struct log_store {
     uint32_t snapshots_count;
     bool is_compacting; /* the last slice has left some for another */
     uint64_t commit_us; /* of the last write: how long its commit took; 0: there is none */
+    /* The caller sets this to the cluster's feature level. The store's format stays readable for every version of
+     * RaftKV that could still join the cluster. */
+    uint32_t feature_level;
 };
 
 /* Makes all of `writes`, in order, durable in one transaction with one fsync: after RK_OK they

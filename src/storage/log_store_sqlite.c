@@ -11,14 +11,16 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/limits.h"
+#include "base/min.h"
 #include "base/text/parse.h"
 #include "storage/files.h"
 #include "storage/log_db.h"
+#include "storage/log_rows.h"
 
 enum {
     WAL_FRAME_SIZE = LOG_DB_PAGE_SIZE + 24,
-    SHRINK_PAGES_MIN = 4096, /* 16 MiB: less is not worth the writing */
-    WAITING_MAX = 64,        /* entries that are inserted together */
+    SHRINK_PAGES_MIN = 4096,   /* 16 MiB: less is not worth the writing */
+    PACKING_FEATURE_LEVEL = 7, /* versions that support less cannot read database format 3 */
 };
 
 _Static_assert(RK_NODE_NAME_SIZE_MAX < sizeof(((struct log_identity *)0)->node_name),
@@ -38,11 +40,6 @@ enum statement {
     STATEMENT_BEGIN,
     STATEMENT_COMMIT,
     STATEMENT_HARD_STATE,
-    STATEMENT_TRUNCATE,
-    STATEMENT_APPEND,
-    STATEMENT_APPEND_4,
-    STATEMENT_APPEND_16,
-    STATEMENT_READ,
     STATEMENT_RESET,
     STATEMENT_COMPACT,
     STATEMENT_BASE,
@@ -52,23 +49,11 @@ enum statement {
     STATEMENT_COUNT,
 };
 
-/* Many rows at once find their place in the table once. OR FAIL, because SQLite would keep a copy of each page
- * that they change, to take back a statement that fails half done; here that ends the store. */
-#define APPEND_MANY "INSERT OR FAIL INTO log(idx, frame) VALUES"
-
 static const char *const statement_sql[STATEMENT_COUNT] = {
     [STATEMENT_BEGIN] = "BEGIN IMMEDIATE",
     [STATEMENT_COMMIT] = "COMMIT",
     [STATEMENT_HARD_STATE] =
         "UPDATE hard_state SET term = ?1, vote = ?2, checksum = ?3 WHERE id = 1",
-    [STATEMENT_TRUNCATE] = "DELETE FROM log WHERE idx >= ?1",
-    [STATEMENT_APPEND] = "INSERT INTO log(idx, frame) VALUES(?1, ?2)",
-    [STATEMENT_APPEND_4] = APPEND_MANY "(?1, ?2), (?3, ?4), (?5, ?6), (?7, ?8)",
-    [STATEMENT_APPEND_16] =
-        APPEND_MANY "(?1, ?2), (?3, ?4), (?5, ?6), (?7, ?8), (?9, ?10), (?11, ?12), (?13, ?14),"
-                    "(?15, ?16), (?17, ?18), (?19, ?20), (?21, ?22), (?23, ?24), (?25, ?26),"
-                    "(?27, ?28), (?29, ?30), (?31, ?32)",
-    [STATEMENT_READ] = "SELECT frame FROM log WHERE idx BETWEEN ?1 AND ?2 ORDER BY idx",
     [STATEMENT_RESET] = "DELETE FROM log",
     [STATEMENT_COMPACT] = "DELETE FROM log WHERE idx <= ?1",
     [STATEMENT_BASE] = "UPDATE meta SET value = ?1, checksum = ?2 WHERE key = 'base'",
@@ -81,26 +66,15 @@ struct log_store_sqlite {
     struct log_store base;
     sqlite3 *db;
     sqlite3_stmt *statements[STATEMENT_COUNT];
-    const struct raft_entry *waiting[WAITING_MAX]; /* borrowed, of the transaction under way */
-    uint32_t waiting_count;
+    struct log_rows rows;
     uint64_t wal_bytes; /* in the WAL since it was last folded in */
     uint64_t checkpoint_bytes;
-    uint64_t pages_needed; /* in use when compaction last began; 0: it has not */
+    uint64_t pages_needed; /* in use when compaction last began; 0: nothing is left to shrink */
 };
 
 static struct log_store_sqlite *sqlite_of(struct log_store *store)
 {
     return (struct log_store_sqlite *)store; /* base is the first member */
-}
-
-/* Steps a statement that returns no row, and makes it ready for the next use. */
-static int run(sqlite3_stmt *statement)
-{
-    const int code = sqlite3_step(statement);
-    const int reset_code = sqlite3_reset(statement);
-
-    RK_ASSERT(code != SQLITE_ROW);
-    return code == SQLITE_DONE ? reset_code : code;
 }
 
 /* ---- writing ---- */
@@ -112,52 +86,7 @@ static int write_hard_state(struct log_store_sqlite *self, const struct raft_har
     log_db_bind_u64(statement, 1, hard_state->term);
     log_db_bind_u64(statement, 2, hard_state->vote);
     log_db_bind_u64(statement, 3, log_db_hard_state_checksum(hard_state));
-    return run(statement);
-}
-
-static void bind_entry(sqlite3_stmt *statement, int position, const struct raft_entry *entry)
-{
-    log_db_bind_u64(statement, position, entry->id.index);
-    const int code = sqlite3_bind_blob64(statement, position + 1, entry->frame.data,
-                                         entry->frame.size, SQLITE_STATIC);
-    RK_ASSERT(code == SQLITE_OK);
-}
-
-static int write_rows(struct log_store_sqlite *self, enum statement append,
-                      const struct raft_entry *const *entries, uint32_t count)
-{
-    sqlite3_stmt *statement = self->statements[append];
-
-    for (uint32_t i = 0; i < count; i++) {
-        bind_entry(statement, 1 + 2 * (int)i, entries[i]);
-    }
-    return run(statement);
-}
-
-static int write_waiting(struct log_store_sqlite *self)
-{
-    static const struct {
-        enum statement append;
-        uint32_t rows;
-    } sizes[] = {{STATEMENT_APPEND_16, 16}, {STATEMENT_APPEND_4, 4}, {STATEMENT_APPEND, 1}};
-    const uint32_t count = self->waiting_count;
-    uint32_t done = 0;
-    int code = SQLITE_OK;
-
-    self->waiting_count = 0;
-    for (uint32_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
-        for (; code == SQLITE_OK && count - done >= sizes[i].rows; done += sizes[i].rows) {
-            code = write_rows(self, sizes[i].append, self->waiting + done, sizes[i].rows);
-        }
-    }
-    return code;
-}
-
-static int write_entry(struct log_store_sqlite *self, const struct raft_entry *entry)
-{
-    self->waiting[self->waiting_count] = entry;
-    self->waiting_count++;
-    return self->waiting_count == WAITING_MAX ? write_waiting(self) : SQLITE_OK;
+    return log_db_run(statement);
 }
 
 /* Of the row that says where the log begins. */
@@ -170,7 +99,7 @@ static int write_base(struct log_store_sqlite *self, struct raft_entry_id base, 
     const int code = sqlite3_bind_text(statement, 1, text, -1, SQLITE_STATIC);
     RK_ASSERT(code == SQLITE_OK);
     log_db_bind_u64(statement, 2, log_db_meta_checksum("base", text));
-    return run(statement);
+    return log_db_run(statement);
 }
 
 /* The log gives way to a snapshot that is in the list: log_store.c has looked. */
@@ -181,7 +110,7 @@ static int write_snapshot(struct log_store_sqlite *self, const struct raft_snaps
     while (noted->id.index != snapshot->id.index) {
         noted++;
     }
-    const int code = run(self->statements[STATEMENT_RESET]);
+    const int code = log_db_run(self->statements[STATEMENT_RESET]);
     return code == SQLITE_OK ? write_base(self, noted->id, noted->chain) : code;
 }
 
@@ -190,7 +119,7 @@ static int write_one(struct log_store_sqlite *self, const struct raft_write *wri
     int code = SQLITE_OK;
 
     if (write->snapshot != NULL || write->truncate_from != 0) {
-        code = write_waiting(self);
+        code = log_rows_flush(&self->rows);
     }
     if (code == SQLITE_OK && write->has_hard_state) {
         code = write_hard_state(self, &write->hard_state);
@@ -199,11 +128,10 @@ static int write_one(struct log_store_sqlite *self, const struct raft_write *wri
         code = write_snapshot(self, write->snapshot);
     }
     if (code == SQLITE_OK && write->truncate_from != 0) {
-        log_db_bind_u64(self->statements[STATEMENT_TRUNCATE], 1, write->truncate_from);
-        code = run(self->statements[STATEMENT_TRUNCATE]);
+        code = log_rows_truncate(&self->rows, write->truncate_from);
     }
     for (uint32_t i = 0; code == SQLITE_OK && i < write->entries_count; i++) {
-        code = write_entry(self, &write->entries[i]);
+        code = log_rows_append(&self->rows, &write->entries[i]);
     }
     return code;
 }
@@ -213,17 +141,22 @@ static enum rk_status sqlite_write(struct log_store *store, const struct raft_wr
                                    uint32_t writes_count)
 {
     struct log_store_sqlite *self = sqlite_of(store);
-    int code = run(self->statements[STATEMENT_BEGIN]);
+    int code = log_db_run(self->statements[STATEMENT_BEGIN]);
 
+    if (code == SQLITE_OK && !self->rows.is_packing &&
+        store->feature_level >= PACKING_FEATURE_LEVEL) {
+        code = log_db_mark_packed(self->db);
+        self->rows.is_packing = true;
+    }
     for (uint32_t i = 0; code == SQLITE_OK && i < writes_count; i++) {
         code = write_one(self, writes[i]);
     }
     if (code == SQLITE_OK) {
-        code = write_waiting(self);
+        code = log_rows_flush(&self->rows);
     }
     if (code == SQLITE_OK) {
         const uint64_t began_us = rk_monotonic_us();
-        code = run(self->statements[STATEMENT_COMMIT]);
+        code = log_db_run(self->statements[STATEMENT_COMMIT]);
         store->commit_us = rk_monotonic_us() - began_us;
     }
     return log_db_status(code);
@@ -231,43 +164,10 @@ static enum rk_status sqlite_write(struct log_store *store, const struct raft_wr
 
 /* ---- reading ---- */
 
-static enum rk_status append_row(sqlite3_stmt *statement, struct rk_buf *buf)
-{
-    const int size = sqlite3_column_bytes(statement, 0);
-    const void *data = sqlite3_column_blob(statement, 0);
-
-    if (size == 0 || data == NULL) {
-        return RK_CORRUPT;
-    }
-    rk_buf_append(buf, data, (size_t)size);
-    return rk_buf_status(buf);
-}
-
-/* A row that is not there is corruption: the bounds promised it. */
 static enum rk_status sqlite_read(struct log_store *store, raft_index first, raft_index last,
                                   size_t bytes_max, struct rk_buf *buf, raft_index *ret_last)
 {
-    sqlite3_stmt *statement = sqlite_of(store)->statements[STATEMENT_READ];
-    const size_t start = buf->size;
-    raft_index index = first - 1;
-    enum rk_status status = RK_OK;
-
-    log_db_bind_u64(statement, 1, first);
-    log_db_bind_u64(statement, 2, last);
-    do {
-        const int code = sqlite3_step(statement);
-        status = code == SQLITE_DONE ? RK_CORRUPT : log_db_status(code);
-        if (status == RK_OK) {
-            status = append_row(statement, buf);
-            index++;
-        }
-    } while (status == RK_OK && index < last && buf->size - start < bytes_max);
-    const int reset_code = sqlite3_reset(statement); /* repeats the error of the last step */
-    if (status == RK_OK) {
-        RK_ASSERT(reset_code == SQLITE_OK);
-        *ret_last = index;
-    }
-    return status;
+    return log_rows_read(&sqlite_of(store)->rows, first, last, bytes_max, buf, ret_last);
 }
 
 /* ---- snapshots and what they replace ---- */
@@ -302,17 +202,17 @@ static enum rk_status sqlite_compact(struct log_store *store, struct raft_entry_
     int code = is_first ? count_pages(self, &pages, &self->pages_needed) : SQLITE_OK;
 
     if (code == SQLITE_OK) {
-        code = run(self->statements[STATEMENT_BEGIN]);
+        code = log_db_run(self->statements[STATEMENT_BEGIN]);
     }
     if (code == SQLITE_OK) {
         log_db_bind_u64(self->statements[STATEMENT_COMPACT], 1, base.index);
-        code = run(self->statements[STATEMENT_COMPACT]);
+        code = log_db_run(self->statements[STATEMENT_COMPACT]);
     }
     if (code == SQLITE_OK) {
         code = write_base(self, base, base_chain);
     }
     if (code == SQLITE_OK) {
-        code = run(self->statements[STATEMENT_COMMIT]);
+        code = log_db_run(self->statements[STATEMENT_COMMIT]);
     }
     return log_db_status(code);
 }
@@ -331,16 +231,16 @@ static enum rk_status sqlite_remove_snapshot(struct log_store *store, raft_index
 static enum rk_status sqlite_forget(struct log_store *store)
 {
     struct log_store_sqlite *self = sqlite_of(store);
-    int code = run(self->statements[STATEMENT_BEGIN]);
+    int code = log_db_run(self->statements[STATEMENT_BEGIN]);
 
     if (code == SQLITE_OK) {
-        code = run(self->statements[STATEMENT_RESET]);
+        code = log_db_run(self->statements[STATEMENT_RESET]);
     }
     if (code == SQLITE_OK) {
         code = write_base(self, (struct raft_entry_id){0}, 0);
     }
     if (code == SQLITE_OK) {
-        code = run(self->statements[STATEMENT_COMMIT]);
+        code = log_db_run(self->statements[STATEMENT_COMMIT]);
     }
     return log_db_status(code);
 }
@@ -358,6 +258,7 @@ static int shrink(struct log_store_sqlite *self)
     }
     int code = count_pages(self, &pages, &used);
     if (code != SQLITE_OK || pages <= 2 * self->pages_needed + SHRINK_PAGES_MIN) {
+        self->pages_needed = 0; /* SQLite parses these pragmas again each time that they run */
         return code;
     }
     sqlite3_stmt *statement = self->statements[STATEMENT_SHRINK];
@@ -480,11 +381,9 @@ static enum rk_status load_hard_state(const struct complaint *complaint,
 
 static enum rk_status prepare_all(const struct complaint *complaint, struct log_store_sqlite *self)
 {
-    for (uint32_t i = 0; i < STATEMENT_COUNT; i++) {
-        if (sqlite3_prepare_v3(self->db, statement_sql[i], -1, SQLITE_PREPARE_PERSISTENT,
-                               &self->statements[i], NULL) != SQLITE_OK) {
-            return log_db_refuse(complaint, self->db, "cannot prepare");
-        }
+    if (log_db_prepare(self->db, statement_sql, self->statements, STATEMENT_COUNT) != SQLITE_OK ||
+        log_rows_open(&self->rows, self->db) != SQLITE_OK) {
+        return log_db_refuse(complaint, self->db, "cannot prepare");
     }
     return RK_OK;
 }
@@ -493,7 +392,7 @@ static enum rk_status prepare_all(const struct complaint *complaint, struct log_
 static enum rk_status query_log(const struct complaint *complaint, struct log_store_sqlite *self,
                                 const char *what, uint64_t *ret)
 {
-    char sql[96];
+    char sql[128];
     char text[32];
 
     (void)snprintf(sql, sizeof(sql), "SELECT coalesce(%s, 0) FROM log WHERE idx > %" PRIu64, what,
@@ -505,21 +404,29 @@ static enum rk_status query_log(const struct complaint *complaint, struct log_st
     return status;
 }
 
-/* The last row fails its check: what stands there says neither term nor, for certain, index. A term
- * that no entry here is beyond, and no index that so many rows do not reach; the scan finds it, or one
- * before it. */
+/* The last row is corrupt, so its term is unknown and its key, `index`, may be wrong. Assumes the highest term that
+ * the log can have, and believes the key as far as the other rows make it possible. The scan then reports this row or
+ * an earlier one. */
 static enum rk_status guess_last_entry(const struct complaint *complaint,
                                        struct log_store_sqlite *self, raft_index index)
 {
     struct log_bounds *bounds = &self->base.bounds;
     const raft_term term = self->base.hard_state.term;
+    const uint64_t row_entries_max = self->rows.is_packing ? LOG_ROW_ENTRIES_MAX : 1;
     uint64_t rows = 0;
+    raft_index previous = 0;
 
-    const enum rk_status status = query_log(complaint, self, "count(*)", &rows);
+    enum rk_status status = query_log(complaint, self, "count(*)", &rows);
+    if (status == RK_OK) {
+        status =
+            query_log(complaint, self, "max(nullif(idx, (SELECT max(idx) FROM log)))", &previous);
+    }
     if (status != RK_OK) {
         return status;
     }
-    const raft_index reached = bounds->base.index + rows;
+    const raft_index reached =
+        rk_min_u64(bounds->base.index + rows * row_entries_max,
+                   (previous != 0 ? previous : bounds->base.index) + row_entries_max);
     bounds->last = (struct raft_entry_id){
         .term = term > bounds->base.term ? term : bounds->base.term,
         .index = index < reached ? index : reached,
@@ -576,7 +483,7 @@ static enum rk_status load_bounds(const struct complaint *complaint, struct log_
 static enum rk_status load_all(const struct complaint *complaint, struct log_store_sqlite *self,
                                const char *node_name)
 {
-    enum rk_status status = log_db_setup(complaint, self->db);
+    enum rk_status status = log_db_setup(complaint, self->db, &self->rows.is_packing);
     if (status == RK_OK) {
         status = load_identity(complaint, self, node_name);
     }
@@ -601,10 +508,8 @@ static void sqlite_close(struct log_store *store)
 {
     struct log_store_sqlite *self = sqlite_of(store);
 
-    for (uint32_t i = 0; i < STATEMENT_COUNT; i++) {
-        (void)sqlite3_finalize(
-            self->statements[i]); /* it repeats what the statement's last step said */
-    }
+    log_db_finalize(self->statements, STATEMENT_COUNT);
+    log_rows_close(&self->rows);
     if (self->db != NULL) {
         const int code = sqlite3_close(self->db);
         RK_ASSERT(code == SQLITE_OK);

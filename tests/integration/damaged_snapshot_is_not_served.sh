@@ -26,17 +26,6 @@ fill() {
     node_stop 1
 }
 
-# sql I STATEMENT: on the database of a node that is down; prints what it gives.
-sql() {
-    python3 - "$WORK/d$1/raft.db" "$2" <<'END'
-import sqlite3, sys
-db = sqlite3.connect(sys.argv[1])
-for row in db.execute(sys.argv[2]):
-    print(row[0])
-db.commit()
-END
-}
-
 snapshots_of() {
     find "$WORK/d$1/snapshots" -name '*.rks' | sort
 }
@@ -131,7 +120,7 @@ EXTRA[$hurt]='--snapshot-entries 100000'
 node_start "$hurt"
 cluster_wait
 put 1 after-the-snapshot yes
-for row in 'SELECT max(idx) - 2 FROM log' 'SELECT max(idx) FROM log'; do
+for row in 'SELECT idx FROM log ORDER BY idx DESC LIMIT 1 OFFSET 2' 'SELECT max(idx) FROM log'; do
     put 1 "more" "$row"
     put 1 "yet-more" "$row"
     wait_for 10 "all nodes are level" nodes_are_level

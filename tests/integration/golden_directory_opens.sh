@@ -1,5 +1,6 @@
 #!/bin/bash
 # Data directories whose logs have every command of feature levels 5 to 7 still open, and replay to the same state.
+# So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -63,4 +64,9 @@ for name in level-7 level-7-snapshot; do
     as "$TOKEN" 422 PUT 1 kv/app/a -d text
     node_stop 1
 done
+
+# Each row of this log has several entries, and the base of the log is in the middle of a row.
+directory_open database-3
+expect_field 'kv/key-?recurse' 'map(.Value | @base64d | tonumber) | sort == [range(1; 501)]' true
+node_stop 1
 finish

@@ -63,6 +63,7 @@ expect_json .Enabled false
 
 # The upgrade alone does not prevent a downgrade.
 node_stop 3
+[ "$(sql 3 'PRAGMA user_version')" = 2 ] || fail "the database format changed before history was enabled"
 EXTRA[3]='--feature-level-max 6'
 RAFTKVD=${OLD_RAFTKVD:-$RAFTKVD} node_start 3
 cluster_wait
@@ -139,4 +140,7 @@ call 404 GET 2 'kv/app/mode?history'
 call 200 PUT 2 snapshot --data-binary "@$WORK/backup"
 history_is "$(jq -c 'map(.Index = 0)' <<<"$log")"
 call 410 GET 3 "kv/app/mode?at=$good"
+
+node_stop 3
+[ "$(sql 3 'PRAGMA user_version')" = 3 ] || fail "the database format did not change at feature level 7"
 finish

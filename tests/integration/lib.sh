@@ -272,6 +272,17 @@ nodes_kill() {
     done
 }
 
+# sql I STATEMENT: runs SQL on the database of a stopped node, and prints the first column of the result.
+sql() {
+    python3 - "$WORK/d$1/raft.db" "$2" <<'END'
+import sqlite3, sys
+db = sqlite3.connect(sys.argv[1])
+for row in db.execute(sys.argv[2]):
+    print(row[0])
+db.commit()
+END
+}
+
 # An orderly end: SIGTERM, and exit status 0.
 node_stop() {
     kill -TERM "${PID[$1]}"

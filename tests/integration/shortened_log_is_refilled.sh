@@ -17,12 +17,7 @@ leader=$LEADER
 wait_for 10 "all nodes are level" nodes_are_level
 node_stop "$cut" # in order: its mark is written
 nodes_kill "$leader" "$third"
-python3 - "$WORK/d$cut/raft.db" <<'END'
-import sqlite3, sys
-db = sqlite3.connect(sys.argv[1])
-db.execute("DELETE FROM log WHERE idx > 10")
-db.commit()
-END
+sql "$cut" 'DELETE FROM log WHERE idx > 10'
 
 # It and one that has everything: nobody may lead, for acknowledged writes are on one of the two.
 node_start "$cut"
@@ -46,14 +41,11 @@ log_comes_to_say "$cut" 'event=log_refilled'
 checksums_are_equal || fail "the nodes differ"
 
 # All of the log is lost, and with it who the members are: the others say so, and the leader sends it.
-for lost in 'UPDATE log SET frame = zeroblob(80) WHERE idx = 1' 'DELETE FROM log'; do
+for lost in 'UPDATE log SET frame = zeroblob(80) WHERE idx = (SELECT min(idx) FROM log)' 'DELETE FROM log'; do
     wait_for 10 "all nodes are level" nodes_are_level
     node_stop "$cut"
     : >"$WORK/n$cut.log"
-    python3 -c 'import sqlite3, sys
-db = sqlite3.connect(sys.argv[1])
-db.execute(sys.argv[2])
-db.commit()' "$WORK/d$cut/raft.db" "$lost"
+    sql "$cut" "$lost"
     node_start "$cut"
     cluster_wait
     log_comes_to_say "$cut" 'event=log_refilled'

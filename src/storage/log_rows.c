@@ -1,0 +1,232 @@
+#include "storage/log_rows.h"
+
+#include "base/assert.h"
+#include "base/frame.h"
+
+enum statement {
+    STATEMENT_INSERT,
+    STATEMENT_INSERT_4,
+    STATEMENT_INSERT_16,
+    STATEMENT_SELECT,
+    STATEMENT_COPY_START,
+    STATEMENT_DELETE,
+};
+
+/* With the default conflict clause, SQLite would copy each page that a multi-row statement changes, in order to undo
+ * a partial failure. Here, any failure ends the store. */
+#define INSERT_MANY "INSERT OR FAIL INTO log(idx, frame) VALUES"
+
+static const char *const statement_sql[LOG_ROWS_STATEMENTS_COUNT] = {
+    [STATEMENT_INSERT] = "INSERT INTO log(idx, frame) VALUES(?1, ?2)",
+    [STATEMENT_INSERT_4] = INSERT_MANY "(?1, ?2), (?3, ?4), (?5, ?6), (?7, ?8)",
+    [STATEMENT_INSERT_16] =
+        INSERT_MANY "(?1, ?2), (?3, ?4), (?5, ?6), (?7, ?8), (?9, ?10), (?11, ?12), (?13, ?14),"
+                    "(?15, ?16), (?17, ?18), (?19, ?20), (?21, ?22), (?23, ?24), (?25, ?26),"
+                    "(?27, ?28), (?29, ?30), (?31, ?32)",
+    [STATEMENT_SELECT] = "SELECT idx, frame FROM log WHERE idx >= ?1 ORDER BY idx",
+    /* A corrupt row can repeat the entries of the previous row, which then already has this key. */
+    [STATEMENT_COPY_START] = "INSERT OR IGNORE INTO log(idx, frame)"
+                             " SELECT ?1, substr(CAST(frame AS BLOB), 1, ?2) FROM log"
+                             " WHERE idx > ?1 ORDER BY idx LIMIT 1",
+    [STATEMENT_DELETE] = "DELETE FROM log WHERE idx >= ?1",
+};
+
+int log_rows_open(struct log_rows *rows, sqlite3 *db)
+{
+    rk_buf_init(&rows->packed, LOG_ROW_SIZE_MAX);
+    return log_db_prepare(db, statement_sql, rows->statements, LOG_ROWS_STATEMENTS_COUNT);
+}
+
+void log_rows_close(struct log_rows *rows)
+{
+    log_db_finalize(rows->statements, LOG_ROWS_STATEMENTS_COUNT);
+    rk_buf_done(&rows->packed);
+}
+
+/* -- appending -- */
+
+static void bind_row(sqlite3_stmt *statement, int position, raft_index key, struct rk_bytes frames)
+{
+    log_db_bind_u64(statement, position, key);
+    const int code =
+        sqlite3_bind_blob64(statement, position + 1, frames.data, frames.size, SQLITE_STATIC);
+    RK_ASSERT(code == SQLITE_OK);
+}
+
+/* A statement with many rows finds their place in the table only once. */
+static int insert_separately(struct log_rows *rows, uint32_t count)
+{
+    static const struct {
+        enum statement insert;
+        uint32_t rows_count;
+    } sizes[] = {{STATEMENT_INSERT_16, 16}, {STATEMENT_INSERT_4, 4}, {STATEMENT_INSERT, 1}};
+    uint32_t done = 0;
+    int code = SQLITE_OK;
+
+    for (uint32_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        sqlite3_stmt *statement = rows->statements[sizes[i].insert];
+        while (code == SQLITE_OK && count - done >= sizes[i].rows_count) {
+            for (uint32_t row = 0; row < sizes[i].rows_count; row++) {
+                const struct raft_entry *entry = rows->waiting[done++];
+                bind_row(statement, 1 + 2 * (int)row, entry->id.index, entry->frame);
+            }
+            code = log_db_run(statement);
+        }
+    }
+    return code;
+}
+
+static int insert_packed(struct log_rows *rows, uint32_t count)
+{
+    sqlite3_stmt *statement = rows->statements[STATEMENT_INSERT];
+
+    rk_buf_reset(&rows->packed);
+    for (uint32_t i = 0; i < count; i++) {
+        rk_buf_append(&rows->packed, rows->waiting[i]->frame.data, rows->waiting[i]->frame.size);
+    }
+    RK_ASSERT(!rows->packed.overflowed);
+    bind_row(statement, 1, rows->waiting[count - 1]->id.index, rk_buf_bytes(&rows->packed));
+    return log_db_run(statement);
+}
+
+int log_rows_flush(struct log_rows *rows)
+{
+    const uint32_t count = rows->waiting_count;
+
+    rows->waiting_count = 0;
+    rows->waiting_size = 0;
+    return rows->is_packing && count > 1 ? insert_packed(rows, count)
+                                         : insert_separately(rows, count);
+}
+
+int log_rows_append(struct log_rows *rows, const struct raft_entry *entry)
+{
+    const bool fits = rows->waiting_count < LOG_ROW_ENTRIES_MAX &&
+                      rows->waiting_size + entry->frame.size <= LOG_ROW_SIZE_MAX;
+    const int code = fits ? SQLITE_OK : log_rows_flush(rows);
+
+    rows->waiting[rows->waiting_count++] = entry;
+    rows->waiting_size += entry->frame.size;
+    return code;
+}
+
+/* -- reading -- */
+
+/* Iterates over the frames of the row on which a STATEMENT_SELECT stands. */
+struct row_reader {
+    raft_index key;
+    struct rk_bytes rest;
+    struct rk_bytes frame; /* the current one */
+    raft_index index;      /* of the current frame */
+};
+
+static struct row_reader row_reader_of(sqlite3_stmt *select)
+{
+    const uint8_t *data = sqlite3_column_blob(select, 1);
+    const uint32_t size = data == NULL ? 0 : (uint32_t)sqlite3_column_bytes(select, 1);
+
+    return (struct row_reader){.key = (raft_index)sqlite3_column_int64(select, 0),
+                               .rest = {.data = data, .size = size}};
+}
+
+/* Returns false at the end of the row, and at a frame that is corrupt or disagrees with the row's key. */
+static bool row_reader_next(struct row_reader *row)
+{
+    struct rk_frame frame;
+    uint32_t size = 0;
+
+    if (rk_frame_read(row->rest, &frame, &size) != RK_OK ||
+        (size == row->rest.size ? frame.index != row->key : frame.index >= row->key)) {
+        return false;
+    }
+    row->frame = (struct rk_bytes){.data = row->rest.data, .size = size};
+    row->index = frame.index;
+    row->rest.data += size;
+    row->rest.size -= size;
+    return true;
+}
+
+/* Moves to the entry `index`, which is in the current row or starts the next one. Only the first row of a read may
+ * start with earlier entries. */
+static enum rk_status seek(sqlite3_stmt *select, struct row_reader *row, raft_index index)
+{
+    const bool is_first = row->frame.data == NULL;
+
+    if (row->rest.size == 0) {
+        const int code = sqlite3_step(select);
+        if (code != SQLITE_ROW) {
+            return code == SQLITE_DONE ? RK_CORRUPT : log_db_status(code);
+        }
+        *row = row_reader_of(select);
+    }
+    do {
+        if (!row_reader_next(row)) {
+            return RK_CORRUPT;
+        }
+    } while (is_first && row->index < index);
+    return row->index == index ? RK_OK : RK_CORRUPT;
+}
+
+enum rk_status log_rows_read(struct log_rows *rows, raft_index first, raft_index last,
+                             size_t bytes_max, struct rk_buf *buf, raft_index *ret_last)
+{
+    sqlite3_stmt *select = rows->statements[STATEMENT_SELECT];
+    const size_t start = buf->size;
+    struct row_reader row = {.key = 0};
+    raft_index index = first - 1;
+    enum rk_status status = RK_OK;
+
+    log_db_bind_u64(select, 1, first);
+    do {
+        status = seek(select, &row, ++index);
+        if (status == RK_OK) {
+            rk_buf_append(buf, row.frame.data, row.frame.size);
+            status = rk_buf_status(buf);
+        }
+    } while (status == RK_OK && index < last && buf->size - start < bytes_max);
+    const int reset_code = sqlite3_reset(select); /* repeats the error of the last step */
+    if (status == RK_OK) {
+        RK_ASSERT(reset_code == SQLITE_OK);
+        *ret_last = index;
+    }
+    return status;
+}
+
+/* -- truncating -- */
+
+/* Finds the number of bytes that the row of the entry `from` has before that entry. */
+static int size_before(struct log_rows *rows, raft_index from, uint32_t *ret)
+{
+    sqlite3_stmt *select = rows->statements[STATEMENT_SELECT];
+    uint32_t size = 0;
+
+    *ret = 0;
+    log_db_bind_u64(select, 1, from);
+    if (sqlite3_step(select) == SQLITE_ROW) {
+        for (struct row_reader row = row_reader_of(select);
+             row_reader_next(&row) && row.index < from;) {
+            size += row.frame.size;
+            *ret = row.index == from - 1 ? size : 0;
+        }
+    }
+    return sqlite3_reset(select); /* repeats the error of the step */
+}
+
+int log_rows_truncate(struct log_rows *rows, raft_index from)
+{
+    sqlite3_stmt *copy_start = rows->statements[STATEMENT_COPY_START];
+    uint32_t kept_size = 0;
+    int code = size_before(rows, from, &kept_size);
+
+    RK_ASSERT(rows->waiting_count == 0);
+    if (code == SQLITE_OK && kept_size > 0) {
+        log_db_bind_u64(copy_start, 1, from - 1);
+        log_db_bind_u64(copy_start, 2, kept_size);
+        code = log_db_run(copy_start);
+    }
+    if (code == SQLITE_OK) {
+        log_db_bind_u64(rows->statements[STATEMENT_DELETE], 1, from);
+        code = log_db_run(rows->statements[STATEMENT_DELETE]);
+    }
+    return code;
+}
