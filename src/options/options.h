@@ -78,7 +78,7 @@ struct options {
     uint32_t election_timeout_ms;
     uint32_t max_inflight;     /* 1 .. RK_INFLIGHT_MAX */
     uint32_t snapshot_rate;    /* bytes a second, to one peer */
-    uint32_t snapshot_entries; /* at least 1 */
+    uint32_t snapshot_entries; /* 0: depends on the size of the snapshots */
     uint32_t trailing_entries;
     uint32_t max_key_size;
     uint32_t max_value_size;

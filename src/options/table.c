@@ -517,12 +517,16 @@ static const struct options_row rows[] = {
              "log and vote when it exits, which can violate Raft's safety guarantees."},
     {.key = "snapshot-entries",
      .kind = OPTIONS_COUNT,
-     .value = "100000",
+     .value = "",
+     .derived = "100000 to 400000, depending on the size of the state",
+     .example = "100000",
      RANGE(1, 1U << 31),
      AT(snapshot_entries),
-     .help = "Number of new Raft log entries after which the node takes a snapshot. The node "
-             "also takes a snapshot when it has applied 256 MiB of entries since the previous "
-             "one."},
+     .help = "Number of new Raft log entries after which the node takes a snapshot. By default, "
+             "the node waits until the new entries are four times as large as the previous "
+             "snapshot, but for at least 100,000 and at most 400,000 entries. With any setting, "
+             "the node also takes a snapshot when the new entries are larger than both 256 MiB "
+             "and the previous snapshot."},
     {.key = "trailing-entries",
      .kind = OPTIONS_COUNT,
      .value = "10000",

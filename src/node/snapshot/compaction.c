@@ -2,6 +2,7 @@
 
 #include "base/min.h"
 #include "node/common/fatal.h"
+#include "node/snapshot/create.h"
 
 enum {
     LAG_FACTOR = 8, /* in snapshot intervals */
@@ -13,12 +14,15 @@ enum {
      * waited for a slice, and throughput fell from 16,000 to 2,000 writes per second. */
     PAUSE_FACTOR = 2,
     SLICE_ENTRIES_MIN = 8,
+    SLICE_ENTRIES_FIRST = 256,
 };
 
 uint64_t compaction_lag_max(const struct node_context *context)
 {
-    const uint64_t max = (uint64_t)LAG_FACTOR * context->options->snapshot_entries +
-                         context->options->trailing_entries;
+    const uint32_t configured = context->options->snapshot_entries;
+    const uint64_t max =
+        (uint64_t)LAG_FACTOR * (configured != 0 ? configured : SNAPSHOT_ENTRIES_MIN) +
+        context->options->trailing_entries;
 
     return max > LAG_ENTRIES_MIN ? max : LAG_ENTRIES_MIN;
 }
@@ -26,7 +30,7 @@ uint64_t compaction_lag_max(const struct node_context *context)
 void compaction_open(struct compaction *compaction, const struct log_bounds *bounds)
 {
     compaction->wanted = bounds->base.index;
-    compaction->slice_entries = COMPACTION_ENTRIES_MAX / 4;
+    compaction->slice_entries = SLICE_ENTRIES_FIRST;
 }
 
 /* -- the new base of the log -- */

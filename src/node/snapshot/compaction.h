@@ -9,7 +9,7 @@
 
 enum {
     COMPACTION_SLICE_US = 1500, /* the target duration of a slice */
-    COMPACTION_ENTRIES_MAX = 1024,
+    COMPACTION_ENTRIES_MAX = 4096,
     COMPACTION_NOTIFY_MS = 1000, /* between two notifications of the core */
 };
 

@@ -11,6 +11,21 @@ void snapshot_create_request(struct snapshot_create *create)
     atomic_store(&create->is_requested, true);
 }
 
+/* Unless the interval is configured, a large state waits for a longer log. The cost of snapshots then stays a fraction
+ * of the cost of the log (dissertation 5.1.2), while the upper limit bounds the replay at startup. */
+static bool has_enough_entries(const struct snapshot_create *create, uint64_t entries_count,
+                               uint64_t newest_size)
+{
+    const uint32_t configured = create->env->context->options->snapshot_entries;
+
+    if (configured != 0) {
+        return entries_count >= configured;
+    }
+    return entries_count >= (create->applied_bytes >= SNAPSHOT_LOG_FACTOR * newest_size
+                                 ? SNAPSHOT_ENTRIES_MIN
+                                 : SNAPSHOT_ENTRIES_MAX);
+}
+
 static bool is_due(const struct snapshot_create *create)
 {
     const struct node_context *context = create->env->context;
@@ -22,7 +37,7 @@ static bool is_due(const struct snapshot_create *create)
         return false;
     }
     return atomic_load(&create->is_requested) ||
-           context->last_applied - newest_index >= context->options->snapshot_entries ||
+           has_enough_entries(create, context->last_applied - newest_index, newest_size) ||
            (create->applied_bytes >= SNAPSHOT_CREATE_BYTES && create->applied_bytes >= newest_size);
 }
 

@@ -10,6 +10,12 @@
 enum {
     SNAPSHOT_CREATE_BYTES = 256 << 20,    /* applying this much makes a snapshot due */
     SNAPSHOT_CREATE_RETRY_MS = 30 * 1000, /* after the disk was full */
+
+    /* The interval if `snapshot-entries` is not set. Between the two limits, a snapshot is due when the entries are
+     * SNAPSHOT_LOG_FACTOR times as large as the newest snapshot. */
+    SNAPSHOT_ENTRIES_MIN = 100000,
+    SNAPSHOT_ENTRIES_MAX = 400000,
+    SNAPSHOT_LOG_FACTOR = 4,
 };
 
 struct snapshot_create {

@@ -37,6 +37,27 @@ START_TEST(snapshot_is_due_after_snapshot_entries)
 }
 END_TEST
 
+START_TEST(default_interval_grows_with_the_snapshot)
+{
+    enum { SIZE = 1 << 20 };
+    static const struct {
+        uint32_t entries_count;
+        uint64_t bytes;
+        bool is_due;
+    } cases[] = {
+        {99999, 8 * SIZE, false}, {100000, 4 * SIZE, true}, {100000, 4 * SIZE - 1, false},
+        {399999, SIZE, false},    {400000, SIZE, true},
+    };
+
+    fixture.options.snapshot_entries = 0;
+    hold_snapshot(1);
+    snaps->list.items[0].ref.size = SIZE;
+    context->last_applied = context->published_index = 1 + cases[_i].entries_count;
+    snaps->create.applied_bytes = cases[_i].bytes;
+    ck_assert(starts_snapshot() == cases[_i].is_due);
+}
+END_TEST
+
 /* The threshold is SNAPSHOT_CREATE_BYTES, or the size of the newest snapshot if that is larger. */
 START_TEST(snapshot_is_due_after_many_bytes)
 {
@@ -181,6 +202,7 @@ TEST_SUITE(snapshot_create)
     tcase_add_checked_fixture(tcase, open_leader, fixture_close);
     tcase_add_test(tcase, snapshot_covers_the_applied_entries);
     tcase_add_test(tcase, snapshot_is_due_after_snapshot_entries);
+    tcase_add_loop_test(tcase, default_interval_grows_with_the_snapshot, 0, 5);
     tcase_add_loop_test(tcase, snapshot_is_due_after_many_bytes, 0, 2);
     tcase_add_test(tcase, requested_snapshot_is_taken_once_when_the_newest_is_out_of_date);
     tcase_add_test(tcase, missing_file_triggers_a_snapshot);
