@@ -59,7 +59,6 @@ void node_apply(struct node *node)
     if (apply_publish(&node->applier, &root)) {
         blocking_queries_published(&node->blocking_queries, &root);
     }
-    apply_reclaim(&node->applier, snapshots_pinned_version(&node->snaps));
 }
 
 void node_apply_read(struct node *node, const struct disk_job *job)

@@ -161,6 +161,8 @@ void node_turn(struct node *node)
     status_turn(&node->status);
     completions_flush(&node->completions);
     node_sockets_run(node);
+    /* Last, because no client or peer waits for it. */
+    apply_reclaim(&node->applier, snapshots_pinned_version(&node->snaps));
     rk_meters_keep(node->status.meters, now_us);
 }
 
