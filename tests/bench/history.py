@@ -23,6 +23,7 @@ from programs import environment_prepare, require, wait_for
 
 MIB = 1 << 20
 PUTS = Load("put", False, "put.lua", [])
+INTERVAL_ROUNDS_MIN = 6
 LISTED_KEYS = 10_000
 LISTINGS = 15
 TXN_OPS = 500
@@ -66,11 +67,12 @@ def write_keys(cluster: Cluster, generation: int) -> None:
         ask("PUT", api(cluster, "txn"), json.dumps(operations).encode())
 
 
-def throughput(build: str, baseline: str, rounds: int, seconds: int) -> list[Result]:
+def throughput(builds: list[str], name: str, rounds: int, seconds: int) -> list[Result]:
+    """Each round starts two new clusters."""
     ours, theirs = [], []
     for number in range(rounds):
         side = number % 2
-        with clusters_of([baseline, build] if side else [build, baseline]) as clusters:
+        with clusters_of(builds[::-1] if side else builds) as clusters:
             wait_for_history(clusters[side])
             rates = measure(clusters, PUTS, seconds)
             require(history_config(clusters[side])["Versions"] > 0, "the writes added no versions")
@@ -79,10 +81,11 @@ def throughput(build: str, baseline: str, rounds: int, seconds: int) -> list[Res
     ratios = [a / b for a, b in zip(ours, theirs)]
     ratio = statistics.median(ratios)
     low, high = median_interval(ratios)
-    return [Result("Puts per second at 64 clients, with history", f"{statistics.median(ours):,.0f}"),
+    spread = "95 % interval" if rounds >= INTERVAL_ROUNDS_MIN else "range"
+    return [Result(f"{name}: puts per second with history", f"{statistics.median(ours):,.0f}"),
             Result("The same with the baseline", f"{statistics.median(theirs):,.0f}"),
-            Result("Ratio (95 % interval)", f"{ratio:.2f} ({low:.2f} to {high:.2f})", "at least 0.93",
-                   ratio >= 0.93)]
+            Result(f"Ratio ({spread} of {rounds} rounds)", f"{ratio:.2f} ({low:.2f} to {high:.2f})",
+                   "at least 0.93", ratio >= 0.93)]
 
 
 def resident_mib(cluster: Cluster) -> float:
@@ -140,18 +143,26 @@ def main() -> int:
     parser.add_argument("baseline", help="directory with a raftkvd that has no history")
     parser.add_argument("--rounds", type=int, default=9, help="of the throughput measurement")
     parser.add_argument("--seconds", type=int, default=3, help="for each build and round")
+    parser.add_argument("--long-rounds", type=int, default=3,
+                        help="rounds that fill the history and include snapshots")
+    parser.add_argument("--long-seconds", type=int, default=45, help="for each build and long round")
     parser.add_argument("--allow-misses", action="store_true", help="only mark missed targets in the table")
     options = parser.parse_args()
     for build in options.build, options.baseline:
         if not Path(f"{build}/raftkvd").is_file():
             parser.error(f"no raftkvd in the directory '{build}'")
-    if options.rounds < 1 or not 1 <= options.seconds <= 60:
-        parser.error("--rounds must be at least 1, and --seconds between 1 and 60")
+    if min(options.rounds, options.long_rounds) < 1:
+        parser.error("--rounds and --long-rounds must be at least 1")
+    if not (1 <= options.seconds <= 240 and 1 <= options.long_seconds <= 240):
+        parser.error("--seconds and --long-seconds must be between 1 and 240")
     if not shutil.which("wrk"):
         parser.error("wrk is missing: run scripts/bootstrap.sh bench")
 
     environment_prepare()
-    results = (throughput(options.build, options.baseline, options.rounds, options.seconds)
+    builds = [options.build, options.baseline]
+    results = (throughput(builds, f"First {options.seconds} s", options.rounds, options.seconds)
+               + throughput(builds, f"First {options.long_seconds} s", options.long_rounds,
+                            options.long_seconds)
                + memory(options.build) + listing(options.build))
     rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
             for each in results]
