@@ -192,6 +192,25 @@ enum rk_status log_rows_read(struct log_rows *rows, raft_index first, raft_index
     return status;
 }
 
+int log_rows_last_index(struct log_rows *rows, raft_index key, raft_index *ret)
+{
+    sqlite3_stmt *select = rows->statements[STATEMENT_SELECT];
+    struct rk_frame frame;
+    uint32_t size = 0;
+
+    *ret = 0;
+    log_db_bind_u64(select, 1, key);
+    if (sqlite3_step(select) == SQLITE_ROW) {
+        struct rk_bytes rest = row_reader_of(select).rest;
+        while (rk_frame_read(rest, &frame, &size) == RK_OK) {
+            rest.data += size;
+            rest.size -= size;
+            *ret = rest.size == 0 ? frame.index : 0;
+        }
+    }
+    return sqlite3_reset(select); /* repeats the error of the step */
+}
+
 /* -- truncating -- */
 
 /* Finds the number of bytes that the row of the entry `from` has before that entry. */

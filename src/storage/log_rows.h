@@ -40,6 +40,9 @@ int log_rows_flush(struct log_rows *rows);
 /* Deletes the entries from `from` on, which may be corrupt. */
 int log_rows_truncate(struct log_rows *rows, raft_index from);
 
+/* Finds the index that the last frame of the row `key` has, even if the key disagrees. 0: a frame is corrupt. */
+int log_rows_last_index(struct log_rows *rows, raft_index key, raft_index *ret);
+
 /* Implements log_store_ops.read. After RK_CORRUPT, `buf` has the entries that precede the corrupt or missing one. */
 RK_MUST_USE enum rk_status log_rows_read(struct log_rows *rows, raft_index first, raft_index last,
                                          size_t bytes_max, struct rk_buf *buf,

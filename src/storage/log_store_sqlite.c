@@ -404,17 +404,19 @@ static enum rk_status query_log(const struct complaint *complaint, struct log_st
     return status;
 }
 
-/* The last row is corrupt, so its term is unknown and its key, `index`, may be wrong. Assumes the highest term that
- * the log can have, and believes the key as far as the other rows make it possible. The scan then reports this row or
- * an earlier one. */
+/* The last row is corrupt, so its term is unknown and its key may be wrong. Assumes the highest term that the log can
+ * have, and the highest possible index that the key or the row's frames give. The node does not vote until it has that
+ * entry again: too low an index forgets acknowledged entries, and too high an index waits for new writes.
+ * The scan then reports this row or an earlier one. */
 static enum rk_status guess_last_entry(const struct complaint *complaint,
-                                       struct log_store_sqlite *self, raft_index index)
+                                       struct log_store_sqlite *self, raft_index key)
 {
     struct log_bounds *bounds = &self->base.bounds;
     const raft_term term = self->base.hard_state.term;
     const uint64_t row_entries_max = self->rows.is_packing ? LOG_ROW_ENTRIES_MAX : 1;
     uint64_t rows = 0;
     raft_index previous = 0;
+    raft_index in_frame = 0;
 
     enum rk_status status = query_log(complaint, self, "count(*)", &rows);
     if (status == RK_OK) {
@@ -424,12 +426,16 @@ static enum rk_status guess_last_entry(const struct complaint *complaint,
     if (status != RK_OK) {
         return status;
     }
-    const raft_index reached =
-        rk_min_u64(bounds->base.index + rows * row_entries_max,
-                   (previous != 0 ? previous : bounds->base.index) + row_entries_max);
+    const int code = log_rows_last_index(&self->rows, key, &in_frame);
+    RK_MAYBE(code != SQLITE_OK); /* the scan reports it */
+    previous = previous != 0 ? previous : bounds->base.index;
+    const raft_index limit =
+        rk_min_u64(bounds->base.index + rows * row_entries_max, previous + row_entries_max);
+    const bool is_frame_right =
+        in_frame > previous && in_frame <= limit && (in_frame > key || key > limit);
     bounds->last = (struct raft_entry_id){
         .term = term > bounds->base.term ? term : bounds->base.term,
-        .index = index < reached ? index : reached,
+        .index = is_frame_right ? in_frame : rk_min_u64(key, limit),
     };
     bounds->last_chain = 0;
     return RK_OK;

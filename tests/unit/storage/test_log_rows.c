@@ -223,7 +223,9 @@ static const struct {
     {"UPDATE log SET idx = 8 WHERE idx = 10", 8, 15},
     {"UPDATE log SET idx = 12 WHERE idx = 10", 10, 15},
     {"UPDATE log SET idx = 17 WHERE idx = 15", 15, 17},
-    {"UPDATE log SET idx = 1 << 62 WHERE idx = 15", 15, 10 + LOG_ROW_ENTRIES_MAX},
+    {"UPDATE log SET idx = 12 WHERE idx = 15", 12, 15},
+    {"UPDATE log SET idx = 1 << 62 WHERE idx = 15", 15, 15},
+    {"UPDATE log SET idx = 1 << 62, frame = x'' WHERE idx = 15", 11, 10 + LOG_ROW_ENTRIES_MAX},
 };
 enum { CORRUPTIONS_COUNT = sizeof(corruptions) / sizeof(corruptions[0]) };
 
