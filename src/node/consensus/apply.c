@@ -11,7 +11,7 @@
 
 enum {
     APPLY_READ_BYTES = 1 << 20,
-    RECLAIM_BUDGET = 4096,
+    RECLAIM_BUDGET = 2 * 4096,     /* once per event-loop iteration, which applies two runs */
     APPLY_CLOCK_BYTES = 64 * 1024, /* applied between two readings of the clock */
     APPLY_ENTRY_BYTES = 1024,      /* the fixed cost of an entry, in the same unit */
 };
