@@ -120,7 +120,7 @@ EXTRA[$hurt]='--snapshot-entries 100000'
 node_start "$hurt"
 cluster_wait
 put 1 after-the-snapshot yes
-for row in 'SELECT idx FROM log ORDER BY idx DESC LIMIT 1 OFFSET 2' 'SELECT max(idx) FROM log'; do
+for row in 'SELECT min(idx) FROM (SELECT idx FROM log ORDER BY idx DESC LIMIT 3)' 'SELECT max(idx) FROM log'; do
     put 1 "more" "$row"
     put 1 "yet-more" "$row"
     wait_for 10 "all nodes are level" nodes_are_level
