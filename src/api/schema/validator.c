@@ -125,7 +125,7 @@ static bool value_visit(void *context, const struct sm_schema_value *value)
     return is_valid;
 }
 
-/* `raftkv kv sync --batches` recognizes the first word, and retries with a smaller batch. */
+/* `raftkv kv import` and `kv sync --batches` recognize the first word, and retry with a smaller batch. */
 static void too_large_respond(const struct sm_command *command, struct http_response *response)
 {
     answer_text(response, 413,

@@ -96,6 +96,7 @@ static void begin_forming(struct bootstrap *bootstrap)
 
     formation_config(bootstrap->context->options, &restored.config);
     identity_set_standing(bootstrap->identity, bootstrap->context, STANDING_FORMING, "forming");
+    bootstrap->context->is_new_cluster = true;
     consensus_start(bootstrap->consensus, &restored);
     const struct raft_event event = {.type = RAFT_EVENT_DEADLINE};
     const enum rk_status status = consensus_step(bootstrap->consensus, &event);

@@ -61,7 +61,9 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
     const bool is_level_lower =
         root->feature_level > RK_FEATURE_LEVEL_FIRST && root->feature_level < SM_VERSIONS_LEVEL;
 
-    if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED || is_level_lower) {
+    /* A schema is the only other reason for level 7, and a new cluster enables history before it accepts one. */
+    if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED || is_level_lower ||
+        root->schemas != NULL) {
         context->is_new_cluster = false;
         return false;
     }
@@ -132,8 +134,8 @@ void history_upkeep_turn(struct history_upkeep *upkeep)
     struct node_context *context = upkeep->proposals->context;
     bool awaits_history = false;
 
-    if (context->standing == STANDING_FORMING || context->standing == STANDING_ASKING) {
-        context->is_new_cluster = context->standing == STANDING_FORMING;
+    if (context->standing == STANDING_ASKING) {
+        context->is_new_cluster = false;
     }
     upkeep->due_ms = UINT64_MAX;
     if (context->is_new_cluster || context_may_propose(context, upkeep->proposed)) {

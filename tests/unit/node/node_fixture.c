@@ -441,6 +441,7 @@ static void grant(bool is_pre_vote)
 void fixture_lead(void)
 {
     fixture_form();
+    fixture.node->context.is_new_cluster = false; /* so feature levels rise one by one */
     fixture_wait(2 * fixture.options.election_timeout_ms);
     fixture_wait(fixture.options.election_timeout_ms / 4);
     grant(true);

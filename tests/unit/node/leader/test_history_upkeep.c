@@ -35,9 +35,8 @@ static void report_levels(uint32_t level_of_n3)
 static void start_new_cluster(uint32_t level_of_n3)
 {
     report_levels(level_of_n3);
-    context->standing = STANDING_FORMING;
+    context->is_new_cluster = true;
     history_upkeep_turn(&fixture.node->history_upkeep);
-    context->standing = STANDING_MEMBER;
 }
 
 static enum rk_status put(uint32_t value_size, uint64_t wall_ms)
@@ -125,6 +124,38 @@ START_TEST(new_cluster_enables_history_unless_a_leader_chose_a_lower_level)
 }
 END_TEST
 
+/* An older version, which does not remove the marker, has run the cluster since it was bootstrapped. A client writes
+ * before the restarted leader has applied the entries of that version. */
+START_TEST(outdated_marker_does_not_raise_the_level_before_the_log_is_applied)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 2};
+    const raft_index last = context->view.last.index;
+
+    report_levels(SM_VERSIONS_LEVEL);
+    context->is_new_cluster = true;
+    context->applied_term = context->view.hard_state.term - 1;
+    ck_assert_int_eq(add_command(&raise), RK_NOT_LEADER);
+    ck_assert_uint_eq(context->view.last.index, last);
+}
+END_TEST
+
+/* The node was absent while the cluster ran with an older member, and a snapshot took it straight to level 7. */
+START_TEST(outdated_marker_does_not_enable_history_in_a_cluster_with_schemas)
+{
+    const struct sm_command schema = {
+        .type = SM_COMMAND_SCHEMA,
+        .schema = {.prefix = {(const uint8_t *)"a", 1}, .text = {(const uint8_t *)"{}", 2}}};
+
+    report_levels(SM_VERSIONS_LEVEL);
+    (void)proposals_add_own(proposals, &schema); /* raises the level */
+    commit();
+    commit_command(&schema);
+    context->is_new_cluster = true;
+    ck_assert_uint_eq(settle(), 0);
+    ck_assert(!context->is_new_cluster);
+}
+END_TEST
+
 /* The second case is a cluster that was bootstrapped with an older member. */
 START_TEST(upgraded_cluster_stays_below_level_7)
 {
@@ -174,6 +205,8 @@ TEST_SUITE(history_upkeep)
     tcase_add_loop_test(tcase, new_cluster_enables_history_after_a_restart, 0, 2);
     tcase_add_loop_test(tcase, new_cluster_enables_history_unless_a_leader_chose_a_lower_level, 0,
                         2);
+    tcase_add_test(tcase, outdated_marker_does_not_raise_the_level_before_the_log_is_applied);
+    tcase_add_test(tcase, outdated_marker_does_not_enable_history_in_a_cluster_with_schemas);
     tcase_add_loop_test(tcase, upgraded_cluster_stays_below_level_7, 0, 2);
     tcase_add_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead);
     tcase_add_test(tcase, history_gives_way_to_data_under_max_state_size);
