@@ -199,10 +199,6 @@ START_TEST(joining_node_with_a_term_and_no_log_forms_no_cluster)
     (void)snprintf(fixture.options.join, sizeof(fixture.options.join), "127.0.0.1:8302");
     start_again_in_term(5);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
-
-    /* A late member of an upgraded cluster is in the same state if it stops before its first snapshot arrives. */
-    history_upkeep_turn(&fixture.node->history_upkeep);
-    ck_assert(!fixture.node->context.is_new_cluster);
 }
 END_TEST
 

@@ -156,6 +156,19 @@ START_TEST(outdated_marker_does_not_enable_history_in_a_cluster_with_schemas)
 }
 END_TEST
 
+/* A node that restarts with a term and no log resumes bootstrapping. A late member of an upgraded cluster does so too
+ * if it stopped before its first snapshot arrived. */
+START_TEST(resumed_bootstrap_without_a_marker_does_not_enable_history)
+{
+    report_levels(SM_VERSIONS_LEVEL);
+    context->standing = STANDING_FORMING;
+    history_upkeep_turn(&fixture.node->history_upkeep);
+    context->standing = STANDING_MEMBER;
+    ck_assert(!context->is_new_cluster);
+    ck_assert_uint_eq(settle(), 0);
+}
+END_TEST
+
 /* The second case is a cluster that was bootstrapped with an older member. */
 START_TEST(upgraded_cluster_stays_below_level_7)
 {
@@ -207,6 +220,7 @@ TEST_SUITE(history_upkeep)
                         2);
     tcase_add_test(tcase, outdated_marker_does_not_raise_the_level_before_the_log_is_applied);
     tcase_add_test(tcase, outdated_marker_does_not_enable_history_in_a_cluster_with_schemas);
+    tcase_add_test(tcase, resumed_bootstrap_without_a_marker_does_not_enable_history);
     tcase_add_loop_test(tcase, upgraded_cluster_stays_below_level_7, 0, 2);
     tcase_add_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead);
     tcase_add_test(tcase, history_gives_way_to_data_under_max_state_size);
