@@ -86,6 +86,9 @@ run kv import "$WORK/big.json"
 refuses --batches kv revert big --recurse --to "$good" --yes
 prints_json .Changed 16500 kv revert big --recurse --to "$good" --yes --batches
 prints '' kv list big/
+run kv put big/one 1
+run kv revert big/one --to "$good" --yes --batches
+! grep limit "$WORK/err" || fail "--batches caused a warning for a single key"
 
 note "forget, and the settings"
 refuses "requires --from" kv diff app/a --to 1h

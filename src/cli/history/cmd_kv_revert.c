@@ -41,7 +41,7 @@ static bool request_send(struct revert *revert, bool is_write)
     if (is_write) {
         history_call_number(call, "cas", revert->guard);
     }
-    if (args_has(revert->args, ARGS_BATCHES)) {
+    if (args_has(revert->args, ARGS_BATCHES) && args_has(revert->args, ARGS_RECURSE)) {
         history_call_number(call, "limit", revert->batch_size);
         history_call_continue(call);
     }
