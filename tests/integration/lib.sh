@@ -424,19 +424,29 @@ member_list() {
     fetch "$1" '/v1/cluster/members?consistent' | jq -r "$2" 2>/dev/null
 }
 
+# is_not_in_flight ARGUMENT...: sends a request with `http`, and fails if another change is still being committed.
+is_not_in_flight() {
+    http "$@"
+    [ "$STATUS" != 409 ] || [ "$BODY" != "a change is already in flight" ]
+}
+
+# The member list shows a configuration before it is committed, so the previous change may not have finished.
+member_change() {
+    wait_for 15 "the previous membership change to finish" is_not_in_flight "$@"
+    expect_status 200
+}
+
 # member_add I J: asks node J to add node I, which is to vote.
 member_add() {
-    http POST "$(url "$2")/v1/cluster/members" \
+    member_change POST "$(url "$2")/v1/cluster/members" \
         -d "{\"name\": \"n$1\", \"peer_address\": \"${PEER[$1]}\"}"
-    expect_status 200
 }
 
 member_remove() {
-    http DELETE "$(url "$2")/v1/cluster/members/n$1"
-    expect_status 200
+    member_change DELETE "$(url "$2")/v1/cluster/members/n$1"
 }
 
-# voters_are I N: node I's leader counts N voters, and no change is in flight.
+# voters_are I N: node I's leader counts N voters, and no member is leaving.
 voters_are() {
     [ "$(member_list "$1" 'select(all(.role != "leaving")) | map(select(.role == "voter")) | length')" = "$2" ]
 }
