@@ -30,6 +30,11 @@ bool context_is_joining(const struct node_context *context)
     return context->options->join[0] != '\0';
 }
 
+bool context_has_applied_earlier_terms(const struct node_context *context)
+{
+    return context->applied_term == context->view.hard_state.term;
+}
+
 bool context_is_under_way(const struct node_context *context, struct raft_entry_id proposed)
 {
     return proposed.index > context->last_applied && proposed.term == context->view.hard_state.term;

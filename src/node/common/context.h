@@ -89,6 +89,9 @@ bool context_leads_in(const struct node_context *context, raft_term term);
 /* Whether this node was configured to join an existing cluster. */
 bool context_is_joining(const struct node_context *context);
 
+/* Whether an entry of the current term is applied, so that the state includes the writes of all earlier leaders. */
+bool context_has_applied_earlier_terms(const struct node_context *context);
+
 /* Whether `proposed` is of the current term and not applied yet. */
 bool context_is_under_way(const struct node_context *context, struct raft_entry_id proposed);
 

@@ -72,7 +72,7 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
     }
     /* After a restart, entries that are not applied yet may already have configured the history. */
     if (support == FEATURE_SUPPORTED && context_may_propose(context, upkeep->proposed) &&
-        context->applied_term == context->view.hard_state.term) {
+        context_has_applied_earlier_terms(context)) {
         const struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
                                            .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
                                                                .is_enabled = true,
@@ -144,8 +144,7 @@ void history_upkeep_turn(struct history_upkeep *upkeep)
             awaits_history = enable_in_new_cluster(upkeep, &root);
         } else if (context->now_ms < upkeep->pause_until_ms) {
             upkeep->due_ms = upkeep->pause_until_ms;
-        } else if (root.versions.state.is_enabled &&
-                   context->applied_term == context->view.hard_state.term) {
+        } else if (root.versions.state.is_enabled && context_has_applied_earlier_terms(context)) {
             trim_if_due(upkeep, &root);
         }
     }

@@ -83,6 +83,22 @@ static void set_reason(struct node_feature *feature, const struct member *member
     }
 }
 
+/* Chooses the cluster's next level for a command that needs `level`. 0: it is too early to choose. */
+static uint32_t level_to_propose(const struct node_context *context, const struct node_peers *peers,
+                                 uint32_t level)
+{
+    if (!context->is_new_cluster || sm_feature_level(context->sm) != RK_FEATURE_LEVEL_FIRST ||
+        feature_support(context, peers, SM_VERSIONS_LEVEL) != FEATURE_SUPPORTED) {
+        return level;
+    }
+    /* After a restart, entries that are not applied yet may show that the cluster is no longer new. */
+    if (!context_has_applied_earlier_terms(context)) {
+        return 0;
+    }
+    /* A lower level would tell the followers of a new cluster not to enable key history. */
+    return level > SM_VERSIONS_LEVEL ? level : SM_VERSIONS_LEVEL;
+}
+
 enum rk_status feature_admit(struct node_feature *feature, const struct node_context *context,
                              const struct node_peers *peers, struct rk_bytes command,
                              uint32_t *ret_raise)
@@ -99,7 +115,7 @@ enum rk_status feature_admit(struct node_feature *feature, const struct node_con
     }
     const struct member *behind = find_behind(context, peers, level, &member_level);
     if (behind == NULL) {
-        *ret_raise = level;
+        *ret_raise = level_to_propose(context, peers, level);
         return RK_NOT_LEADER;
     }
     const uint64_t response_ms =

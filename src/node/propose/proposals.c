@@ -154,21 +154,11 @@ static void raise_feature_level(struct proposals *proposals, uint32_t level)
 
 static enum rk_status admit_feature_level(struct proposals *proposals, const struct rk_buf *frame)
 {
-    const struct node_context *context = proposals->context;
     uint32_t raise_to = 0;
-    const enum rk_status status = feature_admit(&proposals->feature, context, proposals->peers,
-                                                rk_frame_body(rk_buf_bytes(frame)), &raise_to);
+    const enum rk_status status =
+        feature_admit(&proposals->feature, proposals->context, proposals->peers,
+                      rk_frame_body(rk_buf_bytes(frame)), &raise_to);
 
-    /* A lower level would tell the followers of a new cluster not to enable key history. */
-    if (raise_to != 0 && context->is_new_cluster &&
-        sm_feature_level(context->sm) == RK_FEATURE_LEVEL_FIRST &&
-        feature_support(context, proposals->peers, SM_VERSIONS_LEVEL) == FEATURE_SUPPORTED) {
-        /* After a restart, entries that are not applied yet may show that the cluster is no longer new. */
-        if (context->applied_term != context->view.hard_state.term) {
-            return RK_NOT_LEADER;
-        }
-        raise_to = raise_to > SM_VERSIONS_LEVEL ? raise_to : SM_VERSIONS_LEVEL;
-    }
     if (raise_to != 0) {
         raise_feature_level(proposals, raise_to);
     }

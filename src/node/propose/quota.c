@@ -100,7 +100,7 @@ enum rk_status quota_admit(struct node_quota *quota, struct node_context *contex
         return RK_OK;
     }
     /* After a restart, most of the state may still be in the log. */
-    if (context->applied_term != context->view.hard_state.term) {
+    if (!context_has_applied_earlier_terms(context)) {
         return RK_NOT_LEADER;
     }
     return used < context->state_limit ? RK_OK : RK_QUOTA;
