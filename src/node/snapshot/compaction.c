@@ -19,10 +19,8 @@ enum {
 
 uint64_t compaction_lag_max(const struct node_context *context)
 {
-    const uint32_t configured = context->options->snapshot_entries;
-    const uint64_t max =
-        (uint64_t)LAG_FACTOR * (configured != 0 ? configured : SNAPSHOT_ENTRIES_MIN) +
-        context->options->trailing_entries;
+    const uint64_t max = (uint64_t)LAG_FACTOR * snapshot_create_interval(context->options).min +
+                         context->options->trailing_entries;
 
     return max > LAG_ENTRIES_MIN ? max : LAG_ENTRIES_MIN;
 }

@@ -11,19 +11,26 @@ void snapshot_create_request(struct snapshot_create *create)
     atomic_store(&create->is_requested, true);
 }
 
-/* Unless the interval is configured, a large state waits for a longer log. The cost of snapshots then stays a fraction
- * of the cost of the log (dissertation 5.1.2), while the upper limit bounds the replay at startup. */
+struct snapshot_interval snapshot_create_interval(const struct options *options)
+{
+    const uint32_t configured = options->snapshot_entries;
+
+    if (configured != 0) {
+        return (struct snapshot_interval){.min = configured, .max = configured};
+    }
+    return (struct snapshot_interval){.min = SNAPSHOT_ENTRIES_MIN, .max = SNAPSHOT_ENTRIES_MAX};
+}
+
+/* A large state waits for a longer log. The cost of snapshots then stays a fraction of the cost of the log
+ * (dissertation 5.1.2), while the upper limit bounds the replay at startup. */
 static bool has_enough_entries(const struct snapshot_create *create, uint64_t entries_count,
                                uint64_t newest_size)
 {
-    const uint32_t configured = create->env->context->options->snapshot_entries;
+    const struct snapshot_interval interval =
+        snapshot_create_interval(create->env->context->options);
+    const bool is_log_large = create->applied_bytes >= SNAPSHOT_LOG_FACTOR * newest_size;
 
-    if (configured != 0) {
-        return entries_count >= configured;
-    }
-    return entries_count >= (create->applied_bytes >= SNAPSHOT_LOG_FACTOR * newest_size
-                                 ? SNAPSHOT_ENTRIES_MIN
-                                 : SNAPSHOT_ENTRIES_MAX);
+    return entries_count >= (is_log_large ? interval.min : interval.max);
 }
 
 static bool is_due(const struct snapshot_create *create)

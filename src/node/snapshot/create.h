@@ -28,6 +28,14 @@ struct snapshot_create {
     uint64_t applied_bytes;  /* the size of the entries applied since the last snapshot */
 };
 
+/* The limits of the number of entries between two snapshots. They are equal if `snapshot-entries` is set. */
+struct snapshot_interval {
+    uint32_t min;
+    uint32_t max;
+};
+
+struct snapshot_interval snapshot_create_interval(const struct options *options);
+
 /* Requests a snapshot, which is taken as soon as the newest one is out of date. Thread: any. */
 void snapshot_create_request(struct snapshot_create *create);
 
