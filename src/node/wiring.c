@@ -59,7 +59,6 @@ void node_delete(struct node *node)
     blocking_queries_close(&node->blocking_queries);
     snapshots_close(&node->snaps);
     check_expiry_close(&node->check_expiry);
-    history_upkeep_close(&node->history_upkeep);
     proposals_close(&node->proposals);
     receiver_close(&node->receiver);
     consensus_close(&node->consensus);

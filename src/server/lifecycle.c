@@ -53,6 +53,7 @@ enum { SLOT_DNS, SLOT_CHECKS, SLOT_METRICS, OTHER_SLOTS_COUNT };
 struct lifecycle {
     const struct options *options;
     struct data_dir *dir;
+    char *new_cluster_path; /* the node borrows it */
     struct log_store *store;
     struct high_water *water;
     struct snap_store *snaps;
@@ -157,7 +158,7 @@ static uint32_t slots_of_loops(const struct options *options)
 
 static enum rk_status open_node(struct lifecycle *life)
 {
-    char *new_cluster_path =
+    life->new_cluster_path =
         life->dir != NULL ? rk_heap_text(data_dir_path(life->dir, "new-cluster")) : NULL;
     const struct node_start_options start = {
         .options = life->options,
@@ -165,7 +166,7 @@ static enum rk_status open_node(struct lifecycle *life)
         .water = life->water,
         .snaps = life->snaps,
         .dir = life->dir,
-        .new_cluster_path = new_cluster_path,
+        .new_cluster_path = life->new_cluster_path,
         .board = life->board,
         .peer_connections_max = life->descriptors.peers_max,
         .acl_bootstrap = rk_buf_bytes(&life->acl_bootstrap),
@@ -174,10 +175,7 @@ static enum rk_status open_node(struct lifecycle *life)
     life->water = NULL;
     life->snaps = NULL;
     life->store = NULL; /* the node's, whatever comes of it */
-    const enum rk_status status =
-        node_start(&start, &life->node, life->message, sizeof(life->message));
-    rk_heap_free(new_cluster_path);
-    return status;
+    return node_start(&start, &life->node, life->message, sizeof(life->message));
 }
 
 /* Ports in use must be found before the data directory is touched: nothing is changed on disk by
@@ -305,6 +303,7 @@ static void stop_all(struct lifecycle *life)
     checking_free(life->checking);
     dns_source_free(life->dns_source);
     node_free(life->node);
+    rk_heap_free(life->new_cluster_path);
     root_board_free(life->board);
     snap_store_close(life->snaps);
     high_water_close(life->water);

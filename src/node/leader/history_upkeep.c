@@ -1,7 +1,6 @@
 #include "node/leader/history_upkeep.h"
 
 #include "base/clock.h"
-#include "base/heap.h"
 #include "node/common/fatal.h"
 #include "statemachine/versions/versions.h"
 #include "storage/files.h"
@@ -15,17 +14,14 @@ enum {
 void history_upkeep_open(struct history_upkeep *upkeep, struct proposals *proposals,
                          const struct cluster_time *time, const char *marker_path)
 {
-    *upkeep = (struct history_upkeep){.proposals = proposals, .time = time, .due_ms = UINT64_MAX};
-    if (marker_path != NULL) {
-        upkeep->marker_path = rk_heap_text(marker_path);
-        upkeep->has_marker = files_exists(marker_path);
-    }
+    *upkeep = (struct history_upkeep){
+        .proposals = proposals,
+        .time = time,
+        .marker_path = marker_path,
+        .has_marker = marker_path != NULL && files_exists(marker_path),
+        .due_ms = UINT64_MAX,
+    };
     proposals->context->is_new_cluster = upkeep->has_marker;
-}
-
-void history_upkeep_close(struct history_upkeep *upkeep)
-{
-    rk_heap_free(upkeep->marker_path);
 }
 
 static void propose(struct history_upkeep *upkeep, const struct sm_command *command)

@@ -18,7 +18,7 @@
 struct history_upkeep {
     struct proposals *proposals; /* borrowed, like the next one */
     const struct cluster_time *time;
-    char *marker_path; /* owned; NULL: the flag is not persisted */
+    const char *marker_path; /* borrowed; NULL: the flag is not persisted */
     bool has_marker;
     struct raft_entry_id proposed;
     uint64_t due_ms; /* of the next check; UINT64_MAX: none until the state changes */
@@ -28,7 +28,6 @@ struct history_upkeep {
 /* Sets context->is_new_cluster if a file exists at `marker_path`, which may be NULL. */
 void history_upkeep_open(struct history_upkeep *upkeep, struct proposals *proposals,
                          const struct cluster_time *time, const char *marker_path);
-void history_upkeep_close(struct history_upkeep *upkeep);
 
 /* Also maintains context->awaits_history. Call it before anything else is proposed in an iteration. */
 void history_upkeep_turn(struct history_upkeep *upkeep);

@@ -82,7 +82,6 @@ END_TEST
 /* Discards what the module has in memory, as a restart does. */
 static void reopen(const char *marker_path)
 {
-    history_upkeep_close(&fixture.node->history_upkeep);
     history_upkeep_open(&fixture.node->history_upkeep, proposals, &fixture.node->log.time,
                         marker_path);
 }
