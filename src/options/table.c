@@ -526,7 +526,9 @@ static const struct options_row rows[] = {
              "the node waits until the new entries are four times as large as the previous "
              "snapshot, but for at least 100,000 and at most 400,000 entries. With any setting, "
              "the node also takes a snapshot when the new entries are larger than both 256 MiB "
-             "and the previous snapshot."},
+             "and the previous snapshot. A lower value shortens a restart, which replays the "
+             "entries since the last snapshot, but makes the node write its whole state more "
+             "often."},
     {.key = "trailing-entries",
      .kind = OPTIONS_COUNT,
      .value = "10000",
