@@ -1,28 +1,16 @@
-/* What a start makes of damage: what is given up, what is not, and what the node is then. A directory
- * with a log of LAST entries, term 1, in the real stores; snapshots stand for entries 20 and 40. */
+/* Tests how a node starts from a corrupt data directory: what it discards, what it keeps, and whether it recovers.
+ * The suite node_heal uses database format 2, and node_heal_packed uses format 3. */
 #include <errno.h>
-#include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/frame.h"
 #include "base/heap.h"
-#include "storage/log_store_sqlite.h"
 #include "support/run.h"
-#include "unit/node/node_fixture.h"
-#include "unit/storage/storage_support.h"
+#include "unit/node/heal_fixture.h"
 
-enum { LAST = 50, OLDER = 20, NEWEST = 40, FILLING = 300, PAGE_SIZE = 4096 };
-
-static char dir[TEST_DIR_SIZE];
-static char message[512];
-static struct membership membership; /* that of the newest configuration */
-static raft_index config_index;      /* of its entry */
-static struct membership changed;    /* what it becomes with the entry `changes_at`; 0: never */
-static raft_index changes_at;
-static struct node_start_options start;
+enum { PAGE_SIZE = 4096 };
 
 /* The linker puts this in the place of pread() (--wrap): the file `fails` cannot be read. */
 ssize_t __real_pread(int fd, void *to, size_t size, off_t offset);
@@ -40,157 +28,11 @@ ssize_t __wrap_pread(int fd, void *to, size_t size, off_t offset)
     return __real_pread(fd, to, size, offset);
 }
 
-static void execute(const char *sql)
-{
-    sqlite3 *db = NULL;
-
-    ck_assert_int_eq(sqlite3_open(test_dir_path(dir, "raft.db"), &db), SQLITE_OK);
-    ck_assert_int_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
-    ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
-}
-
-static enum rk_status try_open_stores(void)
-{
-    const uint64_t incarnation = fixture_incarnation("n1");
-    const struct log_store_sqlite_options options = {
-        .path = test_dir_path(dir, "raft.db"), .node_name = "n1", .incarnation = incarnation};
-    bool is_new = false;
-
-    start = (struct node_start_options){.options = &fixture.options};
-    const enum rk_status status =
-        log_store_sqlite_open(&options, &start.store, message, sizeof(message));
-    if (status != RK_OK) {
-        return status;
-    }
-    ck_assert_int_eq(high_water_open(test_dir_path(dir, "high-water"), incarnation, &start.water,
-                                     &is_new, message, sizeof(message)),
-                     RK_OK);
-    ck_assert_int_eq(snap_store_file_open(test_dir_path(dir, "snapshots"), &start.snaps, message,
-                                          sizeof(message)),
-                     RK_OK);
-    return RK_OK;
-}
-
-static void open_stores(void)
-{
-    ck_assert_int_eq(try_open_stores(), RK_OK);
-}
-
-static void close_stores(void)
-{
-    log_store_close(start.store);
-    high_water_close(start.water);
-    snap_store_close(start.snaps);
-    start = (struct node_start_options){.store = NULL};
-}
-
-/* Entry `index`, the first being the configuration. */
-static void append(raft_index index)
-{
-    struct raft_entry entry;
-    struct rk_buf frame;
-    const struct raft_write write = {.has_hard_state = index == 1,
-                                     .hard_state = {.term = 1, .vote = 3},
-                                     .entries = &entry,
-                                     .entries_count = 1};
-    const struct raft_write *const writes[] = {&write};
-    const struct rk_frame_place place = {
-        .term = 1, .index = index, .chain_previous = start.store->bounds.last_chain};
-
-    rk_buf_init(&frame, 65536);
-    const uint8_t type = index == config_index ? RAFT_ENTRY_CONFIG : RAFT_ENTRY_NOOP;
-    const size_t begin = rk_frame_begin(&frame, type);
-    if (index == config_index) {
-        membership_encode(&membership, &frame);
-    } else { /* so that the log takes several pages */
-        memset(rk_buf_extend(&frame, FILLING), (int)index, FILLING);
-    }
-    rk_frame_end(&frame, begin);
-    (void)rk_frame_seal(frame.data, (uint32_t)frame.size, &place);
-    entry = (struct raft_entry){
-        .id = {1, index}, .type = (enum raft_entry_type)type, .frame = rk_buf_bytes(&frame)};
-    ck_assert_int_eq(log_store_write(start.store, writes, 1), RK_OK);
-    rk_buf_done(&frame);
-}
-
-/* A snapshot of the state at the end of the log, noted down. */
-static void take(void)
-{
-    const struct log_bounds *bounds = &start.store->bounds;
-    const struct sm_place place = {.term = 1, .index = bounds->last.index, .time_ms = 5};
-    struct snap_work work = {.store = start.snaps};
-    struct snap_job *job = snap_job_new(SNAP_TAKE);
-    struct rk_buf config;
-
-    job->sm = sm_new();
-    sm_skip(job->sm, &place);
-    job->root = sm_publish(job->sm);
-    job->info = (struct snap_info){.ref = {.id = bounds->last},
-                                   .chain = bounds->last_chain,
-                                   .config_index = config_index,
-                                   .membership = membership};
-    ck_assert(!snap_work_run(&work, job));
-    while (snap_work_slice(&work) == NULL) {
-    }
-    ck_assert_int_eq(job->status, RK_OK);
-    rk_buf_init(&config, 4096);
-    membership_encode(&membership, &config);
-    const struct log_snapshot noted = {.id = job->info.ref.id,
-                                       .chain = job->info.chain,
-                                       .config_index = config_index,
-                                       .config = rk_buf_bytes(&config),
-                                       .size = job->info.ref.size,
-                                       .digest = job->info.ref.digest};
-    ck_assert_int_eq(log_store_add_snapshot(start.store, &noted), RK_OK);
-    rk_buf_done(&config);
-    snap_job_free(job);
-}
-
-static const char *path_of_snapshot(raft_index index)
-{
-    static char name[TEST_DIR_SIZE];
-
-    (void)snprintf(name, sizeof(name), "snapshots/snap-%016x-%016x.rks", 1U, (unsigned)index);
-    return test_dir_path(dir, name);
-}
-
-static void damage_snapshot(raft_index index)
-{
-    FILE *file = fopen(path_of_snapshot(index), "r+");
-    ck_assert_ptr_nonnull(file);
-    ck_assert_int_eq(fseek(file, 100, SEEK_SET), 0);
-    ck_assert_int_ne(fputc('X', file), EOF);
-    ck_assert_int_eq(fclose(file), 0);
-}
-
-/* The log begins after `base`; its files are closed. The mark has not been written for a while. */
-static void make_directory(raft_index base)
-{
-    bool is_more = true;
-
-    open_stores();
-    config_index = 1;
-    for (raft_index index = 1; index <= LAST; index++) {
-        if (index == changes_at) {
-            config_index = index;
-            membership = changed;
-        }
-        append(index);
-        if (index == OLDER || index == NEWEST) {
-            take();
-        }
-    }
-    while (base > 0 && is_more) {
-        ck_assert_int_eq(log_store_compact(start.store, base, 1000, &is_more), RK_OK);
-    }
-    ck_assert_int_eq(high_water_vote(start.water, &start.store->hard_state), RK_OK);
-    close_stores();
-}
-
 static void begin(void)
 {
     fails = 0;
     changes_at = 0;
+    is_packed = false;
     test_dir_make(dir);
     fixture_open();
     fixture_lead();
@@ -198,6 +40,12 @@ static void begin(void)
     fixture_close();
     fixture_open();
     start = (struct node_start_options){.store = NULL};
+}
+
+static void begin_packed(void)
+{
+    begin();
+    is_packed = true;
 }
 
 static void end(void)
@@ -354,13 +202,14 @@ END_TEST
 
 START_TEST(log_ends_before_a_damaged_entry_and_the_node_recovers)
 {
-    static const char *const damages[] = {
-        "UPDATE log SET frame = zeroblob(80) WHERE idx = 45",
-        "DELETE FROM log WHERE idx = 45",
-        "UPDATE log SET frame = zeroblob(80) WHERE idx > 44",
-    };
     make_directory(_i == 0 ? NEWEST : 0);
-    execute(damages[_i]);
+    if (_i == 1) {
+        remove_entry(45);
+    } else {
+        for (raft_index index = _i == 0 ? 45 : LAST; index >= 45; index--) {
+            damage_entry(index);
+        }
+    }
     ck_assert_int_eq(restore(), RK_OK);
     expect_recovering(_i == 0 ? NEWEST : 0, 44);
     restore_anew();
@@ -371,10 +220,49 @@ END_TEST
 START_TEST(log_damaged_before_the_snapshots_entry_gives_way_to_it)
 {
     make_directory(OLDER);
-    execute("UPDATE log SET frame = zeroblob(80) WHERE idx = 30");
+    damage_entry(30);
     ck_assert_int_eq(restore(), RK_OK);
     expect_recovering(NEWEST, NEWEST);
     ck_assert_uint_eq(fixture.node->context.last_applied, NEWEST);
+}
+END_TEST
+
+/* The entries are the first after the base, the last and the first of a row, and the last of the log. */
+START_TEST(recovery_ends_when_the_lost_entries_are_written_again)
+{
+    static const raft_index damaged[] = {NEWEST + 1, 48, 49, LAST};
+
+    make_directory(NEWEST);
+    damage_payload(damaged[_i]);
+    ck_assert_int_eq(restore(), RK_OK);
+    expect_recovering(NEWEST, damaged[_i] - 1);
+    fill_log();
+    restore_anew();
+    ck_assert(!fixture.node->context.view.is_recovering);
+    ck_assert_uint_eq(start.store->bounds.last.index, LAST);
+}
+END_TEST
+
+/* Compaction keeps the row of the entries 33 to 48, and a row is read from its start. */
+START_TEST(damaged_compacted_entry_loses_the_rest_of_its_row)
+{
+    make_directory(NEWEST);
+    damage_payload(35);
+    ck_assert_int_eq(restore(), RK_OK);
+    expect_recovering(NEWEST, NEWEST);
+    restore_anew();
+    expect_recovering(NEWEST, NEWEST);
+}
+END_TEST
+
+START_TEST(missing_row_with_the_snapshots_entry_gives_way_to_the_snapshot)
+{
+    make_directory(OLDER);
+    execute("DELETE FROM log WHERE idx = 48");
+    ck_assert_int_eq(restore(), RK_OK);
+    expect_recovering(NEWEST, NEWEST);
+    restore_anew();
+    expect_recovering(NEWEST, NEWEST);
 }
 END_TEST
 
@@ -383,7 +271,8 @@ END_TEST
 START_TEST(log_lost_from_its_first_entry_asks_who_it_is)
 {
     make_directory(0);
-    execute("UPDATE log SET frame = zeroblob(80) WHERE idx = 1; DELETE FROM snapshot");
+    damage_entry(1);
+    execute("DELETE FROM snapshot");
     ck_assert_int_eq(restore(), RK_OK);
     expect_recovering(0, 0);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
@@ -408,7 +297,8 @@ START_TEST(log_lost_from_where_it_names_the_node_asks_who_it_is)
     }
     membership.members_count--;
     make_directory(0);
-    execute("UPDATE log SET frame = zeroblob(80) WHERE idx = 45; DELETE FROM snapshot");
+    damage_entry(45);
+    execute("DELETE FROM snapshot");
     const enum rk_status status = restore();
     ck_assert_msg(status == RK_OK, "%s", message);
     expect_recovering(0, 44);
@@ -426,7 +316,7 @@ START_TEST(node_alone_changes_nothing_and_is_refused)
     if (_i == 0) {
         damage_snapshot(NEWEST);
     } else {
-        execute("UPDATE log SET frame = zeroblob(80) WHERE idx = 45");
+        damage_entry(45);
     }
     for (int i = 0; i < 2; i++) {
         const enum rk_status status = restore();
@@ -604,9 +494,8 @@ START_TEST(bit_rot_in_any_page_of_the_database_gives_no_wrong_answer)
 }
 END_TEST
 
-TEST_SUITE(node_heal)
+static void add_tests_of_both_formats(TCase *tcase)
 {
-    tcase_add_checked_fixture(tcase, begin, end);
     tcase_add_test(tcase, whole_directory_is_not_recovering);
     tcase_add_loop_test(tcase, damaged_newest_snapshot_falls_back_where_the_log_reaches, 0, 4);
     tcase_add_loop_test(tcase, log_gives_way_to_an_older_snapshot_and_the_node_recovers, 0, 4);
@@ -615,10 +504,25 @@ TEST_SUITE(node_heal)
     tcase_add_test(tcase, first_node_of_a_cluster_that_grew_is_begun_anew_without_a_snapshot);
     tcase_add_loop_test(tcase, log_ends_before_a_damaged_entry_and_the_node_recovers, 0, 3);
     tcase_add_test(tcase, log_damaged_before_the_snapshots_entry_gives_way_to_it);
+    tcase_add_loop_test(tcase, recovery_ends_when_the_lost_entries_are_written_again, 0, 4);
     tcase_add_test(tcase, log_lost_from_its_first_entry_asks_who_it_is);
     tcase_add_test(tcase, log_lost_from_where_it_names_the_node_asks_who_it_is);
     tcase_add_loop_test(tcase, node_alone_changes_nothing_and_is_refused, 0, 2);
     tcase_add_loop_test(tcase, newest_configuration_says_whether_there_are_others, 0, 4);
     tcase_add_test(tcase, failing_directory_of_snapshots_is_named);
     tcase_add_loop_test(tcase, bit_rot_in_any_page_of_the_database_gives_no_wrong_answer, 0, 2);
+}
+
+TEST_SUITE(node_heal)
+{
+    tcase_add_checked_fixture(tcase, begin, end);
+    add_tests_of_both_formats(tcase);
+}
+
+TEST_SUITE(node_heal_packed)
+{
+    tcase_add_checked_fixture(tcase, begin_packed, end);
+    add_tests_of_both_formats(tcase);
+    tcase_add_test(tcase, damaged_compacted_entry_loses_the_rest_of_its_row);
+    tcase_add_test(tcase, missing_row_with_the_snapshots_entry_gives_way_to_the_snapshot);
 }
