@@ -27,12 +27,16 @@ function cellsOf(row) {
 }
 
 /**
- * Unhealthy nodes come first, then nodes with failing instances.
+ * Unhealthy nodes come first, then nodes with failing instances, then nodes whose instances have warnings.
  * @param {NodeRow} a @param {NodeRow} b
  */
 function worstFirst(a, b) {
   const healthy = STATES.findIndex(({ tone }) => tone === 'good');
-  return Math.min(rankOf(a), healthy) - Math.min(rankOf(b), healthy) || Math.sign(b.counts[0]) - Math.sign(a.counts[0]) ||
+  const byInstances = (/** @type {string} */ word) => {
+    const rank = STATES.findIndex((one) => one.word === word);
+    return Math.sign(b.counts[rank]) - Math.sign(a.counts[rank]);
+  };
+  return Math.min(rankOf(a), healthy) - Math.min(rankOf(b), healthy) || byInstances('Failing') || byInstances('Warning') ||
     a.name.localeCompare(b.name, 'en', { numeric: true });
 }
 

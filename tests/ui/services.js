@@ -65,6 +65,16 @@ exports['a service row counts its instances, and Back returns to the search'] = 
   await page.sees('.heading', '5 instances of 2 services');
 };
 
+exports['nodes with failing instances come first, then those with warnings'] = async ({ page, node }) => {
+  for (const [name, status] of [['tower-a', 'passing'], ['tower-b', 'warning'], ['tower-c', 'critical']]) {
+    await node.register(name, { Service: 'fan', ID: 'fan' }, status);
+  }
+  await page.open(node, 'nodes?q=tower-');
+  await page.sees('.heading', '3 nodes');
+  assert.deepStrictEqual(await page.texts('.nodes a.title'), ['tower-c', 'tower-b', 'tower-a']);
+  await Promise.all(['tower-a', 'tower-b', 'tower-c'].map((Node) => node.put('catalog/deregister', { Node })));
+};
+
 exports['a node shows its own checks, enters maintenance and is removed'] = async ({ page, node }) => {
   await node.register('shed', { Service: 'pump', ID: 'pump' }, 'critical', 'pump is dry');
   await node.put('catalog/register', { Node: 'shed', Address: '192.0.2.1', NodeMeta: { room: 'b2' },
