@@ -1,15 +1,15 @@
 // Two values side by side, with the differences marked.
 import { commonEnds, diffRows } from './diff.js';
 import { button, div, h } from './dom.js';
-import { count, hexDump, textOf, visible } from './format.js';
+import { bytesOf, count, hexDump, textOf, visible } from './format.js';
 
 const CONTEXT_LINES = 3;
 const ROWS_STEP = 500;
 
 /** @typedef {import('./diff.js').DiffRow} DiffRow */
 /**
- * @typedef {{label: string, bytes?: Uint8Array | null, isUnknown?: boolean}} Side `bytes` is null for a missing key.
- *   If one side is unknown, the lines of the other side are not marked as changed.
+ * @typedef {{label: string, bytes?: Uint8Array | null, flags?: string, isUnknown?: boolean}} Side
+ *   `bytes` is null for a missing key. If one side is unknown, the lines of the other side are not marked as changed.
  */
 
 /** @param {Side['bytes']} bytes */
@@ -84,6 +84,9 @@ function renderRows(rows, a, b, isFolded) {
     : [...elements, expander(`Show more (${count(rest.length, 'line')})`, () => renderRows(rest, a, b, isFolded))];
 }
 
+/** @param {string} label @param {{Value: string | null, Flags: string} | null} entry @returns {Side} */
+export const entrySide = (label, entry) => (entry ? { label, bytes: bytesOf(entry.Value), flags: entry.Flags } : { label, bytes: null });
+
 /** @param {Side} side */
 const titleOf = ({ label, bytes }) => div('', label, bytes === null ? ' (does not exist)' : bytes && bytes.length === 0 && ' (empty)');
 
@@ -95,6 +98,8 @@ export function diffView(before, after) {
   const [x, y] = [before.bytes, after.bytes];
   const note = looksSame && x && y && (x.length === y.length && x.every((byte, at) => byte === y[at])
     ? 'The values are identical.' : 'The values differ after the bytes shown.');
+  const flagsNote = x && y && before.flags !== after.flags && `The flags change from ${before.flags} to ${after.flags}.`;
   return h('div', { class: 'diff', role: 'group', 'aria-label': 'Differences', tabindex: '0' },
-    div('pair titles', titleOf(before), titleOf(after)), note && h('p', {}, note), ...renderRows(rows, a, b, !looksSame));
+    div('pair titles', titleOf(before), titleOf(after)), note && h('p', {}, note), flagsNote && h('p', {}, flagsNote),
+    ...renderRows(rows, a, b, !looksSame));
 }

@@ -55,7 +55,7 @@ export class Editor {
     this.message = ''; // kept until the write succeeds
     this.lastChange = div('last-change');
     this.violation = h('div', { class: 'violation', role: 'alert' });
-    this.history = new KeyHistory(key, () => valueOf(this.current));
+    this.history = new KeyHistory(key, () => this.current);
     this.valueTab = div('', this.conflict, this.violation, this.field.element,
       div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)), this.lastChange);
     this.tabs = [button('Value', () => this.openTab('')), button('History', () => this.openTab('history'))];

@@ -2,7 +2,7 @@
 import { hasStatus, messageOf, read } from './api.js';
 import { emptyState, h, span, state } from './dom.js';
 import { dateTime, visible } from './format.js';
-import { pathOf } from './kv.js';
+import { parseEntries, pathOf } from './kv.js';
 
 const VERSIONS_MAX = 50000;
 
@@ -12,7 +12,7 @@ const VERSIONS_MAX = 50000;
 export async function readHistory(key, query) {
   try {
     const response = await read(`${pathOf(key)}?history&${query}`);
-    return { versions: response.ok ? await response.json() : [], next: response.headers.get('X-Raftkv-Continue-After') || '', disabled: '' };
+    return { versions: response.ok ? await parseEntries(response) : [], next: response.headers.get('X-Raftkv-Continue-After') || '', disabled: '' };
   } catch (error) {
     if (!hasStatus(error, 409)) {
       throw error;

@@ -1,8 +1,8 @@
 // The History tab of a key: its versions, and the diff of the selected one.
 import { explain, toast } from './dialog.js';
-import { diffView } from './diff_view.js';
+import { diffView, entrySide } from './diff_view.js';
 import { button, div, emptyState, fill, h } from './dom.js';
-import { bytesOf, number, visible } from './format.js';
+import { number, visible } from './format.js';
 import { authorOf, causeOf, historyOff, timeOf, VersionList, writeIdOf } from './history.js';
 import { rollBack } from './rollback.js';
 import { Table } from './table.js';
@@ -20,14 +20,14 @@ function sideOf(version) {
   }
   const label = version.Index ? `Index ${number(version.Index)}` : 'From a restored backup';
   return version.ValueMissing ? { label: `${label} (value not recorded)`, isUnknown: true }
-    : { label, bytes: version.Deleted ? null : bytesOf(version.Value) };
+    : entrySide(label, version.Deleted ? null : version);
 }
 
 export class KeyHistory {
-  /** @param {string} key @param {() => Uint8Array | null} currentValue */
-  constructor(key, currentValue) {
+  /** @param {string} key @param {() => Entry | null} currentEntry */
+  constructor(key, currentEntry) {
     this.key = key;
-    this.currentValue = currentValue;
+    this.currentEntry = currentEntry;
     this.list = new VersionList(key, false, PAGE_SIZE);
     this.compared = ''; // identifies the diff on display, so that a refresh does not collapse it
     /** @type {Table<Row>} */
@@ -111,7 +111,7 @@ export class KeyHistory {
       fill(this.diff, emptyState('Version not found', 'This version is not in the history of the key.'));
       return;
     }
-    this.diff.replaceChildren(withCurrent ? diffView(sideOf(version), { label: 'Current value', bytes: this.currentValue() })
+    this.diff.replaceChildren(withCurrent ? diffView(sideOf(version), entrySide('Current value', this.currentEntry()))
       : diffView(sideOf(previous), sideOf(version)));
     const [label, target] = at > 0 ? ['Roll back to this version', version] : [version.Deleted ? 'Restore key' : 'Undo this change', previous];
     this.action.replaceChildren(target && target.Index > 0 && !target.ValueMissing ? button(label, () => rollBack(this.key, target.Index)) : '');

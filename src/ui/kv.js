@@ -43,10 +43,16 @@ export async function* search(folder, after, text) {
   }
 }
 
+/**
+ * Parses an array of entries or versions. Flags become strings, because a JavaScript number cannot hold 64 bits.
+ * @param {Response} response
+ */
+export const parseEntries = async (response) => JSON.parse((await response.text()).replace(/,"Flags":(\d+)/g, ',"Flags":"$1"'));
+
 /** @param {string} key @returns {Promise<Entry | null>} */
 export async function readEntry(key, query = '') {
   const response = await read(pathOf(key) + query);
-  return response.ok ? JSON.parse((await response.text()).replace(/,"Flags":(\d+)/, ',"Flags":"$1"'))[0] : null;
+  return response.ok ? (await parseEntries(response))[0] : null;
 }
 
 /** @param {Entry | null} entry */

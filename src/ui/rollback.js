@@ -1,11 +1,11 @@
 // Rolls a key or prefix back, after showing what would change.
 import { hasStatus, messageOf, readJson, send } from './api.js';
 import { explain, openDialog, toast } from './dialog.js';
-import { diffView } from './diff_view.js';
+import { diffView, entrySide } from './diff_view.js';
 import { div, h, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { messageField } from './history.js';
-import { pathOf, readEntry, valueOf } from './kv.js';
+import { pathOf, readEntry } from './kv.js';
 
 const LISTED_KEYS_MAX = 200;
 const SKIPPED = 'Locks and keys with a TTL are skipped.';
@@ -41,7 +41,7 @@ function prefixView({ Changes }, selected) {
 /** @param {string} key @param {number} index */
 async function valueView(key, index) {
   const [current, target] = await Promise.all([readEntry(key), readEntry(key, `?at=${index}`)]);
-  return [diffView({ label: 'Current value', bytes: valueOf(current) }, { label: 'After the rollback', bytes: valueOf(target) })];
+  return [diffView(entrySide('Current value', current), entrySide('After the rollback', target))];
 }
 
 /** @param {string} key @param {number} index @param {Set<string>} [selected] */

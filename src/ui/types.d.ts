@@ -31,7 +31,7 @@ interface Session { ID: string; Name: string; Node: string; TTL: string; Behavio
 interface HeldLock { Key: string; Session: string; AcquireIndex: number }
 
 interface Version {
-  Key: string; Index: number; Time: string | null; Cause: string; Deleted: boolean; Value: string | null;
+  Key: string; Index: number; Time: string | null; Cause: string; Deleted: boolean; Value: string | null; Flags: string;
   Author: { AccessorID: string; Description: string; Address: string } | null; Message: string;
   Prefix?: boolean; ValueMissing?: boolean;
 }

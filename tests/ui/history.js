@@ -31,6 +31,20 @@ exports['the history shows who changed what, and rolls a key back'] = async ({ p
   await page.sees('.versions tbody tr:first-child', 'outage');
 };
 
+exports['a change of the flags is shown in the history and before a rollback'] = async ({ page, node }) => {
+  const LARGEST = '18446744073709551615';
+  await node.put('kv/flagged', 'same');
+  await node.put(`kv/flagged?flags=${LARGEST}`, 'same');
+  await page.open(node, 'keys?key=flagged&tab=history');
+  await page.sees('.diff p', `The flags change from 0 to ${LARGEST}.`);
+  await page.click('button', 'Compare with current');
+  await page.misses('.diff p', 'The flags change');
+  await page.click('.versions tr:nth-child(2) button');
+  await page.sees('.diff p', `The flags change from 0 to ${LARGEST}.`);
+  await page.click('button', 'Roll back to this version');
+  await page.sees('dialog .diff p', `The flags change from ${LARGEST} to 0.`);
+};
+
 exports['a conflict names the other author'] = async ({ page }) => {
   const { node, manager } = await securedNode();
   await node.put('kv/app/shared', 'first');
