@@ -286,17 +286,22 @@ START_TEST(busy_keys_do_not_evict_quiet_keys)
 }
 END_TEST
 
-/* The history is full before any busy key has five records, and no prefix separates the two kinds of keys. */
-START_TEST(busy_keys_with_large_values_do_not_evict_their_neighbours)
+/* No prefix separates the two kinds of keys. With small values, each busy key has room for about twelve records. With
+ * large values, the history is full before any busy key has five. */
+START_TEST(busy_keys_do_not_evict_their_neighbours)
 {
+    static const struct {
+        uint32_t history_size;
+        uint32_t value_size;
+    } cases[] = {{288 << 10, 40}, {512 << 10, 1500}};
     const raft_index start = replica.index;
 
-    limit_size(512 << 10);
+    limit_size(cases[_i].history_size);
     for (uint32_t i = 0; i < 200; i++) {
         put_numbered("config/", 2 * (i % 100), 20);
     }
-    for (uint32_t i = 0; i < 2000; i++) {
-        put_numbered("config/", 2 * (i % 100) + 1, 1500);
+    for (uint32_t i = 0; i < 4000; i++) {
+        put_numbered("config/", 2 * (i % 100) + 1, cases[_i].value_size);
     }
     ck_assert_uint_gt(usage().evictions, 1000);
     for (uint32_t i = 0; i < 100; i++) {
@@ -560,7 +565,7 @@ TEST_SUITE(versions)
     tcase_add_test(tcase, excluded_prefix_has_no_history);
     tcase_add_test(tcase, largest_key_and_value_survive_a_snapshot);
     tcase_add_loop_test(tcase, busy_keys_do_not_evict_quiet_keys, 0, 3);
-    tcase_add_test(tcase, busy_keys_with_large_values_do_not_evict_their_neighbours);
+    tcase_add_loop_test(tcase, busy_keys_do_not_evict_their_neighbours, 0, 2);
     tcase_add_loop_test(tcase, key_keeps_at_most_max_versions, 0, 2);
     tcase_add_test(tcase, trim_removes_versions_that_are_too_old);
     tcase_add_test(tcase, size_cap_shrinks_the_history);
