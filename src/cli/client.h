@@ -36,6 +36,12 @@ enum client_outcome {
     CLIENT_OUTCOME_UNKNOWN,  /* it may still happen */
 };
 
+/* Keeps connections open between requests. A long series of requests would otherwise use up the local ports. */
+struct client_pool;
+
+struct client_pool *client_pool_new(void);
+void client_pool_free(struct client_pool *pool);
+
 struct client_request {
     const char *method;   /* GET, PUT, POST, PATCH, DELETE */
     const char *url;      /* path and query; with scheme and host it is for that node alone */
@@ -44,6 +50,8 @@ struct client_request {
     const char *token;    /* an Idempotency-Key; NULL: none */
     bool is_repeatable;   /* a write that changes nothing the second time */
     bool is_blocking; /* the answer may take all of timeout_ms; the next node is not asked then */
+    /* Only for a request that may be repeated. NULL: the request gets a connection of its own. */
+    struct client_pool *pool;
     /* Descriptors: once one of them can be read, nobody waits for the answer any more. 0: none. */
     int interrupts[CLIENT_INTERRUPTS_MAX];
 };

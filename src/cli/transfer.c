@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/heap.h"
 #include "cli/advice.h"
 #include "cli/lookup.h"
 #include "cli/transfer_tls.h"
@@ -422,16 +423,38 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
     return true;
 }
 
+struct client_pool {
+    CURLM *multi; /* owns libcurl's connection cache */
+};
+
+struct client_pool *client_pool_new(void)
+{
+    struct client_pool *pool = rk_heap_zalloc(1, sizeof(*pool));
+
+    pool->multi = curl_multi_init();
+    RK_ASSERT(pool->multi != NULL);
+    return pool;
+}
+
+void client_pool_free(struct client_pool *pool)
+{
+    curl_multi_cleanup(pool->multi);
+    rk_heap_free(pool);
+}
+
 static void run(struct transfer *transfer)
 {
-    CURLM *multi = curl_multi_init();
+    const struct client_pool *pool = transfer->request->pool;
+    CURLM *multi = pool != NULL ? pool->multi : curl_multi_init();
 
     RK_ASSERT(multi != NULL);
     CURLcode result = transfer_add(transfer, multi, transfer->request->interrupts);
     transfers_run(multi, transfer->request->interrupts);
     transfers_results(multi, transfer, 1, &result);
     transfer_end(transfer, result);
-    curl_multi_cleanup(multi);
+    if (pool == NULL) {
+        curl_multi_cleanup(multi);
+    }
     transfer->is_interrupted = result == CURLE_ABORTED_BY_CALLBACK;
 }
 
