@@ -36,6 +36,14 @@ cli 1 'app/b' kv sync "$WORK/tree" app --yes
 http GET "$(url "$LEADER")/v1/kv/app/a"
 expect_status 404
 
+# The invalid value of this import is in its second transaction.
+jq -n '[(range(128) | {key: "app/a\(.)", value: "MQ=="}), {key: "/app/z", value: "eA=="},
+    {key: "app/y", keybytes: ("app/y" | @base64), value: "eA=="}]' >"$WORK/keys"
+cli 1 'kv import: app/z: line 1' kv import "$WORK/keys"
+cli 1 'kv import: app/y: line 1' kv import "$WORK/keys"
+http GET "$(url "$LEADER")/v1/kv/app/a0"
+expect_status 404
+
 # A revert must not bring back a value from before the schema.
 http PUT "$(url "$LEADER")/v1/kv/app/old" -d 1
 fixed=$(header X-Consul-Index)
@@ -69,7 +77,19 @@ cli 0 '' schema delete large/
 cli 0 '' schema set large/ "$WORK/unique.json"
 cli 1 'pass --batches' kv revert large --recurse --to "$imported" --yes
 cli 0 'Reverted 8 keys' kv revert large --recurse --to "$imported" --yes --batches
+# The only invalid value is in the last batch.
+cli 0 '' schema delete large/
+http PUT "$(url "$LEADER")/v1/kv/large/z" -d '[1, 1]'
+invalid=$(header X-Consul-Index)
+cli 0 '' kv export large --dir "$WORK/exported"
 cli 0 '' kv delete large/ --recurse
+cli 0 '' schema set large/ "$WORK/unique.json"
+cli 1 'kv revert: large/z: line 1' kv revert large --recurse --to "$invalid" --yes --batches
+http GET "$(url "$LEADER")/v1/kv/large/?keys"
+expect_status 404
+cli 1 'kv sync: large/z: line 1' kv sync "$WORK/exported" large --yes --batches
+http GET "$(url "$LEADER")/v1/kv/large/?keys"
+expect_status 404
 
 # write_while_lagging SCHEMA VALUE STATUS: a paused follower finds both the write and the new schema when it resumes,
 # and usually validates the write against the old schema.

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "base/min.h"
-#include "base/text/parse.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
 #include "cli/output.h"
@@ -137,33 +136,6 @@ static void plan_print(const struct revert *revert, FILE *file)
     }
 }
 
-/* A plan has no values, so the value is read from the history. */
-static void old_value_check(const struct revert *revert, struct precheck *check,
-                            struct rk_bytes key)
-{
-    struct client_response response;
-    struct rk_buf url;
-
-    rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(&url, "/v1/kv/");
-    rk_percent_encode(key, "/", &url);
-    rk_buf_append_text(&url, "?raw&at=");
-    rk_buf_append_text(&url, revert->to.text);
-    rk_buf_append_byte(&url, '\0');
-    client_response_init(&response);
-    client_call(&(struct client_request){.method = "GET",
-                                         .url = (const char *)url.data,
-                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                &response);
-    if (response.status == STATUS_OK) {
-        (void)precheck_rejects(check, key, rk_buf_bytes(&response.body));
-    } else {
-        precheck_fail(check, &response);
-    }
-    client_response_done(&response);
-    rk_buf_done(&url);
-}
-
 static bool plan_is_valid(const struct revert *revert)
 {
     struct precheck check;
@@ -176,7 +148,7 @@ static bool plan_is_valid(const struct revert *revert)
         history_key_take(change, &key);
         if ((action == ACTION_CREATE || action == ACTION_UPDATE) && key.size <= RK_KEY_SIZE_MAX &&
             precheck_wants(&check, rk_buf_bytes(&key))) {
-            old_value_check(revert, &check, rk_buf_bytes(&key));
+            precheck_old_value(&check, rk_buf_bytes(&key), &revert->to);
         }
         rk_buf_done(&key);
     }
@@ -287,7 +259,8 @@ static enum cli_exit revert_run(struct revert *revert)
     if (json_array_size(revert->changes) == 0) {
         history_call_miss_report(&revert->call, "no differences");
     }
-    if (args_has(args, ARGS_DRY_RUN) && !plan_is_valid(revert)) {
+    /* An atomic revert needs no precheck, because the server rejects it as a whole. */
+    if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(revert)) {
         result_print(revert, false);
         return CLI_REFUSED;
     }

@@ -3,12 +3,14 @@
  * again to no effect, so an import that broke off is gone on with by importing once more. */
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "cli/input.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/schema/precheck.h"
 #include "cli/warning.h"
 
 enum {
@@ -97,6 +99,28 @@ static enum cli_exit check(struct importing *importing, struct rk_bytes document
     return status == RK_OK ? CLI_DONE : bad_file(importing);
 }
 
+/* A violation in a later transaction would leave the earlier ones written. */
+static bool values_are_valid(struct importing *importing, struct rk_bytes document)
+{
+    struct kv_file_entry entry;
+    struct precheck precheck;
+    struct rk_buf key;
+    bool has = kv_file_begin(&importing->file, document) == RK_OK;
+
+    rk_buf_init(&key, RK_KEY_SIZE_MAX);
+    precheck_begin(&precheck, importing->cli, "kv import");
+    has = has && json_array_size(precheck.schemas) > 0;
+    while (has && kv_file_next(&importing->file, &entry, &has) == RK_OK && has) {
+        kv_file_entry_key(&entry, &key);
+        if (precheck_wants(&precheck, rk_buf_bytes(&key))) {
+            (void)precheck_rejects(&precheck, rk_buf_bytes(&key), entry.value);
+        }
+    }
+    rk_buf_done(&key);
+    kv_file_done(&importing->file);
+    return precheck_end(&precheck);
+}
+
 /* Adds entries until the batch is full or the file ends. Returns false if an entry is invalid. */
 static bool batch_fill(struct importing *importing)
 {
@@ -169,6 +193,9 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
     kv_file_done(&importing->file);
     if (result != CLI_DONE) {
         return result;
+    }
+    if (importing->total > 1 && !values_are_valid(importing, document)) {
+        return CLI_REFUSED;
     }
     if (importing->slashes > 0) {
         fprintf(cli->err, "raftkv: kv import: keys whose leading slash was removed: %llu\n",

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
@@ -170,6 +171,30 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
     const enum rk_status status = is_bytes ? key_bytes_take(file, &values[KEY_BYTES], ret)
                                            : key_take(file, &values[KEY], ret);
     return status == RK_OK ? value_take(file, &values[VALUE], ret) : status;
+}
+
+void kv_file_entry_key(const struct kv_file_entry *entry, struct rk_buf *ret)
+{
+    struct rk_json_value value;
+    struct rk_json_fault json_fault;
+    struct rk_buf text;
+
+    rk_buf_reset(ret);
+    rk_buf_init(&text, TEXT_SIZE_MAX);
+    const bool is_text = rk_json_read(entry->key, &value, &json_fault) == RK_OK &&
+                         rk_json_read_text(&value, &text) == RK_OK;
+    RK_ASSERT(is_text); /* kv_file_next() has validated the key */
+    if (entry->is_bytes) {
+        const enum rk_status status = rk_base64_decode(rk_buf_bytes(&text), ret);
+        RK_ASSERT(status == RK_OK);
+    } else {
+        size_t slashes = 0;
+        while (text.data[slashes] == '/') {
+            slashes++;
+        }
+        rk_buf_append(ret, text.data + slashes, text.size - slashes);
+    }
+    rk_buf_done(&text);
 }
 
 struct kv_file_position kv_file_tell(const struct kv_file *file)

@@ -49,6 +49,9 @@ void kv_file_done(struct kv_file *file);
 RK_MUST_USE enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret,
                                         bool *ret_has);
 
+/* Replaces the contents of `ret` with the key under which the node stores an entry. */
+void kv_file_entry_key(const struct kv_file_entry *entry, struct rk_buf *ret);
+
 /* A place between two entries, from which they can be read again. */
 struct kv_file_position {
     struct rk_json_walk walk;

@@ -8,18 +8,23 @@
 #include <jansson.h>
 
 #include "cli/cli.h"
+#include "cli/point.h"
+#include "cli/progress.h"
 
 struct precheck {
     const struct cli *cli;
     const char *what; /* the command, for messages */
     json_t *schemas;
     struct client_response response;
+    struct client_pool *pool;
+    struct progress progress;
+    uint64_t checked_count;
     uint32_t faults_count;
     bool is_stopped; /* a request failed, or enough violations were reported */
 };
 
 /* Reads the list of schemas. If the server does not provide it, as older versions do not, nothing is checked.
- * Writes are validated in any case. */
+ * If the server is unavailable, the check fails. */
 void precheck_begin(struct precheck *check, const struct cli *cli, const char *what);
 
 /* Whether a schema covers the key and the check has not stopped. */
@@ -28,10 +33,10 @@ bool precheck_wants(const struct precheck *check, struct rk_bytes key);
 /* Validates a value, and reports a violation or a failed request on cli->err. Returns whether it found a violation. */
 bool precheck_rejects(struct precheck *check, struct rk_bytes key, struct rk_bytes value);
 
-/* Reports a failed request on cli->err, and stops the check. */
-void precheck_fail(struct precheck *check, const struct client_response *response);
+/* Likewise for the value that the key had at a point in the history. */
+void precheck_old_value(struct precheck *check, struct rk_bytes key, const struct point *at);
 
-/* Returns false if a value violated its schema or could not be checked. */
+/* Returns false, and reports that nothing was written, if a value violated its schema or could not be checked. */
 bool precheck_end(struct precheck *check);
 
 #endif

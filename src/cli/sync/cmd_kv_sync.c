@@ -88,7 +88,6 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     }
     /* A single transaction needs no precheck, because the server rejects it as a whole. */
     if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(cli, plan)) {
-        fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
         return CLI_REFUSED;
     }
     if (args_has(args, ARGS_DRY_RUN)) {

@@ -107,6 +107,7 @@ START_TEST(revert_guards_every_batch_with_the_first_plan)
     START("kv", "revert", "app", "--recurse", "--to=1h", "--batches", "--yes");
     node_serve("GET " REVERT "2", PLAN(8, "app/a", CONTINUE));
     node_serve("GET " REVERT "5&limit=10000&start-after=app%2Fa ", PLAN(9, "app/b", ""));
+    node_serve("GET /v1/schemas ", ANSWER("404"));
     node_serve("PUT " REVERT "5&cas=8&limit=10000 ",
                OK_WITH("") "{\"Index\":10,\"Changed\":1" CONTINUE "}");
     node_serve("PUT " REVERT "5&cas=8&limit=10000&start-after=app%2Fa ",
@@ -126,6 +127,7 @@ START_TEST(revert_halves_a_batch_that_is_too_large_down_to_one_key)
     START("kv", "revert", "app", "--recurse", "--to=5", "--batches", "--yes");
     node_serve("GET " REVERT "5", OK_WITH("") "{\"To\":5,\"Index\":8,\"Changes\":[" UPDATE(
                                       "0") "," UPDATE("a") "," UPDATE("b") "," UPDATE("c") "]}");
+    node_serve("GET /v1/schemas ", ANSWER("200") "[]");
     node_serve("PUT " REVERT "5&cas=8&limit=10000 ", ANSWER("413"));
     node_serve("PUT " REVERT "5&cas=8&limit=2 ",
                OK_WITH("") "{\"Index\":10,\"Changed\":2" CONTINUE "}");
@@ -136,6 +138,18 @@ START_TEST(revert_halves_a_batch_that_is_too_large_down_to_one_key)
     ck_assert_int_eq(process_end(), CLI_REFUSED);
     ck_assert_contains(err_text, "413 too large");
     ck_assert_contains(err_text, "earlier batches changed 2 keys");
+}
+END_TEST
+
+START_TEST(revert_in_batches_writes_nothing_if_the_schemas_cannot_be_read)
+{
+    START("kv", "revert", "app", "--recurse", "--to=5", "--batches", "--yes");
+    node_serve("GET " REVERT "5", PLAN(8, "app/a", ""));
+    node_serve("GET /v1/schemas ", ANSWER("429"));
+    node_serve("GET /v1/schemas ", ANSWER("503") "unavailable");
+    process_prints("update app/a\nRevert to index 5: 0 to create, 1 to update, 0 to delete.\n");
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "503 unavailable\nraftkv: kv revert: nothing was written\n");
 }
 END_TEST
 
@@ -172,6 +186,7 @@ void history_tests_add(TCase *tcase)
     tcase_add_test(tcase, log_escapes_what_users_wrote);
     tcase_add_test(tcase, log_joins_pages_into_one_array);
     tcase_add_test(tcase, revert_guards_every_batch_with_the_first_plan);
+    tcase_add_test(tcase, revert_in_batches_writes_nothing_if_the_schemas_cannot_be_read);
     tcase_add_test(tcase, revert_halves_a_batch_that_is_too_large_down_to_one_key);
     tcase_add_loop_test(tcase, revert_asks_on_a_terminal, 0, sizeof(replies) / sizeof(replies[0]));
 }

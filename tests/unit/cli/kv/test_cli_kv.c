@@ -395,12 +395,13 @@ static void many_keys(struct rk_buf *text, uint32_t count)
 START_TEST(import_goes_in_chunks)
 {
     static const struct http_stub_answer answers[] = {
+        {NULL, "HTTP/1.1 404 No schemas\r\nContent-Length: 0\r\n\r\n"},
         {NULL, TXN_DONE},
         {NULL, TXN_DONE},
         {NULL, "HTTP/1.1 500 No\r\nContent-Length: 4\r\n\r\nlate"},
     };
     struct rk_buf text;
-    struct http_stub *node = http_stub_start_sequence(answers, 3);
+    struct http_stub *node = http_stub_start_sequence(answers, 4);
     snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
     many_keys(&text, 300);
 
