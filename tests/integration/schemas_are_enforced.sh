@@ -28,7 +28,10 @@ cli 0 $'app/\tjson' schema list
 cli 3 '"Line":1,"Column":1,"Path":"","Rule":"type"' schema check --json
 cli 3 'rule "type"' schema check app/x "$WORK/integer.json"
 cli 1 'no schema applies' schema check ap/x "$WORK/integer.json"
+cli 0 'found no key that has a schema' schema check ap/
 cli 1 'rule "type"' kv put app/x true
+echo '[{"key": "app/b", "value": "eA=="}]' >"$WORK/keys"
+cli 1 'kv import: nothing was written' kv import "$WORK/keys"
 echo '[{"key": "app/a", "flags": 0, "value": "MQ=="}, {"key": "app/b", "flags": 0, "value": "eA=="}]' >"$WORK/keys"
 cli 1 'app/b' kv import "$WORK/keys"
 mkdir "$WORK/tree" && echo 1 >"$WORK/tree/a" && echo x >"$WORK/tree/b"
@@ -54,6 +57,7 @@ cli 1 '"Applied":false' kv revert app/old --to $((fixed - 1)) --dry-run --json
 cli 0 '1 to update, 1 to delete' kv revert app --recurse --to "$fixed" --dry-run
 cli 1 'rule "type"' kv revert app/old --to $((fixed - 1)) --yes
 cli 0 '' kv revert app/old --to "$fixed" --yes
+cli 0 'the plan has no change of the key app/old' kv revert app/old --to "$fixed" --yes
 
 # The end of a session gives its key a new modify index without validating the value.
 http PUT "$(url "$LEADER")/v1/session/create"
@@ -117,6 +121,7 @@ cli 0 '' snapshot save "$WORK/backup"
 cli 0 '' schema delete app/
 cli 0 '' kv put app/x anything
 cli 0 '' snapshot restore "$WORK/backup"
+cli 1 'comes from a restored backup' kv diff app/old
 for i in 1 2 3; do node_stop "$i"; done
 cluster_start
 leader_find

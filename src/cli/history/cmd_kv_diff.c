@@ -80,7 +80,14 @@ static bool last_change_find(struct history_call *call, struct point *ret)
     }
     const json_t *version = json_array_get(call->body, 0);
     const uint64_t index = reply_take_number(version, "Index");
-    if (index == 0 || !json_is_string(json_object_get(version, "Time"))) {
+    const bool has_time = json_is_string(json_object_get(version, "Time"));
+    if (index == 0 && has_time) {
+        fputs("raftkv: kv diff: the last change comes from a restored backup and cannot be "
+              "compared; `raftkv kv log --json` prints its versions\n",
+              call->cli->err);
+        return false;
+    }
+    if (!has_time) {
         history_call_miss_report(call, "the history has no change");
         return false;
     }

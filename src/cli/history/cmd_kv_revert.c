@@ -257,7 +257,7 @@ static enum cli_exit revert_run(struct revert *revert)
         return CLI_REFUSED;
     }
     if (json_array_size(revert->changes) == 0) {
-        history_call_miss_report(&revert->call, "no differences");
+        history_call_miss_report(&revert->call, "the plan has no change");
     }
     /* An atomic revert needs no precheck, because the server rejects it as a whole. */
     if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(revert)) {

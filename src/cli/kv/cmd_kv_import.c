@@ -194,7 +194,7 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
     if (result != CLI_DONE) {
         return result;
     }
-    if (importing->total > 1 && !values_are_valid(importing, document)) {
+    if (importing->total > 0 && !values_are_valid(importing, document)) {
         return CLI_REFUSED;
     }
     if (importing->slashes > 0) {

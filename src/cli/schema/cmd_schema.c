@@ -89,6 +89,10 @@ static enum cli_exit keys_check(const struct cli *cli, const struct args *args,
     (void)fflush(cli->out);
     fprintf(cli->err, "Keys checked: %llu. Violations: %llu.\n",
             (unsigned long long)scan.checked_count, (unsigned long long)scan.violations_count);
+    if (scan.checked_count == 0 && args->words_count < 4) { /* not for `schema set` */
+        fputs("raftkv: schema check: found no key that has a schema; see `raftkv schema list`\n",
+              cli->err);
+    }
     if (scan.is_filtered) {
         fprintf(cli->err, "raftkv: %s: keys that this token may not read were not checked\n",
                 request->what);
