@@ -38,11 +38,11 @@ class Result(NamedTuple):
 
 
 @contextlib.contextmanager
-def clusters_of(builds: list[str]) -> Iterator[list[Cluster]]:
+def clusters_of(builds: list[str], nodes: int = 3) -> Iterator[list[Cluster]]:
     with contextlib.ExitStack() as stack:
         clusters = []
         for side, build in enumerate(builds):
-            clusters.append(Cluster(build, port_offset=side * NODES_MAX // 2))
+            clusters.append(Cluster(build, nodes, port_offset=side * NODES_MAX // 2))
             stack.callback(clusters[-1].stop)
         yield clusters
 
@@ -67,12 +67,12 @@ def write_keys(cluster: Cluster, generation: int) -> None:
         ask("PUT", api(cluster, "txn"), json.dumps(operations).encode())
 
 
-def throughput(builds: list[str], name: str, rounds: int, seconds: int) -> list[Result]:
+def throughput(builds: list[str], name: str, rounds: int, seconds: int, nodes: int = 3) -> list[Result]:
     """Each round starts two new clusters."""
     ours, theirs = [], []
     for number in range(rounds):
         side = number % 2
-        with clusters_of(builds[::-1] if side else builds) as clusters:
+        with clusters_of(builds[::-1] if side else builds, nodes) as clusters:
             wait_for_history(clusters[side])
             rates = measure(clusters, PUTS, seconds)
             require(history_config(clusters[side])["Versions"] > 0, "the writes added no versions")
@@ -163,6 +163,8 @@ def main() -> int:
     results = (throughput(builds, f"First {options.seconds} s", options.rounds, options.seconds)
                + throughput(builds, f"First {options.long_seconds} s", options.long_rounds,
                             options.long_seconds)
+               + throughput(builds, f"One node, first {options.long_seconds} s", options.long_rounds,
+                            options.long_seconds, nodes=1)
                + memory(options.build) + listing(options.build))
     rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
             for each in results]
