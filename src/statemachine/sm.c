@@ -116,7 +116,7 @@ enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_b
     sm_result_init(ret);
     ret->index = place->index;
     sm_restore_pass(sm, place, &decoded);
-    sm_versions_begin_entry(&sm->versions, place);
+    sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
     sm_apply_command(sm, place, &decoded, ret);
     sm_ties_end_lost(sm, place);
     sm_versions_end_entry(&sm->versions);

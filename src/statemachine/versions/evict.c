@@ -4,7 +4,8 @@
 
 /* Like every constant here, these affect the replicated state and must not change. */
 enum {
-    SLACK_DIVISOR = 512,    /* eviction frees this part of the limit in addition to the excess */
+    SLACK_DIVISOR = 128,    /* eviction frees this part of the limit in addition to the excess */
+    SLACK_DIVISOR_7 = 512,  /* the same at feature level 7 */
     BATCH_DIVISOR = 8,      /* a key at max_versions loses this part of its records at once */
     ENTRY_WORK_MAX = 32768, /* records that the size limit may examine in one log entry */
     ROUND_WORK = 128,       /* the cost of choosing a victim, in records */
@@ -184,14 +185,6 @@ struct gap_mark evict_scope(struct sm_versions *versions, struct sm_versions_sco
 
 /* -- one key -- */
 
-static struct omap_total held_by(const struct sm_versions *versions, struct rk_bytes key)
-{
-    struct row_key row;
-
-    return omap_prefix_total(versions->records.root,
-                             undo_row_prefix(&row, (struct sm_versions_scope){.key = key}));
-}
-
 /* Returns the first record of the next key that has records, or NULL. */
 static const struct omap_item *next_key(const struct sm_versions *versions, struct rk_bytes key)
 {
@@ -217,7 +210,7 @@ static uint64_t shorten(struct sm_versions *versions, struct rk_bytes key, struc
 /* Leaves room for the writes until the next check. The value before the oldest record is a version too. */
 static void limit_versions(struct sm_versions *versions, struct rk_bytes key, uint64_t keep)
 {
-    const uint64_t count = held_by(versions, key).count;
+    const uint64_t count = undo_total(versions->records.root, key).count;
     struct undo_record oldest;
     struct bounds bounds = unbounded;
     uint64_t work = 0;
@@ -252,6 +245,14 @@ void evict_after_write(struct sm_versions *versions, const struct undo_record *r
 
 /* -- size -- */
 
+static bool is_busy_enough(const struct sm_versions *versions, const struct victim *victim,
+                           struct rk_bytes key, struct omap_total held)
+{
+    return held.count >= victim->count_min &&
+           (victim->writes_min == 0 ||
+            undo_writes_count(versions->records.root, key) >= victim->writes_min);
+}
+
 static void evict_busy_keys(struct sm_versions *versions, const struct victim *victim,
                             uint64_t wanted, uint64_t *work)
 {
@@ -259,8 +260,9 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
     uint64_t freed = 0;
 
     for (uint32_t i = 0; i < WINDOW_KEYS && freed < wanted && victim_covers(victim, key); i++) {
-        const struct omap_total held = held_by(versions, key);
-        if (held.size > victim->size_to_keep && (i == 0 || held.count >= victim->count_min)) {
+        const struct omap_total held = undo_total(versions->records.root, key);
+        if (held.size > victim->size_to_keep &&
+            (i == 0 || is_busy_enough(versions, victim, key, held))) {
             const uint64_t excess = held.size - victim->size_to_keep;
             const struct bounds bounds = {.count = held.count - 1 < ENTRY_WORK_MAX ? held.count - 1
                                                                                    : ENTRY_WORK_MAX,
@@ -277,13 +279,16 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
     }
 }
 
-/* The records are listed first, because a deletion invalidates places in the tree. */
+/* The records are listed first, because a deletion invalidates places in the tree. A key's size is taken once, before
+ * it loses a record, because a key must not lose a record and keep an older one. */
 static void evict_oldest(struct sm_versions *versions, const struct victim *victim, uint64_t wanted,
                          uint64_t *work)
 {
     const struct omap_item *window[WINDOW_RECORDS];
     const struct omap_node *records = versions->records.root;
     struct sm_versions_scope last = {.key = victim->first};
+    struct rk_bytes measured = nothing;
+    bool is_large_enough = true;
     struct undo_record record;
     struct removal removal;
     uint32_t count = 0;
@@ -299,7 +304,11 @@ static void evict_oldest(struct sm_versions *versions, const struct victim *vict
         if (!victim_covers(victim, record.key)) {
             break;
         }
-        if (record.position <= victim->position) {
+        if (victim->size_min > 0 && (i == 0 || omap_bytes_compare(record.key, measured) != 0)) {
+            measured = record.key;
+            is_large_enough = undo_total(versions->records.root, measured).size >= victim->size_min;
+        }
+        if (is_large_enough && record.position <= victim->position) {
             removal_add(versions, &removal, window[i], &record);
             last.key = record.key;
         } else {
@@ -315,6 +324,8 @@ static void evict_oldest(struct sm_versions *versions, const struct victim *vict
 void evict_to_limit(struct sm_versions *versions)
 {
     const uint64_t limit = versions_limit(&versions->state);
+    const uint32_t level = versions->entry.feature_level;
+    const uint64_t slack = limit / (level >= SM_EVICTION_LEVEL ? SLACK_DIVISOR : SLACK_DIVISOR_7);
     uint64_t work = 0;
 
     while (work < ENTRY_WORK_MAX && versions->records.root != NULL) {
@@ -322,9 +333,9 @@ void evict_to_limit(struct sm_versions *versions)
         if (size <= limit) {
             return;
         }
-        const uint64_t wanted = size - limit + limit / SLACK_DIVISOR;
+        const uint64_t wanted = size - limit + slack;
         const struct victim victim = victim_choose(
-            versions->records.root, versions->entry.place.index + versions->state.evictions);
+            versions->records.root, versions->entry.place.index + versions->state.evictions, level);
         if (victim.size_to_keep > 0) {
             evict_busy_keys(versions, &victim, wanted, &work);
         } else {

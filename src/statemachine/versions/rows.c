@@ -176,6 +176,21 @@ bool undo_find_before(const struct omap_node *records, struct rk_bytes key, uint
     return read_if_of_key(omap_last_before(records, cut).item, key, ret);
 }
 
+struct omap_total undo_total(const struct omap_node *records, struct rk_bytes key)
+{
+    struct row_key row;
+
+    return omap_prefix_total(records,
+                             undo_row_prefix(&row, (struct sm_versions_scope){.key = key}));
+}
+
+uint32_t undo_writes_count(const struct omap_node *records, struct rk_bytes key)
+{
+    struct undo_record newest;
+
+    return undo_find_before(records, key, UINT64_MAX, &newest) ? newest.ordinal : 0;
+}
+
 const struct omap_item *undo_next_changed(const struct omap_node *records, struct rk_bytes prefix,
                                           struct omap_cut cut, uint64_t position)
 {

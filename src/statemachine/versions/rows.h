@@ -53,6 +53,10 @@ bool undo_find_after(const struct omap_node *records, struct rk_bytes key, uint6
                      struct undo_record *ret);
 bool undo_find_before(const struct omap_node *records, struct rk_bytes key, uint64_t position,
                       struct undo_record *ret);
+/* Returns the totals of the key's records. */
+struct omap_total undo_total(const struct omap_node *records, struct rk_bytes key);
+/* Returns the ordinal of the key's newest record, or 0 if it has none. */
+uint32_t undo_writes_count(const struct omap_node *records, struct rk_bytes key);
 /* Returns the first record after `position` of the first key in `prefix` that has one and is after `cut`. */
 const struct omap_item *undo_next_changed(const struct omap_node *records, struct rk_bytes prefix,
                                           struct omap_cut cut, uint64_t position);

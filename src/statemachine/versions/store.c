@@ -52,9 +52,10 @@ static struct gap_mark entry_mark(struct sm_versions *versions)
                              .wall_ms = versions->state.wall_ms};
 }
 
-void sm_versions_begin_entry(struct sm_versions *versions, const struct sm_place *place)
+void sm_versions_begin_entry(struct sm_versions *versions, const struct sm_place *place,
+                             uint32_t feature_level)
 {
-    versions->entry = (struct sm_versions_entry){.place = *place};
+    versions->entry = (struct sm_versions_entry){.place = *place, .feature_level = feature_level};
     rk_buf_reset(&versions->author);
 }
 
@@ -361,7 +362,7 @@ void sm_versions_restore(struct sm_versions *restored, const struct sm_versions 
     state->wall_set_ms = place->time_ms;
     if (current->state.is_enabled) {
         state->size_cap = current->state.size_cap;
-        sm_versions_begin_entry(restored, place);
+        sm_versions_begin_entry(restored, place, current->entry.feature_level);
         set_time(restored, sm_versions_wall_ms(&current->state, place->time_ms));
     }
 }

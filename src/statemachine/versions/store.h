@@ -19,6 +19,7 @@ struct sm_versions {
     /* The log entry that is being applied. */
     struct sm_versions_entry {
         struct sm_place place;
+        uint32_t feature_level;
         bool has_time; /* state.wall_ms is the time of this entry */
         uint32_t records_count;
         uint32_t shared_count;  /* of the records that refer to a shared author */
@@ -34,7 +35,8 @@ void sm_versions_init(struct sm_versions *versions);
 void sm_versions_done(struct sm_versions *versions);
 
 /* These two enclose every command. The end enforces the size limit. */
-void sm_versions_begin_entry(struct sm_versions *versions, const struct sm_place *place);
+void sm_versions_begin_entry(struct sm_versions *versions, const struct sm_place *place,
+                             uint32_t feature_level);
 void sm_versions_end_entry(struct sm_versions *versions);
 void sm_versions_annotate(struct sm_versions *versions, const struct sm_command_annotated *wrapper);
 

@@ -5,6 +5,7 @@
 enum {
     SAMPLES_COUNT = 16,
     BUSY_RECORDS = 8,  /* a key with so many records is busy */
+    WRITES_MIN = 3,    /* a key that was only created and deleted does not count as often written */
     LARGE_SIZE = 2048, /* a key with several records of this total size is large */
 };
 
@@ -12,6 +13,8 @@ struct sample {
     struct rk_bytes key;
     uint64_t position;
     struct omap_total held; /* all records of the key */
+    uint32_t
+        writes_count; /* of the key, including evicted ones; 0 if it has only one record left */
 };
 
 /* The samples that are still candidates, in key order. */
@@ -25,22 +28,52 @@ static void take_samples(const struct omap_node *records, uint64_t seed, struct 
     const uint64_t step = omap_total(records).size / SAMPLES_COUNT;
     const uint64_t shift = ((seed * UINT64_C(0x9e3779b97f4a7c15)) >> 24) % step;
     struct undo_record record;
-    struct row_key row;
 
     ret->count = SAMPLES_COUNT;
     for (uint32_t i = 0; i < SAMPLES_COUNT; i++) {
         undo_read(omap_item_at_size(records, shift + i * step), &record);
-        const struct sm_versions_scope scope = {.key = record.key};
-        ret->items[i] =
-            (struct sample){.key = record.key,
-                            .position = record.position,
-                            .held = omap_prefix_total(records, undo_row_prefix(&row, scope))};
+        const struct omap_total held = undo_total(records, record.key);
+        ret->items[i] = (struct sample){
+            .key = record.key,
+            .position = record.position,
+            .held = held,
+            .writes_count = held.count > 1 ? undo_writes_count(records, record.key) : 0};
     }
 }
 
 static bool is_busy(const struct sample *sample)
 {
     return sample->held.count >= BUSY_RECORDS;
+}
+
+/* Returns the greatest number of writes that a quarter of the samples reach. */
+static uint32_t writes_of_top_quarter(const struct samples *samples)
+{
+    uint32_t found = 0;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        const uint32_t writes_count = samples->items[i].writes_count;
+        uint32_t reaching_count = 0;
+        for (uint32_t j = 0; j < samples->count; j++) {
+            reaching_count += samples->items[j].writes_count >= writes_count;
+        }
+        if (4 * reaching_count >= samples->count && writes_count > found) {
+            found = writes_count;
+        }
+    }
+    return found;
+}
+
+static void keep_written(struct samples *samples, uint32_t writes_min)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        if (samples->items[i].writes_count >= writes_min) {
+            samples->items[kept++] = samples->items[i];
+        }
+    }
+    samples->count = kept;
 }
 
 /* Busy keys count double, so they lose versions before a larger prefix of quiet keys does. */
@@ -154,6 +187,37 @@ static bool choose_largest(const struct samples *samples, uint64_t count_min, ui
     return true;
 }
 
+/* Halves the largest of the most often written keys. The threshold is relative, because busy keys can be so numerous
+ * that the history is full after a few writes to each. */
+static bool choose_most_written(struct samples *samples, struct victim *victim)
+{
+    const uint32_t writes_count = writes_of_top_quarter(samples);
+
+    if (writes_count < WRITES_MIN) {
+        return false;
+    }
+    victim->writes_min = writes_count - writes_count / 4;
+    keep_written(samples, victim->writes_min);
+    return choose_largest(samples, 2, 0, victim);
+}
+
+/* Busy keys with large values may have room for one record each, or none, and then their writes cannot be counted.
+ * If such keys have half of the samples, they are the only candidates. */
+static void spare_small_keys(struct samples *samples, struct victim *victim)
+{
+    struct samples large = {.count = 0};
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        if (samples->items[i].held.size >= LARGE_SIZE) {
+            large.items[large.count++] = samples->items[i];
+        }
+    }
+    if (2 * large.count >= samples->count) {
+        *samples = large;
+        victim->size_min = LARGE_SIZE;
+    }
+}
+
 /* Starts at the oldest sample, and evicts up to the median position. */
 static void choose_oldest(const struct samples *samples, struct victim *victim)
 {
@@ -175,8 +239,9 @@ static void choose_oldest(const struct samples *samples, struct victim *victim)
     }
 }
 
-struct victim victim_choose(const struct omap_node *records, uint64_t seed)
+struct victim victim_choose(const struct omap_node *records, uint64_t seed, uint32_t feature_level)
 {
+    const bool counts_writes = feature_level >= SM_EVICTION_LEVEL;
     struct victim victim = {.is_flat = false};
     struct samples samples;
 
@@ -189,13 +254,21 @@ struct victim victim_choose(const struct omap_node *records, uint64_t seed)
                                .size_to_keep = key->held.size / 2,
                                .count_min = BUSY_RECORDS};
     }
+    if (counts_writes && writes_of_top_quarter(&samples) >= BUSY_RECORDS) {
+        keep_written(&samples, BUSY_RECORDS);
+    }
     const uint32_t total_weight = weight_in(&samples, &victim);
     while (!victim.is_flat && narrow(&samples, total_weight, &victim)) {
     }
-    /* Many busy keys with large values fill the history before any of them has BUSY_RECORDS. */
-    if (!choose_largest(&samples, BUSY_RECORDS, 0, &victim) &&
-        !choose_largest(&samples, 2, LARGE_SIZE, &victim)) {
-        choose_oldest(&samples, &victim);
+    const bool has_busy = counts_writes ? choose_most_written(&samples, &victim)
+                                        : choose_largest(&samples, BUSY_RECORDS, 0, &victim);
+    /* Many busy keys with large values fill the history before they can be recognized as busy. */
+    if (has_busy || choose_largest(&samples, 2, LARGE_SIZE, &victim)) {
+        return victim;
     }
+    if (counts_writes) {
+        spare_small_keys(&samples, &victim);
+    }
+    choose_oldest(&samples, &victim);
     return victim;
 }

@@ -66,16 +66,21 @@ static inline void replica_enable(struct replica *replica, bool is_enabled)
                                    .fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = is_enabled});
 }
 
-static inline struct replica replica_new(void)
+static inline struct replica replica_at_level(uint32_t feature_level)
 {
     struct replica replica = {.sm = sm_new()};
 
     (void)replica_apply(&replica,
                         &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                             .feature_level.level = SM_VERSIONS_LEVEL},
+                                             .feature_level.level = feature_level},
                         NULL);
     replica_enable(&replica, true);
     return replica;
+}
+
+static inline struct replica replica_new(void)
+{
+    return replica_at_level(SM_EVICTION_LEVEL);
 }
 
 static inline void replica_trim(struct replica *replica, uint64_t size_cap)
