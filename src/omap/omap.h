@@ -87,7 +87,7 @@ struct omap {
 
 /* The first version to build is `version`. */
 void omap_heap_init(struct omap_heap *heap, uint64_t version);
-/* Makes an empty heap reuse up to 256 KiB of freed nodes and items, which pays for large maps that change often. */
+/* Makes an empty heap reuse up to 512 KiB of freed nodes and items, which pays for large maps that change often. */
 void omap_heap_keep_spares(struct omap_heap *heap);
 /* Frees all that is retired, whoever holds it; every map on `heap` was cleared before. */
 void omap_heap_done(struct omap_heap *heap);
