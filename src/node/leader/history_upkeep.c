@@ -57,7 +57,7 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
     const bool is_level_lower =
         root->feature_level > RK_FEATURE_LEVEL_FIRST && root->feature_level < SM_VERSIONS_LEVEL;
 
-    /* A schema is the only other reason for level 7, and a new cluster enables history before it accepts one. */
+    /* A schema is the only other reason for level 7 or 8, and a new cluster enables history before it accepts one. */
     if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED || is_level_lower ||
         root->schemas != NULL) {
         context->is_new_cluster = false;

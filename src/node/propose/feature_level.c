@@ -83,27 +83,56 @@ static void set_reason(struct node_feature *feature, const struct member *member
     }
 }
 
+/* No command needs SM_EVICTION_LEVEL, so it takes the place of SM_VERSIONS_LEVEL whenever all members support it. */
+static uint32_t best_versions_level(const struct node_context *context,
+                                    const struct node_peers *peers)
+{
+    return feature_support(context, peers, SM_EVICTION_LEVEL) == FEATURE_SUPPORTED
+               ? SM_EVICTION_LEVEL
+               : SM_VERSIONS_LEVEL;
+}
+
+/* Whether the command enables key history or changes its settings without disabling it. */
+static bool configures_history(struct rk_bytes command)
+{
+    const struct rk_bytes inner = sm_command_unguarded(command);
+    struct sm_command decoded;
+
+    if ((*inner.data != SM_COMMAND_VERSIONS_CONFIG && *inner.data != SM_COMMAND_ONCE) ||
+        sm_command_decode(inner, &decoded) != RK_OK) {
+        return false;
+    }
+    if (decoded.type == SM_COMMAND_ONCE) {
+        return configures_history(decoded.once.command);
+    }
+    return decoded.versions_config.is_enabled ||
+           (decoded.versions_config.fields & SM_VERSIONS_FIELD_ENABLED) == 0;
+}
+
 /* Chooses the cluster's next level for a command that needs `level`. 0: it is too early to choose. */
 static uint32_t level_to_propose(const struct node_context *context, const struct node_peers *peers,
                                  uint32_t level)
 {
     if (!context->is_new_cluster || sm_feature_level(context->sm) != RK_FEATURE_LEVEL_FIRST ||
         feature_support(context, peers, SM_VERSIONS_LEVEL) != FEATURE_SUPPORTED) {
-        return level;
+        return level == SM_VERSIONS_LEVEL ? best_versions_level(context, peers) : level;
     }
     /* After a restart, entries that are not applied yet may show that the cluster is no longer new. */
     if (!context_has_applied_earlier_terms(context)) {
         return 0;
     }
     /* A lower level would tell the followers of a new cluster not to enable key history. */
-    return level > SM_VERSIONS_LEVEL ? level : SM_VERSIONS_LEVEL;
+    return level > SM_VERSIONS_LEVEL ? level : best_versions_level(context, peers);
 }
 
 enum rk_status feature_admit(struct node_feature *feature, const struct node_context *context,
                              const struct node_peers *peers, struct rk_bytes command,
                              uint32_t *ret_raise)
 {
-    const uint32_t level = feature_level_of_command(command);
+    const uint32_t level =
+        sm_feature_level(context->sm) == SM_VERSIONS_LEVEL && configures_history(command)
+            ? best_versions_level(context, peers)
+            : feature_level_of_command(command);
     uint32_t member_level = 0;
 
     RK_ASSERT(level > 0); /* this version proposes only commands that it knows */

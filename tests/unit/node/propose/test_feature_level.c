@@ -96,6 +96,59 @@ START_TEST(old_member_is_named_rather_than_an_unreachable_one)
 }
 END_TEST
 
+static const struct sm_command level_7_commands[] = {
+    /* The first two also raise a cluster that is already at level 7. */
+    {.type = SM_COMMAND_VERSIONS_CONFIG,
+     .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}},
+    {.type = SM_COMMAND_VERSIONS_CONFIG,
+     .versions_config = {.fields = SM_VERSIONS_FIELD_VERSIONS, .max_versions = 5}},
+    {.type = SM_COMMAND_VERSIONS_CONFIG, .versions_config.fields = SM_VERSIONS_FIELD_ENABLED},
+    {.type = SM_COMMAND_VERSIONS_TRIM},
+    {.type = SM_COMMAND_SCHEMA,
+     .schema = {.prefix = {(const uint8_t *)"a", 1}, .text = {(const uint8_t *)"{}", 2}}},
+    {.type = SM_COMMAND_RESTORE_BEGIN_7, .restore = {.id = 1, .number = 1}},
+};
+
+enum { LEVEL_7_COMMANDS = sizeof(level_7_commands) / sizeof(level_7_commands[0]) };
+
+/* Returns the cluster's level after the command has been admitted. */
+static uint32_t level_after(const struct sm_command *command, uint32_t level_of_n3)
+{
+    acknowledge("n3");
+    fixture_peer("n3")->feature_level = level_of_n3;
+    if (add_command(command) != RK_OK) {
+        commit();
+        ck_assert_int_eq(add_command(command), RK_OK);
+    }
+    commit();
+    return sm_feature_level(context->sm);
+}
+
+START_TEST(level_8_is_chosen_instead_of_7_if_all_members_support_it)
+{
+    const uint32_t level = _i % 2 == 0 ? SM_VERSIONS_LEVEL : SM_EVICTION_LEVEL;
+
+    ck_assert_uint_eq(level_after(&level_7_commands[_i / 2], level), level);
+}
+END_TEST
+
+START_TEST(only_configuring_history_raises_level_7_to_8)
+{
+    ck_assert_uint_eq(level_after(&level_7_commands[0], SM_VERSIONS_LEVEL), SM_VERSIONS_LEVEL);
+    ck_assert_uint_eq(level_after(&level_7_commands[_i], SM_EVICTION_LEVEL),
+                      _i < 2 ? SM_EVICTION_LEVEL : SM_VERSIONS_LEVEL);
+}
+END_TEST
+
+/* Level 0 means that the member has not responded. */
+START_TEST(history_is_configured_at_level_7_while_a_member_is_older_or_absent)
+{
+    ck_assert_uint_eq(level_after(&level_7_commands[0], SM_VERSIONS_LEVEL), SM_VERSIONS_LEVEL);
+    ck_assert_uint_eq(level_after(&level_7_commands[1], _i == 0 ? 0 : SM_VERSIONS_LEVEL),
+                      SM_VERSIONS_LEVEL);
+}
+END_TEST
+
 static bool may_forward(uint32_t leader_level)
 {
     struct rk_buf frame = command_frame(&needs_level_2);
@@ -153,6 +206,11 @@ TEST_SUITE(feature_level)
     tcase_add_test(tcase, limit_of_the_leader_itself_blocks_the_raise);
     tcase_add_test(tcase, new_leader_waits_for_an_unreachable_member_and_then_names_it);
     tcase_add_test(tcase, old_member_is_named_rather_than_an_unreachable_one);
+    tcase_add_loop_test(tcase, level_8_is_chosen_instead_of_7_if_all_members_support_it, 0,
+                        2 * LEVEL_7_COMMANDS);
+    tcase_add_loop_test(tcase, only_configuring_history_raises_level_7_to_8, 0, LEVEL_7_COMMANDS);
+    tcase_add_loop_test(tcase, history_is_configured_at_level_7_while_a_member_is_older_or_absent,
+                        0, 2);
     tcase_add_test(tcase, command_is_not_forwarded_to_a_leader_that_cannot_read_it);
     tcase_add_test(tcase, unreadable_entry_reports_the_level_that_it_needs);
 }
