@@ -366,6 +366,7 @@ void status_turn(struct node_status *status)
     store_numbers(status, context);
     track_catch_up(status, context);
     measure_lag(status, context);
+    context->is_status_stale |= status->view.feature_level != sm_feature_level(context->sm);
     if (!context->is_status_stale && !is_progress_due) {
         return;
     }
