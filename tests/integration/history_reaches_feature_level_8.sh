@@ -38,7 +38,7 @@ expect_level 8
 fetch 1 /v1/snapshot -f -o "$WORK/backup-8" || fail "no backup"
 
 nodes_kill 1 2 3
-rm -r "$WORK"/n[123]
+rm -r "$WORK"/d[123]
 EXTRA[3]='--feature-level-max 7'
 node_start 1
 node_start 2
