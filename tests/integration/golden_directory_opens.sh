@@ -65,6 +65,12 @@ for name in level-7 level-7-snapshot; do
     node_stop 1
 done
 
+# Replaying this log must evict the same versions of twenty busy keys, and none of the quiet key.
+directory_open level-8
+expect_field history/config '[.Size, .Versions, .Evictions]' '[16148,82,220]'
+expect_field 'kv/config/quiet?history' 'map(.Value)' '["Mg==","MQ=="]'
+node_stop 1
+
 # Each row of this log has several entries, and the base of the log is in the middle of a row.
 directory_open database-3
 expect_field 'kv/key-?recurse' 'map(.Value | @base64d | tonumber) | sort == [range(1; 501)]' true
