@@ -9,8 +9,8 @@
 #include "omap/omap_node.h"
 
 enum {
-    SPARES_SIZE_MAX =
-        512 << 10, /* more than one eviction frees at the default size of the history */
+    /* More than one eviction frees at the default size of the history. */
+    SPARES_SIZE_MAX = 512 << 10,
     CLASSES_COUNT = 128,
     /* glibc's blocks have 8, 24, 40, ... usable bytes, so rounding up to these sizes wastes nothing. */
     CLASS_FIRST_SIZE = 8,

@@ -9,6 +9,7 @@ enum {
     BATCH_DIVISOR = 8,      /* a key at max_versions loses this part of its records at once */
     ENTRY_WORK_MAX = 32768, /* records that the size limit may examine in one log entry */
     ROUND_WORK = 128,       /* the cost of choosing a victim, in records */
+    GAP_WORK = 16,          /* the cost of an additional gap */
     WINDOW_RECORDS = 1024,
     WINDOW_KEYS = 64,
     SWEEP_KEYS = 2048,
@@ -245,12 +246,13 @@ void evict_after_write(struct sm_versions *versions, const struct undo_record *r
 
 /* -- size -- */
 
-static bool is_busy_enough(const struct sm_versions *versions, const struct victim *victim,
-                           struct rk_bytes key, struct omap_total held)
+static bool is_spared(const struct sm_versions *versions, const struct victim *victim,
+                      struct rk_bytes key)
 {
-    return held.count >= victim->count_min &&
-           (victim->writes_min == 0 ||
-            undo_writes_count(versions->records.root, key) >= victim->writes_min);
+    const struct omap_node *records = versions->records.root;
+
+    return (victim->writes_min > 0 && undo_writes_count(records, key) < victim->writes_min) ||
+           (victim->size_min > 0 && undo_total(records, key).size < victim->size_min);
 }
 
 static void evict_busy_keys(struct sm_versions *versions, const struct victim *victim,
@@ -262,7 +264,7 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
     for (uint32_t i = 0; i < WINDOW_KEYS && freed < wanted && victim_covers(victim, key); i++) {
         const struct omap_total held = undo_total(versions->records.root, key);
         if (held.size > victim->size_to_keep &&
-            (i == 0 || is_busy_enough(versions, victim, key, held))) {
+            (i == 0 || (held.count >= victim->count_min && !is_spared(versions, victim, key)))) {
             const uint64_t excess = held.size - victim->size_to_keep;
             const struct bounds bounds = {.count = held.count - 1 < ENTRY_WORK_MAX ? held.count - 1
                                                                                    : ENTRY_WORK_MAX,
@@ -279,16 +281,18 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
     }
 }
 
-/* The records are listed first, because a deletion invalidates places in the tree. A key's size is taken once, before
- * it loses a record, because a key must not lose a record and keep an older one. */
+/* The records are listed first, because a deletion invalidates places in the tree. A key is examined once, before
+ * it loses a record, because a key must not lose a record and keep an older one. The gap leaves out spared keys. */
 static void evict_oldest(struct sm_versions *versions, const struct victim *victim, uint64_t wanted,
                          uint64_t *work)
 {
     const struct omap_item *window[WINDOW_RECORDS];
     const struct omap_node *records = versions->records.root;
-    struct sm_versions_scope last = {.key = victim->first};
-    struct rk_bytes measured = nothing;
-    bool is_large_enough = true;
+    struct rk_bytes first = victim->first;
+    struct sm_versions_scope last = {.key = first};
+    struct rk_bytes examined = first;
+    bool spares_key = false;
+    bool is_gap_open = true;
     struct undo_record record;
     struct removal removal;
     uint32_t count = 0;
@@ -304,11 +308,18 @@ static void evict_oldest(struct sm_versions *versions, const struct victim *vict
         if (!victim_covers(victim, record.key)) {
             break;
         }
-        if (victim->size_min > 0 && (i == 0 || omap_bytes_compare(record.key, measured) != 0)) {
-            measured = record.key;
-            is_large_enough = undo_total(versions->records.root, measured).size >= victim->size_min;
+        if (omap_bytes_compare(record.key, examined) != 0) {
+            examined = record.key;
+            spares_key = is_spared(versions, victim, examined);
         }
-        if (is_large_enough && record.position <= victim->position) {
+        if (spares_key && is_gap_open) {
+            gaps_add(versions, first, last, removal.newest);
+            is_gap_open = false;
+            *work += GAP_WORK;
+        }
+        if (!spares_key && record.position <= victim->position) {
+            first = is_gap_open ? first : record.key;
+            is_gap_open = true;
             removal_add(versions, &removal, window[i], &record);
             last.key = record.key;
         } else {
@@ -317,7 +328,9 @@ static void evict_oldest(struct sm_versions *versions, const struct victim *vict
         (*work)++;
     }
     removal_finish(versions, &removal);
-    gaps_add(versions, victim->first, last, removal.newest);
+    if (is_gap_open) {
+        gaps_add(versions, first, last, removal.newest);
+    }
     versions->state.evictions += removal.count;
 }
 

@@ -13,8 +13,7 @@ struct sample {
     struct rk_bytes key;
     uint64_t position;
     struct omap_total held; /* all records of the key */
-    uint32_t
-        writes_count; /* of the key, including evicted ones; 0 if it has only one record left */
+    uint32_t writes_count;  /* of the key, including evicted ones */
 };
 
 /* The samples that are still candidates, in key order. */
@@ -32,12 +31,10 @@ static void take_samples(const struct omap_node *records, uint64_t seed, struct 
     ret->count = SAMPLES_COUNT;
     for (uint32_t i = 0; i < SAMPLES_COUNT; i++) {
         undo_read(omap_item_at_size(records, shift + i * step), &record);
-        const struct omap_total held = undo_total(records, record.key);
-        ret->items[i] = (struct sample){
-            .key = record.key,
-            .position = record.position,
-            .held = held,
-            .writes_count = held.count > 1 ? undo_writes_count(records, record.key) : 0};
+        ret->items[i] = (struct sample){.key = record.key,
+                                        .position = record.position,
+                                        .held = undo_total(records, record.key),
+                                        .writes_count = undo_writes_count(records, record.key)};
     }
 }
 
@@ -46,16 +43,22 @@ static bool is_busy(const struct sample *sample)
     return sample->held.count >= BUSY_RECORDS;
 }
 
+/* Returns 0 for a key that cannot be halved, because it has only one record left. */
+static uint32_t writes_if_divisible(const struct sample *sample)
+{
+    return sample->held.count > 1 ? sample->writes_count : 0;
+}
+
 /* Returns the greatest number of writes that a quarter of the samples reach. */
 static uint32_t writes_of_top_quarter(const struct samples *samples)
 {
     uint32_t found = 0;
 
     for (uint32_t i = 0; i < samples->count; i++) {
-        const uint32_t writes_count = samples->items[i].writes_count;
+        const uint32_t writes_count = writes_if_divisible(&samples->items[i]);
         uint32_t reaching_count = 0;
         for (uint32_t j = 0; j < samples->count; j++) {
-            reaching_count += samples->items[j].writes_count >= writes_count;
+            reaching_count += writes_if_divisible(&samples->items[j]) >= writes_count;
         }
         if (4 * reaching_count >= samples->count && writes_count > found) {
             found = writes_count;
@@ -69,7 +72,7 @@ static void keep_written(struct samples *samples, uint32_t writes_min)
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < samples->count; i++) {
-        if (samples->items[i].writes_count >= writes_min) {
+        if (writes_if_divisible(&samples->items[i]) >= writes_min) {
             samples->items[kept++] = samples->items[i];
         }
     }
@@ -187,18 +190,35 @@ static bool choose_largest(const struct samples *samples, uint64_t count_min, ui
     return true;
 }
 
-/* Halves the largest of the most often written keys. The threshold is relative, because busy keys can be so numerous
- * that the history is full after a few writes to each. */
+/* Halves the largest of the most often written keys. The threshold is relative, so that a key with some edits
+ * is quiet beside keys that never stop changing. */
 static bool choose_most_written(struct samples *samples, struct victim *victim)
 {
     const uint32_t writes_count = writes_of_top_quarter(samples);
 
-    if (writes_count < WRITES_MIN) {
+    if (writes_count < BUSY_RECORDS) {
         return false;
     }
     victim->writes_min = writes_count - writes_count / 4;
     keep_written(samples, victim->writes_min);
     return choose_largest(samples, 2, 0, victim);
+}
+
+/* Busy keys can be so numerous that the history is full after a few writes to each. They then look like short-lived
+ * keys, whose recent records must stay, so this only narrows the candidates and leaves the choice to the other rules. */
+static void spare_rarely_written(struct samples *samples, struct victim *victim)
+{
+    struct samples written = {.count = 0};
+
+    for (uint32_t i = 0; i < samples->count; i++) {
+        if (samples->items[i].writes_count >= WRITES_MIN) {
+            written.items[written.count++] = samples->items[i];
+        }
+    }
+    if (4 * written.count >= samples->count) {
+        *samples = written;
+        victim->writes_min = WRITES_MIN;
+    }
 }
 
 /* Busy keys with large values may have room for one record each, or none, and then their writes cannot be counted.
@@ -260,10 +280,15 @@ struct victim victim_choose(const struct omap_node *records, uint64_t seed, uint
     const uint32_t total_weight = weight_in(&samples, &victim);
     while (!victim.is_flat && narrow(&samples, total_weight, &victim)) {
     }
-    const bool has_busy = counts_writes ? choose_most_written(&samples, &victim)
-                                        : choose_largest(&samples, BUSY_RECORDS, 0, &victim);
+    if (counts_writes ? choose_most_written(&samples, &victim)
+                      : choose_largest(&samples, BUSY_RECORDS, 0, &victim)) {
+        return victim;
+    }
+    if (counts_writes) {
+        spare_rarely_written(&samples, &victim);
+    }
     /* Many busy keys with large values fill the history before they can be recognized as busy. */
-    if (has_busy || choose_largest(&samples, 2, LARGE_SIZE, &victim)) {
+    if (choose_largest(&samples, 2, LARGE_SIZE, &victim)) {
         return victim;
     }
     if (counts_writes) {

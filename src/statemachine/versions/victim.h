@@ -4,11 +4,11 @@
  *   1. A key with more than a sixteenth of the history loses its oldest versions.
  *   2. Otherwise, if busy keys have a quarter of the samples, only they are considered.
  *   3. The search narrows to the largest prefix, as long as that has a quarter of the samples.
- *   4. There, the most often written keys lose their oldest versions. If there are few, large keys do. If there are
- *      few of those too, the oldest records go. If most keys are large, small ones keep theirs.
+ *   4. There, the most often written busy keys lose their oldest versions. If there are few, large keys do. If there
+ *      are few of those too, the oldest records go. Rarely written and small keys keep theirs if enough others remain.
  *
  * Feature level 7 has no step 2. In step 4 it judges a key by its retained records instead of its writes, and does
- * not spare small keys.
+ * not spare rarely written or small keys.
  *
  * Thread: any, on a held root.
  */
@@ -23,7 +23,7 @@ struct victim {
     bool is_flat;           /* or at the first key with a separator after the prefix */
     uint64_t size_to_keep;  /* of each key; 0: evict by position instead */
     uint64_t count_min;     /* keys with fewer records keep all, except for the first key */
-    uint32_t writes_min;    /* and so do keys with fewer writes */
+    uint32_t writes_min;    /* keys with fewer writes keep all their records */
     uint64_t position;      /* records up to this position are evicted */
     uint64_t size_min;      /* unless all records of their key together are smaller than this */
 };

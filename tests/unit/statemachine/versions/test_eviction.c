@@ -59,6 +59,16 @@ static struct sm_versions_usage usage(void)
     return sm_versions_usage(&root);
 }
 
+/* Unlike a single key, a prefix cannot be read inside a gap. */
+static bool is_readable(struct rk_bytes prefix, raft_index index)
+{
+    const struct sm_root root = view_of(&replica);
+    const struct sm_versions_scope scope = {.key = prefix, .is_prefix = true};
+    struct sm_versions_point oldest;
+
+    return sm_versions_check(&root, scope, index, &oldest) == SM_VERSIONS_AVAILABLE;
+}
+
 /* Writes to the keys with odd numbers until the history has filled several times. */
 static void hammer(const char *prefix, uint32_t keys_count, uint32_t size)
 {
@@ -97,6 +107,34 @@ START_TEST(numerous_busy_keys_do_not_evict_their_neighbours)
     for (uint32_t i = 0; i < QUIET_COUNT; i++) {
         ck_assert_uint_eq(count_versions("config/", i * spacing), 2);
     }
+}
+END_TEST
+
+START_TEST(gaps_leave_out_spared_keys)
+{
+    char key[KEY_SIZE];
+
+    start(SM_EVICTION_LEVEL, 256 * KIB);
+    for (uint32_t i = 0; i < QUIET_COUNT; i++) {
+        put("config/", 4 * i, 40);
+    }
+    const raft_index index = replica.index;
+    hammer("config/", 2 * QUIET_COUNT, 8000);
+    for (uint32_t i = 0; i < QUIET_COUNT; i++) {
+        ck_assert(is_readable(key_of(key, "config/", 4 * i), index));
+    }
+}
+END_TEST
+
+/* Keys such as those of jobs get a few writes and no more. The history has room for 1,000 writes. */
+START_TEST(short_lived_keys_lose_the_oldest_records_first)
+{
+    start(SM_EVICTION_LEVEL, 256 * KIB);
+    for (uint32_t i = 0; i < 4000; i++) {
+        put("jobs/", i / 4 * 7919 % 99991, 40);
+        quick_assert(i < 100 || is_readable(bytes_of("jobs/"), replica.index - 100));
+    }
+    ck_assert_uint_gt(usage().evictions, 0);
 }
 END_TEST
 
@@ -153,7 +191,7 @@ START_TEST(each_feature_level_keeps_its_rules)
         uint32_t feature_level;
         uint64_t digest;
     } levels[] = {{SM_VERSIONS_LEVEL, UINT64_C(4959358846545520911)},
-                  {SM_EVICTION_LEVEL, UINT64_C(6639730864373311237)}};
+                  {SM_EVICTION_LEVEL, UINT64_C(196934233800807382)}};
     uint64_t digest = 0;
 
     start(levels[_i].feature_level, 128 * KIB);
@@ -174,6 +212,8 @@ TEST_SUITE(eviction)
 {
     tcase_add_checked_fixture(tcase, NULL, teardown);
     tcase_add_loop_test(tcase, numerous_busy_keys_do_not_evict_their_neighbours, 0, 6);
+    tcase_add_test(tcase, gaps_leave_out_spared_keys);
+    tcase_add_test(tcase, short_lived_keys_lose_the_oldest_records_first);
     tcase_add_test(tcase, busy_is_relative_to_the_other_keys);
     tcase_add_test(tcase, busy_keys_do_not_evict_a_larger_quiet_folder);
     tcase_add_test(tcase, quiet_keys_do_not_take_the_whole_history);
