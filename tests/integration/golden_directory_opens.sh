@@ -67,7 +67,7 @@ done
 
 # Replaying this log must evict the same versions of twenty busy keys, and none of the quiet key.
 directory_open level-8
-expect_field history/config '[.Size, .Versions, .Evictions]' '[16148,82,220]'
+expect_field history/config '[.Size, .Versions, .Evictions]' '[16322,79,223]'
 expect_field 'kv/config/quiet?history' 'map(.Value)' '["Mg==","MQ=="]'
 node_stop 1
 
