@@ -52,6 +52,19 @@ void client_call(const struct client_request *request, struct client_response *r
     transfer_do(request, &plain, response);
 }
 
+void client_call_paced(const struct client_request *request, struct client_response *response)
+{
+    enum { PAUSE_MS = 100, RETRIES_MAX = 50 };
+
+    client_call(request, response);
+    for (uint32_t i = 0; i < RETRIES_MAX && response->status == STATUS_BUSY &&
+                         response->outcome != CLIENT_OUTCOME_UNKNOWN;
+         i++) {
+        client_pause(PAUSE_MS);
+        client_call(request, response);
+    }
+}
+
 static bool begins_with(struct rk_bytes text, const char *beginning)
 {
     const size_t size = strlen(beginning);

@@ -103,6 +103,10 @@ void client_response_done(struct client_response *response);
 /* Fills *response, also when nobody answers. */
 void client_call(const struct client_request *request, struct client_response *response);
 
+/* Like client_call(), but retries for about 5 s after HTTP 429. For commands that send enough requests to reach the
+ * server's rate limit. */
+void client_call_paced(const struct client_request *request, struct client_response *response);
+
 /* Whether the same request may be answered otherwise in a moment: no answer came, the node cannot serve
  * now, a queue is full, or the outcome is open. */
 bool client_may_pass(const struct client_response *response);

@@ -96,10 +96,10 @@ bool history_call_send(struct history_call *call, const char *method)
         (void)snprintf(response->error, sizeof(response->error), "the key is too long");
         return false;
     }
-    client_call(&(struct client_request){.method = method,
-                                         .url = (const char *)call->url.data,
-                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                response);
+    client_call_paced(&(struct client_request){.method = method,
+                                               .url = (const char *)call->url.data,
+                                               .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
+                      response);
     if (!readable_require(call->cli, call->key, response) || response->status != STATUS_OK) {
         return false;
     }

@@ -99,7 +99,8 @@ static enum cli_exit check(struct importing *importing, struct rk_bytes document
     return status == RK_OK ? CLI_DONE : bad_file(importing);
 }
 
-/* A violation in a later transaction would leave the earlier ones written. */
+/* A violation in a later transaction would leave the earlier ones written. A small file is checked too, because the
+ * server can reject its only transaction as too large, which splits it. */
 static bool values_are_valid(struct importing *importing, struct rk_bytes document)
 {
     struct kv_file_entry entry;
@@ -152,11 +153,11 @@ static enum cli_exit batch_write(struct importing *importing)
         return bad_file(importing);
     }
     client_response_init(&response);
-    client_call(&(struct client_request){.method = "PUT",
-                                         .url = "/v1/txn",
-                                         .body = kv_batch_finish(batch),
-                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                &response);
+    client_call_paced(&(struct client_request){.method = "PUT",
+                                               .url = "/v1/txn",
+                                               .body = kv_batch_finish(batch),
+                                               .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
+                      &response);
     if (response.status == STATUS_OK) {
         importing->written += batch->ops_count;
         progress_show(&importing->progress, importing->written);

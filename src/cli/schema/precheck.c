@@ -4,14 +4,7 @@
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum {
-    STATUS_OK = 200,
-    STATUS_VIOLATION = 422,
-    STATUS_BUSY = 429,
-    VIOLATIONS_MAX = 20,
-    BUSY_PAUSE_MS = 100,
-    BUSY_RETRIES_MAX = 50,
-};
+enum { STATUS_OK = 200, STATUS_VIOLATION = 422, VIOLATIONS_MAX = 20 };
 
 /* A check sends one request for each key, so it can reach the server's rate limit. */
 static void request_send(const struct precheck *check, const char *method, const char *url,
@@ -24,11 +17,7 @@ static void request_send(const struct precheck *check, const char *method, const
                                            .pool = check->pool,
                                            .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
 
-    client_call(&request, response);
-    for (uint32_t i = 0; response->status == STATUS_BUSY && i < BUSY_RETRIES_MAX; i++) {
-        client_pause(BUSY_PAUSE_MS);
-        client_call(&request, response);
-    }
+    client_call_paced(&request, response);
     response->outcome = CLIENT_OUTCOME_NONE; /* the client takes every POST for a write */
 }
 

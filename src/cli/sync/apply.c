@@ -104,11 +104,11 @@ static void batch_send(struct batch batch, struct client_response *response)
     rk_json_array_end(&json);
     RK_ASSERT(rk_buf_status(&body) == RK_OK); /* a byte of a key takes at most 7.4 bytes */
     client_response_reset(response);
-    client_call(&(struct client_request){.method = "PUT",
-                                         .url = "/v1/txn",
-                                         .body = rk_buf_bytes(&body),
-                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                response);
+    client_call_paced(&(struct client_request){.method = "PUT",
+                                               .url = "/v1/txn",
+                                               .body = rk_buf_bytes(&body),
+                                               .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
+                      response);
     rk_buf_done(&body);
 }
 

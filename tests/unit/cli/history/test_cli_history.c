@@ -108,6 +108,7 @@ START_TEST(revert_guards_every_batch_with_the_first_plan)
     node_serve("GET " REVERT "2", PLAN(8, "app/a", CONTINUE));
     node_serve("GET " REVERT "5&limit=10000&start-after=app%2Fa ", PLAN(9, "app/b", ""));
     node_serve("GET /v1/schemas ", ANSWER("404"));
+    node_serve("PUT " REVERT "5&cas=8&limit=10000 ", ANSWER("429"));
     node_serve("PUT " REVERT "5&cas=8&limit=10000 ",
                OK_WITH("") "{\"Index\":10,\"Changed\":1" CONTINUE "}");
     node_serve("PUT " REVERT "5&cas=8&limit=10000&start-after=app%2Fa ",

@@ -396,12 +396,13 @@ START_TEST(import_goes_in_chunks)
 {
     static const struct http_stub_answer answers[] = {
         {NULL, "HTTP/1.1 404 No schemas\r\nContent-Length: 0\r\n\r\n"},
+        {NULL, "HTTP/1.1 429 Rate limit\r\nContent-Length: 0\r\n\r\n"},
         {NULL, TXN_DONE},
         {NULL, TXN_DONE},
         {NULL, "HTTP/1.1 500 No\r\nContent-Length: 4\r\n\r\nlate"},
     };
     struct rk_buf text;
-    struct http_stub *node = http_stub_start_sequence(answers, 4);
+    struct http_stub *node = http_stub_start_sequence(answers, 5);
     snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
     many_keys(&text, 300);
 
