@@ -17,8 +17,12 @@ def write_all(value: str) -> str:
     return [ask(ROOT, "PUT", f"kv/{key}", value) for key in KEYS][-1].headers["X-Consul-Index"]
 
 
+def is_audited(*parts: str) -> bool:
+    return any(all(part in line for part in parts) for line in AUDIT.read_text().splitlines())
+
+
 def audit_has(*parts: str) -> None:
-    wait_for(lambda: any(all(part in line for part in parts) for line in AUDIT.read_text().splitlines()))
+    wait_for(lambda: is_audited(*parts))
 
 
 OLD = write_all("old")
@@ -68,7 +72,9 @@ def test_changing_a_prefix_needs_all_of_it() -> None:
         lacks("key:write", "h/", token, "PUT", f"history/revert/h/?recurse&to={OLD}")
         lacks("key:write", "h/", token, "DELETE", "history/kv/h/?recurse")
     assert done(APP, "PUT", f"history/revert/h/z?to={OLD}")["Changed"] == 1
-    audit_has(READER.accessor, "route=/v1/history/revert/", "outcome=denied", "name=h/")
+    # The audit log limits the rate of refusals, and earlier tests may have reached that limit.
+    wait_for(lambda: ask(READER, "PUT", f"history/revert/h/?recurse&to={OLD}")
+             and is_audited(READER.accessor, "route=/v1/history/revert/", "outcome=denied", "name=h/"))
     audit_has(APP.accessor, "outcome=done", "what=revert name=h/z")
 
 
