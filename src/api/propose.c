@@ -4,7 +4,6 @@
 
 #include "api/access.h"
 #include "api/attribution.h"
-#include "api/reserve.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/frame.h"
@@ -125,8 +124,8 @@ static size_t annotated_frame_begin(struct api_call *call, size_t bytes_size, si
         .validated_index = call->validated_index,
     };
     const struct sm_author *author = &outer.annotated.author;
-    buf_reserve(&call->frame, frame_size + SM_ANNOTATED_FIXED_SIZE + author->address.size +
-                                  author->description.size + author->message.size);
+    rk_buf_reserve(&call->frame, frame_size + SM_ANNOTATED_FIXED_SIZE + author->address.size +
+                                     author->description.size + author->message.size);
     const size_t offset = rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
     sm_command_encode(&outer, &call->frame);
     return offset;
@@ -134,7 +133,7 @@ static size_t annotated_frame_begin(struct api_call *call, size_t bytes_size, si
 
 static size_t plain_frame_begin(struct api_call *call, size_t frame_size)
 {
-    buf_reserve(&call->frame, frame_size);
+    rk_buf_reserve(&call->frame, frame_size);
     return rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
 }
 

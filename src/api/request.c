@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "api/reserve.h"
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/text/parse.h"
@@ -131,7 +130,7 @@ enum request_fault request_decode_key(struct api_call *call, struct rk_bytes res
     if (rest.size == 0) {
         return REQUEST_OK;
     }
-    buf_reserve(&call->key, rest.size);
+    rk_buf_reserve(&call->key, rest.size);
     if (rk_percent_decode(rest, false, &call->key) != RK_OK) {
         return REQUEST_MALFORMED;
     }
@@ -189,7 +188,7 @@ enum request_fault request_parse_query(struct api_call *call, struct rk_bytes qu
     if (memchr(query.data, ';', query.size) != NULL) {
         return REQUEST_MALFORMED; /* some parsers split there, some do not */
     }
-    buf_reserve(&call->query, (size_t)query.size + 1); /* each NUL takes the place of a = or & */
+    rk_buf_reserve(&call->query, (size_t)query.size + 1); /* each NUL takes the place of a = or & */
     const uint8_t *held = call->query.data;
     while (query.size > 0 && fault == REQUEST_OK) {
         const uint8_t *end = memchr(query.data, '&', query.size);

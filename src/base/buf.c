@@ -63,6 +63,15 @@ static void grow(struct rk_buf *buf, size_t needed)
     buf->is_lent = false;
 }
 
+void rk_buf_reserve(struct rk_buf *buf, size_t size)
+{
+    const size_t needed = size < buf->size_max - buf->size ? buf->size + size : buf->size_max;
+
+    if (needed > buf->capacity) {
+        grow(buf, needed);
+    }
+}
+
 uint8_t *rk_buf_extend(struct rk_buf *buf, size_t size)
 {
     if (buf->overflowed || size > buf->size_max - buf->size) {

@@ -44,6 +44,9 @@ void rk_buf_reset(struct rk_buf *buf);
 /* RK_OK, or RK_TOO_LARGE once an append was refused. */
 RK_MUST_USE enum rk_status rk_buf_status(const struct rk_buf *buf);
 
+/* Allocates room for `size` more bytes, or up to the ceiling, so that appending them in pieces does not move the data. */
+void rk_buf_reserve(struct rk_buf *buf, size_t size);
+
 /* Appends `size` bytes; `data` may be NULL when size is 0. */
 void rk_buf_append(struct rk_buf *buf, const void *data, size_t size);
 void rk_buf_append_byte(struct rk_buf *buf, uint8_t byte);

@@ -161,6 +161,7 @@ void wire_encode_message(const struct wire_envelope *envelope, const struct raft
                          const struct wire_append_extra *extra, struct rk_bytes frames,
                          struct rk_buf *buf)
 {
+    enum { USUAL_LINE_SIZE = 512 };
     struct wire_envelope addressed = *envelope;
     struct rk_json json;
 
@@ -171,6 +172,7 @@ void wire_encode_message(const struct wire_envelope *envelope, const struct raft
     RK_ASSERT(has_frames == (frames.size > 0));
     addressed.from = message->from;
     addressed.to = message->to;
+    rk_buf_reserve(buf, USUAL_LINE_SIZE + frames.size);
     wire_line_begin(&json, buf, kinds[message->type].name);
     wire_put_envelope(&json, &addressed);
     wire_put_number(&json, "term", message->term);

@@ -10,7 +10,6 @@
 #include "api/read_options.h"
 #include "api/readable.h"
 #include "api/request.h"
-#include "api/reserve.h"
 #include "api/router.h"
 #include "api/schema/validator.h"
 #include "base/assert.h"
@@ -297,7 +296,7 @@ static void entry_render(const struct api_call *call, const struct sm_kv_entry *
         raw_render(entry, response);
         return;
     }
-    buf_reserve(&response->body, entry->key.size + entry->value.size / 3 * 4 + ENTRY_FIXED_SIZE);
+    rk_buf_reserve(&response->body, entry->key.size + entry->value.size / 3 * 4 + ENTRY_FIXED_SIZE);
     answer_json_begin(call, response, &json);
     rk_json_array_begin(&json);
     kv_entry_render(&json, entry);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/frame.h"
+#include "base/min.h"
 #include "node/common/context.h"
 #include "node/log/disk_job.h"
 #include "node/log/log.h"
@@ -80,6 +81,8 @@ static void send_from_tail(struct transport *transport, struct peer *peer, uint6
     struct rk_buf frames;
 
     rk_buf_init(&frames, BYTES_MAX);
+    rk_buf_reserve(&frames,
+                   rk_min_u64(tail_bytes_after(&transport->log->tail, last.index), SMALL_BYTES));
     while (last.index < entries_last && frames.size < RK_APPEND_BYTES_TARGET) {
         const struct tail_entry *entry = tail_get(&transport->log->tail, last.index + 1);
         if (entry == NULL) {

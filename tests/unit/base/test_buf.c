@@ -209,6 +209,27 @@ START_TEST(bytes_of_more_than_32_bits_abort)
 }
 END_TEST
 
+START_TEST(reserved_room_is_filled_without_moving_the_data)
+{
+    rk_buf_append_text(&buf, "head");
+    rk_buf_reserve(&buf, 90);
+    const uint8_t *data = buf.data;
+
+    assert_holds("head");
+    ck_assert_uint_ge(buf.capacity, 94);
+    ck_assert_ptr_eq(rk_buf_extend(&buf, 90), data + 4);
+}
+END_TEST
+
+START_TEST(reserving_beyond_the_ceiling_is_not_an_overflow)
+{
+    rk_buf_append_text(&buf, "head");
+    rk_buf_reserve(&buf, SIZE_MAX);
+    ck_assert_uint_eq(buf.capacity, CEILING);
+    ck_assert_int_eq(rk_buf_status(&buf), RK_OK);
+}
+END_TEST
+
 TEST_SUITE(buf)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -228,4 +249,6 @@ TEST_SUITE(buf)
     tcase_add_test(tcase, growth_is_geometric);
     tcase_add_test(tcase, reads_go_on_where_the_last_one_ended);
     tcase_add_test_raise_signal(tcase, bytes_of_more_than_32_bits_abort, SIGABRT);
+    tcase_add_test(tcase, reserved_room_is_filled_without_moving_the_data);
+    tcase_add_test(tcase, reserving_beyond_the_ceiling_is_not_an_overflow);
 }
