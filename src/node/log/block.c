@@ -14,6 +14,24 @@ struct block *block_take(struct rk_buf *buf)
     return block;
 }
 
+struct block *block_new(size_t capacity)
+{
+    struct block *block = rk_heap_alloc(sizeof(*block));
+
+    *block = (struct block){.refs = 1, .capacity = capacity, .data = rk_heap_alloc(capacity)};
+    return block;
+}
+
+struct rk_bytes block_append(struct block *block, struct rk_bytes bytes)
+{
+    uint8_t *copy = block->data + block->size;
+
+    RK_ASSERT(bytes.size <= block->capacity - block->size);
+    rk_bytes_copy(copy, bytes);
+    block->size += bytes.size;
+    return (struct rk_bytes){.data = copy, .size = bytes.size};
+}
+
 struct block *block_ref(struct block *block)
 {
     RK_ASSERT(block->refs > 0);

@@ -7,9 +7,10 @@ enum { READ_SIZE_MAX = RK_APPEND_BYTES_TARGET + 2 * RK_FRAME_SIZE_MAX };
 
 struct disk_job *disk_job_new(enum disk_job_type type)
 {
-    struct disk_job *job = rk_heap_zalloc(1, sizeof(*job));
+    struct disk_job *job =
+        rk_heap_alloc(sizeof(*job)); /* calloc() would bypass the thread's cache */
 
-    job->type = type;
+    *job = (struct disk_job){.type = type};
     rk_buf_init(&job->frames, READ_SIZE_MAX);
     return job;
 }
@@ -20,10 +21,11 @@ struct disk_job *disk_job_of_write(const struct raft_write *write, uint64_t writ
     struct disk_job *job = disk_job_new(DISK_WRITE);
 
     job->write_number = write_number;
-    job->blocks = rk_heap_zalloc(count > 0 ? count : 1, sizeof(struct block *));
+    job->blocks = rk_heap_alloc(count * sizeof(struct block *));
     job->blocks_count = count;
-    job->entries = rk_heap_zalloc(count > 0 ? count : 1, sizeof(struct raft_entry));
+    job->entries = rk_heap_alloc(count * sizeof(struct raft_entry));
     for (uint32_t i = 0; i < count; i++) {
+        job->blocks[i] = NULL;
         job->entries[i] = write->entries[i];
         job->entries[i].config = NULL; /* only the core needs the decoded form */
     }

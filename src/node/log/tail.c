@@ -22,18 +22,18 @@ void tail_init(struct tail *tail, struct raft_entry_id last, uint64_t chain)
     };
 }
 
-/* What one entry costs beside `neighbour`, NULL: beside none. A block, which may be much more than its
- * frames (a message's head, the small change of the heap), counts once for the run of entries in it. */
-static uint64_t cost_of(const struct tail_entry *entry, const struct tail_entry *neighbour)
+/* A block can be much larger than its frames, so it counts in full, but only once for all of its entries. */
+static uint64_t cost_of(const struct tail_entry *entry)
 {
-    const bool is_shared = neighbour != NULL && neighbour->block == entry->block;
-    return sizeof(*entry) + (is_shared ? 0 : TAIL_BLOCK_COST + entry->block->capacity);
+    const struct block *block = entry->block;
+
+    return sizeof(*entry) + (block->cached_count > 0 ? 0 : TAIL_BLOCK_COST + block->capacity);
 }
 
-static void slot_drop(struct tail *tail, struct tail_entry *slot,
-                      const struct tail_entry *neighbour)
+static void slot_drop(struct tail *tail, struct tail_entry *slot)
 {
-    tail->bytes -= cost_of(slot, neighbour);
+    slot->block->cached_count--;
+    tail->bytes -= cost_of(slot);
     block_unref(slot->block);
     *slot = (struct tail_entry){0};
 }
@@ -44,7 +44,7 @@ void tail_done(struct tail *tail)
         return;
     }
     for (raft_index i = tail->first; i <= tail->last; i++) {
-        slot_drop(tail, slot_of(tail, i), tail_get(tail, i + 1));
+        slot_drop(tail, slot_of(tail, i));
     }
     rk_heap_free(tail->slots);
     *tail = (struct tail){0};
@@ -99,7 +99,8 @@ void tail_append(struct tail *tail, const struct tail_entry *entry)
     if (tail->last + 1 - tail->first == tail->slots_count) {
         tail_resize(tail, tail->slots_count * 2);
     }
-    tail->bytes += cost_of(entry, tail_get(tail, tail->last));
+    tail->bytes += cost_of(entry);
+    entry->block->cached_count++;
     tail->last++;
     tail->end += entry->frame.size;
     *slot_of(tail, tail->last) = *entry;
@@ -112,7 +113,7 @@ void tail_truncate(struct tail *tail, raft_index index)
     RK_ASSERT(index >= tail->first);
     while (tail->last >= index) {
         tail->end -= slot_of(tail, tail->last)->frame.size;
-        slot_drop(tail, slot_of(tail, tail->last), tail_get(tail, tail->last - 1));
+        slot_drop(tail, slot_of(tail, tail->last));
         tail->last--;
     }
 }
@@ -130,7 +131,7 @@ void tail_trim(struct tail *tail, raft_index index, raft_index settled)
         struct tail_entry *slot = slot_of(tail, tail->first);
         tail->chain_before = slot->chain;
         tail->term_before = slot->term;
-        slot_drop(tail, slot, tail_get(tail, tail->first + 1));
+        slot_drop(tail, slot);
         tail->first++;
     }
     if (tail->slots_count > TAIL_SLOTS_MIN &&

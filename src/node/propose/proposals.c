@@ -6,6 +6,8 @@
 #include "node/peer/transport.h"
 #include "statemachine/feature.h"
 
+enum { SHARED_BLOCK_SIZE = 32 << 10, SHARED_FRAME_SIZE_MAX = 2 << 10 };
+
 void proposals_open(struct proposals *proposals, struct consensus *consensus)
 {
     proposals->consensus = consensus;
@@ -17,6 +19,7 @@ void proposals_open(struct proposals *proposals, struct consensus *consensus)
 void proposals_close(struct proposals *proposals)
 {
     RK_ASSERT(proposals->count == 0);
+    block_unref(proposals->shared_block);
     outcomes_close(&proposals->outcomes);
 }
 
@@ -50,12 +53,9 @@ static void reject_batch(struct proposals *proposals)
     context_retry_later(proposals->context);
     for (uint32_t i = 0; i < proposals->count; i++) {
         const struct origin origin = proposals->origins[i];
-        struct block *block = proposals->blocks[i];
+        const struct rk_bytes frame = proposals->entries[i].frame;
         if (origin.type == ORIGIN_CLIENT) {
-            origin.client->frame.data = block->data;
-            origin.client->frame.size = block->size;
-            origin.client->frame.capacity = block->capacity;
-            block->data = NULL;
+            rk_buf_append(&origin.client->frame, frame.data, frame.size);
         }
         proposals_reject(proposals, origin, RK_NOT_LEADER);
     }
@@ -98,6 +98,26 @@ void proposals_flush(struct proposals *proposals)
     proposals->growth = 0;
 }
 
+/* Moves the frame to a block, and returns a reference to that block. Small frames share one, because the log cache
+ * would free them long after they have left the CPU's cache, which costs more than the copy. */
+static struct block *take_frame(struct proposals *proposals, struct rk_buf *frame,
+                                struct rk_bytes *ret)
+{
+    struct block *shared = proposals->shared_block;
+
+    if (frame->size > SHARED_FRAME_SIZE_MAX) {
+        *ret = rk_buf_bytes(frame);
+        return block_take(frame);
+    }
+    if (shared == NULL || frame->size > shared->capacity - shared->size) {
+        block_unref(shared);
+        shared = proposals->shared_block = block_new(SHARED_BLOCK_SIZE);
+    }
+    *ret = block_append(shared, rk_buf_bytes(frame));
+    rk_buf_done(frame);
+    return block_ref(shared);
+}
+
 /* The restore gate comes last, because it assumes that what it admits is appended. */
 static enum rk_status enqueue(struct proposals *proposals, struct rk_buf *frame,
                               struct origin origin)
@@ -114,9 +134,9 @@ static enum rk_status enqueue(struct proposals *proposals, struct rk_buf *frame,
     if (proposals->count == RAFT_WRITE_ENTRIES_MAX) {
         proposals_flush(proposals);
     }
-    proposals->entries[proposals->count] =
-        (struct raft_entry){.type = RAFT_ENTRY_COMMAND, .frame = rk_buf_bytes(frame)};
-    proposals->blocks[proposals->count] = block_take(frame);
+    struct raft_entry *entry = &proposals->entries[proposals->count];
+    *entry = (struct raft_entry){.type = RAFT_ENTRY_COMMAND};
+    proposals->blocks[proposals->count] = take_frame(proposals, frame, &entry->frame);
     proposals->origins[proposals->count] = origin;
     proposals->growth += origin.growth;
     proposals->count++;

@@ -27,6 +27,8 @@ struct proposals {
     uint32_t count;
     uint64_t growth; /* the sum of origin.growth over the batch */
 
+    struct block *shared_block; /* receives the next small frames; NULL before the first one */
+
     struct outcomes outcomes;
     struct client_list returned; /* clients' writes that were not appended; writes.h retries them */
     struct node_feature feature;

@@ -241,6 +241,28 @@ START_TEST(what_blocks_hold_beside_their_entries_is_bounded_too)
 }
 END_TEST
 
+/* Small proposals share a block, and large ones come between them. */
+START_TEST(a_block_counts_once_even_if_its_entries_are_not_adjacent)
+{
+    struct block *block = block_new(1000);
+    const struct tail_entry entry = {
+        .term = 3,
+        .frame = block_append(block, (struct rk_bytes){(const uint8_t *)"x", 1}),
+        .block = block};
+
+    tail_append(&tail, &entry);
+    append(3, 5);
+    tail_append(&tail, &entry);
+    block_unref(block);
+    ck_assert_uint_eq(tail.bytes, 1000 + 5 + 2 * OWN_COST + ENTRY_COST);
+
+    tail_truncate(&tail, 13);
+    ck_assert_uint_eq(tail.bytes, 1000 + 5 + 2 * OWN_COST);
+    tail_truncate(&tail, 11);
+    ck_assert_uint_eq(tail.bytes, 0);
+}
+END_TEST
+
 TEST_SUITE(tail)
 {
     tcase_add_checked_fixture(tcase, open_tail, close_tail);
@@ -257,4 +279,5 @@ TEST_SUITE(tail)
     tcase_add_test(tcase, a_block_counts_the_room_that_its_buffer_had);
     tcase_add_test(tcase, a_block_counts_once_and_whole);
     tcase_add_test(tcase, what_blocks_hold_beside_their_entries_is_bounded_too);
+    tcase_add_test(tcase, a_block_counts_once_even_if_its_entries_are_not_adjacent);
 }

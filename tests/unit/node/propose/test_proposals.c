@@ -1,6 +1,7 @@
 /* Batching of proposals, and the outcomes that their origins receive (pitfalls 111 to 114). */
 #include "unit/node/propose/leader_fixture.h"
 
+#include "base/frame.h"
 #include "node/propose/forward_response.h"
 
 enum { PENDING_MAX = 4 };
@@ -115,16 +116,17 @@ END_TEST
 /* Pitfall 111: nothing was appended, so the write can be retried without the client's knowledge. */
 START_TEST(write_that_the_core_rejects_is_returned_with_its_frame)
 {
-    const struct rk_bytes before = rk_buf_bytes(&requests[0].frame);
+    struct rk_buf before = command_frame(&command);
 
     ck_assert_int_eq(add(0), RK_OK);
     step_down();
     proposals_flush(proposals);
     ck_assert_int_eq(requests[0].status, waiting);
     ck_assert_ptr_eq(client_list_pop(&proposals->returned), &requests[0]);
-    ck_assert_ptr_eq(requests[0].frame.data, before.data);
     ck_assert_uint_eq(requests[0].frame.size, before.size);
+    ck_assert_mem_eq(requests[0].frame.data, before.data, before.size);
     ck_assert(!context_may_retry(context));
+    rk_buf_done(&before);
 }
 END_TEST
 
@@ -201,6 +203,43 @@ START_TEST(configuration_follows_the_open_batch)
 }
 END_TEST
 
+static struct sm_command put_of_size(uint32_t size)
+{
+    static uint8_t value[4096];
+
+    memset(value, (int)size, size);
+    return (struct sm_command){.type = SM_COMMAND_KV_PUT,
+                               .put = {.key = {.data = (const uint8_t *)"k", .size = 1},
+                                       .value = {.data = value, .size = size}}};
+}
+
+/* The sizes fill several shared blocks, and some frames are too large for sharing. */
+START_TEST(frames_of_all_sizes_reach_the_log_unchanged)
+{
+    enum { COUNT = 200, SIZE_STEP = 997, SIZE_END = 4096 };
+    const struct tail *tail = &fixture.node->log.tail;
+    uint32_t shared_count = 0;
+
+    for (uint32_t i = 0; i < COUNT; i++) {
+        const struct sm_command put = put_of_size(i * SIZE_STEP % SIZE_END);
+        ck_assert_int_eq(add_command(&put), RK_OK);
+    }
+    proposals_flush(proposals);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        const struct sm_command put = put_of_size(i * SIZE_STEP % SIZE_END);
+        struct rk_buf expected = command_frame(&put);
+        const struct tail_entry *entry = tail_get(tail, first + i);
+        const struct rk_bytes body = rk_frame_body(entry->frame);
+        ck_assert_uint_eq(entry->frame.size, expected.size);
+        ck_assert_mem_eq(body.data, rk_frame_body(rk_buf_bytes(&expected)).data, body.size);
+        shared_count += entry->block->size > entry->frame.size;
+        rk_buf_done(&expected);
+    }
+    ck_assert_uint_gt(shared_count, COUNT / 3);
+    ck_assert_uint_lt(shared_count, 2 * COUNT / 3);
+}
+END_TEST
+
 TEST_SUITE(proposals)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -216,4 +255,5 @@ TEST_SUITE(proposals)
     tcase_add_test(tcase, own_command_follows_the_open_batch);
     tcase_add_test(tcase, rejected_own_command_has_no_entry);
     tcase_add_test(tcase, configuration_follows_the_open_batch);
+    tcase_add_test(tcase, frames_of_all_sizes_reach_the_log_unchanged);
 }
