@@ -15,6 +15,7 @@
 #define RK_OMAP_OMAP_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -159,6 +160,17 @@ struct omap_place omap_first_after(const struct omap_node *root, struct omap_cut
 struct omap_place omap_last_before(const struct omap_node *root, struct omap_cut cut);
 /* The item after `place`, which holds one. O(1) amortised. */
 struct omap_place omap_next(const struct omap_node *root, struct omap_place place);
+
+/* Keys that are about to be searched. */
+enum { OMAP_BATCH_MAX = 32 };
+struct omap_batch {
+    uint32_t count;
+    struct rk_bytes keys[OMAP_BATCH_MAX];
+    const void *places[OMAP_BATCH_MAX]; /* how far each search has come; in the end, an item */
+};
+/* Loads the path to each key into the CPU's cache, with `item_size` bytes of the last item that is not after the key.
+ * To save cache misses, it compares only parts of the keys, so it may load a nearby item instead. */
+void omap_prefetch_paths(const struct omap_node *root, struct omap_batch *batch, size_t item_size);
 
 /* What was set later than an index. */
 struct omap_changes {

@@ -133,30 +133,48 @@ static int node_compare_skipped(const struct omap_node *node, struct rk_bytes ke
     return omap_bytes_compare(start, skipped);
 }
 
-/* First slot from `low` on whose key is >= `key`, or count, by what comes behind `skip`. */
-static uint32_t node_search(const struct omap_node *node, struct rk_bytes key, uint32_t low,
-                            bool *found)
+/* The slots low .. high - 1. */
+struct slots {
+    uint32_t low;
+    uint32_t high;
+};
+
+/* Returns the slots that have this hint. If there are none, the range is empty and at the place where they would be.
+ * The comparisons select values instead of branching, because the CPU would mispredict half of the branches. */
+static struct slots slots_with_hint(const struct omap_node *node, uint64_t hint)
 {
-    const uint64_t hint = hint_of(key, node->skip);
-    uint32_t high = node->count;
+    uint32_t low = keys_first(node);
+
+    for (uint32_t count = node->count - low; count > 0; count /= 2) {
+        low += (count - count / 2) & (0U - (node->hints[low + count / 2] < hint));
+    }
+    uint32_t high = low;
+    while (high < node->count && node->hints[high] == hint) {
+        high++;
+    }
+    return (struct slots){.low = low, .high = high};
+}
+
+/* Returns the first slot whose key is >= `key`, or count. It assumes that the bytes before `skip` match. */
+static uint32_t node_search(const struct omap_node *node, struct rk_bytes key, bool *found)
+{
+    struct slots range = slots_with_hint(node, hint_of(key, node->skip));
+
     *found = false;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        int order = (node->hints[middle] > hint) - (node->hints[middle] < hint);
-        if (order == 0) {
-            order = omap_bytes_compare(omap_item_key(node->keys[middle]), key);
-        }
+    while (range.low < range.high) {
+        const uint32_t middle = (range.low + range.high) / 2;
+        const int order = omap_bytes_compare(omap_item_key(node->keys[middle]), key);
         if (order == 0) {
             *found = true;
             return middle;
         }
         if (order < 0) {
-            low = middle + 1;
+            range.low = middle + 1;
         } else {
-            high = middle;
+            range.high = middle;
         }
     }
-    return low;
+    return range.low;
 }
 
 /* First slot whose key is >= `key`, or count. */
@@ -171,7 +189,7 @@ static uint32_t node_lower_bound(const struct omap_node *node, struct rk_bytes k
     if (skipped != 0) {
         return skipped < 0 ? first : node->count;
     }
-    return node_search(node, key, first, found);
+    return node_search(node, key, found);
 }
 
 /* Where a key stands is of no interest here, so the bytes in common are not looked at: a key that
@@ -180,7 +198,7 @@ const struct omap_item *omap_leaf_find(const struct omap_node *leaf, struct rk_b
 {
     RK_ASSERT(leaf->level == 0);
     bool found;
-    const uint32_t slot = node_search(leaf, key, 0, &found);
+    const uint32_t slot = node_search(leaf, key, &found);
     return found ? leaf->keys[slot] : NULL;
 }
 
@@ -206,27 +224,42 @@ static uint64_t hint_of_cut(struct omap_cut cut, uint32_t skip)
     return hint_of(cut.key, skip) | padding;
 }
 
+/* Returns the slots whose keys must be read to find the cut. */
+static struct slots slots_around(const struct omap_node *node, struct omap_cut cut)
+{
+    const uint32_t first = keys_first(node);
+
+    if (first >= node->count) {
+        return (struct slots){.low = first, .high = first};
+    }
+    const int skipped = node->skip > 0 ? node_compare_skipped(node, cut.key) : 0;
+    if (skipped == 0) {
+        return slots_with_hint(node, hint_of_cut(cut, node->skip));
+    }
+    const bool is_above =
+        skipped > 0 || (cut.side == OMAP_AFTER_PREFIX && omap_cut_is_above(cut, node->keys[first]));
+    const uint32_t slot = is_above ? node->count : first;
+    return (struct slots){.low = slot, .high = slot};
+}
+
 uint32_t omap_node_cut_slot(const struct omap_node *node, struct omap_cut cut)
 {
-    uint32_t low = keys_first(node);
-    uint32_t high = node->count;
-    const int skipped = low < high && node->skip > 0 ? node_compare_skipped(node, cut.key) : 0;
-    if (skipped != 0) {
-        const bool is_above = skipped > 0 || (cut.side == OMAP_AFTER_PREFIX &&
-                                              omap_cut_is_above(cut, node->keys[low]));
-        return is_above ? high - low : 0;
-    }
-    const uint64_t hint = low < high ? hint_of_cut(cut, node->skip) : 0;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        if (node->hints[middle] != hint ? node->hints[middle] < hint
-                                        : omap_cut_is_above(cut, node->keys[middle])) {
-            low = middle + 1;
+    struct slots range = slots_around(node, cut);
+
+    while (range.low < range.high) {
+        const uint32_t middle = (range.low + range.high) / 2;
+        if (omap_cut_is_above(cut, node->keys[middle])) {
+            range.low = middle + 1;
         } else {
-            high = middle;
+            range.high = middle;
         }
     }
-    return low - keys_first(node);
+    return range.low - keys_first(node);
+}
+
+uint32_t omap_node_guess_cut_slot(const struct omap_node *node, struct omap_cut cut)
+{
+    return slots_around(node, cut).high - keys_first(node);
 }
 
 /* --- changing --- */

@@ -104,6 +104,18 @@ static inline void omap_prefetch(const void *start, size_t size)
     }
 }
 
+/* The first line of each block comes first, so that the page table walks for different blocks overlap too. */
+static inline void omap_prefetch_each(const void *const *blocks, uint32_t count, size_t size)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        __builtin_prefetch(blocks[i]);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        omap_prefetch(blocks[i], size + OMAP_CACHE_LINE_SIZE - 1);
+    }
+    __asm__ volatile(""); /* GCC removes calls of a function that only prefetches */
+}
+
 /* Returns a child of the branch, and prefetches the parts of it that a search reads. */
 static inline struct omap_node *omap_descend(const struct omap_node *branch, uint32_t slot)
 {
@@ -135,6 +147,8 @@ uint32_t omap_leaf_slot(const struct omap_node *leaf, struct rk_bytes key, bool 
 uint32_t omap_branch_slot(const struct omap_node *branch, struct rk_bytes key);
 /* First slot behind the cut: of a leaf the first key above it, of a branch the child it is in. */
 uint32_t omap_node_cut_slot(const struct omap_node *node, struct omap_cut cut);
+/* Like omap_node_cut_slot(), but a key that has the same hint as the cut counts as before the cut and is not read. */
+uint32_t omap_node_guess_cut_slot(const struct omap_node *node, struct omap_cut cut);
 
 /* Changing nodes that were owned before. */
 void omap_leaf_insert(struct omap_node *leaf, uint32_t slot, struct omap_item *item);

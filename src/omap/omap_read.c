@@ -4,7 +4,7 @@
 #include "omap/omap.h"
 #include "omap/omap_node.h"
 
-enum { PREFETCH_DISTANCE = 4, ITEM_PREFETCH_SIZE = 2 * OMAP_CACHE_LINE_SIZE };
+enum { PREFETCH_COUNT = 8, ITEM_PREFETCH_SIZE = 2 * OMAP_CACHE_LINE_SIZE };
 
 const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes key)
 {
@@ -194,8 +194,11 @@ struct omap_place omap_last_before(const struct omap_node *root, struct omap_cut
 struct omap_place omap_next(const struct omap_node *root, struct omap_place place)
 {
     RK_ASSERT(place.item != NULL);
-    if (place.slot + PREFETCH_DISTANCE < place.leaf->count) {
-        omap_prefetch(place.leaf->keys[place.slot + PREFETCH_DISTANCE], ITEM_PREFETCH_SIZE);
+    if (place.slot % PREFETCH_COUNT == 0) {
+        for (uint32_t slot = place.slot + 1;
+             slot <= place.slot + PREFETCH_COUNT && slot < place.leaf->count; slot++) {
+            omap_prefetch(place.leaf->keys[slot], ITEM_PREFETCH_SIZE);
+        }
     }
     if (place.slot + 1 < place.leaf->count) {
         return omap_place_at(place.leaf, place.slot + 1);

@@ -15,15 +15,20 @@ enum {
     /* glibc's blocks have 8, 24, 40, ... usable bytes, so rounding up to these sizes wastes nothing. */
     CLASS_FIRST_SIZE = 8,
     CLASS_STEP = 16,
+    PREFETCH_COUNT = 8,
+    PREFETCH_SIZE_MAX = sizeof(struct omap_node),
 };
 
-struct spare {
-    struct spare *next;
+/* The spare blocks of one size. A list through the blocks would reveal only one address at a time to prefetch. */
+struct stack {
+    void **blocks;
+    uint32_t count;
+    uint32_t capacity;
 };
 
 struct omap_spares {
     size_t size;
-    struct spare *lists[CLASSES_COUNT];
+    struct stack stacks[CLASSES_COUNT];
 };
 
 static size_t class_of(size_t size)
@@ -36,14 +41,33 @@ static size_t class_size(size_t size_class)
     return CLASS_FIRST_SIZE + size_class * CLASS_STEP;
 }
 
+static void stack_push(struct stack *stack, void *block)
+{
+    if (stack->count == stack->capacity) {
+        stack->capacity = 2 * stack->capacity + PREFETCH_COUNT;
+        stack->blocks = rk_heap_realloc(stack->blocks, stack->capacity * sizeof(*stack->blocks));
+    }
+    stack->blocks[stack->count++] = block;
+}
+
+static void *stack_pop(struct stack *stack, size_t size)
+{
+    if (stack->count % PREFETCH_COUNT == 0) {
+        omap_prefetch_each((const void *const *)&stack->blocks[stack->count - PREFETCH_COUNT],
+                           PREFETCH_COUNT, size < PREFETCH_SIZE_MAX ? size : PREFETCH_SIZE_MAX);
+    }
+    return stack->blocks[--stack->count];
+}
+
 static void free_all(struct omap_spares *spares)
 {
     for (size_t i = 0; i < CLASSES_COUNT; i++) {
-        while (spares->lists[i] != NULL) {
-            struct spare *spare = spares->lists[i];
-            spares->lists[i] = spare->next;
-            rk_heap_free(spare);
+        struct stack *stack = &spares->stacks[i];
+        for (uint32_t j = 0; j < stack->count; j++) {
+            rk_heap_free(stack->blocks[j]);
         }
+        rk_heap_free(stack->blocks);
+        *stack = (struct stack){.blocks = NULL};
     }
     spares->size = 0;
 }
@@ -72,23 +96,17 @@ void *omap_alloc(struct omap_heap *heap, size_t size)
     if (spares == NULL || size_class >= CLASSES_COUNT) {
         return rk_heap_alloc(size);
     }
-    struct spare *spare = spares->lists[size_class];
-    if (spare == NULL) {
+    if (spares->stacks[size_class].count == 0) {
         return rk_heap_alloc(class_size(size_class));
     }
-    spares->lists[size_class] = spare->next;
     spares->size -= class_size(size_class);
-    if (spare->next != NULL) {
-        omap_prefetch(spare->next, size);
-    }
-    return spare;
+    return stack_pop(&spares->stacks[size_class], size);
 }
 
 void omap_free(struct omap_heap *heap, void *block, size_t size)
 {
     struct omap_spares *spares = heap->spares;
     const size_t size_class = class_of(size);
-    struct spare *spare = block;
 
     heap->memory -= size;
     if (spares == NULL || size_class >= CLASSES_COUNT) {
@@ -99,7 +117,6 @@ void omap_free(struct omap_heap *heap, void *block, size_t size)
     if (spares->size + class_size(size_class) > SPARES_SIZE_MAX) {
         free_all(spares);
     }
-    spare->next = spares->lists[size_class];
-    spares->lists[size_class] = spare;
+    stack_push(&spares->stacks[size_class], block);
     spares->size += class_size(size_class);
 }

@@ -274,6 +274,16 @@ static void random_step(uint64_t index, bool is_often)
     }
 }
 
+/* Whatever the key, prefetching ends at an item of the map. */
+static void check_prefetch(struct rk_bytes key)
+{
+    struct omap_batch batch = {.count = 1, .keys = {key}};
+
+    omap_prefetch_paths(map.root, &batch, 64);
+    quick_assert(map.root == NULL ||
+                 omap_find(map.root, omap_item_key(batch.places[0])) == batch.places[0]);
+}
+
 /* --- tests --- */
 
 /* The map does what a sorted array does, whatever the order of changes (seed: _i). */
@@ -287,6 +297,7 @@ START_TEST(random_changes_leave_what_a_sorted_array_holds)
         uint8_t bytes[KEY_MAX];
         random_step(step, _i % 2 == 1);
         check_prefix(map.root, model, random_key(bytes, 0));
+        check_prefetch(random_key(bytes, 0));
         if (step % 101 == 0) {
             check_equal(map.root, model);
         }
@@ -468,6 +479,51 @@ START_TEST(a_spare_block_serves_only_sizes_that_fit)
 }
 END_TEST
 
+/* A wrong block would be noticed as a changed byte, or by a sanitizer. */
+START_TEST(many_spare_blocks_are_each_reused_once)
+{
+    enum { COUNT = 100, SIZE = 200 };
+    uint8_t *blocks[COUNT];
+    uintptr_t sums[2] = {0, 0};
+
+    omap_heap_keep_spares(&heap);
+    for (uint32_t round = 0; round < 2; round++) {
+        for (uint32_t i = 0; i < COUNT; i++) {
+            blocks[i] = memset(omap_alloc(&heap, SIZE), (int)i, SIZE);
+            sums[round] += (uintptr_t)blocks[i];
+        }
+        for (uint32_t i = 0; i < COUNT; i++) {
+            ck_assert_uint_eq(blocks[i][SIZE - 1], i);
+            omap_free(&heap, blocks[i], SIZE);
+        }
+    }
+    ck_assert_uint_eq(sums[1], sums[0]);
+}
+END_TEST
+
+/* The keys differ within the bytes that a node keeps of them, so the guesses are exact. */
+START_TEST(prefetching_reaches_the_items_of_a_batch)
+{
+    enum { KEYS_COUNT = 3000 };
+    char keys[OMAP_BATCH_MAX][16];
+    struct omap_batch batch = {.count = OMAP_BATCH_MAX};
+
+    for (uint32_t i = 0; i < KEYS_COUNT; i++) {
+        (void)snprintf(keys[0], sizeof(keys[0]), "app/%05u", i);
+        put(text(keys[0]), i + 1, 0);
+    }
+    for (uint32_t i = 0; i < OMAP_BATCH_MAX; i++) {
+        (void)snprintf(keys[i], sizeof(keys[i]), "app/%05u",
+                       (uint32_t)rk_prng_below(&prng, KEYS_COUNT));
+        batch.keys[i] = text(keys[i]);
+    }
+    omap_prefetch_paths(map.root, &batch, 64);
+    for (uint32_t i = 0; i < OMAP_BATCH_MAX; i++) {
+        ck_assert_ptr_eq(batch.places[i], omap_find(map.root, batch.keys[i]));
+    }
+}
+END_TEST
+
 TEST_SUITE(omap)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -478,4 +534,6 @@ TEST_SUITE(omap)
     tcase_add_test(tcase, keys_in_order_fill_the_nodes);
     tcase_add_test(tcase, prefix_delete_touches_only_the_borders);
     tcase_add_test(tcase, what_a_version_replaced_goes_when_all_roots_have_that_version);
+    tcase_add_test(tcase, many_spare_blocks_are_each_reused_once);
+    tcase_add_test(tcase, prefetching_reaches_the_items_of_a_batch);
 }
