@@ -50,6 +50,11 @@ struct sm_place {
 RK_MUST_USE enum rk_status sm_apply(struct sm *sm, const struct sm_place *place,
                                     struct rk_bytes command, struct sm_result *ret);
 
+/* Speeds up applying these commands next, by overlapping their cache misses. It changes no state, and ignores invalid
+ * commands. */
+enum { SM_PREFETCH_MAX = 32 };
+void sm_prefetch(const struct sm *sm, const struct rk_bytes *commands, uint32_t count);
+
 /* Notes that entries without a command (no-op, configuration) up to `place` are applied. */
 void sm_skip(struct sm *sm, const struct sm_place *place);
 

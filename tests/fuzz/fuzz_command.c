@@ -59,6 +59,20 @@ static void check_command(struct rk_bytes bytes)
     sm_free(sm);
 }
 
+/* The node prefetches commands before it has validated them. */
+static void check_prefetch(struct rk_bytes bytes)
+{
+    struct rk_bytes commands[SM_PREFETCH_MAX];
+    struct sm *sm = sm_new();
+
+    start_key_history(sm);
+    for (uint32_t i = 0; i < SM_PREFETCH_MAX; i++) {
+        commands[i] = bytes;
+    }
+    sm_prefetch(sm, commands, SM_PREFETCH_MAX);
+    sm_free(sm);
+}
+
 static void check_result(struct rk_bytes bytes)
 {
     struct sm_result result;
@@ -79,6 +93,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct rk_bytes bytes = {.data = data, .size = (uint32_t)size};
     check_command(bytes);
+    check_prefetch(bytes);
     check_result(bytes);
     return 0;
 }

@@ -1,6 +1,7 @@
 #include "node/consensus/apply.h"
 
 #include "base/clock.h"
+#include "base/min.h"
 #include "node/common/fatal.h"
 #include "node/common/root.h"
 #include "node/log/log.h"
@@ -72,6 +73,26 @@ static uint32_t decode(const struct node_context *context, struct rk_bytes bytes
     return size;
 }
 
+/* Passes the next committed commands to sm_prefetch(). Returns the index of the last entry that it examined. */
+static raft_index prefetch(const struct node_context *context, const struct tail *tail)
+{
+    const raft_index last =
+        rk_min_u64(context->view.commit_index, context->last_applied + SM_PREFETCH_MAX);
+    struct rk_bytes commands[SM_PREFETCH_MAX];
+    uint32_t count = 0;
+
+    for (raft_index index = context->last_applied + 1; index <= last; index++) {
+        const struct tail_entry *entry = tail_get(tail, index);
+        if (entry != NULL && entry->type == RAFT_ENTRY_COMMAND) {
+            commands[count++] = rk_frame_body(entry->frame);
+        }
+    }
+    if (count > 1) {
+        sm_prefetch(context->sm, commands, count);
+    }
+    return last;
+}
+
 static bool next_from_memory(struct node_applier *applier, struct apply_run *run,
                              struct rk_frame *ret)
 {
@@ -92,6 +113,9 @@ static bool next_from_memory(struct node_applier *applier, struct apply_run *run
     if (entry == NULL) {
         read_from_disk(applier);
         return false;
+    }
+    if (context->last_applied >= run->prefetched_index) {
+        run->prefetched_index = prefetch(context, &applier->consensus->log->tail);
     }
     run->unclocked_size += APPLY_ENTRY_BYTES + decode(context, entry->frame, ret);
     return true;

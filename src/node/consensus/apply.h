@@ -26,8 +26,9 @@ struct node_applier {
 struct apply_run {
     uint64_t began_us;
     bool is_from_disk;
-    struct rk_bytes frames;  /* from disk: those that remain */
-    uint32_t unclocked_size; /* from memory: the work since the clock was last read */
+    struct rk_bytes frames;      /* from disk: those that remain */
+    uint32_t unclocked_size;     /* from memory: the work since the clock was last read */
+    raft_index prefetched_index; /* from memory: the last entry that has been prefetched */
 };
 
 struct apply_run apply_begin(struct node_applier *applier);

@@ -50,7 +50,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         bytes.size != key_at + key_size + value_size || (!has_cas && cas != 0)) {
         return RK_CORRUPT;
     }
-    *ret = (struct sm_command){.type = (enum sm_command_type)bytes.data[0]};
+    ret->type = (enum sm_command_type)bytes.data[0];
     ret->put = (struct sm_command_put){
         .key = sm_command_part(bytes, key_at, key_size),
         .value = sm_command_part(bytes, key_at + key_size, value_size),

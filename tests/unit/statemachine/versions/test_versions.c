@@ -1,6 +1,7 @@
 /* The key history: what is recorded, retained, reverted and forgotten. */
 #include <stdio.h>
 
+#include "base/heap.h"
 #include "statemachine/feature.h"
 #include "statemachine/size.h"
 #include "support/run.h"
@@ -555,6 +556,43 @@ START_TEST(annotation_is_the_outermost_wrapper_of_a_key_write)
 }
 END_TEST
 
+/* Each command has a buffer of its exact size, so that a sanitizer detects a read beyond its end. */
+static void prefetch_copies(struct rk_bytes command)
+{
+    uint8_t *copy = memcpy(rk_heap_alloc(command.size), command.data, command.size);
+    struct rk_bytes commands[SM_PREFETCH_MAX];
+
+    for (uint32_t i = 0; i < SM_PREFETCH_MAX; i++) {
+        commands[i] = (struct rk_bytes){.data = copy, .size = command.size};
+    }
+    sm_prefetch(replica.sm, commands, SM_PREFETCH_MAX);
+    rk_heap_free(copy);
+}
+
+START_TEST(prefetching_tolerates_truncated_commands_and_the_longest_keys)
+{
+    static const enum sm_command_type wrappers[] = {SM_COMMAND_ANNOTATED, SM_COMMAND_ANNOTATED,
+                                                    SM_COMMAND_GUARDED};
+    static char key[RK_KEY_SIZE_MAX + 1];
+    struct rk_buf buf;
+
+    memset(key, 'k', RK_KEY_SIZE_MAX);
+    (void)put(key, "old");
+    const uint64_t digest = sm_digest_now(replica.sm);
+    rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
+    for (size_t i = (size_t)_i; i < sizeof(wrappers) / sizeof(wrappers[0]); i++) {
+        sm_command_encode(&(struct sm_command){.type = wrappers[i]}, &buf);
+    }
+    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_KV_PUT, .put.key = bytes_of(key)},
+                      &buf);
+    for (uint32_t size = 0; size <= buf.size; size++) {
+        prefetch_copies((struct rk_bytes){.data = buf.data, .size = size});
+    }
+    ck_assert_uint_eq(sm_digest_now(replica.sm), digest);
+    rk_buf_done(&buf);
+}
+END_TEST
+
 TEST_SUITE(versions)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -577,4 +615,5 @@ TEST_SUITE(versions)
     tcase_add_test(tcase, restore_keeps_the_versions_but_not_their_indexes);
     tcase_add_test(tcase, restore_of_an_older_backup_keeps_the_settings);
     tcase_add_test(tcase, annotation_is_the_outermost_wrapper_of_a_key_write);
+    tcase_add_loop_test(tcase, prefetching_tolerates_truncated_commands_and_the_longest_keys, 0, 4);
 }
