@@ -52,6 +52,8 @@ AC_ARG_ENABLE([deep-checks],
 AC_ARG_ENABLE([test-hooks],
   [AS_HELP_STRING([--enable-test-hooks], [signals put faults into a node: for tests, never for use])])
 AM_CONDITIONAL([ENABLE_TEST_HOOKS], [test "$enable_test_hooks" = yes])
+AC_ARG_ENABLE([lto],
+  [AS_HELP_STRING([--disable-lto], [link raftkvd without link-time optimization: a faster build, slower writes])])
 AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [gcov instrumentation])])
 AC_ARG_ENABLE([fuzz], [AS_HELP_STRING([--enable-fuzz], [libFuzzer targets (clang)])])
 AM_CONDITIONAL([ENABLE_FUZZ], [test "$enable_fuzz" = yes])
@@ -81,10 +83,23 @@ AS_IF([test -z "$SAN_CFLAGS"], [
   RK_TRY_FLAGS([HARDEN_LDFLAGS], [-pie -Wl,-z,relro -Wl,-z,now])
   AS_CASE([$CFLAGS], [*-O0*], [HARDEN_CFLAGS=`AS_ECHO(["$HARDEN_CFLAGS"]) | sed 's/-D_FORTIFY_SOURCE=2//'`])])
 
+dnl Optimizations for the default build. Each node handles only a few requests between context switches, so it
+dnl gains noticeably from compact code with direct calls. The objects also contain ordinary machine code, which lets
+dnl all other programs link quickly. Only GCC accepts both LTO flags; they are tested together for that reason.
+AS_IF([test -z "$SAN_CFLAGS"], [
+  RK_TRY_FLAGS([SPEED_CFLAGS], [-fno-plt])
+  AS_CASE([$CFLAGS], [*-O0*], [enable_lto=no])
+  AS_IF([test "$enable_lto" != no],
+    [RK_TRY_FLAGS([LTO_CFLAGS], ["-flto=auto -ffat-lto-objects -fuse-linker-plugin"])])])
+AS_IF([test -n "$LTO_CFLAGS"], [NO_LTO_LDFLAGS=-fno-lto enable_lto=yes], [enable_lto=no])
+
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([SAN_CFLAGS])
 AC_SUBST([HARDEN_CFLAGS])
 AC_SUBST([HARDEN_LDFLAGS])
+AC_SUBST([SPEED_CFLAGS])
+AC_SUBST([LTO_CFLAGS])
+AC_SUBST([NO_LTO_LDFLAGS])
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
-AS_ECHO(["  raftkv $PACKAGE_VERSION: cc=$CC sanitize=$sanitize deep-checks=${enable_deep_checks:-no} werror=${enable_werror:-no} check=$have_check fuzz=${enable_fuzz:-no}"])
+AS_ECHO(["  raftkv $PACKAGE_VERSION: cc=$CC sanitize=$sanitize deep-checks=${enable_deep_checks:-no} werror=${enable_werror:-no} lto=$enable_lto check=$have_check fuzz=${enable_fuzz:-no}"])

@@ -1,5 +1,5 @@
 #!/bin/sh
-# check-includes and check-calls accept a small valid project, and reject each kind of violation in it.
+# check-includes, check-calls and check-pure accept a small valid project, and reject each kind of violation in it.
 set -eu
 scripts=$(cd "${srcdir:-.}/scripts" && pwd)
 work=$(mktemp -d)
@@ -63,3 +63,10 @@ rejects 'call each other' "$scripts/check-calls" calls.a
 
 ${AR:-ar} rc empty.a
 rejects 'has no symbols' "$scripts/check-calls" empty.a
+
+# -- check-pure: an object for link-time optimization has a second symbol table, which omits built-in functions --
+
+echo 'void *malloc(unsigned long); void *get(void) { return malloc(1); }' >impure.c
+${CC:-cc} -Werror -O2 -flto -ffat-lto-objects -c impure.c 2>/dev/null || ${CC:-cc} -w -c impure.c
+${AR:-ar} rc impure.a impure.o
+rejects 'forbidden symbols: malloc' "$scripts/check-pure" impure.a

@@ -209,6 +209,8 @@ void sm_subjects_append(struct rk_bytes command, struct rk_buf *texts)
     if (it.type == SM_COMMAND_ONCE) {
         sm_subjects_append(it.once.command, texts);
     } else {
-        command_add(texts, sm_command_kind((uint8_t)it.type)->name, &it);
+        const struct sm_command_kind *kind = sm_command_kind((uint8_t)it.type);
+        RK_ASSERT(kind != NULL);
+        command_add(texts, kind->name, &it);
     }
 }

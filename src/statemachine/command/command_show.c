@@ -38,6 +38,7 @@ void sm_command_show(struct rk_bytes body, struct rk_json *json)
         rk_json_member_u64(json, "size", body.size);
     } else {
         const struct sm_command_kind *kind = sm_command_kind((uint8_t)command.type);
+        RK_ASSERT(kind != NULL);
         rk_json_member_text(json, "type", kind->name);
         kind->show(&command, json);
     }
