@@ -70,3 +70,8 @@ echo 'void *malloc(unsigned long); void *get(void) { return malloc(1); }' >impur
 ${CC:-cc} -Werror -O2 -flto -ffat-lto-objects -c impure.c 2>/dev/null || ${CC:-cc} -w -c impure.c
 ${AR:-ar} rc impure.a impure.o
 rejects 'forbidden symbols: malloc' "$scripts/check-pure" impure.a
+
+echo 'extern char __start_section[] __attribute__((weak)); char *get(void) { return __start_section; }' >pure.c
+${CC:-cc} -w -c pure.c
+${AR:-ar} rc pure.a pure.o
+"$scripts/check-pure" pure.a
