@@ -240,6 +240,30 @@ START_TEST(frames_of_all_sizes_reach_the_log_unchanged)
 }
 END_TEST
 
+/* The small frames share a block and the large one has its own. */
+START_TEST(rejected_batch_returns_each_frame_to_its_client)
+{
+    static const uint32_t sizes[] = {10, 4000, 20};
+    enum { COUNT = sizeof(sizes) / sizeof(sizes[0]) };
+
+    for (uint32_t i = 0; i < COUNT; i++) {
+        const struct sm_command put = put_of_size(sizes[i]);
+        command_frame_replace(&requests[i].frame, &put);
+        ck_assert_int_eq(add(i), RK_OK);
+    }
+    step_down();
+    proposals_flush(proposals);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        const struct sm_command put = put_of_size(sizes[i]);
+        struct rk_buf expected = command_frame(&put);
+        ck_assert_ptr_eq(client_list_pop(&proposals->returned), &requests[i]);
+        ck_assert_uint_eq(requests[i].frame.size, expected.size);
+        ck_assert_mem_eq(requests[i].frame.data, expected.data, expected.size);
+        rk_buf_done(&expected);
+    }
+}
+END_TEST
+
 TEST_SUITE(proposals)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -256,4 +280,5 @@ TEST_SUITE(proposals)
     tcase_add_test(tcase, rejected_own_command_has_no_entry);
     tcase_add_test(tcase, configuration_follows_the_open_batch);
     tcase_add_test(tcase, frames_of_all_sizes_reach_the_log_unchanged);
+    tcase_add_test(tcase, rejected_batch_returns_each_frame_to_its_client);
 }
