@@ -85,7 +85,7 @@ AS_IF([test -z "$SAN_CFLAGS"], [
 
 dnl Optimizations for the default build. Each node handles only a few requests between context switches, so it
 dnl gains noticeably from compact code with direct calls. The objects also contain ordinary machine code, which lets
-dnl all other programs link quickly. Only GCC accepts both LTO flags; they are tested together for that reason.
+dnl all other programs link quickly. The LTO flags are tested together, because Clang accepts only some of them.
 AS_IF([test -z "$SAN_CFLAGS"], [
   RK_TRY_FLAGS([SPEED_CFLAGS], [-fno-plt])
   AS_CASE([$CFLAGS], [*-O0*], [enable_lto=no])

@@ -166,7 +166,7 @@ enum { OMAP_BATCH_MAX = 32 };
 struct omap_batch {
     uint32_t count;
     struct rk_bytes keys[OMAP_BATCH_MAX];
-    const void *places[OMAP_BATCH_MAX]; /* how far each search has come; in the end, an item */
+    const void *places[OMAP_BATCH_MAX]; /* the current node of each search, finally its item */
 };
 /* Loads the path to each key into the CPU's cache, with `item_size` bytes of the last item that is not after the key.
  * To save cache misses, it compares only parts of the keys, so it may load a nearby item instead. */

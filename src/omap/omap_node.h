@@ -104,7 +104,7 @@ static inline void omap_prefetch(const void *start, size_t size)
     }
 }
 
-/* The first line of each block comes first, so that the page table walks for different blocks overlap too. */
+/* Prefetches `size` bytes of each block, starting with all first cache lines so that the page table walks overlap. */
 static inline void omap_prefetch_each(const void *const *blocks, uint32_t count, size_t size)
 {
     for (uint32_t i = 0; i < count; i++) {

@@ -19,7 +19,7 @@ enum {
     PREFETCH_SIZE_MAX = sizeof(struct omap_node),
 };
 
-/* The spare blocks of one size. A list through the blocks would reveal only one address at a time to prefetch. */
+/* The spare blocks of one size. Unlike a linked list, an array allows several blocks to be prefetched at once. */
 struct stack {
     void **blocks;
     uint32_t count;

@@ -4,8 +4,8 @@
 #include "statemachine/versions/rows.h"
 
 enum {
-    KEY_ITEM_SIZE =
-        320, /* the history copies the old value; the CPU prefetches the rest of a long one */
+    /* The history copies the old value. The CPU prefetches the rest of a long one by itself. */
+    KEY_ITEM_SIZE = 320,
     RECORD_ITEM_SIZE = 128, /* only the head of the previous record is read */
     ROW_KEYS_SIZE_MAX = 8192,
 };
@@ -32,7 +32,7 @@ static bool key_of_put(struct rk_bytes command, struct rk_bytes *ret)
     return true;
 }
 
-/* Prefetches the newest history record of each key, as far as there is room for the keys of the rows. */
+/* Prefetches the newest history record of each key. It stops at the first row key that does not fit in the buffer. */
 static void prefetch_records(const struct omap_node *records, const struct omap_batch *keys)
 {
     uint8_t row_keys[ROW_KEYS_SIZE_MAX];

@@ -12,7 +12,7 @@
 
 struct block {
     uint32_t refs;
-    uint32_t cached_count; /* the entries of the log cache that are in this block */
+    uint32_t cached_count; /* the number of log cache entries in this block */
     size_t size;
     size_t capacity; /* the bytes allocated for `data` */
     uint8_t *data;

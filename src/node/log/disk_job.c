@@ -7,8 +7,8 @@ enum { READ_SIZE_MAX = RK_APPEND_BYTES_TARGET + 2 * RK_FRAME_SIZE_MAX };
 
 struct disk_job *disk_job_new(enum disk_job_type type)
 {
-    struct disk_job *job =
-        rk_heap_alloc(sizeof(*job)); /* calloc() would bypass the thread's cache */
+    /* Not zeroed by the allocator, because glibc's calloc() bypasses its per-thread cache. */
+    struct disk_job *job = rk_heap_alloc(sizeof(*job));
 
     *job = (struct disk_job){.type = type};
     rk_buf_init(&job->frames, READ_SIZE_MAX);

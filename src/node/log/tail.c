@@ -22,7 +22,8 @@ void tail_init(struct tail *tail, struct raft_entry_id last, uint64_t chain)
     };
 }
 
-/* A block can be much larger than its frames, so it counts in full, but only once for all of its entries. */
+/* A block can be much larger than its frames, so it counts in full, but only once for all of its entries.
+ * `entry` itself must not be included in the block's cached_count. */
 static uint64_t cost_of(const struct tail_entry *entry)
 {
     const struct block *block = entry->block;

@@ -98,8 +98,9 @@ void proposals_flush(struct proposals *proposals)
     proposals->growth = 0;
 }
 
-/* Moves the frame to a block, and returns a reference to that block. Small frames share one, because the log cache
- * would free them long after they have left the CPU's cache, which costs more than the copy. */
+/* Moves the frame to a block, and returns a reference to that block. *ret is the frame inside the block.
+ * Small frames are copied to a shared block. With a block each, the log cache would free them long after they have
+ * left the CPU's cache, which costs more than the copy. */
 static struct block *take_frame(struct proposals *proposals, struct rk_buf *frame,
                                 struct rk_bytes *ret)
 {
