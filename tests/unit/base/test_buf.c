@@ -212,12 +212,13 @@ END_TEST
 START_TEST(reserved_room_is_filled_without_moving_the_data)
 {
     rk_buf_append_text(&buf, "head");
-    rk_buf_reserve(&buf, 90);
+    const size_t size = buf.capacity - 1; /* it would fit if the buffer were empty */
+    rk_buf_reserve(&buf, size);
     const uint8_t *data = buf.data;
 
     assert_holds("head");
-    ck_assert_uint_ge(buf.capacity, 94);
-    ck_assert_ptr_eq(rk_buf_extend(&buf, 90), data + 4);
+    ck_assert_uint_ge(buf.capacity, 4 + size);
+    ck_assert_ptr_eq(rk_buf_extend(&buf, size), data + 4);
 }
 END_TEST
 

@@ -76,6 +76,17 @@ START_TEST(committed_entries_are_applied_and_published)
 }
 END_TEST
 
+START_TEST(run_applies_more_entries_than_are_prefetched_at_once)
+{
+    enum { COUNT = 2 * SM_PREFETCH_MAX + 1 };
+
+    append_puts(COUNT, 10);
+    commit_all();
+    fixture_apply();
+    ck_assert_uint_eq(node->context.last_applied, FIRST + COUNT - 1);
+}
+END_TEST
+
 START_TEST(applied_configuration_commits_the_cluster_id)
 {
     const struct membership membership = node->context.membership;
@@ -259,6 +270,7 @@ TEST_SUITE(apply)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, committed_entries_are_applied_and_published);
+    tcase_add_test(tcase, run_applies_more_entries_than_are_prefetched_at_once);
     tcase_add_test(tcase, applied_configuration_commits_the_cluster_id);
     tcase_add_test(tcase, run_stops_at_its_time_limit_and_the_next_is_due);
     tcase_add_test(tcase, entries_that_are_not_in_memory_are_read_from_disk_once);
