@@ -3,7 +3,6 @@
  * again to no effect, so an import that broke off is gone on with by importing once more. */
 #include <string.h>
 
-#include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "cli/input.h"
 #include "cli/kv/kv_batch.h"
@@ -105,19 +104,15 @@ static bool values_are_valid(struct importing *importing, struct rk_bytes docume
 {
     struct kv_file_entry entry;
     struct precheck precheck;
-    struct rk_buf key;
     bool has = kv_file_begin(&importing->file, document) == RK_OK;
 
-    rk_buf_init(&key, RK_KEY_SIZE_MAX);
     precheck_begin(&precheck, importing->cli, "kv import");
     has = has && json_array_size(precheck.schemas) > 0;
     while (has && kv_file_next(&importing->file, &entry, &has) == RK_OK && has) {
-        kv_file_entry_key(&entry, &key);
-        if (precheck_wants(&precheck, rk_buf_bytes(&key))) {
-            (void)precheck_rejects(&precheck, rk_buf_bytes(&key), entry.value);
+        if (precheck_wants(&precheck, entry.stored_key)) {
+            (void)precheck_rejects(&precheck, entry.stored_key, entry.value);
         }
     }
-    rk_buf_done(&key);
     kv_file_done(&importing->file);
     return precheck_end(&precheck);
 }

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/limits.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
@@ -42,6 +41,7 @@ enum rk_status kv_file_begin(struct kv_file *file, struct rk_bytes document)
     rk_buf_init(&file->text, TEXT_SIZE_MAX);
     rk_buf_init(&file->value, RK_VALUE_SIZE_MAX);
     rk_buf_init(&file->key, 2 * RK_KEY_SIZE_MAX);
+    rk_buf_init(&file->decoded_key, TEXT_SIZE_MAX);
     if (rk_json_read(document, &value, &json_fault) != RK_OK) {
         file->number = json_fault.element;
         return fault(file, document.data + json_fault.offset, "", json_fault.reason);
@@ -58,6 +58,7 @@ void kv_file_done(struct kv_file *file)
     rk_buf_done(&file->text);
     rk_buf_done(&file->value);
     rk_buf_done(&file->key);
+    rk_buf_done(&file->decoded_key);
 }
 
 static bool has_control_byte(struct rk_bytes bytes)
@@ -70,12 +71,13 @@ static bool has_control_byte(struct rk_bytes bytes)
     return false;
 }
 
-static bool is_slashes(struct rk_bytes bytes)
+static struct rk_bytes without_leading_slashes(struct rk_bytes key)
 {
-    while (bytes.size > 0 && bytes.data[bytes.size - 1] == '/') {
-        bytes.size--;
+    while (key.size > 0 && *key.data == '/') {
+        key.data++;
+        key.size--;
     }
-    return bytes.size == 0;
+    return key;
 }
 
 /* What a node would refuse is found before anything is sent. */
@@ -96,13 +98,15 @@ static enum rk_status key_check(struct kv_file *file, const struct rk_json_value
 static enum rk_status key_take(struct kv_file *file, const struct rk_json_value *value,
                                struct kv_file_entry *ret)
 {
-    rk_buf_reset(&file->text);
-    const enum rk_status status = rk_json_read_text(value, &file->text);
-    const struct rk_bytes key = status == RK_OK ? rk_buf_bytes(&file->text) : (struct rk_bytes){0};
+    rk_buf_reset(&file->decoded_key);
+    const struct rk_bytes key = rk_json_read_text(value, &file->decoded_key) == RK_OK
+                                    ? rk_buf_bytes(&file->decoded_key)
+                                    : (struct rk_bytes){0};
     ret->key = value->text;
     ret->key_size = key.size;
-    ret->has_slash = key.size > 0 && *key.data == '/';
-    if (ret->has_slash && is_slashes(key)) {
+    ret->stored_key = without_leading_slashes(key);
+    ret->has_slash = ret->stored_key.size < key.size;
+    if (ret->has_slash && ret->stored_key.size == 0) {
         return fault(file, value->text.data, "key", "consists only of slashes");
     }
     return key_check(file, value, "key", key);
@@ -125,6 +129,9 @@ static enum rk_status key_bytes_take(struct kv_file *file, const struct rk_json_
         rk_buf_append_byte(&file->key, '"');
         ret->key = rk_buf_bytes(&file->key);
         ret->key_size = (uint32_t)file->value.size;
+        rk_buf_reset(&file->decoded_key);
+        rk_buf_append(&file->decoded_key, file->value.data, file->value.size);
+        ret->stored_key = rk_buf_bytes(&file->decoded_key);
         ret->is_bytes = true;
     }
     return status;
@@ -171,30 +178,6 @@ static enum rk_status members_take(struct kv_file *file, const struct rk_json_va
     const enum rk_status status = is_bytes ? key_bytes_take(file, &values[KEY_BYTES], ret)
                                            : key_take(file, &values[KEY], ret);
     return status == RK_OK ? value_take(file, &values[VALUE], ret) : status;
-}
-
-void kv_file_entry_key(const struct kv_file_entry *entry, struct rk_buf *ret)
-{
-    struct rk_json_value value;
-    struct rk_json_fault json_fault;
-    struct rk_buf text;
-
-    rk_buf_reset(ret);
-    rk_buf_init(&text, TEXT_SIZE_MAX);
-    const bool is_text = rk_json_read(entry->key, &value, &json_fault) == RK_OK &&
-                         rk_json_read_text(&value, &text) == RK_OK;
-    RK_ASSERT(is_text); /* kv_file_next() has validated the key */
-    if (entry->is_bytes) {
-        const enum rk_status status = rk_base64_decode(rk_buf_bytes(&text), ret);
-        RK_ASSERT(status == RK_OK);
-    } else {
-        size_t slashes = 0;
-        while (text.data[slashes] == '/') {
-            slashes++;
-        }
-        rk_buf_append(ret, text.data + slashes, text.size - slashes);
-    }
-    rk_buf_done(&text);
 }
 
 struct kv_file_position kv_file_tell(const struct kv_file *file)

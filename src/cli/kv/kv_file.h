@@ -18,11 +18,12 @@
 enum { KV_FILE_REASON_SIZE = 256 };
 
 struct kv_file_entry {
-    struct rk_bytes key; /* a JSON text, with its quotes */
-    uint32_t key_size;   /* of what it says */
-    bool is_bytes;       /* and that is base64 */
-    bool has_slash;      /* it begins with one, which the node leaves out */
-    bool has_value;      /* the entry has a "value" field, which may be null */
+    struct rk_bytes key;        /* a JSON text, with its quotes */
+    uint32_t key_size;          /* of what it says */
+    bool is_bytes;              /* and that is base64 */
+    bool has_slash;             /* it begins with one, which the node leaves out */
+    bool has_value;             /* the entry has a "value" field, which may be null */
+    struct rk_bytes stored_key; /* decoded, as the node stores it */
     struct rk_bytes value;
     uint64_t flags;
 };
@@ -37,6 +38,7 @@ struct kv_file {
     struct rk_buf text;
     struct rk_buf value;
     struct rk_buf key; /* in base64, with quotes */
+    struct rk_buf decoded_key;
 };
 
 /* Errors: RK_INVALID (no JSON array; file->reason says where), and then only kv_file_done() may
@@ -48,9 +50,6 @@ void kv_file_done(struct kv_file *file);
  * member. */
 RK_MUST_USE enum rk_status kv_file_next(struct kv_file *file, struct kv_file_entry *ret,
                                         bool *ret_has);
-
-/* Replaces the contents of `ret` with the key under which the node stores an entry. */
-void kv_file_entry_key(const struct kv_file_entry *entry, struct rk_buf *ret);
 
 /* A place between two entries, from which they can be read again. */
 struct kv_file_position {

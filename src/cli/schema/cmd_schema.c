@@ -67,9 +67,9 @@ static void page_print(const struct cli *cli, const struct args *args, const jso
     scan->is_filtered = json_is_true(json_object_get(page, "Filtered"));
 }
 
-/* Repeats the request for each page. Its query must not be empty. */
+/* Repeats the request for each page. Its query must not be empty. With `expects_keys`, warns if no key was checked. */
 static enum cli_exit keys_check(const struct cli *cli, const struct args *args,
-                                const struct change *request)
+                                const struct change *request, bool expects_keys)
 {
     struct scan scan = {.request = *request};
 
@@ -89,7 +89,7 @@ static enum cli_exit keys_check(const struct cli *cli, const struct args *args,
     (void)fflush(cli->out);
     fprintf(cli->err, "Keys checked: %llu. Violations: %llu.\n",
             (unsigned long long)scan.checked_count, (unsigned long long)scan.violations_count);
-    if (scan.checked_count == 0 && args->words_count < 4) { /* not for `schema set` */
+    if (scan.checked_count == 0 && expects_keys) {
         fputs("raftkv: schema check: found no key that has a schema; see `raftkv schema list`\n",
               cli->err);
     }
@@ -101,12 +101,12 @@ static enum cli_exit keys_check(const struct cli *cli, const struct args *args,
 }
 
 static enum cli_exit stored_schemas_check(const struct cli *cli, const struct args *args,
-                                          const char *what)
+                                          const char *what, bool expects_keys)
 {
     struct change request = request_of(what, "GET", check_path, args);
 
     request.query = "?consistent";
-    return keys_check(cli, args, &request);
+    return keys_check(cli, args, &request, expects_keys);
 }
 
 /* -- commands -- */
@@ -123,7 +123,7 @@ static enum cli_exit schema_put(const struct cli *cli, const struct args *args,
     request.query = query;
     request.body = schema;
     if (args_has(args, ARGS_DRY_RUN)) {
-        return keys_check(cli, args, &request);
+        return keys_check(cli, args, &request, false);
     }
     json_t *report = ask(cli, &request);
     if (report == NULL) {
@@ -131,7 +131,7 @@ static enum cli_exit schema_put(const struct cli *cli, const struct args *args,
     }
     json_decref(report);
     /* The report in the response is only the first page, and misses writes that raced with the change. */
-    if (stored_schemas_check(cli, args, request.what) == CLI_REFUSED) {
+    if (stored_schemas_check(cli, args, request.what, false) == CLI_REFUSED) {
         fputs("raftkv: schema set: the schema is set, but the existing keys were not checked\n",
               cli->err);
     }
@@ -242,7 +242,7 @@ enum cli_exit cmd_schema_check(struct cli *cli, const struct args *args)
     struct rk_buf value;
 
     if (args->words_count < 4) {
-        return stored_schemas_check(cli, args, "schema check");
+        return stored_schemas_check(cli, args, "schema check", true);
     }
     rk_buf_init(&value, INPUT_SIZE_MAX);
     const enum cli_exit result = input_read(cli, "schema check", args->words[3], &value) == RK_OK
