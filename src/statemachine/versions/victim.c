@@ -67,16 +67,20 @@ static uint32_t writes_of_top_quarter(const struct samples *samples)
     return found;
 }
 
-static void keep_written(struct samples *samples, uint32_t writes_min)
+/* Returns the samples whose keys reach all three minimums. */
+static struct samples filter(const struct samples *samples, uint64_t count_min, uint64_t size_min,
+                             uint32_t writes_min)
 {
-    uint32_t kept = 0;
+    struct samples kept = {.count = 0};
 
     for (uint32_t i = 0; i < samples->count; i++) {
-        if (writes_if_divisible(&samples->items[i]) >= writes_min) {
-            samples->items[kept++] = samples->items[i];
+        const struct sample *sample = &samples->items[i];
+        if (sample->held.count >= count_min && sample->held.size >= size_min &&
+            sample->writes_count >= writes_min) {
+            kept.items[kept.count++] = *sample;
         }
     }
-    samples->count = kept;
+    return kept;
 }
 
 /* Busy keys count double, so they lose versions before a larger prefix of quiet keys does. */
@@ -175,13 +179,8 @@ static bool choose_largest(const struct samples *samples, uint64_t count_min, ui
                            struct victim *victim)
 {
     const struct sample *key = largest(samples, count_min);
-    uint32_t count = 0;
 
-    for (uint32_t i = 0; i < samples->count; i++) {
-        const struct omap_total *held = &samples->items[i].held;
-        count += held->count >= count_min && held->size >= size_min;
-    }
-    if (key == NULL || 4 * count < samples->count) {
+    if (key == NULL || 4 * filter(samples, count_min, size_min, 0).count < samples->count) {
         return false;
     }
     victim->first = key->key;
@@ -200,7 +199,7 @@ static bool choose_most_written(struct samples *samples, struct victim *victim)
         return false;
     }
     victim->writes_min = writes_count - writes_count / 4;
-    keep_written(samples, victim->writes_min);
+    *samples = filter(samples, 2, 0, victim->writes_min);
     return choose_largest(samples, 2, 0, victim);
 }
 
@@ -208,13 +207,8 @@ static bool choose_most_written(struct samples *samples, struct victim *victim)
  * keys, whose recent records must stay, so this only narrows the candidates and leaves the choice to the other rules. */
 static void spare_rarely_written(struct samples *samples, struct victim *victim)
 {
-    struct samples written = {.count = 0};
+    const struct samples written = filter(samples, 0, 0, WRITES_MIN);
 
-    for (uint32_t i = 0; i < samples->count; i++) {
-        if (samples->items[i].writes_count >= WRITES_MIN) {
-            written.items[written.count++] = samples->items[i];
-        }
-    }
     if (4 * written.count >= samples->count) {
         *samples = written;
         victim->writes_min = WRITES_MIN;
@@ -225,13 +219,8 @@ static void spare_rarely_written(struct samples *samples, struct victim *victim)
  * If such keys have half of the samples, they are the only candidates. */
 static void spare_small_keys(struct samples *samples, struct victim *victim)
 {
-    struct samples large = {.count = 0};
+    const struct samples large = filter(samples, 0, LARGE_SIZE, 0);
 
-    for (uint32_t i = 0; i < samples->count; i++) {
-        if (samples->items[i].held.size >= LARGE_SIZE) {
-            large.items[large.count++] = samples->items[i];
-        }
-    }
     if (2 * large.count >= samples->count) {
         *samples = large;
         victim->size_min = LARGE_SIZE;
@@ -275,17 +264,18 @@ struct victim victim_choose(const struct omap_node *records, uint64_t seed, uint
                                .count_min = BUSY_RECORDS};
     }
     if (counts_writes && writes_of_top_quarter(&samples) >= BUSY_RECORDS) {
-        keep_written(&samples, BUSY_RECORDS);
+        samples = filter(&samples, 2, 0, BUSY_RECORDS);
     }
     const uint32_t total_weight = weight_in(&samples, &victim);
     while (!victim.is_flat && narrow(&samples, total_weight, &victim)) {
     }
-    if (counts_writes ? choose_most_written(&samples, &victim)
-                      : choose_largest(&samples, BUSY_RECORDS, 0, &victim)) {
-        return victim;
-    }
     if (counts_writes) {
+        if (choose_most_written(&samples, &victim)) {
+            return victim;
+        }
         spare_rarely_written(&samples, &victim);
+    } else if (choose_largest(&samples, BUSY_RECORDS, 0, &victim)) {
+        return victim;
     }
     /* Many busy keys with large values fill the history before they can be recognized as busy. */
     if (choose_largest(&samples, 2, LARGE_SIZE, &victim)) {
