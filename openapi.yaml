@@ -641,6 +641,9 @@ paths:
       summary: List the schemas
       description: |
         Lists the prefixes that have a schema. A schema is visible with `key:read` on its prefix.
+
+        If an ACL rule lets the token read only a longer key or prefix, the list also has the schema with the longest
+        prefix that covers that name. Such an entry has no `CreateIndex` or `ModifyIndex`.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"

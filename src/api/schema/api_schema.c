@@ -13,18 +13,58 @@ static const char schema_missing[] = "No schema has this prefix";
 
 /* -- reading -- */
 
-static void schema_render(struct rk_json *json, const struct sm_schema *schema, bool has_text)
+enum detail { DETAIL_FORMAT, DETAIL_INDEXES, DETAIL_TEXT }; /* each includes the previous ones */
+
+static void schema_render(struct rk_json *json, const struct sm_schema *schema, enum detail detail)
 {
     rk_json_object_begin(json);
     rk_json_member_bytes(json, "Prefix", "PrefixBytes", schema->prefix);
     rk_json_member_text(json, "Format", schema->is_yaml ? "yaml" : "json");
-    if (has_text) {
+    if (detail >= DETAIL_TEXT) {
         rk_json_name(json, "Schema");
         rk_json_bytes(json, schema->text);
     }
-    rk_json_member_u64(json, "CreateIndex", schema->create_index);
-    rk_json_member_u64(json, "ModifyIndex", schema->modify_index);
+    if (detail >= DETAIL_INDEXES) {
+        rk_json_member_u64(json, "CreateIndex", schema->create_index);
+        rk_json_member_u64(json, "ModifyIndex", schema->modify_index);
+    }
     rk_json_object_end(json);
+}
+
+/* Whether `prefix` has the first schema that is checked for `key`. */
+static bool is_checked_first(const struct sm_root *root, struct rk_bytes prefix,
+                             struct rk_bytes key)
+{
+    /* The value is not empty, because no schema applies to a folder. */
+    const struct sm_schema_value value = {.key = key, .value = key};
+    struct sm_schema first;
+
+    return sm_schema_first_of(root, &value, &first) && first.prefix.size == prefix.size;
+}
+
+/* Whether the schema of `prefix` is checked first for a readable key that a rule of the token names. The caller can
+ * then learn the prefix and the format by checking a malformed value. access_shows_below() would also reveal a schema
+ * whose violations are always preceded by those of a longer prefix. */
+static bool is_discoverable(const struct api_access *access, const struct sm_root *root,
+                            struct rk_bytes prefix)
+{
+    const struct acl_rights *rights = &access->token.rights;
+
+    for (uint32_t i = 0; i < 2 * rights->count; i++) {
+        const struct rk_bytes rules = rights->rules[i / 2];
+        const struct acl_rule top = {.resource = ACL_KEY, .is_prefix = i % 2 != 0, .name = prefix};
+        for (uint32_t at = acl_rules_rank(rules, &top); at < acl_rules_count(rules); at++) {
+            const struct acl_rule rule = acl_rule_at(rules, at);
+            if (rule.resource != ACL_KEY || !rk_bytes_has_prefix(rule.name, prefix)) {
+                break;
+            }
+            if (is_checked_first(root, prefix, rule.name) &&
+                access_shows(access, ACL_KEY, rule.name)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static void list_finish(struct api_call *call, const struct sm_root *root,
@@ -39,7 +79,9 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
     rk_json_array_begin(&json);
     while (sm_schema_next(root, schema.prefix, &schema)) {
         if (access_shows(call->access, ACL_KEY, schema.prefix)) {
-            schema_render(&json, &schema, false);
+            schema_render(&json, &schema, DETAIL_INDEXES);
+        } else if (is_discoverable(call->access, root, schema.prefix)) {
+            schema_render(&json, &schema, DETAIL_FORMAT);
         }
     }
     rk_json_array_end(&json);
@@ -56,7 +98,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
     (void)ret_streams;
     if (sm_schema_get(root, request_key(call), &schema)) {
         answer_json_begin(call, response, &json);
-        schema_render(&json, &schema, true);
+        schema_render(&json, &schema, DETAIL_TEXT);
     } else {
         answer_text(response, 404, schema_missing);
     }

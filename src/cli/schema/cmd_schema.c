@@ -184,7 +184,11 @@ static void schemas_print(FILE *file, const json_t *schemas)
         output_append_safe(&lines,
                            output_text(json_string_value(json_object_get(schema, "Format"))));
         rk_buf_append_byte(&lines, '\t');
-        rk_buf_append_u64(&lines, reply_take_number(schema, "ModifyIndex"));
+        if (json_object_get(schema, "ModifyIndex") != NULL) {
+            rk_buf_append_u64(&lines, reply_take_number(schema, "ModifyIndex"));
+        } else {
+            rk_buf_append_byte(&lines, '-'); /* the token may not read the prefix */
+        }
         rk_buf_append_byte(&lines, '\n');
     }
     output_tabbed(file, rk_buf_bytes(&lines));
