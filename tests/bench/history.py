@@ -59,6 +59,15 @@ def wait_for_history(cluster: Cluster) -> None:
     wait_for("history to be enabled", lambda: history_config(cluster)["Enabled"])
 
 
+@contextlib.contextmanager
+def clusters_with_and_without_history(build: str) -> Iterator[list[Cluster]]:
+    with clusters_of([build, build]) as clusters:
+        for cluster in clusters:
+            wait_for_history(cluster)
+        ask("PUT", api(clusters[1], "history/config"), b'{"Enabled": false}')
+        yield clusters
+
+
 def write_keys(cluster: Cluster, generation: int) -> None:
     value = base64.b64encode(b"%0*d" % (VALUE_SIZE, generation)).decode()
     for first in range(0, LISTED_KEYS, TXN_OPS):
@@ -88,16 +97,21 @@ def throughput(builds: list[str], name: str, rounds: int, seconds: int, nodes: i
                    "at least 0.93", ratio >= 0.93)]
 
 
+def own_cost(build: str, seconds: int) -> list[Result]:
+    """Separates the cost of history from the other differences between the build and the baseline."""
+    with clusters_with_and_without_history(build) as clusters:
+        enabled, disabled = measure(clusters, PUTS, seconds)
+    return [Result(f"First {seconds} s: ratio to this build with history disabled",
+                   f"{enabled / disabled:.2f}")]
+
+
 def resident_mib(cluster: Cluster) -> float:
     return statistics.median(cluster.resident_kib(place, "RssAnon") for place in range(3)) / 1024
 
 
 def memory(build: str) -> list[Result]:
-    """Writes twice as much as the history may hold. In the second cluster, history is disabled."""
-    with clusters_of([build, build]) as clusters:
-        for cluster in clusters:
-            wait_for_history(cluster)
-        ask("PUT", api(clusters[1], "history/config"), b'{"Enabled": false}')
+    """Writes twice as much as the history may hold."""
+    with clusters_with_and_without_history(build) as clusters:
         limit = history_config(clusters[0])["MaxSize"]
         sizes = []
         for generation in range(2 * limit // (LISTED_KEYS * VALUE_SIZE)):
@@ -163,6 +177,7 @@ def main() -> int:
     results = (throughput(builds, f"First {options.seconds} s", options.rounds, options.seconds)
                + throughput(builds, f"First {options.long_seconds} s", options.long_rounds,
                             options.long_seconds)
+               + own_cost(options.build, options.long_seconds)
                + throughput(builds, f"One node, first {options.long_seconds} s", options.long_rounds,
                             options.long_seconds, nodes=1)
                + memory(options.build) + listing(options.build))
