@@ -7,10 +7,6 @@
 PATH=$RK_BUILD:$PATH
 cd "$WORK" || exit 1
 
-must() {
-    raftkv "$@" || fail "raftkv $*"
-}
-
 says() { # STATUS PATTERN ARGUMENT...
     local said status
     said=$(raftkv "${@:3}" 2>&1)

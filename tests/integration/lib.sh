@@ -79,6 +79,11 @@ fail() {
     exit 1
 }
 
+# must ARGUMENT...: runs the raftkv in PATH, and fails the test if the command fails.
+must() {
+    raftkv "$@" || fail "raftkv $*"
+}
+
 skip() {
     echo "SKIPPED: $*"
     exit 77

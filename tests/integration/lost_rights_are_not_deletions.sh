@@ -8,10 +8,6 @@
 PATH=$RK_BUILD:$PATH
 cd "$WORK" || exit 1
 
-must() {
-    raftkv "$@" >/dev/null || fail "raftkv $*"
-}
-
 # grant KEY_PREFIXES SERVICES NODE_PREFIXES: lists of words, of which "." is the empty name.
 grant() {
     local name

@@ -7,10 +7,6 @@
 PATH=$RK_BUILD:$PATH
 cd "$WORK" || exit 1
 
-must() {
-    raftkv "$@" >/dev/null || fail "raftkv $*"
-}
-
 # refused TEXT ARGUMENT...: with the narrow token, raftkv fails, prints TEXT and writes no key.
 refused() {
     local output status=0
