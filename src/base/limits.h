@@ -28,7 +28,7 @@ enum {
     RK_ADDRESS_SIZE_MAX = 261,  /* host:port; a DNS name is at most 253 bytes */
     RK_PROTOCOL_VERSION = 1,    /* of the peer messages */
     RK_FEATURE_LEVEL_FIRST = 1, /* of a cluster that nobody has raised: statemachine/feature.h */
-    RK_FEATURE_LEVEL_MAX = 8,   /* what this version reads */
+    RK_FEATURE_LEVEL_MAX = 9,   /* what this version reads */
 };
 
 /* What is accepted must replicate: an entry that no append could carry would block the log. */

@@ -83,13 +83,18 @@ static void set_reason(struct node_feature *feature, const struct member *member
     }
 }
 
-/* No command needs SM_EVICTION_LEVEL, so it takes the place of SM_VERSIONS_LEVEL whenever all members support it. */
+/* The levels above SM_VERSIONS_LEVEL improve the rules of key history, so history uses the highest level that all
+ * members support. */
 static uint32_t best_versions_level(const struct node_context *context,
                                     const struct node_peers *peers)
 {
-    return feature_support(context, peers, SM_EVICTION_LEVEL) == FEATURE_SUPPORTED
-               ? SM_EVICTION_LEVEL
-               : SM_VERSIONS_LEVEL;
+    uint32_t level = RK_FEATURE_LEVEL_MAX;
+
+    while (level > SM_VERSIONS_LEVEL &&
+           feature_support(context, peers, level) != FEATURE_SUPPORTED) {
+        level--;
+    }
+    return level;
 }
 
 /* Whether the command enables key history or changes its settings without disabling it. */
@@ -130,7 +135,7 @@ enum rk_status feature_admit(struct node_feature *feature, const struct node_con
                              uint32_t *ret_raise)
 {
     const uint32_t level =
-        sm_feature_level(context->sm) == SM_VERSIONS_LEVEL && configures_history(command)
+        sm_feature_level(context->sm) >= SM_VERSIONS_LEVEL && configures_history(command)
             ? best_versions_level(context, peers)
             : feature_level_of_command(command);
     uint32_t member_level = 0;

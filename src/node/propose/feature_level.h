@@ -4,8 +4,8 @@
  * more than the cluster's level makes the leader raise it, provided that all members, including learners,
  * are reachable and can read the new level. Until then the cluster can be downgraded.
  *
- * Level 8 has no commands of its own. If all members support it, the leader chooses it instead of level 7, and
- * raises a cluster from level 7 when an operator configures key history.
+ * Levels 8 and 9 also change the rules of key history. Instead of level 7, the leader therefore chooses the highest
+ * level that all members support, and it raises the cluster to that level when an operator configures key history.
  *
  * Only the applied level counts. An entry that raises it can be lost before it commits, but then so is
  * every later entry that depends on it.

@@ -112,5 +112,7 @@ const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin, 6);
 const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin, 6);
 const struct sm_command_kind sm_kind_restore_begin_7 = RESTORE(begin, 7);
 const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin, 7);
+const struct sm_command_kind sm_kind_restore_begin_9 = RESTORE(begin, 9);
+const struct sm_command_kind sm_kind_restore_begin_9_keep = RESTORE(begin, 9);
 const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 2);
 const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 2);

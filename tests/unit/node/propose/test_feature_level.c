@@ -109,7 +109,10 @@ static const struct sm_command level_7_commands[] = {
     {.type = SM_COMMAND_RESTORE_BEGIN_7, .restore = {.id = 1, .number = 1}},
 };
 
-enum { LEVEL_7_COMMANDS = sizeof(level_7_commands) / sizeof(level_7_commands[0]) };
+enum {
+    LEVEL_7_COMMANDS = sizeof(level_7_commands) / sizeof(level_7_commands[0]),
+    HISTORY_LEVELS = RK_FEATURE_LEVEL_MAX - SM_VERSIONS_LEVEL + 1,
+};
 
 /* Returns the cluster's level after the command has been admitted. */
 static uint32_t level_after(const struct sm_command *command, uint32_t level_of_n3)
@@ -124,19 +127,21 @@ static uint32_t level_after(const struct sm_command *command, uint32_t level_of_
     return sm_feature_level(context->sm);
 }
 
-START_TEST(level_8_is_chosen_instead_of_7_if_all_members_support_it)
+START_TEST(highest_common_level_is_chosen_instead_of_7)
 {
-    const uint32_t level = _i % 2 == 0 ? SM_VERSIONS_LEVEL : SM_EVICTION_LEVEL;
+    const uint32_t level = SM_VERSIONS_LEVEL + (uint32_t)_i % HISTORY_LEVELS;
 
-    ck_assert_uint_eq(level_after(&level_7_commands[_i / 2], level), level);
+    ck_assert_uint_eq(level_after(&level_7_commands[_i / HISTORY_LEVELS], level), level);
 }
 END_TEST
 
-START_TEST(only_configuring_history_raises_level_7_to_8)
+START_TEST(only_configuring_history_raises_the_level_further)
 {
     ck_assert_uint_eq(level_after(&level_7_commands[0], SM_VERSIONS_LEVEL), SM_VERSIONS_LEVEL);
     ck_assert_uint_eq(level_after(&level_7_commands[_i], SM_EVICTION_LEVEL),
                       _i < 2 ? SM_EVICTION_LEVEL : SM_VERSIONS_LEVEL);
+    ck_assert_uint_eq(level_after(&level_7_commands[_i], RK_FEATURE_LEVEL_MAX),
+                      _i < 2 ? RK_FEATURE_LEVEL_MAX : SM_VERSIONS_LEVEL);
 }
 END_TEST
 
@@ -206,9 +211,10 @@ TEST_SUITE(feature_level)
     tcase_add_test(tcase, limit_of_the_leader_itself_blocks_the_raise);
     tcase_add_test(tcase, new_leader_waits_for_an_unreachable_member_and_then_names_it);
     tcase_add_test(tcase, old_member_is_named_rather_than_an_unreachable_one);
-    tcase_add_loop_test(tcase, level_8_is_chosen_instead_of_7_if_all_members_support_it, 0,
-                        2 * LEVEL_7_COMMANDS);
-    tcase_add_loop_test(tcase, only_configuring_history_raises_level_7_to_8, 0, LEVEL_7_COMMANDS);
+    tcase_add_loop_test(tcase, highest_common_level_is_chosen_instead_of_7, 0,
+                        HISTORY_LEVELS * LEVEL_7_COMMANDS);
+    tcase_add_loop_test(tcase, only_configuring_history_raises_the_level_further, 0,
+                        LEVEL_7_COMMANDS);
     tcase_add_loop_test(tcase, history_is_configured_at_level_7_while_a_member_is_older_or_absent,
                         0, 2);
     tcase_add_test(tcase, command_is_not_forwarded_to_a_leader_that_cannot_read_it);
