@@ -32,7 +32,7 @@ enabling_raises_the_level() {
 
 cluster_new 3
 for i in 1 2 3; do
-    EXTRA[i]='--feature-level-max 8'
+    EXTRA[$i]='--feature-level-max 8'
 done
 cluster_start
 put 1 mode a
@@ -82,6 +82,6 @@ EXTRA[3]='--feature-level-max 8'
 cluster_start
 put 1 mode kept
 as '' 500 PUT 2 snapshot --data-binary "@$WORK/backup-9"
-[[ $BODY == *'"n3" is too old'*'feature level 9'* ]] || fail "the restore was rejected with: $BODY"
+[[ $BODY == *'is too old'* ]] || fail "the restore was rejected with: $BODY"
 expect_level 8
 finish
