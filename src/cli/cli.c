@@ -8,6 +8,7 @@
 #include "cli/flags.h"
 #include "cli/help.h"
 #include "cli/output.h"
+#include "cli/terminal.h"
 #include "cli/violation.h"
 #include "cli/warning.h"
 
@@ -200,7 +201,7 @@ static const char *unwritten_why(int error)
     }
 }
 
-enum cli_exit cli_run(struct cli *cli, const char *addr, int argc, char **argv)
+static enum cli_exit parse_and_run(struct cli *cli, const char *addr, int argc, char **argv)
 {
     struct args args;
     char message[256];
@@ -222,6 +223,15 @@ enum cli_exit cli_run(struct cli *cli, const char *addr, int argc, char **argv)
         fprintf(cli->err, "raftkv: cannot write the output%s\n", unwritten_why(errno));
         result = CLI_REFUSED;
     }
+    return result;
+}
+
+enum cli_exit cli_run(struct cli *cli, const char *addr, int argc, char **argv)
+{
+    terminal_filters_open(&cli->out, &cli->err);
+    const enum cli_exit result = parse_and_run(cli, addr, argc, argv);
+    terminal_filters_close(&cli->out, &cli->err);
+    warning_begin(NULL); /* it may have borrowed a filter */
     return result;
 }
 

@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 
-enum { ENTRY_LINE_SIZE_MAX = 2 << 20 }; /* of the greatest value and key */
+enum { ENTRY_LINE_SIZE_MAX = 5 << 20 }; /* of the greatest value and key, with every byte escaped */
 
 /* Appends the text that `object` has under `name`; nothing where it has none. */
 void entry_append_text(struct rk_buf *line, const json_t *object, const char *name);

@@ -2,10 +2,9 @@
 
 #include <string.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
 
 #include "base/assert.h"
-#include "base/utf8.h"
+#include "cli/terminal.h"
 
 void output_table(struct rk_buf *buf, const char *const *cells, uint32_t rows, uint32_t columns)
 {
@@ -62,7 +61,7 @@ void output_tabbed(FILE *file, struct rk_bytes lines)
 {
     struct cells cells = {.column = 0};
 
-    if (isatty(fileno(file)) == 0) {
+    if (terminal_behind(file) == NULL) {
         output_bytes(file, lines);
         return;
     }
@@ -77,36 +76,42 @@ void output_tabbed(FILE *file, struct rk_bytes lines)
     }
 }
 
+static void append_escaped(struct rk_buf *buf, struct rk_bytes text)
+{
+    char escape[OUTPUT_ESCAPE_SIZE + 1];
+
+    for (uint32_t at = 0; at < text.size;) {
+        const uint32_t size = terminal_printable_size(text.data + at, text.size - at);
+        if (size > 0 && text.data[at] != '\t') { /* a tab would start the next column */
+            rk_buf_append(buf, text.data + at, size);
+            at += size;
+        } else {
+            (void)snprintf(escape, sizeof(escape), "\\x%02x", text.data[at++]);
+            rk_buf_append_text(buf, escape);
+        }
+    }
+}
+
 void output_append_safe(struct rk_buf *buf, struct rk_bytes text)
 {
-    uint32_t size = text.size;
-
-    while (size > 0 && text.data[size - 1] <= ' ') {
-        size--;
+    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
+        text.size--;
     }
-    for (uint32_t i = 0; i < size; i++) {
+    if (terminal_is_output()) {
+        append_escaped(buf, text);
+        return;
+    }
+    for (uint32_t i = 0; i < text.size; i++) {
         const uint8_t byte = text.data[i];
         rk_buf_append_byte(buf, byte < 0x20 || byte == 0x7f ? '?' : byte);
     }
 }
 
-static bool is_printable(const uint8_t *character, uint32_t size)
-{
-    uint32_t code = size == 1 ? character[0] : character[0] & (0x7fU >> size);
-
-    for (uint32_t i = 1; i < size; i++) {
-        code = code << 6 | (character[i] & 0x3fU);
-    }
-    const bool is_control = (code < 0x20 && code != '\t') || (code >= 0x7f && code <= 0x9f);
-    const bool is_bidi = (code >= 0x202a && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
-    return !is_control && !is_bidi && code != 0xfeff;
-}
-
 void output_escaped(FILE *file, struct rk_bytes text)
 {
     for (uint32_t at = 0; at < text.size;) {
-        const uint32_t size = rk_utf8_size(text.data + at, text.size - at);
-        if (size > 0 && is_printable(text.data + at, size)) {
+        const uint32_t size = terminal_printable_size(text.data + at, text.size - at);
+        if (size > 0) {
             fwrite(text.data + at, 1, size, file);
             at += size;
         } else {
@@ -163,9 +168,12 @@ void output_duration(uint64_t time_s, char ret[OUTPUT_DURATION_SIZE])
 
 struct output_size output_size(FILE *file)
 {
+    FILE *terminal = terminal_behind(file);
     struct winsize size = {.ws_col = 0};
 
-    (void)ioctl(fileno(file), TIOCGWINSZ, &size);
+    if (terminal != NULL) {
+        (void)ioctl(fileno(terminal), TIOCGWINSZ, &size);
+    }
     return (struct output_size){.columns = size.ws_col > 0 ? size.ws_col : 80,
                                 .rows = size.ws_row > 0 ? size.ws_row : 24};
 }

@@ -11,7 +11,11 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 
-enum { OUTPUT_COLUMNS_MAX = 12, OUTPUT_DURATION_SIZE = 32 };
+enum {
+    OUTPUT_COLUMNS_MAX = 12,
+    OUTPUT_DURATION_SIZE = 32,
+    OUTPUT_ESCAPE_SIZE = 4, /* of \xNN */
+};
 
 /* Appends rows of `columns` cells each, in columns two blanks apart; nothing is padded at the end
  * of a line. Widths are counted in bytes: names and addresses are ASCII. */
@@ -21,7 +25,8 @@ void output_table(struct rk_buf *buf, const char *const *cells, uint32_t rows, u
  * terminal in columns two blanks apart, with characters of UTF-8 counted once. */
 void output_tabbed(FILE *file, struct rk_bytes lines);
 
-/* Appends `text` with control bytes as '?', without blanks or newlines at its end. */
+/* Appends `text` as part of one line, without its trailing whitespace. Control bytes become '?'. If standard output is a
+ * terminal, the text is instead escaped as by output_escaped(), tabs included, and a byte can take OUTPUT_ESCAPE_SIZE bytes. */
 void output_append_safe(struct rk_buf *buf, struct rk_bytes text);
 
 /* Writes `text` with \xNN for each byte of a control character (other than a tab), of a bidirectional

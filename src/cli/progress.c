@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/output.h"
 #include "cli/screen.h"
+#include "cli/terminal.h"
 
 enum {
     SHOW_MS = 100,
@@ -105,9 +106,9 @@ void progress_line(struct progress *progress, struct progress_mark now, uint32_t
 void progress_say(struct progress *progress, const char *words)
 {
     if (progress->file != NULL) {
-        fprintf(progress->file, "\r%.*s\033[K", (int)output_size(progress->file).columns - 1,
-                words);
-        fflush(progress->file);
+        terminal_control(progress->file, "\r");
+        fprintf(progress->file, "%.*s", (int)output_size(progress->file).columns - 1, words);
+        terminal_control(progress->file, "\033[K");
         progress->is_shown = true;
     }
 }

@@ -16,7 +16,7 @@ static void deny(const struct cli *cli, const char *part, const char *name,
     const size_t size = strlen(name);
     struct rk_buf shown;
 
-    rk_buf_init(&shown, SHOWN_SIZE_MAX + 1);
+    rk_buf_init(&shown, OUTPUT_ESCAPE_SIZE * SHOWN_SIZE_MAX + 1);
     output_append_safe(
         &shown, (struct rk_bytes){.data = (const uint8_t *)name,
                                   .size = size < SHOWN_SIZE_MAX ? (uint32_t)size : SHOWN_SIZE_MAX});

@@ -1,5 +1,6 @@
 #include "cli/screen.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -10,10 +11,12 @@
 #include "base/clock.h"
 #include "cli/output.h"
 #include "cli/signals.h"
+#include "cli/terminal.h"
 
 struct screen {
     struct cli *cli;
     const struct screen_view *view;
+    FILE *terminal; /* not filtered, so that a frame is drawn with one write */
     struct signals signals;
     int keys; /* standard input under another number, since 0 is no interrupt; 0: no terminal */
     struct termios before;
@@ -24,7 +27,7 @@ bool screen_is_usable(FILE *file)
 {
     const char *kind = getenv("TERM");
 
-    return isatty(fileno(file)) != 0 && (kind == NULL || strcmp(kind, "dumb") != 0);
+    return terminal_behind(file) != NULL && (kind == NULL || strcmp(kind, "dumb") != 0);
 }
 
 static void enter(struct screen *screen)
@@ -36,7 +39,8 @@ static void enter(struct screen *screen)
         mode.c_cc[VTIME] = 0;
         (void)tcsetattr(screen->keys, TCSANOW, &mode);
     }
-    fputs("\033[?1049h\033[?25l", screen->cli->out); /* the alternate screen, no cursor */
+    terminal_control(screen->cli->out,
+                     "\033[?1049h\033[?25l"); /* the alternate screen, no cursor */
 }
 
 static void leave(const struct screen *screen)
@@ -44,23 +48,41 @@ static void leave(const struct screen *screen)
     if (screen->keys > 0) {
         (void)tcsetattr(screen->keys, TCSANOW, &screen->before);
     }
-    fputs("\033[?25h\033[?1049l", screen->cli->out);
-    (void)fflush(screen->cli->out);
+    terminal_control(screen->cli->out, "\033[?25h\033[?1049l");
+}
+
+/* Returns the size of the escape sequence at `at` if it only sets a colour, or else 0. */
+static uint32_t colour_size(const struct rk_buf *text, size_t at)
+{
+    size_t end = at + 2;
+
+    if (end >= text->size || memcmp(text->data + at, "\033[", 2) != 0) {
+        return 0;
+    }
+    while (end < text->size && (isdigit(text->data[end]) || text->data[end] == ';')) {
+        end++;
+    }
+    return end < text->size && text->data[end] == 'm' ? (uint32_t)(end + 1 - at) : 0;
 }
 
 /* Draws the line at `at`, and returns where the next begins. */
 static size_t line_draw(FILE *out, const struct rk_buf *text, size_t at, uint32_t columns)
 {
-    bool is_escape = false;
-
-    for (uint32_t used = 0; at < text->size && text->data[at] != '\n'; at++) {
-        const uint8_t byte = text->data[at];
-        is_escape = is_escape || byte == '\033';
-        used += !is_escape && (byte & 0xc0) != 0x80;
-        if (is_escape || used <= columns) {
-            fputc(byte, out);
+    for (uint32_t used = 0; at < text->size && text->data[at] != '\n';) {
+        const uint32_t colour = colour_size(text, at);
+        const uint32_t size =
+            colour > 0 ? colour
+                       : terminal_printable_size(text->data + at, (uint32_t)(text->size - at));
+        const struct rk_bytes piece = {.data = text->data + at, .size = size > 0 ? size : 1};
+        if (colour > 0) {
+            output_bytes(out, piece);
+        } else {
+            used += size > 0 ? 1 : OUTPUT_ESCAPE_SIZE;
+            if (used <= columns) {
+                output_escaped(out, piece);
+            }
         }
-        is_escape = is_escape && byte != 'm';
+        at += piece.size;
     }
     return at + 1;
 }
@@ -68,7 +90,7 @@ static size_t line_draw(FILE *out, const struct rk_buf *text, size_t at, uint32_
 static void draw(const struct screen *screen)
 {
     const struct output_size size = output_size(screen->cli->out);
-    FILE *out = screen->cli->out;
+    FILE *out = screen->terminal;
     struct rk_buf text;
     size_t at = 0;
 
@@ -115,7 +137,7 @@ static void follow(struct screen *screen)
     const int interrupts[CLIENT_INTERRUPTS_MAX] = {screen->signals.fd, screen->keys};
     uint64_t due_ms = rk_monotonic_ms() + SCREEN_REFRESH_MS;
 
-    while (!screen->is_over && ferror(screen->cli->out) == 0) {
+    while (!screen->is_over && ferror(screen->terminal) == 0) {
         draw(screen);
         const uint64_t now_ms = rk_monotonic_ms();
         if (client_rest(interrupts, due_ms > now_ms ? due_ms - now_ms : 0)) {
@@ -131,7 +153,7 @@ static void follow(struct screen *screen)
 
 enum cli_exit screen_run(struct cli *cli, const struct screen_view *view)
 {
-    struct screen screen = {.cli = cli, .view = view};
+    struct screen screen = {.cli = cli, .view = view, .terminal = terminal_behind(cli->out)};
 
     if (signals_take_with_terminal(&screen.signals) != RK_OK) {
         fprintf(cli->err, "raftkv: cannot wait for signals: %s\n", strerror(errno));

@@ -3,6 +3,7 @@
 #include "base/crc32c.h"
 #include "cli/output.h"
 #include "cli/screen.h"
+#include "cli/terminal.h"
 
 enum { WARNINGS_MAX = 50, TEXT_SIZE_MAX = 512 };
 
@@ -39,8 +40,10 @@ void warning_print(struct rk_bytes text)
     rk_buf_init(&line, TEXT_SIZE_MAX);
     output_append_safe(
         &line, printed_count > WARNINGS_MAX ? output_text("more warnings are omitted") : text);
-    /* On a terminal, the line may hold a progress bar. */
-    fputs(screen_is_usable(output) ? "\r\033[Kraftkv: warning: " : "raftkv: warning: ", output);
+    if (screen_is_usable(output)) {
+        terminal_control(output, "\r\033[K"); /* the line may hold a progress bar */
+    }
+    fputs("raftkv: warning: ", output);
     output_bytes(output, rk_buf_bytes(&line));
     fputc('\n', output);
     rk_buf_done(&line);

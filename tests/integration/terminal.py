@@ -2,6 +2,7 @@
 
 PID is that of n1, which RAFTKV_ADDR names; it is killed. Files go to the working directory.
 """
+import contextlib
 import fcntl
 import os
 import re
@@ -62,6 +63,39 @@ def progress_is_shown_only_at_a_terminal():
         assert subprocess.run([RAFTKV, *words.split()], capture_output=True, check=True).stderr == b""
 
 
+def printed_at_a_terminal(*words):
+    terminal = Terminal(*words)
+    os.close(terminal.theirs)
+    printed = b""
+    with contextlib.suppress(OSError):  # reading fails once the command has closed the terminal
+        while data := os.read(terminal.ours, 65536):
+            printed += data
+    terminal.process.wait(DEADLINE_S)
+    os.close(terminal.ours)
+    return printed.decode().replace("\r\x1b[K", "").replace("\r\n", "\n")
+
+
+def users_text_cannot_control_the_terminal():
+    name, shown_name = "a\u009b\u202e\u200f\u00e9", r"a\xc2\x9b\xe2\x80\xae\xe2\x80\x8f" + "\u00e9"
+    text, shown_text = f"\x1b]0;t\x07\r{name}", rf"\x1b]0;t\x07\x0d{shown_name}"
+    for words in (["kv", "put", f"odd/{name}", text], ["service", "register", "odd", "--tag", name]):
+        subprocess.run([RAFTKV, *words], check=True, stdout=subprocess.DEVNULL)
+    for shown, words in ((shown_text, ["kv", "get", f"odd/{name}"]),
+                         (shown_text, ["kv", "get", "odd", "--recurse"]),
+                         (shown_text, ["kv", "grep", "t", "odd/"]),
+                         (shown_text, [text]),
+                         (shown_name, ["kv", "get", name]),
+                         (shown_name, ["kv", "list", "odd/"]),
+                         (shown_name, ["kv", "list", "odd/", "--json"]),
+                         (shown_name, ["kv", "log", "odd", "--recurse"]),
+                         (shown_name, ["kv", "export"]),
+                         (shown_name, ["service", "list"]),
+                         (shown_name, ["service", "instances", "odd"])):
+        printed = printed_at_a_terminal(*words)
+        assert shown in printed and re.sub(r"[\n\t]", "", printed).isprintable(), (words, printed)
+    assert subprocess.check_output([RAFTKV, "kv", "get", f"odd/{name}"]) == text.encode()
+
+
 def top_outlives_its_node_a_stop_and_a_resize():
     top = Terminal("top").shows("All members are healthy")
     os.kill(int(sys.argv[2]), signal.SIGKILL)
@@ -74,5 +108,6 @@ def top_outlives_its_node_a_stop_and_a_resize():
 
 
 progress_is_shown_only_at_a_terminal()
+users_text_cannot_control_the_terminal()
 Terminal("status", "--watch").shows("APPLIED.*APPLIED").leaves_at(b"\x03").ends(-signal.SIGINT)
 top_outlives_its_node_a_stop_and_a_resize()

@@ -159,7 +159,7 @@ static enum standing watch_refused(struct watch *watch, const struct client_resp
                           response);
         return STANDING_DENIED;
     }
-    rk_buf_init(&buf, NOTE_SIZE * 2);
+    rk_buf_init(&buf, (size_t)OUTPUT_ESCAPE_SIZE * NOTE_SIZE);
     rk_buf_append_text(&buf, "waiting: ");
     if (response->status == 0) {
         rk_buf_append_text(&buf, response->error);

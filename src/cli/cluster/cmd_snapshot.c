@@ -1,7 +1,6 @@
 /* raftkv snapshot: backups of the whole state, taken and looked at. */
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/backup_file.h"
 #include "base/text/json_write.h"
@@ -9,6 +8,7 @@
 #include "cli/cluster/backup_disk.h"
 #include "cli/output.h"
 #include "cli/progress.h"
+#include "cli/terminal.h"
 
 enum { SILENCE_S = 30, REPORT_SIZE_MAX = 64 * 1024, DIGITS_SIZE = 24 };
 
@@ -254,7 +254,7 @@ enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
     struct client_response response;
     enum cli_exit result = CLI_REFUSED;
 
-    if (strcmp(args->words[2], "-") == 0 && isatty(fileno(cli->out)) != 0) {
+    if (strcmp(args->words[2], "-") == 0 && terminal_is_output()) {
         return cannot(cli, "save", "-",
                       "refusing to write a binary backup to a terminal: name a file");
     }

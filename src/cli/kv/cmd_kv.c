@@ -14,6 +14,7 @@
 #include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "cli/readable.h"
+#include "cli/terminal.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
 
@@ -160,8 +161,8 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
         return CLI_USAGE;
     }
     /* A script that redirects its input or its errors gets no extra request, output or question. */
-    const bool is_interactive =
-        args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) && isatty(fileno(cli->err)) != 0;
+    const bool is_interactive = args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) &&
+                                terminal_behind(cli->err) != NULL;
     const long long count = is_interactive ? keys_count(cli, kv_operand(args, 0)) : -1;
     if (is_interactive && is_empty(kv_operand(args, 0)) && !whole_store_confirm(cli, args, count)) {
         return CLI_REFUSED;

@@ -1,6 +1,5 @@
 /* raftkv kv get: one value as it is, or all below a prefix, a line each. */
 #include <jansson.h>
-#include <unistd.h>
 
 #include "cli/entry.h"
 #include "cli/history/history_support.h"
@@ -8,13 +7,14 @@
 #include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "cli/readable.h"
+#include "cli/terminal.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
 
 /* The prompt of a shell would stand behind the value. What is no terminal gets the bare bytes. */
-static bool lacks_line_end(const struct cli *cli, struct rk_bytes value)
+static bool lacks_line_end(struct rk_bytes value)
 {
-    return isatty(fileno(cli->out)) != 0 && (value.size == 0 || value.data[value.size - 1] != '\n');
+    return terminal_is_output() && (value.size == 0 || value.data[value.size - 1] != '\n');
 }
 
 static bool entry_print(void *context, struct rk_bytes element)
@@ -78,7 +78,7 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
         return tree_print(cli, rk_buf_bytes(&response->body));
     }
     output_bytes(cli->out, rk_buf_bytes(&response->body));
-    if (args->json || lacks_line_end(cli, rk_buf_bytes(&response->body))) {
+    if (args->json || lacks_line_end(rk_buf_bytes(&response->body))) {
         fputc('\n', cli->out);
     }
     return CLI_DONE;

@@ -129,7 +129,7 @@ static void warn(struct taking *taking, struct rk_bytes key, const char *warning
     json_t *text = json_string(warning);
     struct rk_buf shown;
 
-    rk_buf_init(&shown, (size_t)key.size + 1);
+    rk_buf_init(&shown, OUTPUT_ESCAPE_SIZE * (size_t)key.size + 1);
     output_append_safe(&shown, key);
     rk_buf_append_byte(&shown, '\0');
     if (!json_equal(text, json_object_get(taking->before->warned, (const char *)shown.data))) {

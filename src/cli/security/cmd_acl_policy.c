@@ -1,5 +1,4 @@
 /* raftkv acl policy. What `read` prints is what `create` and `update` take. */
-#include <unistd.h>
 
 #include "cli/input.h"
 #include "cli/output.h"
@@ -45,12 +44,8 @@ static enum cli_exit policy_put(const struct cli *cli, const struct args *args,
 static enum cli_exit rules_print(const struct cli *cli, const json_t *policy)
 {
     const struct rk_bytes rules = output_text(json_string_value(json_object_get(policy, "Rules")));
-    const bool is_terminal = isatty(fileno(cli->out)) != 0;
 
-    for (uint32_t i = 0; i < rules.size; i++) {
-        const uint8_t byte = rules.data[i];
-        fputc(is_terminal && byte < ' ' && byte != '\n' && byte != '\t' ? '?' : byte, cli->out);
-    }
+    output_bytes(cli->out, rules);
     if (rules.size > 0 && rules.data[rules.size - 1] != '\n') {
         fputc('\n', cli->out);
     }

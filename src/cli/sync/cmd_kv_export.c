@@ -1,11 +1,11 @@
 /* raftkv kv export: the keys under a prefix, as JSON or as the files of a directory. */
-#include <unistd.h>
 
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
 #include "cli/output.h"
 #include "cli/sync/directory_write.h"
+#include "cli/terminal.h"
 
 enum { ENTRY_SIZE_MAX = 64 << 20 }; /* a snapshot of Consul can hold values above RaftKV's limit */
 
@@ -59,7 +59,7 @@ static enum cli_exit export_json(const struct cli *cli, const struct args *args,
     struct exporting exporting = {.out = cli->out};
     struct key_source source = {.what = "kv export",
                                 .prefix = prefix,
-                                .progress = isatty(fileno(cli->out)) == 0 ? "exporting" : NULL,
+                                .progress = terminal_is_output() ? NULL : "exporting",
                                 .on_key = on_key,
                                 .context = &exporting};
 

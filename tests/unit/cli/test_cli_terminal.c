@@ -6,6 +6,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "cli/terminal.h"
 #include "unit/cli/cli_run.h"
 
 #define VALUE "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nvalue"
@@ -107,6 +108,48 @@ START_TEST(table_on_a_terminal_has_columns)
 }
 END_TEST
 
+static const struct {
+    const char *text;
+    const char *shown;
+} filtered[] = {
+    {"\033[2Jb", "\\x1b[2Jb"},
+    {"caf\u00e9 \U0001f600\t\u20ac\n", "caf\u00e9 \U0001f600\t\u20ac\n"},
+    {"a\xe2\x80\xaez\xe2\x80\xac", "a\\xe2\\x80\\xaez\\xe2\\x80\\xac"},
+    {"a\xc2\x9b\x9b\x7f", "a\\xc2\\x9b\\x9b\\x7f"},
+    {"a\r\nb\rc\r\r", "a\r\nb\\x0dc\\x0d\\x0d"},
+    {"\xf0\x9f\xc3\xa9\xe2\x82", "\\xf0\\x9f\u00e9\\xe2\\x82"},
+};
+
+/* Standard error is unbuffered, so the filter receives each character in pieces. */
+START_TEST(filter_escapes_text_that_arrives_byte_by_byte)
+{
+    char got[128] = "";
+    size_t got_size = 0;
+    int ours = -1;
+    FILE *out = tmpfile();
+    FILE *err = terminal_open(&ours);
+
+    terminal_filters_open(&out, &err);
+    for (const char *at = filtered[_i].text; *at != '\0'; at++) {
+        fputc(*at, err);
+    }
+    terminal_filters_close(&out, &err);
+    fputc('$', err);
+    fflush(err);
+
+    while (strchr(got, '$') == NULL) {
+        const ssize_t size = read(ours, got + got_size, sizeof(got) - 1 - got_size);
+        ck_assert_int_gt(size, 0);
+        got_size += (size_t)size;
+    }
+    got[got_size - 1] = '\0';
+    ck_assert_str_eq(got, filtered[_i].shown);
+    fclose(out);
+    fclose(err);
+    close(ours);
+}
+END_TEST
+
 START_TEST(backup_is_not_written_to_a_terminal)
 {
     struct http_stub *node = node_start(VALUE);
@@ -195,6 +238,8 @@ void terminal_tests_add(TCase *tcase)
     tcase_add_test(tcase, value_on_a_terminal_ends_its_line);
     tcase_add_loop_test(tcase, table_on_a_terminal_has_columns, 0,
                         sizeof(tables) / sizeof(tables[0]));
+    tcase_add_loop_test(tcase, filter_escapes_text_that_arrives_byte_by_byte, 0,
+                        sizeof(filtered) / sizeof(filtered[0]));
     tcase_add_test(tcase, backup_is_not_written_to_a_terminal);
     tcase_add_test(tcase, value_in_a_pipe_that_nobody_reads_is_said);
     tcase_add_test(tcase, tree_is_a_line_for_each_key);
