@@ -86,8 +86,8 @@
     X(SM_COMMAND_KV_REVERT, 84, sm_kind_kv_revert)                           \
     X(SM_COMMAND_RESTORE_BEGIN_7, 85, sm_kind_restore_begin_7)               \
     X(SM_COMMAND_RESTORE_BEGIN_7_KEEP, 86, sm_kind_restore_begin_7_keep)     \
-    X(SM_COMMAND_RESTORE_BEGIN_9, 87, sm_kind_restore_begin_9)               \
-    X(SM_COMMAND_RESTORE_BEGIN_9_KEEP, 88, sm_kind_restore_begin_9_keep)     \
+    X(SM_COMMAND_RESTORE_BEGIN_N, 87, sm_kind_restore_begin_n)               \
+    X(SM_COMMAND_RESTORE_BEGIN_N_KEEP, 88, sm_kind_restore_begin_n_keep)     \
     X(SM_COMMAND_SCHEMA, 90, sm_kind_schema)                                 \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
@@ -264,24 +264,30 @@ struct sm_command_restore {
     uint64_t id;          /* drawn by who restores: the same in all parts */
     uint64_t number;      /* of a begin: how many records follow; of a record: which, from 1 */
     uint64_t digest;      /* of a begin: of all records */
+    uint32_t level;       /* of a begin that carries it: the backup's feature level */
     uint8_t record_type;  /* of a record: enum sm_image_type ... */
     struct rk_bytes body; /* ... and its body */
 };
+
+static inline bool sm_restore_carries_level(enum sm_command_type type)
+{
+    return type == SM_COMMAND_RESTORE_BEGIN_N || type == SM_COMMAND_RESTORE_BEGIN_N_KEEP;
+}
 
 static inline bool sm_restore_keeps_tokens(enum sm_command_type type)
 {
     return type == SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS ||
            type == SM_COMMAND_RESTORE_BEGIN_6_KEEP || type == SM_COMMAND_RESTORE_BEGIN_7_KEEP ||
-           type == SM_COMMAND_RESTORE_BEGIN_9_KEEP;
+           type == SM_COMMAND_RESTORE_BEGIN_N_KEEP;
 }
 
-/* RESTORE_BEGIN_6, _7 and _9 are for backups of clusters at those feature levels, whose rows older members
- * may be unable to read. */
+/* RESTORE_BEGIN_6 and RESTORE_BEGIN_7 are for backups of clusters at those feature levels, whose rows older members
+ * may be unable to read. From level 9 on, RESTORE_BEGIN_N carries the backup's level as a field. */
 static inline bool sm_command_begins_restore(enum sm_command_type type)
 {
     return type == SM_COMMAND_RESTORE_BEGIN || type == SM_COMMAND_RESTORE_BEGIN_REGISTRY ||
            type == SM_COMMAND_RESTORE_BEGIN_6 || type == SM_COMMAND_RESTORE_BEGIN_7 ||
-           type == SM_COMMAND_RESTORE_BEGIN_9 || sm_restore_keeps_tokens(type);
+           type == SM_COMMAND_RESTORE_BEGIN_N || sm_restore_keeps_tokens(type);
 }
 
 /* Refused, where it must exist: SM_NODE_UNKNOWN, SM_SERVICE_UNKNOWN, SM_CHECK_UNKNOWN. */

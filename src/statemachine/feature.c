@@ -23,12 +23,25 @@ static uint32_t level_of_once(struct rk_bytes command, uint32_t level)
     return inside > level ? inside : level;
 }
 
+static uint32_t level_of_restore(struct rk_bytes command, uint32_t level)
+{
+    struct sm_command begin;
+
+    if (sm_command_decode(command, &begin) != RK_OK) {
+        return 0;
+    }
+    return begin.restore.level > level ? begin.restore.level : level;
+}
+
 static inline uint32_t level_of_unguarded(struct rk_bytes command)
 {
     if (command.size < 2) {
         return 0;
     }
     const uint32_t level = level_of(command.data[0], command.data[1]);
+    if (level != 0 && sm_restore_carries_level((enum sm_command_type)command.data[0])) {
+        return level_of_restore(command, level);
+    }
     return level != 0 && command.data[0] == SM_COMMAND_ONCE ? level_of_once(command, level) : level;
 }
 

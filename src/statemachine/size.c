@@ -235,8 +235,8 @@ static void decode(struct rk_bytes bytes, struct sm_command *ret)
     case SM_COMMAND_RESTORE_END:               \
     case SM_COMMAND_RESTORE_BEGIN_7:           \
     case SM_COMMAND_RESTORE_BEGIN_7_KEEP:      \
-    case SM_COMMAND_RESTORE_BEGIN_9:           \
-    case SM_COMMAND_RESTORE_BEGIN_9_KEEP:      \
+    case SM_COMMAND_RESTORE_BEGIN_N:           \
+    case SM_COMMAND_RESTORE_BEGIN_N_KEEP:      \
     case SM_COMMAND_VERSIONS_CONFIG:           \
     case SM_COMMAND_VERSIONS_TRIM:             \
     case SM_COMMAND_KV_FORGET:                 \

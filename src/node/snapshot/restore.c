@@ -106,7 +106,7 @@ void restore_begin(struct node_restore *restore, struct client_request *request)
 static enum sm_command_type begin_type(const struct backup_summary *summary, bool keeps_tokens)
 {
     if (summary->feature_level >= 9) {
-        return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_9_KEEP : SM_COMMAND_RESTORE_BEGIN_9;
+        return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_N_KEEP : SM_COMMAND_RESTORE_BEGIN_N;
     }
     if (summary->feature_level >= 7) { /* level 8 stores the same records as level 7 */
         return keeps_tokens ? SM_COMMAND_RESTORE_BEGIN_7_KEEP : SM_COMMAND_RESTORE_BEGIN_7;
@@ -129,8 +129,10 @@ static void send_begin(struct node_restore *restore)
 
     progress->id = rk_prng_next(restore->env->consensus->prng) | 1;
     progress->records_count = summary->restored_count;
-    command.restore = (struct sm_command_restore){
-        .id = progress->id, .number = summary->restored_count, .digest = summary->restored_digest};
+    command.restore = (struct sm_command_restore){.id = progress->id,
+                                                  .number = summary->restored_count,
+                                                  .digest = summary->restored_digest,
+                                                  .level = summary->feature_level};
     rk_log(RK_LOG_WARN, "restore", "begins", RK_U64("records", progress->records_count),
            RK_U64("keys", summary->keys_count), RK_TEXT("from_node", summary->about.node),
            RK_U64("of_index", summary->about.id.index), RK_END);

@@ -150,8 +150,8 @@ static bool is_logout(const struct sm_authorizer *auth, const struct sm_command 
     case SM_COMMAND_VERSIONS_TRIM:             \
     case SM_COMMAND_RESTORE_BEGIN_7:           \
     case SM_COMMAND_RESTORE_BEGIN_7_KEEP:      \
-    case SM_COMMAND_RESTORE_BEGIN_9:           \
-    case SM_COMMAND_RESTORE_BEGIN_9_KEEP:      \
+    case SM_COMMAND_RESTORE_BEGIN_N:           \
+    case SM_COMMAND_RESTORE_BEGIN_N_KEEP:      \
     case SM_COMMAND_ACL_BOOTSTRAP:             \
     case SM_COMMAND_ACL_LOGIN:                 \
     case SM_COMMAND_ACL_PURGE:                 \

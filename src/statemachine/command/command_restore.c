@@ -4,20 +4,27 @@
  *    4 u64 id                     4 u64 id                  4 u64 id
  *   12 u64 count of records      12 u64 number
  *   20 u64 digest                20 u32 type, 24 body
+ *   28 u32 feature level, only in RESTORE_BEGIN_N and RESTORE_BEGIN_N_KEEP
  */
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
 enum {
     BEGIN_SIZE = 28,
+    BEGIN_N_SIZE = 32,
     RECORD_FIXED_SIZE = 24,
     END_SIZE = 12,
 };
 
+static uint32_t begin_size(enum sm_command_type type)
+{
+    return sm_restore_carries_level(type) ? BEGIN_N_SIZE : BEGIN_SIZE;
+}
+
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
     const struct sm_command_restore *restore = &command->restore;
-    uint8_t fixed[BEGIN_SIZE];
+    uint8_t fixed[BEGIN_N_SIZE];
 
     sm_command_head(fixed, command->type, 0);
     rk_le_put_u64(&fixed[4], restore->id);
@@ -28,7 +35,8 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     rk_le_put_u64(&fixed[12], restore->number);
     if (sm_command_begins_restore(command->type)) {
         rk_le_put_u64(&fixed[20], restore->digest);
-        rk_buf_append(buf, fixed, BEGIN_SIZE);
+        rk_le_put_u32(&fixed[28], restore->level);
+        rk_buf_append(buf, fixed, begin_size(command->type));
         return;
     }
     rk_le_put_u32(&fixed[20], restore->record_type);
@@ -44,12 +52,13 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 
     if (type == SM_COMMAND_RESTORE_END ? bytes.size != END_SIZE
         : is_record                    ? bytes.size < RECORD_FIXED_SIZE
-                                       : bytes.size != BEGIN_SIZE) {
+                                       : bytes.size != begin_size(type)) {
         return RK_CORRUPT;
     }
     restore.id = rk_le_u64(&bytes.data[4]);
     restore.number = type == SM_COMMAND_RESTORE_END ? 0 : rk_le_u64(&bytes.data[12]);
     restore.digest = sm_command_begins_restore(type) ? rk_le_u64(&bytes.data[20]) : 0;
+    restore.level = sm_restore_carries_level(type) ? rk_le_u32(&bytes.data[28]) : 0;
     if (restore.number > SM_RESTORE_RECORDS_MAX) {
         return RK_CORRUPT;
     }
@@ -94,6 +103,9 @@ static void show(const struct sm_command *command, struct rk_json *json)
     if (sm_restore_keeps_tokens(command->type)) {
         rk_json_member_bool(json, "keep_tokens", true);
     }
+    if (sm_restore_carries_level(command->type)) {
+        rk_json_member_u64(json, "level", command->restore.level);
+    }
     rk_json_member_u64(json, "number", command->restore.number);
     rk_json_member_u64(json, "record_type", command->restore.record_type);
     rk_json_member_u64(json, "record_size", command->restore.body.size);
@@ -112,7 +124,7 @@ const struct sm_command_kind sm_kind_restore_begin_6 = RESTORE(begin, 6);
 const struct sm_command_kind sm_kind_restore_begin_6_keep = RESTORE(begin, 6);
 const struct sm_command_kind sm_kind_restore_begin_7 = RESTORE(begin, 7);
 const struct sm_command_kind sm_kind_restore_begin_7_keep = RESTORE(begin, 7);
-const struct sm_command_kind sm_kind_restore_begin_9 = RESTORE(begin, 9);
-const struct sm_command_kind sm_kind_restore_begin_9_keep = RESTORE(begin, 9);
+const struct sm_command_kind sm_kind_restore_begin_n = RESTORE(begin, 9);
+const struct sm_command_kind sm_kind_restore_begin_n_keep = RESTORE(begin, 9);
 const struct sm_command_kind sm_kind_restore_record = RESTORE(record, 2);
 const struct sm_command_kind sm_kind_restore_end = RESTORE(end, 2);

@@ -85,6 +85,17 @@ START_TEST(a_command_that_is_not_known_has_no_level)
 }
 END_TEST
 
+START_TEST(a_restore_needs_the_level_of_its_backup)
+{
+    const struct sm_command command = {.type = _i % 2 == 0 ? SM_COMMAND_RESTORE_BEGIN_N
+                                                           : SM_COMMAND_RESTORE_BEGIN_N_KEEP,
+                                       .restore = {.id = 1, .level = 9 + (uint32_t)_i / 2}};
+
+    sm_command_encode(&command, &buf);
+    ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), command.restore.level);
+}
+END_TEST
+
 START_TEST(a_raise_needs_the_second_level)
 {
     const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 2};
@@ -219,6 +230,7 @@ TEST_SUITE(feature)
     tcase_add_test(tcase, commands_of_the_first_version_need_the_first_level);
     tcase_add_test(tcase, this_version_reads_its_own_commands);
     tcase_add_test(tcase, a_command_that_is_not_known_has_no_level);
+    tcase_add_loop_test(tcase, a_restore_needs_the_level_of_its_backup, 0, 4);
     tcase_add_test(tcase, a_raise_needs_the_second_level);
     tcase_add_test(tcase, what_is_done_once_needs_what_is_inside);
     tcase_add_test(tcase, configurations_of_both_versions_need_the_first_level);
