@@ -7119,13 +7119,13 @@ components:
           description: The name of the auth method. It cannot be changed.
         Selector:
           type: string
-          description: A filter expression over `value.NAME` and `list.NAME`. An empty selector matches every login.
+          description: A filter expression over `value.NAME` and `list.NAME`, which the auth method must map. An empty selector matches every login.
         BindType:
           type: string
           description: One of `service`, `node`, `role` and `policy`.
         BindName:
           type: string
-          description: The name of the identity, role or policy. It may contain `${value.NAME}`.
+          description: The name of the identity, role or policy. It may contain `${value.NAME}`, which is replaced by that attribute in lowercase.
         CreateIndex:
           type: integer
         ModifyIndex:

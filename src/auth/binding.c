@@ -1,52 +1,24 @@
 #include "auth/binding.h"
 
+#include "auth/identity.h"
 #include "auth/jose.h"
 #include "base/ascii.h"
 #include "filter/filter.h"
 
 static const char shape[] = "{\"value\":{\"*\":\"\"},\"list\":{\"*\":[\"\"]}}";
+static const struct rk_bytes list_map = {.data = (const uint8_t *)"list", .size = 4};
 
-bool auth_selector_check(struct rk_bytes selector, struct rk_buf *why)
-{
-    struct filter_fault fault;
-
-    if (selector.size == 0) {
-        return true;
-    }
-    struct filter *filter = filter_new(selector, shape, &fault);
-    if (filter == NULL) {
-        rk_buf_append_text(why, fault.reason);
-        rk_buf_append_text(why, ", at character ");
-        rk_buf_append_u64(why, fault.at);
-        return false;
-    }
-    filter_free(filter);
-    return true;
-}
-
-bool auth_selector_matches(struct rk_bytes selector, struct rk_bytes identity)
-{
-    struct filter_fault fault;
-
-    if (selector.size == 0) {
-        return true;
-    }
-    struct filter *filter = filter_new(selector, shape, &fault);
-    const bool matches = filter != NULL && filter_takes(filter, identity);
-    filter_free(filter);
-    return matches;
-}
-
-static bool is_mapped(const struct auth_config *config, struct rk_bytes attribute)
+static bool is_mapped(const struct auth_config *config, enum auth_setting mappings,
+                      struct rk_bytes attribute)
 {
     struct rk_json_walk walk;
     struct rk_bytes claim;
     struct rk_json_value target;
 
-    if (config->settings[AUTH_MAPPINGS].kind == RK_JSON_NULL) {
+    if (config->settings[mappings].kind == RK_JSON_NULL) {
         return false;
     }
-    rk_json_walk_begin(&walk, &config->settings[AUTH_MAPPINGS]);
+    rk_json_walk_begin(&walk, &config->settings[mappings]);
     while (rk_json_walk_member(&walk, &claim, &target)) {
         if (jose_string_equals(&target, attribute)) {
             return true;
@@ -54,6 +26,8 @@ static bool is_mapped(const struct auth_config *config, struct rk_bytes attribut
     }
     return false;
 }
+
+/* --- name templates --- */
 
 /* Returns NAME if the expression is value.NAME between optional spaces, and otherwise nothing. */
 static struct rk_bytes attribute_of(struct rk_bytes expression)
@@ -74,36 +48,33 @@ static struct rk_bytes attribute_of(struct rk_bytes expression)
     return (struct rk_bytes){expression.data + prefix_size, expression.size - prefix_size};
 }
 
-/* Returns NULL, or what is wrong with the expression. */
-static const char *expression_write(struct rk_bytes expression, const struct auth_config *config,
-                                    struct rk_bytes identity, struct rk_buf *name)
+/* Appends the attribute in lowercase. Returns true if it had uppercase letters. */
+static bool attribute_write(struct rk_bytes attribute, struct rk_bytes identity,
+                            struct rk_buf *name)
 {
-    const struct rk_bytes attribute = attribute_of(expression);
     const size_t start = name->size;
     struct rk_json_value object;
+    bool has_uppercase = false;
 
-    if (attribute.size == 0 || !is_mapped(config, attribute)) {
-        return "} is not a value in the auth method's ClaimMappings";
-    }
     if (!jose_object_read(identity, &object)) {
         rk_buf_append_byte(name, 'x');
-        return NULL;
+        return false;
     }
     const struct rk_json_value values = jose_member(&object, "value");
     const struct rk_json_value value = jose_member_bytes(&values, attribute);
     jose_string_append(&value, name);
-    /* Converting the case would give the workload "Web" the permissions of the workload "web". */
     for (size_t at = start; at < name->size; at++) {
-        if (rk_ascii_lower(name->data[at]) != name->data[at]) {
-            return "} contains uppercase characters";
-        }
+        has_uppercase = has_uppercase || rk_ascii_lower(name->data[at]) != name->data[at];
+        name->data[at] = rk_ascii_lower(name->data[at]);
     }
-    return NULL;
+    return has_uppercase;
 }
 
-bool auth_bind_name_write(struct rk_bytes template, const struct auth_config *config,
-                          struct rk_bytes identity, struct rk_buf *name, struct rk_buf *why)
+static bool template_write(struct rk_bytes template, const struct auth_config *config,
+                           struct rk_bytes identity, struct rk_buf *name, struct rk_buf *why,
+                           bool *ret_is_lowered)
 {
+    *ret_is_lowered = false;
     for (uint32_t at = 0; at < template.size; at++) {
         const uint8_t *start = template.data + at;
         if (template.size - at < 2 || memcmp(start, "${", 2) != 0) {
@@ -116,17 +87,98 @@ bool auth_bind_name_write(struct rk_bytes template, const struct auth_config *co
             return false;
         }
         const uint32_t size = (uint32_t)(end - start);
-        const char *problem =
-            expression_write((struct rk_bytes){start + 2, size - 2}, config, identity, name);
-        if (problem != NULL) {
+        const struct rk_bytes attribute = attribute_of((struct rk_bytes){start + 2, size - 2});
+        if (attribute.size == 0 || !is_mapped(config, AUTH_MAPPINGS, attribute)) {
             rk_buf_append(why, start, size);
-            rk_buf_append_text(why, problem);
+            rk_buf_append_text(why, "} is not a value in the auth method's ClaimMappings");
             return false;
         }
+        *ret_is_lowered = attribute_write(attribute, identity, name) || *ret_is_lowered;
         at += size;
     }
     if (name->overflowed) {
         rk_buf_append_text(why, "the name is too long");
     }
     return !name->overflowed;
+}
+
+bool auth_bind_name_write(struct rk_bytes template, const struct auth_config *config,
+                          struct rk_bytes identity, struct rk_buf *name, struct rk_buf *why)
+{
+    bool is_lowered = false;
+
+    return template_write(template, config, identity, name, why, &is_lowered);
+}
+
+/* --- selectors --- */
+
+/* An unmapped attribute is absent from every identity, so a negated condition on it would admit everybody. */
+static bool attributes_check(const struct filter *filter, const struct auth_config *config,
+                             struct rk_buf *why)
+{
+    struct filter_key key;
+
+    for (uint32_t position = 0; filter_key_next(filter, &position, &key);) {
+        const bool is_list = rk_bytes_has_prefix(key.map, list_map);
+        if (!is_mapped(config, is_list ? AUTH_LIST_MAPPINGS : AUTH_MAPPINGS, key.name)) {
+            rk_buf_append_text(why, is_list ? "list." : "value.");
+            rk_buf_append(why, key.name.data, key.name.size);
+            rk_buf_append_text(why, " is not in the auth method's ");
+            rk_buf_append_text(why, is_list ? "ListClaimMappings" : "ClaimMappings");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns NULL if the selector is invalid. */
+static struct filter *selector_parse(struct rk_bytes selector, const struct auth_config *config,
+                                     struct rk_buf *why)
+{
+    struct filter_fault fault;
+    struct filter *filter = filter_new(selector, shape, &fault);
+
+    if (filter == NULL) {
+        rk_buf_append_text(why, fault.reason);
+        rk_buf_append_text(why, ", at character ");
+        rk_buf_append_u64(why, fault.at);
+    } else if (!attributes_check(filter, config, why)) {
+        filter_free(filter);
+        return NULL;
+    }
+    return filter;
+}
+
+bool auth_selector_check(struct rk_bytes selector, const struct auth_config *config,
+                         struct rk_buf *why)
+{
+    if (selector.size == 0) {
+        return true;
+    }
+    struct filter *filter = selector_parse(selector, config, why);
+    const bool is_valid = filter != NULL;
+    filter_free(filter);
+    return is_valid;
+}
+
+bool auth_rule_matches(struct rk_bytes selector, struct rk_bytes template,
+                       const struct auth_config *config, struct rk_bytes identity)
+{
+    struct rk_buf unused;
+    bool is_lowered = false;
+
+    if (selector.size == 0) {
+        return true;
+    }
+    rk_buf_init(&unused, AUTH_IDENTITY_SIZE_MAX);
+    struct filter *filter = selector_parse(selector, config, &unused);
+    bool matches = filter != NULL && filter_takes(filter, identity);
+    /* The claim "Admin" yields the name "admin", so a selector that excludes "admin" must exclude it too. */
+    if (matches && template_write(template, config, identity, &unused, &unused, &is_lowered) &&
+        is_lowered) {
+        matches = filter_takes_either_case(filter, identity);
+    }
+    filter_free(filter);
+    rk_buf_done(&unused);
+    return matches;
 }

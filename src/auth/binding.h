@@ -7,12 +7,16 @@
 
 #include "auth/config.h"
 
-bool auth_selector_check(struct rk_bytes selector, struct rk_buf *why);
-/* An empty selector matches every identity, and an invalid one matches none. */
-bool auth_selector_matches(struct rk_bytes selector, struct rk_bytes identity);
+/* A selector may name only attributes that `config` maps. */
+bool auth_selector_check(struct rk_bytes selector, const struct auth_config *config,
+                         struct rk_buf *why);
+/* Returns whether the rule with this selector and name template applies to `identity`. An empty selector matches
+ * every identity, and one that fails auth_selector_check() matches none. */
+bool auth_rule_matches(struct rk_bytes selector, struct rk_bytes template,
+                       const struct auth_config *config, struct rk_bytes identity);
 
-/* Appends `template` to `name`, with each ${value.NAME} replaced by that attribute. NAME must be a target of the
- * ClaimMappings of `config`. An empty `identity` yields a sample name, for validating a new rule. */
+/* Appends `template` to `name`, with each ${value.NAME} replaced by that attribute in lowercase. NAME must be a target
+ * of the ClaimMappings of `config`. An empty `identity` yields a sample name, for validating a new rule. */
 bool auth_bind_name_write(struct rk_bytes template, const struct auth_config *config,
                           struct rk_bytes identity, struct rk_buf *name, struct rk_buf *why);
 

@@ -146,8 +146,10 @@ gnutls_pubkey_t auth_key_from_jwk(const struct rk_json_value *jwk,
     const struct rk_json_value name = jose_member(jwk, "alg");
     struct rk_buf buffers[2];
 
-    if ((use.kind != RK_JSON_NULL && !jose_string_is(&use, "sig")) ||
-        (name.kind != RK_JSON_NULL && !jose_string_is(&name, algorithm->name))) {
+    /* A SPIFFE bundle marks its JWT keys as "jwt-svid", and its certificate authorities as "x509-svid". */
+    const bool signs_jwts =
+        use.kind == RK_JSON_NULL || jose_string_is(&use, "sig") || jose_string_is(&use, "jwt-svid");
+    if (!signs_jwts || (name.kind != RK_JSON_NULL && !jose_string_is(&name, algorithm->name))) {
         return NULL;
     }
     rk_buf_init(&buffers[0], RSA_BITS_MAX / 8 + 3);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "filter/internal.h"
@@ -61,6 +62,18 @@ static bool text_holds(struct filter_match *match, struct rk_bytes text)
         return regexp_matches(match->regexp, text);
     }
     return false;
+}
+
+static bool lowercase_holds(struct filter_match *match, struct rk_bytes text)
+{
+    uint8_t *lower = rk_heap_alloc((size_t)text.size + 1);
+
+    for (uint32_t i = 0; i < text.size; i++) {
+        lower[i] = rk_ascii_lower(text.data[i]);
+    }
+    const bool result = text_holds(match, (struct rk_bytes){.data = lower, .size = text.size});
+    rk_heap_free(lower);
+    return result;
 }
 
 static bool list_holds(struct filter *filter, const struct filter_match *match,
@@ -123,7 +136,8 @@ static bool holds(struct filter *filter, struct filter_match *match,
     case RK_JSON_NUMBER:
         return number_holds(match, value);
     case RK_JSON_TEXT:
-        return text_holds(match, filter_text_of(filter, value));
+        return text_holds(match, filter_text_of(filter, value)) ||
+               (filter->tries_lowercase && lowercase_holds(match, filter_text_of(filter, value)));
     case RK_JSON_ARRAY:
         return list_holds(filter, match, value);
     case RK_JSON_OBJECT:
@@ -184,6 +198,32 @@ bool filter_takes(struct filter *filter, struct rk_bytes item)
         }
     }
     return result;
+}
+
+bool filter_takes_either_case(struct filter *filter, struct rk_bytes item)
+{
+    filter->tries_lowercase = true;
+    const bool result = filter_takes(filter, item);
+    filter->tries_lowercase = false;
+    return result;
+}
+
+bool filter_key_next(const struct filter *filter, uint32_t *position, struct filter_key *ret)
+{
+    while (*position < filter->matches_count) {
+        const struct filter_match *match = &filter->matches[(*position)++];
+        const struct rk_bytes *parts = &filter->parts[match->parts];
+        if (match->is_key && match->parts_count == 2) {
+            *ret = (struct filter_key){.map = parts[0], .name = parts[1]};
+            return true;
+        }
+        if (match->parts_count == 1 && match->kind == RK_JSON_OBJECT &&
+            match->operator== FILTER_HOLDS) {
+            *ret = (struct filter_key){.map = parts[0], .name = match->value};
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct filter *filter_alloc(struct rk_bytes text)

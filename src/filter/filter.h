@@ -34,5 +34,15 @@ void filter_free(struct filter *filter); /* NULL: nothing */
 
 /* `item` is well-formed JSON. */
 bool filter_takes(struct filter *filter, struct rk_bytes item);
+/* The same, but a string field also counts as equal to, containing or matching a value if its lowercase form does. */
+bool filter_takes_either_case(struct filter *filter, struct rk_bytes item);
+
+/* A key of a top-level map, which a comparison names as MAP.KEY, MAP["KEY"] or "KEY" in MAP. Points into the filter. */
+struct filter_key {
+    struct rk_bytes map;
+    struct rk_bytes name;
+};
+/* Iterates over these keys. *position starts at 0. */
+bool filter_key_next(const struct filter *filter, uint32_t *position, struct filter_key *ret);
 
 #endif

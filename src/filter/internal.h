@@ -44,6 +44,7 @@ struct filter {
     uint32_t matches_count;
     uint32_t steps_count;
     struct rk_buf unescaped; /* of the item that is being looked at */
+    bool tries_lowercase;    /* during filter_takes_either_case() */
 };
 
 /* What a member's name or a text says; lent, until the next call where it has escapes. */

@@ -25,8 +25,9 @@ static void claims_try(const struct rk_bytes *lines, const struct auth_config *c
     rk_buf_init(&name, 256);
     if (auth_identity_write(config, &jwt.claims, &identity, why)) {
         RK_ASSERT(jose_object_read(rk_buf_bytes(&identity), &parsed));
-        RK_ASSERT(!auth_selector_matches(lines[SELECTOR], rk_buf_bytes(&identity)) ||
-                  auth_selector_check(lines[SELECTOR], why));
+        RK_ASSERT(
+            !auth_rule_matches(lines[SELECTOR], lines[TEMPLATE], config, rk_buf_bytes(&identity)) ||
+            auth_selector_check(lines[SELECTOR], config, why));
         (void)auth_bind_name_write(lines[TEMPLATE], config, rk_buf_bytes(&identity), &name, why);
     }
     rk_buf_done(&identity);

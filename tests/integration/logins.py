@@ -121,14 +121,14 @@ class Logins(unittest.TestCase):
         cls.rsa = Key("RS256")
         cls.key = Key("ES256")
 
-    def call(self, status, method, path, body=None, token=ADMIN, node=0):
+    def call(self, status, method, path, body=None, token=ADMIN, node=0, warning=None):
         connection = http.client.HTTPConnection(NODES[node], timeout=120)
         connection.request(method, "/v1/" + path, body and json.dumps(body), {"X-Consul-Token": token})
         response = connection.getresponse()
         text = response.read().decode()
         connection.close()
         self.assertEqual(response.status, status, text)
-        self.assertIsNone(response.getheader("X-Raftkv-Warning"))
+        self.assertEqual(response.getheader("X-Raftkv-Warning"), warning)
         return json.loads(text) if response.getheader("Content-Type") == "application/json" else text
 
     def config(self, **settings):
@@ -229,8 +229,47 @@ class Logins(unittest.TestCase):
             self.assertIn("Permission denied", self.login(403, self.method(rules=rules), self.key.jwt()))
         self.assertIn("ACL not found", self.login(403, "missing", self.key.jwt()))
         method = self.method()
-        for name in "Web", "a b", "", 'x" { policy = "write" }', "x" * 300:
+        for name in "a b", "", 'x" { policy = "write" }', "x" * 300:
             self.assertIn("bind name", self.login(403, method, self.key.jwt(sub=name)))
+
+    def services(self, method, **claims):
+        token = self.login(200, method, self.key.jwt(**claims))
+        return sorted(it["ServiceName"] for it in token["ServiceIdentities"])
+
+    def test_either_of_two_rules_decides(self):
+        """Rules are applied in the order of their random IDs, so each takes a turn."""
+        method = self.method(rules=[("service", "a", "x in list.groups"), ("service", "b", "y in list.groups")])
+        for groups, services in (["x"], ["a"]), (["y"], ["b"]), (["x", "y"], ["a", "b"]):
+            self.assertEqual(self.services(method, groups=groups), services)
+        self.login(403, method, self.key.jwt(groups=["z"]))
+        method = self.method(rules=[("service", "${value.name}", ""), ("service", "${value.team}", "")],
+                             ClaimMappings={"sub": "name", "team": "team"})
+        self.assertEqual(self.services(method, sub="a", team="b"), ["a", "b"])
+        for claims in {"sub": "a a", "team": "b"}, {"sub": "a", "team": "b b"}:
+            self.assertIn("bind name", self.login(403, method, self.key.jwt(**claims)))
+
+    def test_rule_matches_nobody_once_its_attribute_is_unmapped(self):
+        method = self.method(rules=[("service", "a", "admin not in list.groups")])
+        rule = self.call(200, "GET", "acl/binding-rules?authmethod=" + method)[0]["ID"]
+        self.assertEqual(self.services(method, groups=["dev"]), ["a"])
+        config = self.config(ListClaimMappings={"groups": "teams"})
+        self.call(200, "PUT", "acl/auth-method/" + method, {"Config": config}, warning=(
+            f"the binding rule {rule} matches no login, because its selector names an unmapped attribute"))
+        for group in "admin", "dev":
+            self.assertIn("no binding rule", self.login(403, method, self.key.jwt(groups=[group])))
+
+    def test_claims_are_lowercased_in_names(self):
+        method = self.method(rules=[("service", "${value.name}", "value.name != admin")])
+        self.assertEqual(self.services(method, sub="Web"), ["web"])
+        self.login(403, method, self.key.jwt(sub="Admin"))
+
+    def test_only_signing_keys_of_a_spiffe_bundle_are_used(self):
+        keys = {use: Key("ES256") for use in ("x509-svid", "jwt-svid", "enc", "sig")}
+        server = KeyServer()
+        server.body = json.dumps({"keys": [{**key.jwk(), "use": use} for use, key in keys.items()]}).encode()
+        method = self.method(JWKSURL=server.url)
+        for use, status in ("jwt-svid", 200), ("sig", 200), ("x509-svid", 403), ("enc", 403):
+            self.login(status, method, keys[use].jwt())
 
     def test_deleting_a_method_deletes_its_rules_and_tokens(self):
         method = self.method({"TokenLocality": "global"})
@@ -278,6 +317,7 @@ class Logins(unittest.TestCase):
         for word, fields in [
                 ("cannot find auth method", {"AuthMethod": "missing"}),
                 ("Selector", {"Selector": "name == a"}),
+                ("value.nme is not in the auth method's ClaimMappings", {"Selector": "value.nme != a"}),
                 ('"templated-policy"', {"BindType": "templated-policy"}),
                 ("BindVars", {"BindVars": {"Name": "a"}}),
                 ("BindName", {"BindName": "A"}), ("value.other", {"BindName": "${value.other}"})]:

@@ -1,8 +1,12 @@
 /* An auth method from JSON and to JSON: acl_auth.h. */
+#include <stdio.h>
+
 #include "api/acl/acl_auth.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
+#include "api/warning.h"
+#include "auth/binding.h"
 #include "auth/jose.h"
 #include "base/le.h"
 #include "base/text/parse.h"
@@ -97,6 +101,28 @@ static bool locality_take(struct acl_form *form)
            invalid(form, "TokenLocality should be one of 'local' or 'global'");
 }
 
+/* The update is not refused, because a rule cannot name a new attribute before its auth method maps it. */
+static void unmapped_selectors_warn(struct acl_form *form, const struct auth_config *config,
+                                    struct rk_buf *why)
+{
+    struct acl_item rule = {.table = ACL_BINDING_RULES};
+    char id[RK_UUID_TEXT_SIZE];
+    char text[WARNINGS_SIZE_MAX];
+
+    while (acl_next(form->call->access->root->registry.rows, ACL_BINDING_RULES, rule.id, &rule)) {
+        if (catalog_bytes_compare(rule.fields[ACL_BINDING_METHOD],
+                                  rk_buf_bytes(&form->fields[ACL_HANDLE])) == 0 &&
+            !auth_selector_check(rule.fields[ACL_BINDING_SELECTOR], config, why)) {
+            rk_uuid_format(&rule.id, id);
+            (void)snprintf(text, sizeof(text),
+                           "the binding rule %s matches no login, because its selector names an "
+                           "unmapped attribute",
+                           id);
+            warning_add(form->call, text);
+        }
+    }
+}
+
 static bool config_take(struct acl_form *form)
 {
     const struct rk_json_value object = record_pick(&form->body, "Config", NULL);
@@ -110,7 +136,9 @@ static bool config_take(struct acl_form *form)
     rk_buf_init(&why, WHY_SIZE_MAX);
     const bool is_valid =
         auth_config_read(&object, &config, &why) && auth_config_check(&config, &why);
-    if (!is_valid) {
+    if (is_valid) {
+        unmapped_selectors_warn(form, &config, &why);
+    } else {
         (void)invalid(form, "");
         rk_buf_append(&form->response->body, why.data, why.size);
     }

@@ -89,10 +89,11 @@ static bool expressions_check(struct acl_form *form, const struct acl_item *meth
 
     rk_buf_init(&name, ACL_ROLE_NAME_SIZE_MAX);
     rk_buf_init(&why, WHY_SIZE_MAX);
-    if (!auth_selector_check(form->item.fields[ACL_BINDING_SELECTOR], &why)) {
+    if (!acl_method_config(method, &config, &why)) {
+        problem = "Invalid Auth Method: ";
+    } else if (!auth_selector_check(form->item.fields[ACL_BINDING_SELECTOR], &config, &why)) {
         problem = "Invalid Binding Rule: Selector is invalid: ";
-    } else if (!acl_method_config(method, &config, &why) ||
-               !acl_bind_name_write(&form->item, &config, extra_bytes(NULL), &name, &why)) {
+    } else if (!acl_bind_name_write(&form->item, &config, extra_bytes(NULL), &name, &why)) {
         problem = "Invalid Binding Rule: invalid BindName: ";
     }
     if (problem != NULL) {

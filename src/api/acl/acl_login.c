@@ -228,8 +228,8 @@ static bool rules_apply(struct login *login)
     while (acl_next(rows, ACL_BINDING_RULES, rule.id, &rule)) {
         if (catalog_bytes_compare(rule.fields[ACL_BINDING_METHOD],
                                   login->method.fields[ACL_HANDLE]) == 0 &&
-            auth_selector_matches(rule.fields[ACL_BINDING_SELECTOR],
-                                  rk_buf_bytes(&login->identity)) &&
+            auth_rule_matches(rule.fields[ACL_BINDING_SELECTOR], rule.fields[ACL_BINDING_NAME],
+                              &login->config, rk_buf_bytes(&login->identity)) &&
             !rule_apply(login, &rule)) {
             return false;
         }

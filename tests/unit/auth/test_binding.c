@@ -74,21 +74,55 @@ static const struct {
     {"list.none is empty", true, true},
     {"list.groups == dev", false, false},
     {"name != web", false, false},
+    {"value.absent != admin", true, true},
+    {"value is not empty", true, true},
+    {"value.nme != admin", false, false},
+    {"value.nme != admin or value.name == web or dev in list.groups", false, false},
+    {"value.name == web or value[\"nme\"] != admin or dev in list.groups", false, false},
+    {"value.name == web or dev in list.groups or not value.nme == admin", false, false},
+    {"\"nme\" not in value", false, false},
+    {"\"grops\" not in list", false, false},
+    {"admin not in list.grops", false, false},
+    {"admin not in list.name", false, false},
+    {"value.groups is empty", false, false},
 };
 
 START_TEST(selector_reads_values_and_lists)
 {
     set_up();
-    ck_assert(auth_selector_check(bytes_of(selectors[_i].text), &why) == selectors[_i].is_valid);
-    ck_assert(auth_selector_matches(bytes_of(selectors[_i].text), bytes_of(identity)) ==
-              selectors[_i].matches);
+    ck_assert(auth_selector_check(bytes_of(selectors[_i].text), &config, &why) ==
+              selectors[_i].is_valid);
+    ck_assert(auth_rule_matches(bytes_of(selectors[_i].text), bytes_of("x"), &config,
+                                bytes_of(identity)) == selectors[_i].matches);
+}
+END_TEST
+
+static const struct {
+    const char *selector;
+    const char *template;
+    bool matches;
+} rules[] = {
+    {"value.team != ops", "${value.team}", false},
+    {"value.team != ops", "${value.team}-${value.name}", false},
+    {"not value.team matches \"^op\"", "${value.name}-${value.team}", false},
+    {"value.team != ops", "${value.name}", true},
+    {"value.team != dev", "${value.team}", true},
+    {"value.team == Ops", "${value.team}", true},
+    {"value.team == ops", "${value.team}", false},
+};
+
+START_TEST(uppercase_claim_cannot_obtain_an_excluded_name)
+{
+    set_up();
+    ck_assert(auth_rule_matches(bytes_of(rules[_i].selector), bytes_of(rules[_i].template), &config,
+                                bytes_of(identity)) == rules[_i].matches);
 }
 END_TEST
 
 static const char *const templates[][2] = {
     {"Plain", "Plain"},
     {"a-${value.name}-${ value.deep }${value.absent}", "a-web-7"},
-    {"${value.team}", "${value.team} contains uppercase characters"},
+    {"Team-${value.team}-X", "Team-ops-X"},
     {"${value.other}", "${value.other} is not a value in the auth method's ClaimMappings"},
     {"${list.groups}", "${list.groups} is not a value in the auth method's ClaimMappings"},
     {"${value.name", "${ has no closing }"},
@@ -109,6 +143,8 @@ TEST_SUITE(binding)
                         sizeof(mappings) / sizeof(mappings[0]));
     tcase_add_loop_test(tcase, selector_reads_values_and_lists, 0,
                         sizeof(selectors) / sizeof(selectors[0]));
+    tcase_add_loop_test(tcase, uppercase_claim_cannot_obtain_an_excluded_name, 0,
+                        sizeof(rules) / sizeof(rules[0]));
     tcase_add_loop_test(tcase, template_interpolates_mapped_values, 0,
                         sizeof(templates) / sizeof(templates[0]));
 }
