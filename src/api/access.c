@@ -74,6 +74,7 @@ static void look_up(const struct api_guard *guard, const char *secret, const str
     ret->rights.is_strict = true;
     if (ret->exists && (secret != NULL || acl_get(rows, ACL_TOKENS, acl_anonymous_id, &item))) {
         ret->description = item.fields[ACL_DESCRIPTION];
+        ret->is_of_login = item.fields[ACL_TOKEN_METHOD].size > 0;
     }
 }
 
@@ -175,6 +176,10 @@ bool access_begin(struct api_call *call, const struct node_view *node)
 
     access->secret = is_open ? NULL : secret_of(call);
     token_find(access, access->root);
+    /* Copied, because the audit record is written after the root has been released. */
+    if (access->token.is_of_login) {
+        login_subject_of_description(access->token.description, access->subject);
+    }
     return is_open || (token_is_alive(access) && route_allows(call, node));
 }
 

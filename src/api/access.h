@@ -9,6 +9,7 @@
 
 #include "acl/rights.h"
 #include "api/api.h"
+#include "api/login_subject.h"
 #include "statemachine/command.h"
 
 enum {
@@ -21,6 +22,7 @@ struct api_token {
     uint64_t lineage;
     raft_index acl_index;
     bool exists;
+    bool is_of_login;
     struct rk_bytes description; /* lent, like the rules */
     struct acl_rights rights;    /* last: its end is mostly unused, and not copied */
 };
@@ -50,6 +52,8 @@ struct api_access {
     void *prepared;     /* owned: what a handler keeps for its answer; NULL: nothing */
     /* If not empty, wants_refresh asks the server to fetch this key set instead of a fresh root. */
     struct rk_buf jwks_source;
+    /* Of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */
+    char subject[LOGIN_SUBJECT_SIZE];
     struct api_token token;
 };
 

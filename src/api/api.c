@@ -341,6 +341,7 @@ static void access_init(struct api_access *access)
     access->is_filtered = false;
     access->prepared = NULL;
     access->token.exists = false;
+    access->subject[0] = '\0';
     rk_buf_init(&access->why, 2 * RK_TARGET_SIZE_MAX);
     rk_buf_init(&access->jwks_source, JWKS_SOURCE_SIZE_MAX);
 }

@@ -243,7 +243,7 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
     }
     caller_text(&call->api, from);
     const char *outcome = outcome_of(call, response);
-    struct rk_log_field fields[COMMON_COUNT + 5] = {
+    struct rk_log_field fields[COMMON_COUNT + 6] = {
         RK_TEXT("accessor", accessor_of(call->api.access, accessor)),
         RK_TEXT("from", from),
         RK_TEXT("method", route_method_name(call->api.route->method)),
@@ -252,9 +252,13 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
         RK_TEXT("outcome", outcome),
         RK_U64("index", index_of(&call->request)),
     };
+    uint32_t count = COMMON_COUNT;
+    if (call->api.access != NULL && call->api.access->subject[0] != '\0') {
+        fields[count++] = RK_TEXT("subject", call->api.access->subject);
+    }
     if (strcmp(outcome, "done") == 0 || strcmp(outcome, "unknown") == 0) {
-        lines_write(call, fields, COMMON_COUNT);
+        lines_write(call, fields, count);
     } else {
-        refusal_write(call, fields, COMMON_COUNT);
+        refusal_write(call, fields, count);
     }
 }

@@ -209,7 +209,7 @@ class Logins(unittest.TestCase):
         self.assertEqual([it["ServiceName"] for it in token["ServiceIdentities"]], ["web"])
         self.assertEqual(token["NodeIdentities"], [{"NodeName": "host-web", "Datacenter": "dc1"}])
         self.assertEqual([it["Name"] for it in token["Policies"] + token["Roles"]], ["web-keys", "devs"])
-        self.assertEqual(token["Description"], 'token created via login: {"pod":"a"}')
+        self.assertEqual(token["Description"], 'token created via login as "web": {"pod":"a"}')
         self.assertEqual((token["AuthMethod"], token["Local"]), (method, True))
         self.assertGreater(token["ExpirationTime"], token["CreateTime"])
         secret = token["SecretID"]
@@ -270,6 +270,21 @@ class Logins(unittest.TestCase):
         method = self.method(JWKSURL=server.url)
         for use, status in ("jwt-svid", 200), ("sig", 200), ("x509-svid", 403), ("enc", 403):
             self.login(status, method, keys[use].jwt())
+
+    def test_history_names_the_subject_after_logout(self):
+        """workloads_log_in.sh looks for the same subjects in the audit log."""
+        self.call(200, "PUT", "acl/policy", {"Name": "shop", "Rules": 'key_prefix "shop/" { policy = "write" }'})
+        method = self.method(rules=[("policy", "shop", "")], ClaimMappings={})
+        for subject, author in [("dana@example.com", ' as "dana@example.com"'), ('a"b\\\0c', r' as "a\"b\\?c"'),
+                                (42, ' as "42"'), (None, "")]:
+            secret = self.login(200, method, self.key.jwt(sub=subject), Meta={"a": "x" * 991})["SecretID"]
+            self.call(200, "PUT", "kv/shop/a", [subject], secret)
+            self.call(200, "POST", "acl/logout", None, secret)
+            newest = json.loads(run("raftkv", "kv", "log", "shop/a", "--json"))[0]
+            self.assertIn(f'token created via login{author}: {{"a":"xx', newest["Author"]["Description"])
+        self.assertIn("999 bytes", self.login(400, method, self.key.jwt(), Meta={"a": "x" * 992}))
+        token = self.login(200, method, self.key.jwt(sub="\u00e9" * 200), Meta={})
+        self.assertEqual(token["Description"], 'token created via login as "' + "\u00e9" * 127 + '"')
 
     def test_deleting_a_method_deletes_its_rules_and_tokens(self):
         method = self.method({"TokenLocality": "global"})

@@ -26,6 +26,8 @@ node_wait 3
 
 for line in 'route=/v1/acl/login status=200 outcome=done .*what=acl-login name=' \
     'route=/v1/acl/login status=403 outcome=denied' 'route=/v1/acl/logout status=200 outcome=done' \
+    'route=/v1/acl/login status=200 .* subject=dana@example.com ' 'subject=dana@example.com what=put name=shop/a' \
+    'subject="a\\"b\\\\?c" what=put' 'outcome=denied .* subject=web what=put name=db/a' \
     'route=/v1/acl/auth-method status=200' 'route=/v1/acl/binding-rule status=200'; do
     wait_for 30 "the audit log has $line" grep -q "$line" audit1.log audit2.log audit3.log
 done

@@ -7,11 +7,12 @@
 #include "api/extra.h"
 #include "auth/binding.h"
 #include "auth/identity.h"
+#include "auth/jose.h"
 #include "auth/jwks_cache.h"
 #include "auth/jwt.h"
 #include "base/clock.h"
 
-enum { WHY_SIZE_MAX = 2048, BODY_SIZE_MAX = 40 * 1024 };
+enum { WHY_SIZE_MAX = 2048, BODY_SIZE_MAX = 40 * 1024, META_SIZE_MAX = 999 };
 
 static const char no_method[] = ACL_NOT_FOUND ": the auth method does not exist";
 static const char bad_signature[] = "no key of the auth method verifies the JWT's signature";
@@ -22,6 +23,7 @@ struct login {
     struct acl_item method;
     struct auth_config config;
     struct rk_buf bearer;
+    struct rk_buf meta;
     struct rk_buf identity;
     struct rk_buf why; /* not empty: the login is denied */
 };
@@ -50,8 +52,7 @@ static bool meta_render(struct rk_json *json, const struct rk_json_value *meta)
         is_valid = rk_json_read_text(&name, &text) == RK_OK;
         rk_json_name_bytes(json, rk_buf_bytes(&text));
         rk_buf_reset(&text);
-        is_valid = is_valid && rk_json_read_text(&value, &text) == RK_OK &&
-                   json->buf->size < ACL_DESCRIPTION_SIZE_MAX;
+        is_valid = is_valid && rk_json_read_text(&value, &text) == RK_OK && !json->buf->overflowed;
         (void)rk_json_bytes(json, rk_buf_bytes(&text));
     }
     rk_json_object_end(json);
@@ -59,26 +60,22 @@ static bool meta_render(struct rk_json *json, const struct rk_json_value *meta)
     return is_valid;
 }
 
-static bool description_take(struct acl_form *form)
+/* The result is empty if the request has no metadata. */
+static bool meta_take(struct acl_form *form, struct rk_buf *ret)
 {
     const struct rk_json_value meta = record_pick(&form->body, "Meta", NULL);
-    struct rk_buf *description = &form->fields[ACL_DESCRIPTION];
     struct rk_json json;
 
-    rk_buf_append_text(description, "token created via login");
     if (meta.kind == RK_JSON_NULL) {
         return true;
     }
-    const size_t plain_size = description->size;
-    rk_buf_append_text(description, ": ");
-    rk_json_init(&json, description, false);
-    if (meta.kind != RK_JSON_OBJECT || !meta_render(&json, &meta) || description->overflowed ||
-        description->size > ACL_DESCRIPTION_SIZE_MAX) {
+    rk_json_init(&json, ret, false);
+    if (meta.kind != RK_JSON_OBJECT || !meta_render(&json, &meta) || ret->overflowed) {
         return record_fault(form->response, "Meta",
                             "must be an object of strings, of at most 999 bytes");
     }
-    if (description->size == plain_size + strlen(": {}")) {
-        description->size = plain_size;
+    if (ret->size == strlen("{}")) {
+        rk_buf_reset(ret);
     }
     return true;
 }
@@ -93,7 +90,7 @@ static bool request_take(struct login *login)
         answer_text(form->response, 413, "Request body too large: at most 40960 bytes");
         return false;
     }
-    if (!acl_form_body(form) || !description_take(form)) {
+    if (!acl_form_body(form) || !meta_take(form, &login->meta)) {
         return false;
     }
     const struct rk_json_value bearer = record_pick(&form->body, "BearerToken", NULL);
@@ -151,6 +148,20 @@ static bool passes(struct login *login, const char *problem)
     return problem == NULL || deny(login, problem);
 }
 
+static void subject_take(struct login *login, const struct jwt *jwt)
+{
+    const struct rk_json_value claim = jose_member(&jwt->claims, "sub");
+    struct api_access *access = login->form.call->access;
+    struct rk_buf *description = &login->form.fields[ACL_DESCRIPTION];
+
+    login_subject_of_claim(&claim, access->subject);
+    login_subject_describe(access->subject, description);
+    if (login->meta.size > 0) {
+        rk_buf_append_text(description, ": ");
+        rk_buf_append(description, login->meta.data, login->meta.size);
+    }
+}
+
 /* The signature comes first, so that a forged JWT reveals nothing about the issuer or the audiences. */
 static bool identity_verify(struct login *login)
 {
@@ -162,6 +173,9 @@ static bool identity_verify(struct login *login)
         signature_verify(login, &jwt) &&
         passes(login, jwt_claims_problem(&jwt, config, (int64_t)(rk_wall_ms() / 1000))) &&
         auth_identity_write(config, &jwt.claims, &login->identity, &login->why);
+    if (is_verified) {
+        subject_take(login, &jwt);
+    }
     jwt_done(&jwt);
     return is_verified;
 }
@@ -249,6 +263,7 @@ enum api_action acl_login_begin(struct api_call *call, const struct node_view *n
     (void)node;
     acl_form_init(&login.form, call, ACL_TOKENS, response);
     rk_buf_init(&login.bearer, BODY_SIZE_MAX);
+    rk_buf_init(&login.meta, META_SIZE_MAX);
     rk_buf_init(&login.identity, AUTH_IDENTITY_SIZE_MAX);
     rk_buf_init(&login.why, WHY_SIZE_MAX);
     if (request_take(&login) && identity_verify(&login) && rules_apply(&login)) {
@@ -264,6 +279,7 @@ enum api_action acl_login_begin(struct api_call *call, const struct node_view *n
     }
     acl_form_done(&login.form);
     rk_buf_done(&login.bearer);
+    rk_buf_done(&login.meta);
     rk_buf_done(&login.identity);
     rk_buf_done(&login.why);
     return action;

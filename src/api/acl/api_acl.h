@@ -22,7 +22,7 @@ void acl_item_end(struct rk_json *json, raft_index create_index, raft_index modi
 /* The token that an auth method grants. */
 struct acl_login {
     const struct acl_item *method; /* determines the token's lifetime and locality */
-    struct rk_bytes description;   /* at most ACL_DESCRIPTION_SIZE_MAX bytes */
+    struct rk_bytes description;   /* see login_subject.h */
     struct rk_bytes policies;      /* distinct IDs, RK_UUID_SIZE bytes each */
     struct rk_bytes roles;         /* the same */
     struct rk_bytes identities;    /* from acl_identity_add() */
