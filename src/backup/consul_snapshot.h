@@ -54,6 +54,7 @@ struct consul_other {
     uint8_t type;
     const char *name; /* static, such as "config entry"; "unknown record" for an unknown type */
     bool is_internal; /* Consul's own bookkeeping, such as a tombstone or an index: not user data */
+    bool is_of_acls;  /* only a cluster with ACLs has such records */
 };
 
 /* Any callback may be NULL. The arguments are valid until the callback returns; json_incref() keeps

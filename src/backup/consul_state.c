@@ -11,31 +11,32 @@ struct record_type {
     const char *name;
     enum treatment treatment;
     enum consul_object_kind kind;
+    bool is_of_acls; /* only for LISTED and INTERNAL */
 };
 
 /* Consul's MessageType. Consul only adds numbers, and never changes one. */
 static const struct record_type types[UINT8_MAX + 1] = {
-    [0] = {"registration", OBJECT, CONSUL_NODE},
+    [0] = {.name = "registration", .treatment = OBJECT, .kind = CONSUL_NODE},
     [2] = {.name = "key", .treatment = KEY},
-    [3] = {"session", OBJECT, CONSUL_SESSION},
-    [4] = {.name = "legacy ACL token"},
+    [3] = {.name = "session", .treatment = OBJECT, .kind = CONSUL_SESSION},
+    [4] = {.name = "legacy ACL token", .is_of_acls = true},
     [5] = {.name = "tombstone", .treatment = INTERNAL},
     [6] = {.name = "network coordinate", .treatment = INTERNAL},
-    [7] = {"prepared query", OBJECT, CONSUL_QUERY},
+    [7] = {.name = "prepared query", .treatment = OBJECT, .kind = CONSUL_QUERY},
     [9] = {.name = "autopilot configuration"},
     [10] = {.name = "network area"},
-    [11] = {.name = "ACL bootstrap state", .treatment = INTERNAL},
+    [11] = {.name = "ACL bootstrap state", .treatment = INTERNAL, .is_of_acls = true},
     [12] = {.name = "intention"},
     [13] = {.name = "service mesh CA root"},
     [14] = {.name = "service mesh CA provider state"},
     [15] = {.name = "service mesh CA configuration"},
     [16] = {.name = "table index", .treatment = INTERNAL},
-    [17] = {"token", OBJECT, CONSUL_TOKEN},
-    [19] = {"policy", OBJECT, CONSUL_POLICY},
+    [17] = {.name = "token", .treatment = OBJECT, .kind = CONSUL_TOKEN},
+    [19] = {.name = "policy", .treatment = OBJECT, .kind = CONSUL_POLICY},
     [22] = {.name = "config entry"},
-    [23] = {"role", OBJECT, CONSUL_ROLE},
-    [25] = {"binding rule", OBJECT, CONSUL_BINDING_RULE},
-    [27] = {"auth method", OBJECT, CONSUL_AUTH_METHOD},
+    [23] = {.name = "role", .treatment = OBJECT, .kind = CONSUL_ROLE},
+    [25] = {.name = "binding rule", .treatment = OBJECT, .kind = CONSUL_BINDING_RULE},
+    [27] = {.name = "auth method", .treatment = OBJECT, .kind = CONSUL_AUTH_METHOD},
     [29] = {.name = "chunking state", .treatment = INTERNAL},
     [30] = {.name = "federation state"},
     [31] = {.name = "system metadata", .treatment = INTERNAL},
@@ -116,8 +117,10 @@ static enum rk_status visit_object(struct state_reader *reader, enum consul_obje
 static enum rk_status visit_other(struct state_reader *reader, uint8_t type)
 {
     const struct consul_snapshot_visitor *visitor = reader->visitor;
-    const struct consul_other other = {
-        .type = type, .name = type_name(type), .is_internal = types[type].treatment == INTERNAL};
+    const struct consul_other other = {.type = type,
+                                       .name = type_name(type),
+                                       .is_internal = types[type].treatment == INTERNAL,
+                                       .is_of_acls = types[type].is_of_acls};
 
     reader->summary.others_count++;
     return visitor->on_other != NULL ? visitor->on_other(visitor->context, &other) : RK_OK;

@@ -24,6 +24,7 @@ enum args_flag {
     ARGS_NONE, /* ends a list of flags */
     ARGS_ADDRESS,
     ARGS_ALL,
+    ARGS_ALLOW_WEAKER_ACLS,
     ARGS_AT,
     ARGS_BATCHES,
     ARGS_CACHE,

@@ -206,7 +206,8 @@
     X("member", "update", 2, 2, NO_FLAGS, cmd_member_update, "NODE_ID PEER_ADDR",                  \
       "Change the peer address of a member.")                                                      \
     X("migrate", "consul", 0, 0,                                                                   \
-      ARGS_LIST(ARGS_FROM, ARGS_OF_SOURCE, ARGS_DRY_RUN, ARGS_OVERWRITE, ARGS_FOLLOW),             \
+      ARGS_LIST(ARGS_FROM, ARGS_OF_SOURCE, ARGS_DRY_RUN, ARGS_OVERWRITE, ARGS_FOLLOW,              \
+                ARGS_ALLOW_WEAKER_ACLS),                                                           \
       cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
     X("recover", NULL, 0, 0, ARGS_LIST(ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE), cmd_recover, \

@@ -299,6 +299,9 @@ static const struct args_flag_row flags[] = {
     {"overwrite", NULL, ARGS_OVERWRITE, NO_VALUE,
      "Replace data in the target that differs from the source. With `--follow`, this applies only "
      "to the initial copy."},
+    {"allow-weaker-acls", NULL, ARGS_ALLOW_WEAKER_ACLS, NO_VALUE,
+     "Copy even if the target's ACLs are not known to be as strict as the source's. Anyone who can "
+     "reach the target may then be able to read and change the data."},
     {"follow", NULL, ARGS_FOLLOW, NO_VALUE,
      "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, make a "
      "final pass and exit."},

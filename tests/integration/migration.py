@@ -11,7 +11,7 @@ import subprocess
 import sys
 import time
 
-from mock_consul import MANAGEMENT, Consul, Proxy
+from mock_consul import MANAGEMENT, Consul, Proxy, write_snapshot
 
 RAFTKV, ADDRESS, WORK, FACTOR, GROUP = sys.argv[1:]
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "consul")
@@ -19,6 +19,7 @@ SNAPSHOT = os.path.join(DATA, "consul.snap")
 SOURCE_TOKEN, TARGET_TOKEN = "test-management-token", "cccccccc-0000-0000-0000-000000000001"
 APP_ACCESSOR, APP_SECRET = "aaaaaaaa-0000-0000-0000-000000000001", "bbbbbbbb-0000-0000-0000-000000000001"
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
+REGISTRATION, KEY, LEGACY_TOKEN, TOKEN, POLICY = 0, 2, 4, 17, 19  # record types of a snapshot
 source, target, children = Consul(), Proxy(ADDRESS), []
 
 
@@ -70,6 +71,15 @@ def migrate_without_writes(*arguments, **options):
     output = migrate(*arguments, **options)
     assert {method for method, _, _ in target.requests[first:]} <= {"GET"}, output
     return output
+
+
+def snapshot(*records):
+    write_snapshot(WORK + "/made.snap", records)
+    return WORK + "/made.snap"
+
+
+def refuse(origin, *flags, says):
+    migrate_without_writes(1, origin, *flags, says=[says, "nothing was written", "--allow-weaker-acls"])
 
 
 def wait_for(condition):
@@ -350,8 +360,78 @@ def source_gets_only_reads_and_tokens_stay_apart():
     assert {path for _, path, token in target.requests if token == SOURCE_TOKEN} == {"/v1/acl/token/self"}
 
 
+# -- a target that is less strict than the source --
+
 def open_target_is_refused():
-    migrate_without_writes(1, source.url, says=["acl-default-policy = deny", "nothing was written"])
+    source.change({"secret": b"1"})
+    refuse(source.url, says="the source's default ACL policy is deny, but the target's member n1 allows")
+    refuse(source.url, "--dry-run", says="acl-default-policy = deny")
+    refuse(SNAPSHOT, says="does not record their default policy")
+
+
+def unknown_default_policy_counts_as_deny():
+    client_agent = {"Config": {"Server": False}, "DebugConfig": {"ACLDefaultPolicy": "allow"}}
+    for source.agent in (None, {}, client_agent):
+        refuse(source.url, says="does not reveal")
+    source.agent = {"DebugConfig": {"ACLResolverSettings": {"ACLDefaultPolicy": "allow"}}}
+    source.before = lambda _, path: "?expanded" in path and (200, {}, b'{"AgentACLDefaultPolicy": "deny"}')
+    refuse(source.url, says="default ACL policy is deny")
+    source.before = None
+
+
+def data_waits_for_the_denials_of_the_anonymous_token():
+    policy = {"ID": uuid(1), "Name": "closed", "Rules": 'key "secret" { policy = "deny" } nonsense'}
+    source.policies.append(policy)
+    next(each for each in source.tokens if each["AccessorID"] == ANONYMOUS)["Policies"] = [{"ID": uuid(1)}]
+    migrate(1, source.url, says=["the anonymous token cannot be copied"])
+    assert keys() == {} and get("catalog/node/db-1") is None and get("query") == []
+    policy["Rules"] = 'key "secret" { policy = "deny" }'
+    migrate(0, source.url)
+    assert keys() == {"secret": b"1"} and call("GET", "kv/secret", token="")[0] == 403
+
+
+def flag_accepts_an_open_target():
+    migrate(3, SNAPSHOT, "--allow-weaker-acls", says=["note: ACLs: the snapshot has ACLs"])
+    assert "app/config" in keys()
+
+
+def every_member_must_be_strict():
+    members = get("cluster/members")
+    other, status = Proxy(ADDRESS), get("status/node")
+    strict = Proxy(ADDRESS)
+    strict.before = lambda *_: (200, {}, json.dumps(dict(status, node="n2")).encode())
+    members.append({"name": "n2", "client_address": strict.url[len("http://"):]})
+    faults = (({"acl": {"enabled": False}}, "member n3 does not enforce ACLs"),
+              ({"acl": {"enabled": True, "default_policy": "allow"}}, "member n3 allows by default"),
+              ({"cluster_id": "another"}, "member n3 are unknown"), ({"node": "n2"}, "member n3 are unknown"))
+    for place, (change, text) in enumerate(faults):
+        listed = members.copy()
+        listed.insert(place, {"name": "n3", "client_address": other.url[len("http://"):]})
+        target.before = lambda _, path: "cluster/members" in path and (200, {}, json.dumps(listed).encode())
+        other.before = lambda *_: (200, {}, json.dumps({**status, "node": "n3", **change}).encode())
+        refuse(SNAPSHOT, says=text)
+    other.before = lambda *_: (503, {}, b"")
+    refuse(SNAPSHOT, says="member n3 are unknown")
+    other.before = lambda *_: (200, {}, json.dumps(dict(status, node="n3")).encode())
+    migrate(0, SNAPSHOT, "--dry-run")
+    assert not any(token for _, _, token in other.requests)
+    target.before = None
+
+
+def unreadable_settings_of_the_target_are_refused():
+    for part in ("cluster/members", ANONYMOUS):
+        target.before = lambda _, path: part in path and (403, {}, b"Permission denied")
+        refuse(SNAPSHOT, says="403 Permission denied")
+    target.before = None
+
+
+def permissions_of_the_anonymous_token_are_refused():
+    policy = call("PUT", "acl/policy", {"Name": "all", "Rules": 'key_prefix "" { policy = "read" }'})[1]
+    assert call("PUT", "acl/token/" + ANONYMOUS, {"Policies": [policy]})[0] == 200
+    refuse(SNAPSHOT, says="anonymous token has other permissions")
+    refuse(snapshot((POLICY, {"ID": MANAGEMENT})), "--overwrite", says="anonymous token has other")
+    migrate(0, SNAPSHOT, "--overwrite", "--dry-run")
+    assert call("DELETE", "acl/policy/" + policy["ID"])[0] == 200
 
 
 # -- following --
@@ -454,11 +534,22 @@ def replaced_source_deletes_nothing():
 
 
 def acls_need_a_target_with_acls():
-    migrate(3, SNAPSHOT, says=["ACLs are disabled in the target"])
+    source.load(os.path.join(DATA, "api.json"))
+    refuse(source.url, says="member n1 does not enforce ACLs")
+    source.agent = {"DebugConfig": {"ACLDefaultPolicy": "allow"}}
+    refuse(source.url, says="the source has ACLs, but")
+    key = (KEY, {"Key": "plain", "Value": "1"})
+    for records in ([key, (LEGACY_TOKEN, {})], [(POLICY, {"ID": MANAGEMENT}), key],
+                    [key, (TOKEN, {"SecretID": "s", "Namespace": "hr"}), (REGISTRATION, {"Node": "n"})]):
+        refuse(snapshot(*records), says="does not enforce ACLs")
+    migrate(0, snapshot(key))
+    migrate(3, SNAPSHOT, "--allow-weaker-acls", says=["ACLs are disabled in the target"])
 
 
 GROUPS = {
-    "snapshot": [damaged_snapshot_changes_nothing, dry_run_writes_nothing, interrupted_migration_continues,
+    "snapshot": [damaged_snapshot_changes_nothing, dry_run_writes_nothing, every_member_must_be_strict,
+                 unreadable_settings_of_the_target_are_refused,
+                 permissions_of_the_anonymous_token_are_refused, interrupted_migration_continues,
                  second_run_writes_nothing, schema_violation_names_key_position_and_rule,
                  differences_need_overwrite, other_secret_is_a_difference, bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
@@ -468,7 +559,8 @@ GROUPS = {
              secret_of_the_source_token_is_compared, rights_are_never_widened,
              lost_writes_fail_the_verification, concurrent_write_is_not_overwritten, failures_are_listed,
              tls_settings_stay_apart, source_gets_only_reads_and_tokens_stay_apart],
-    "open": [open_target_is_refused],
+    "open": [open_target_is_refused, unknown_default_policy_counts_as_deny,
+             data_waits_for_the_denials_of_the_anonymous_token, flag_accepts_an_open_target],
     "follow": [changes_and_deletions_are_followed, writes_of_others_are_kept, failed_reads_delete_nothing,
                outage_of_the_target_is_survived, signal_starts_a_final_pass, clean_cut_over_succeeds,
                failed_final_pass_is_an_error, replaced_source_deletes_nothing, acls_need_a_target_with_acls],

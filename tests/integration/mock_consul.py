@@ -1,13 +1,42 @@
-"""The servers of migration.py: a mock of Consul's read API, and a recording proxy for the target."""
+"""The servers of migration.py: a mock of Consul's read API, and a recording proxy for the target.
+Also a writer of Consul's snapshots."""
 import base64
+import hashlib
 import http.client
 import http.server
+import io
 import json
 import ssl
+import tarfile
 import threading
 import urllib.parse
 
 MANAGEMENT = "00000000-0000-0000-0000-000000000001"
+
+
+def pack(value):
+    """Encodes a value as MessagePack."""
+    if isinstance(value, bool):
+        return b"\xc3" if value else b"\xc2"
+    if isinstance(value, int):
+        return b"\xcf" + value.to_bytes(8, "big")
+    if isinstance(value, str):
+        return b"\xdb" + len(value.encode()).to_bytes(4, "big") + value.encode()
+    items = value if isinstance(value, list) else [part for pair in value.items() for part in pair]
+    marker = b"\xdd" if isinstance(value, list) else b"\xdf"
+    return marker + len(value).to_bytes(4, "big") + b"".join(pack(item) for item in items)
+
+
+def write_snapshot(path, records):
+    """Each record is a pair of Consul's type number and a value."""
+    state = pack({"LastIndex": 1}) + b"".join(bytes([number]) + pack(value) for number, value in records)
+    files = [("meta.json", b'{"Version": 1}'), ("state.bin", state)]
+    sums = "".join(f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in files)
+    with tarfile.open(path, "w:gz", format=tarfile.USTAR_FORMAT) as archive:
+        for name, content in files + [("SHA256SUMS", sums.encode())]:
+            header = tarfile.TarInfo(name)
+            header.size = len(content)
+            archive.addfile(header, io.BytesIO(content))
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -72,6 +101,8 @@ class Consul(Server):
         self.changed = threading.Condition()
         self.index, self.keys, self.fault = 100, {}, None
         self.has_acls = False
+        self.agent = {"DebugConfig": {"ACLDefaultPolicy": "deny"}}
+        self.before = None  # as in Proxy
         self.nodes, self.services, self.checks, self.queries = [], [], [], []
         self.tokens, self.policies, self.roles, self.rules, self.methods = [], [], [], [], []
 
@@ -118,7 +149,7 @@ class Consul(Server):
                  "acl/tokens": stubs(self.tokens), "acl/policies": stubs(self.policies),
                  "acl/roles": self.roles,
                  "acl/binding-rules": self.rules, "acl/auth-methods": stubs(self.methods),
-                 "acl/token/self": token, "agent/self": {"DebugConfig": {"ACLDefaultPolicy": "deny"}}}
+                 "acl/token/self": token, "agent/self": self.agent}
         folder, _, name = path.rpartition("/")
         if folder == "catalog/node":
             return {"Services": {each["Service"]["ID"]: each["Service"] for each in self.services
@@ -133,6 +164,9 @@ class Consul(Server):
         path = urllib.parse.unquote(url.path[len("/v1/"):])
         token = next((each for each in self.tokens if each["SecretID"] == request.headers["X-Consul-Token"]),
                      None)
+        replacement = self.before and self.before(request.command, request.path)
+        if replacement:
+            return replacement
         if self.fault == "down":
             return 500, {}, b"rpc error"
         if path.startswith("acl/") and not self.has_acls:

@@ -5,6 +5,8 @@
 #include "cli/migrate/follow.h"
 #include "cli/migrate/preflight.h"
 #include "cli/migrate/snapshot_source.h"
+#include "cli/migrate/strictness.h"
+#include "cli/output.h"
 
 /* Like --addr, --from accepts HOST:PORT without a scheme. */
 static bool is_address(const char *from)
@@ -44,19 +46,37 @@ static enum cli_exit source_choose(struct migration *migration, const struct arg
     return CLI_DONE;
 }
 
+static bool strictness_require(struct migration *migration, const struct args *args)
+{
+    const bool is_strict = strictness_check(migration);
+
+    if (!args_has(args, ARGS_ALLOW_WEAKER_ACLS)) {
+        return is_strict;
+    }
+    if (!is_strict) {
+        report_item(&migration->report, ITEM_OTHER, OUTCOME_NOTE, output_text("ACLs"), "%s",
+                    migration->report.error);
+    }
+    migration->needs_anonymous_token = false;
+    return true;
+}
+
 static enum cli_exit migrate(struct migration *migration, const struct args *args)
 {
     static const char unchanged[] = "; nothing was written";
     const bool is_file = migration->source.nodes.count == 0;
 
-    if (!preflight_check_clusters(&migration->source, &migration->target) ||
-        (!is_file && !(migration_read(migration, true) &&
-                       preflight_check_default_policy(&migration->source, &migration->target)))) {
+    if (!preflight_check_clusters(&migration->source, &migration->target, migration->target_id) ||
+        (!is_file && !migration_read(migration, true))) {
         return fail(migration, unchanged, CLI_REFUSED);
     }
     if (is_file && !snapshot_source_load(args->from, &migration->report, &migration->keys,
                                          &migration->objects)) {
         return fail(migration, unchanged, CLI_USAGE);
+    }
+    if (!strictness_require(migration, args)) {
+        return fail(migration, "; nothing was written (--allow-weaker-acls accepts the risk)",
+                    CLI_REFUSED);
     }
     if (!migration_apply(migration, true)) {
         return fail(migration,

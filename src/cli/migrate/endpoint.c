@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 #include "cli/violation.h"
 
 enum { ATTEMPTS_MAX = 4, RETRY_MS = 250, QUOTE_SIZE_MAX = 300 };
@@ -50,6 +51,22 @@ void endpoint_get_as(struct endpoint *endpoint, const char *token, const char *u
     endpoint->credentials = own;
 }
 
+json_t *endpoint_get_status(struct endpoint *endpoint, const char *url)
+{
+    static const char path[] = "/v1/status/node";
+    const struct nodes all = endpoint->nodes;
+    struct nodes one = {.count = 1};
+
+    (void)snprintf(one.urls[0], NODES_URL_SIZE, "%s", url);
+    endpoint->nodes = one;
+    endpoint_get_as(endpoint, "", path);
+    if (endpoint->response.status != HTTP_STATUS_OK) {
+        (void)endpoint_fail(endpoint, path);
+    }
+    endpoint->nodes = all;
+    return reply_parse(&endpoint->response);
+}
+
 static bool body_contains(const struct client_response *response, const char *text)
 {
     return response->body.size > 0 &&
@@ -62,6 +79,12 @@ bool endpoint_is_absent(const struct endpoint *endpoint)
 
     return response->status == HTTP_STATUS_NOT_FOUND ||
            (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "ACL not found"));
+}
+
+bool endpoint_has_acls_disabled(const struct endpoint *endpoint)
+{
+    return endpoint->response.status == HTTP_STATUS_UNAUTHORIZED &&
+           body_contains(&endpoint->response, "ACL support disabled");
 }
 
 /* Returns false if the response is not a schema violation. */

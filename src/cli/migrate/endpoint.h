@@ -21,6 +21,8 @@ enum {
     HTTP_STATUS_TOO_LARGE = 413,
 };
 
+enum { CLUSTER_ID_SIZE = 64 };
+
 struct endpoint {
     bool is_source;
     struct nodes nodes;
@@ -41,6 +43,10 @@ void endpoint_stream(struct endpoint *endpoint, const struct client_stream *stre
 /* Sends a GET with `token` instead of the endpoint's token. "" sends no token. */
 void endpoint_get_as(struct endpoint *endpoint, const char *token, const char *url);
 
+/* Requests /v1/status/node from the node at `url` alone, without a token. Returns the JSON, which the caller owns.
+ * NULL: the response is not a node status. Unless it is a 200, the report has the error. */
+json_t *endpoint_get_status(struct endpoint *endpoint, const char *url);
+
 /* Sends a GET for `path` followed by the escaped `name`, and retries transient failures a few times.
  * Returns the JSON, which the caller owns. NULL: the request failed or ACLs filtered the response, and the
  * report has the error. */
@@ -48,6 +54,9 @@ json_t *endpoint_get(struct endpoint *endpoint, const char *path, const char *na
 
 /* Whether the last response is a 404, or Consul's 403 for an ACL object that does not exist. */
 bool endpoint_is_absent(const struct endpoint *endpoint);
+
+/* Whether the last response says that ACLs are disabled. A proxy's 401 does not. */
+bool endpoint_has_acls_disabled(const struct endpoint *endpoint);
 
 /* Returns false, with an error in the report, if ACLs may have filtered the last response. */
 bool endpoint_check_unfiltered(struct endpoint *endpoint, const char *path);

@@ -66,7 +66,7 @@ static bool kind_fetch(struct endpoint *endpoint, enum item_kind kind, struct in
     json_t *list = endpoint_get(endpoint, routes[kind].list_path, "");
 
     if (list == NULL) {
-        if (kind <= ITEM_TOKEN && endpoint->response.status == HTTP_STATUS_UNAUTHORIZED) {
+        if (kind <= ITEM_TOKEN && endpoint_has_acls_disabled(endpoint)) {
             ret->has_acls_disabled = true;
             return true;
         }

@@ -67,10 +67,12 @@ static bool objects_apply(struct migration *migration)
     selection_make(&migration->report, &migration->objects, datacenter != NULL ? datacenter : "",
                    &wanted);
     json_decref(datacenters);
-    if (!object_sync_run(&(struct object_sync){.target = &migration->target,
-                                               .wanted = &wanted,
-                                               .baseline = &migration->baseline_objects,
-                                               .want_overwrite = migration->want_overwrite})) {
+    if (!object_sync_run(
+            &(struct object_sync){.target = &migration->target,
+                                  .wanted = &wanted,
+                                  .baseline = &migration->baseline_objects,
+                                  .want_overwrite = migration->want_overwrite,
+                                  .needs_anonymous_token = migration->needs_anonymous_token})) {
         inventory_done(&wanted);
         return false;
     }

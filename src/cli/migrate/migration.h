@@ -14,7 +14,10 @@ struct migration {
     struct report report;
     struct endpoint source; /* has no nodes if the source is a file */
     struct endpoint target;
+    char target_id[CLUSTER_ID_SIZE];
     bool want_overwrite;
+    /* The target is as strict as the source only if it has the source's anonymous token. */
+    bool needs_anonymous_token;
     bool has_source_regressed; /* its missing keys are not deletions, so following must stop */
     /* What was read from the source. */
     struct key_spool keys;

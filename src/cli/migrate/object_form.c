@@ -49,6 +49,18 @@ bool object_form_is_expired(const json_t *object)
     return end_s > 0 && end_s <= rk_wall_ms() / 1000;
 }
 
+bool object_form_has_grants(const json_t *token)
+{
+    static const char *const lists[] = {"Policies", "Roles", "ServiceIdentities", "NodeIdentities",
+                                        "TemplatedPolicies"};
+    size_t count = 0;
+
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        count += json_array_size(json_object_get(token, lists[i]));
+    }
+    return count > 0 || *member_text(token, "Rules") != '\0';
+}
+
 /* Consul and RaftKV differ in which of Go's zero values they omit. */
 static bool is_empty(const json_t *value)
 {

@@ -16,6 +16,9 @@ json_t *object_form_make(enum item_kind kind, const json_t *object);
  * changes or hides, such as the status of a check and the secret of a token, are not compared. */
 const char *object_form_difference(enum item_kind kind, const json_t *form, const json_t *object);
 
+/* Whether a token has any policy, role or identity. `token` may be NULL. */
+bool object_form_has_grants(const json_t *token);
+
 /* Whether the object is a token whose ExpirationTime has passed. */
 bool object_form_is_expired(const json_t *object);
 

@@ -48,18 +48,6 @@ static bool is_anonymous(enum item_kind kind, const json_t *object)
     return kind == ITEM_TOKEN && strcmp(member_text(object, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0;
 }
 
-static bool has_no_links(const json_t *token)
-{
-    static const char *const lists[] = {"Policies", "Roles", "ServiceIdentities", "NodeIdentities",
-                                        "TemplatedPolicies"};
-    size_t count = 0;
-
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-        count += json_array_size(json_object_get(token, lists[i]));
-    }
-    return count == 0;
-}
-
 static bool is_wanted(struct pass *pass, enum item_kind kind, const char *id)
 {
     if (*id == '\0' || strcmp(id, MANAGEMENT_POLICY_ID) == 0 ||
@@ -238,7 +226,7 @@ static struct verdict different_decide(struct pass *pass, enum item_kind kind, c
                                 "the target's version differs in SecretID; delete it there"};
     }
     if (baseline != NULL ? object_form_difference(kind, baseline, existing) == NULL
-                         : is_anonymous(kind, form) && has_no_links(existing)) {
+                         : is_anonymous(kind, form) && !object_form_has_grants(existing)) {
         return (struct verdict){OUTCOME_COPIED, NULL};
     }
     if (pass->sync->want_overwrite) {
@@ -259,7 +247,7 @@ static bool object_copy(struct pass *pass, enum item_kind kind, json_t *form, st
 
     *ret = (struct verdict){OUTCOME_UNCHANGED, NULL};
     if (is_anonymous(kind, form)) { /* every cluster has this token, so only its links are copied */
-        if (has_no_links(form) && has_no_links(existing)) {
+        if (!object_form_has_grants(form) && !object_form_has_grants(existing)) {
             return true;
         }
         (void)json_object_del(form, "Description");
@@ -381,6 +369,15 @@ static bool kind_verify(struct pass *pass, enum item_kind kind)
     return true;
 }
 
+static bool anonymous_token_check(const struct pass *pass)
+{
+    return !pass->sync->needs_anonymous_token ||
+           json_object_get(pass->sync->wanted->objects[ITEM_TOKEN], ANONYMOUS_TOKEN_ID) != NULL ||
+           report_error(pass->report,
+                        "the anonymous token cannot be copied, so anyone might use data that the "
+                        "source protects: correct the cause above, or use --allow-weaker-acls");
+}
+
 static bool pass_run(struct pass *pass)
 {
     bool is_good = inventory_fetch_target(pass->sync->target, pass->sync->wanted, &pass->existing);
@@ -389,7 +386,7 @@ static bool pass_run(struct pass *pass)
         extra_tokens_report(pass);
     }
     for (enum item_kind kind = 0; is_good && kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
-        is_good = kind_copy(pass, kind);
+        is_good = kind_copy(pass, kind) && (kind != ITEM_TOKEN || anonymous_token_check(pass));
     }
     inventory_done(&pass->existing);
     inventory_init(&pass->existing);

@@ -15,6 +15,7 @@ struct object_sync {
     /* `wanted` of an earlier pass. A target object that still equals its baseline may be replaced. */
     const struct inventory *baseline;
     bool want_overwrite;
+    bool needs_anonymous_token; /* stop after the ACL objects unless that token was copied */
 };
 
 /* A dry run only reports. Returns false with an error in the report. */

@@ -5,27 +5,16 @@
 #include "cli/migrate/inventory.h"
 #include "cli/reply.h"
 
-enum { CLUSTER_ID_SIZE = 64 };
-
-static const char status_path[] = "/v1/status/node";
-
 /* Returns false if the node does not respond. `ret` is empty if the node is not a RaftKV node. */
 static bool cluster_id_fetch(struct endpoint *endpoint, uint32_t node, char ret[CLUSTER_ID_SIZE])
 {
-    const struct nodes all = endpoint->nodes;
+    json_t *status = endpoint_get_status(endpoint, endpoint->nodes.urls[node]);
 
-    endpoint->nodes = (struct nodes){.count = 1};
-    memcpy(endpoint->nodes.urls[0], all.urls[node], NODES_URL_SIZE);
-    endpoint_get_as(endpoint, "", status_path);
-    json_t *status = reply_parse(&endpoint->response);
     reply_take_text(status, "cluster_id", ret, CLUSTER_ID_SIZE);
     json_decref(status);
-    const bool has_responded = endpoint->response.status == HTTP_STATUS_OK ||
-                               endpoint->response.status == HTTP_STATUS_NOT_FOUND ||
-                               endpoint->response.status == HTTP_STATUS_FORBIDDEN ||
-                               endpoint_fail(endpoint, status_path);
-    endpoint->nodes = all;
-    return has_responded;
+    return endpoint->response.status == HTTP_STATUS_OK ||
+           endpoint->response.status == HTTP_STATUS_NOT_FOUND ||
+           endpoint->response.status == HTTP_STATUS_FORBIDDEN;
 }
 
 static bool same_cluster_fail(struct report *report)
@@ -57,9 +46,9 @@ static bool target_identify(struct endpoint *target, char ret[CLUSTER_ID_SIZE])
     return ret[0] != '\0';
 }
 
-bool preflight_check_clusters(struct endpoint *source, struct endpoint *target)
+bool preflight_check_clusters(struct endpoint *source, struct endpoint *target,
+                              char ret_target_id[CLUSTER_ID_SIZE])
 {
-    char target_id[CLUSTER_ID_SIZE];
     char source_id[CLUSTER_ID_SIZE];
     bool has_source = source->nodes.count == 0;
 
@@ -70,12 +59,12 @@ bool preflight_check_clusters(struct endpoint *source, struct endpoint *target)
             }
         }
     }
-    if (!target_identify(target, target_id)) {
+    if (!target_identify(target, ret_target_id)) {
         return false;
     }
     for (uint32_t i = 0; i < source->nodes.count; i++) {
         has_source = cluster_id_fetch(source, i, source_id) || has_source;
-        if (strcmp(source_id, target_id) == 0) {
+        if (strcmp(source_id, ret_target_id) == 0) {
             return same_cluster_fail(target->report);
         }
     }
@@ -135,7 +124,7 @@ bool preflight_check_source_token(struct endpoint *source)
 {
     json_t *token = endpoint_get(source, "/v1/acl/token/self", "");
 
-    if (token == NULL && source->response.status == HTTP_STATUS_UNAUTHORIZED) {
+    if (token == NULL && endpoint_has_acls_disabled(source)) {
         return true;
     }
     if (token == NULL && source->response.status != HTTP_STATUS_FORBIDDEN) {
@@ -156,23 +145,4 @@ bool preflight_check_source_token(struct endpoint *source)
     json_decref(links);
     json_decref(token);
     return is_good;
-}
-
-bool preflight_check_default_policy(struct endpoint *source, struct endpoint *target)
-{
-    json_t *agent = endpoint_get(source, "/v1/agent/self", "");
-    json_t *token = endpoint_get(target, "/v1/acl/token/" ANONYMOUS_TOKEN_ID "?expanded", "");
-    const json_t *config = json_object_get(agent, "DebugConfig");
-    const json_t *resolver = json_object_get(config, "ACLResolverSettings"); /* newer versions */
-    const bool is_wider =
-        strcmp(member_text(resolver != NULL ? resolver : config, "ACLDefaultPolicy"), "deny") ==
-            0 &&
-        strcmp(member_text(token, "AgentACLDefaultPolicy"), "allow") == 0;
-
-    json_decref(token);
-    json_decref(agent);
-    return !is_wider ||
-           report_error(target->report,
-                        "the source's default ACL policy is deny, but the target's is allow, so "
-                        "anyone could use the copied data: set acl-default-policy = deny");
 }

@@ -9,13 +9,11 @@
 
 /* Checks that the target is a RaftKV cluster and that the source is another cluster. It sends no token, because
  * a wrong address may lead to the other side. `source` has no nodes if the source is a file. */
-bool preflight_check_clusters(struct endpoint *source, struct endpoint *target);
+bool preflight_check_clusters(struct endpoint *source, struct endpoint *target,
+                              char ret_target_id[CLUSTER_ID_SIZE]);
 
 /* Checks that the source has no ACLs, or that its token can read everything. Consul before 1.11 filters a
  * listing without any sign, so only the token's policies show whether a listing is complete. */
 bool preflight_check_source_token(struct endpoint *source);
-
-/* Checks that the target does not allow by default what the source denies. A side without ACLs passes. */
-bool preflight_check_default_policy(struct endpoint *source, struct endpoint *target);
 
 #endif

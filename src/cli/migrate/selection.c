@@ -132,16 +132,21 @@ static const char *failure_reason(const struct selection *selection, enum item_k
                : NULL;
 }
 
-/* A snapshot keeps the links to deleted objects. They grant nothing, and the target would reject them. */
-static void dangling_links_remove(const struct selection *selection, json_t *links,
+static void dangling_links_remove(const struct inventory *source, json_t *links,
                                   enum item_kind kind)
 {
     for (size_t i = json_array_size(links); i > 0; i--) {
         const char *id = member_text(json_array_get(links, i - 1), "ID");
-        if (!has(selection->source, kind, id)) {
+        if (!has(source, kind, id)) {
             (void)json_array_remove(links, i - 1);
         }
     }
+}
+
+void selection_prune_links(const struct inventory *source, json_t *object)
+{
+    dangling_links_remove(source, json_object_get(object, "Policies"), ITEM_POLICY);
+    dangling_links_remove(source, json_object_get(object, "Roles"), ITEM_ROLE);
 }
 
 static void policy_link(json_t *token, const char *id)
@@ -217,8 +222,7 @@ static void object_select(const struct selection *selection, enum item_kind kind
                          omission != NULL ? omission : failure);
         return;
     }
-    dangling_links_remove(selection, json_object_get(object, "Policies"), ITEM_POLICY);
-    dangling_links_remove(selection, json_object_get(object, "Roles"), ITEM_ROLE);
+    selection_prune_links(selection->source, object);
     if (kind == ITEM_TOKEN) {
         token_adapt(selection, object);
     } else if (kind == ITEM_POLICY && member_is(object, "Name", "builtin/global-read-only")) {

@@ -12,4 +12,8 @@
 void selection_make(struct report *report, const struct inventory *source, const char *datacenter,
                     struct inventory *ret);
 
+/* Removes the links to objects that `source` lacks. A snapshot keeps the links to deleted objects. They grant nothing,
+ * and the target would reject them. */
+void selection_prune_links(const struct inventory *source, json_t *object);
+
 #endif

@@ -59,6 +59,7 @@ static enum rk_status on_object(void *context, enum consul_object_kind kind, jso
         service_add(loading->inventory, object);
     } else {
         inventory_add(loading->inventory, kinds[kind], object);
+        loading->inventory->has_acls_disabled &= kinds[kind] > ITEM_TOKEN;
     }
     return RK_OK;
 }
@@ -68,6 +69,7 @@ static enum rk_status on_other(void *context, const struct consul_other *other)
     const struct loading *loading = context;
 
     inventory_count_others(loading->inventory, other->name, other->is_internal ? 0 : 1);
+    loading->inventory->has_acls_disabled &= !other->is_of_acls;
     return RK_OK;
 }
 
@@ -87,6 +89,8 @@ bool snapshot_source_load(const char *path, struct report *report, struct key_sp
     if (fd < 0) {
         return report_error(report, "%s: %s", path, strerror(errno));
     }
+    /* Consul stores its built-in policy and the anonymous token as soon as ACLs are enabled. */
+    inventory->has_acls_disabled = true;
     progress_begin(&report->progress, report->cli->err, "reading the snapshot", "keys", 0);
     const enum rk_status status = consul_snapshot_read(fd, &visitor, &summary, message);
     progress_end(&report->progress);
