@@ -105,12 +105,16 @@ bool consul_record_key(const msgpack_object *record, struct consul_key *ret)
     const msgpack_object *value = consul_record_member(record, "Value");
     const msgpack_object *flags = consul_record_member(record, "Flags");
     const msgpack_object *holder = consul_record_member(record, "Session");
+    const msgpack_object *namespace = consul_record_member(record, "Namespace");
+    const msgpack_object *partition = consul_record_member(record, "Partition");
     struct rk_bytes holder_id = {.size = 0};
 
     *ret = (struct consul_key){.flags = 0};
     if (key == NULL || !bytes_of(key, &ret->key) ||
         (value != NULL && !bytes_of(value, &ret->value)) ||
         (flags != NULL && flags->type != MSGPACK_OBJECT_POSITIVE_INTEGER) ||
+        (namespace != NULL && !bytes_of(namespace, &ret->namespace)) ||
+        (partition != NULL && !bytes_of(partition, &ret->partition)) ||
         (holder != NULL && !bytes_of(holder, &holder_id))) {
         return false;
     }

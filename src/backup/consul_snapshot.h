@@ -24,6 +24,8 @@ enum { CONSUL_SNAPSHOT_MESSAGE_SIZE = 256 };
 struct consul_key {
     struct rk_bytes key; /* not terminated, and not necessarily UTF-8 */
     struct rk_bytes value;
+    struct rk_bytes namespace; /* these two are empty except in Consul Enterprise */
+    struct rk_bytes partition;
     uint64_t flags;
     bool is_locked; /* a session holds the key */
 };
@@ -61,7 +63,8 @@ struct consul_other {
  * an object. A status other than RK_OK stops the reader, which returns that status. */
 struct consul_snapshot_visitor {
     void *context;
-    enum rk_status (*on_key)(void *context, const struct consul_key *key); /* in key order */
+    enum rk_status (*on_key)(void *context,
+                             const struct consul_key *key); /* in key order within a namespace */
     enum rk_status (*on_object)(void *context, enum consul_object_kind kind, json_t *object);
     enum rk_status (*on_other)(void *context, const struct consul_other *other);
 };

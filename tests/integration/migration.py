@@ -19,7 +19,7 @@ SNAPSHOT = os.path.join(DATA, "consul.snap")
 SOURCE_TOKEN, TARGET_TOKEN = "test-management-token", "cccccccc-0000-0000-0000-000000000001"
 APP_ACCESSOR, APP_SECRET = "aaaaaaaa-0000-0000-0000-000000000001", "bbbbbbbb-0000-0000-0000-000000000001"
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
-REGISTRATION, KEY, LEGACY_TOKEN, TOKEN, POLICY = 0, 2, 4, 17, 19  # record types of a snapshot
+REGISTRATION, KEY, LEGACY_TOKEN, TOKEN, POLICY, METHOD = 0, 2, 4, 17, 19, 27  # record types of a snapshot
 source, target, children = Consul(), Proxy(ADDRESS), []
 
 
@@ -129,8 +129,9 @@ def interrupted_migration_continues():
     target.before = lambda method, path: method == "PUT" and "acl/token" in path and (503, {}, b"stopping")
     migrate(1, SNAPSHOT, says=["run the command again"])
     target.before = None
-    migrate(0, SNAPSHOT, says=["left out: node server-1", "left out: auth method cluster",
-                               "left out: intention", "left out: locks", "complete and verified"])
+    output = migrate(0, SNAPSHOT, says=["left out: node server-1", "left out: auth method cluster",
+                                        "left out: intention", "left out: locks", "complete and verified"])
+    assert "left out: field" not in output, output
     check_objects()
     assert sorted(keys()) == ["app/binary", "app/config", "app/empty", "app/grüße", "app/large", "app/leader"]
     assert keys()["app/binary"] == b"\0\xff\xfebinary" and get("kv/app/binary")[0]["Flags"] == 2**64 - 1
@@ -176,6 +177,49 @@ def other_secret_is_a_difference():
     assert call("PUT", "acl/token", dict(token, SecretID=uuid(1)))[0] == 200
     migrate_without_writes(3, SNAPSHOT, says=["differs in SecretID"])
     migrate_without_writes(3, SNAPSHOT, "--overwrite", says=["differs in SecretID"])
+
+
+def other_namespaces_and_partitions_of_a_snapshot_are_listed():
+    def key(name, value, namespace, partition="default"):
+        return KEY, {"Key": name, "Value": value, "Namespace": namespace, "Partition": partition}
+
+    node = {"Node": "ent", "Address": "127.0.0.4"}
+    migrate(0, snapshot(
+        (REGISTRATION, dict(node, Partition="default")),
+        (REGISTRATION, dict(node, Partition="eu", Service={"ID": "foreign", "Service": "foreign"})),
+        key("ent/z", "x", "admin"), key("ent/a", "1", "default"), key("ent/a", "x", "default", "eu"),
+        key("ent/b", "2", "default"), key("ent/b", "x", "hr"), key("ent/c", "x", "hr")),
+        says=["left out: key in namespace admin: 1 in", "left out: key in partition eu: 1 in",
+              "left out: key in namespace hr: 2 in", "left out: service in partition eu: 1 in"])
+    assert {k: v for k, v in keys().items() if k.startswith("ent/")} == {"ent/a": b"1", "ent/b": b"2"}
+    assert not get("catalog/node/ent")["Services"]
+
+
+def fields_are_copied_or_listed():
+    def service(name, **fields):
+        return REGISTRATION, dict(node, Service=dict(fields, ID=name, Service=name, Namespace="default"))
+
+    def ports(default):
+        return [{"Name": f"p{i}", "Port": 7000 + i, "Default": i == default} for i in range(3)]
+
+    node = {"Node": "modern", "Address": "127.0.0.5", "Locality": {"Region": "eu"}}
+    path = snapshot(
+        (REGISTRATION, node), *(service(f"multi{i}", Port=0, Ports=ports(i)) for i in range(3)),
+        service("native", Port=1, Connect={"Native": True}, Empty={"List": [], "Text": ""}),
+        (REGISTRATION, dict(node, Check={"Node": "modern", "CheckID": "c", "Name": "c", "Type": "ttl"})),
+        (POLICY, {"ID": uuid(70), "Name": "future", "Future": True, "Later": "x"}))
+    for flags in (["--dry-run"], [], []):
+        output = migrate(0, path, *flags)
+        assert [line.split(": ")[1] for line in output.splitlines() if line.startswith("left out")] == [
+            f"field Future of policy {uuid(70)} (future)", f"field Later of policy {uuid(70)} (future)",
+            "field Locality of node modern", *(f"field Ports of service modern/multi{i}" for i in range(3)),
+            "field Type of check modern/c"], output
+    services = get("catalog/node/modern")["Services"]
+    assert [services[f"multi{i}"]["Port"] for i in range(3)] == [7000, 7001, 7002]
+    assert services["native"]["Connect"] == {"Native": True}
+    method = {"Name": "scoped", "Type": "jwt", "NamespaceRules": [{"BindNamespace": "hr"}]}
+    path = snapshot((REGISTRATION, node), service("none", Ports=ports(None)), (METHOD, method))
+    migrate_without_writes(3, path, says=["modern/none: RaftKV stores one port", "its NamespaceRules"])
 
 
 def bad_command_lines_are_rejected():
@@ -290,6 +334,54 @@ def secret_of_the_source_token_is_compared():
     source.tokens.append(dict(token, SecretID=uuid(26)))
     migrate_without_writes(3, source.url, token=uuid(26), says=["differs in SecretID"])
     source.tokens.pop()
+
+
+def other_namespaces_and_partitions_are_listed():
+    default = {"Name": "default", "ACLs": {"PolicyDefaults": []}}
+    lists = {"/v1/namespaces": [{"Name": "admin"}, default, {"Name": "hr"}],
+             "/v1/partitions": [{"Name": "default"}, {"Name": "eu"}], "/v1/config/http-route": [{}, {}]}
+    source.before = lambda _, path: path in lists and (200, {}, json.dumps(lists[path]).encode())
+    source.scopes = {"a": {"Namespace": "default", "Partition": "default"}, "far": {"Partition": "eu"}}
+    source.change({"far": b"1"})
+    output = migrate_without_writes(0, source.url, says=[
+        "left out: namespace admin:", "left out: namespace hr:", "left out: partition eu:",
+        "left out: config entry: 2 in", "left out: key in partition eu: 1 in"])
+    assert "default" not in output and "left out: field" not in output, output
+    default["ACLs"]["PolicyDefaults"].append({"ID": uuid(2)})
+    migrate_without_writes(3, source.url, says=["failed: namespace default: its default policies"])
+    source.change({"far": None})
+
+
+def failed_listing_of_what_is_left_out_is_reported():
+    errors = {"/v1/connect/intentions": b"Connect must be enabled in order to use this endpoint",
+              "/v1/config/mesh": b"invalid config entry kind: mesh"}
+    source.before = lambda _, path: path in errors and (500, {}, errors[path])
+    migrate(0, source.url)
+    errors["/v1/namespaces"] = b"internal error"
+    migrate(3, source.url, says=["failed: namespace: cannot list what is left out", "internal error"])
+    source.before = None
+
+
+def rate_limits_and_elections_are_waited_for():
+    def fail_first(failures):
+        def before(method, path):
+            waiting = failures.get(f"{method} {path.split('?')[0]}")
+            return waiting and waiting.pop()
+        return before
+
+    limited = (429, {}, b"rate limit exceeded, try again later")
+    leaderless = (500, {}, b"rpc error making call: No cluster leader")
+    reads = {"GET /v1/kv/": [limited, leaderless, (502, {}, b"")], "GET /v1/status/node": [limited],
+             "GET /v1/acl/tokens": [leaderless] * 5, "GET /v1/session/list": [leaderless]}
+    writes = {"PUT /v1/acl/policy": [limited, (500, {"X-Raftkv-Outcome": "not-done"}, b"No cluster leader")],
+              "PUT /v1/txn": [limited], "GET /v1/acl/token/self": [limited]}
+    source.before, target.before = fail_first(reads), fail_first(writes)
+    source.change({"patient": b"1"})
+    source.policies.append({"ID": uuid(71), "Name": "patient", "Rules": ""})
+    migrate(0, source.url)
+    assert not any(reads.values()) and not any(writes.values()), (reads, writes)
+    assert keys()["patient"] == b"1" and get("acl/policy/" + uuid(71))
+    source.before = target.before = None
 
 
 def rights_are_never_widened():
@@ -551,12 +643,16 @@ GROUPS = {
                  unreadable_settings_of_the_target_are_refused,
                  permissions_of_the_anonymous_token_are_refused, interrupted_migration_continues,
                  second_run_writes_nothing, schema_violation_names_key_position_and_rule,
-                 differences_need_overwrite, other_secret_is_a_difference, bad_command_lines_are_rejected],
+                 differences_need_overwrite, other_secret_is_a_difference,
+                 other_namespaces_and_partitions_of_a_snapshot_are_listed, fields_are_copied_or_listed,
+                 bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
              legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
              templated_policy_in_the_spelling_of_a_snapshot_is_verified,
              case_of_accessors_and_node_names_is_ignored, revoked_token_is_reported,
-             secret_of_the_source_token_is_compared, rights_are_never_widened,
+             secret_of_the_source_token_is_compared, other_namespaces_and_partitions_are_listed,
+             failed_listing_of_what_is_left_out_is_reported, rate_limits_and_elections_are_waited_for,
+             rights_are_never_widened,
              lost_writes_fail_the_verification, concurrent_write_is_not_overwritten, failures_are_listed,
              tls_settings_stay_apart, source_gets_only_reads_and_tokens_stay_apart],
     "open": [open_target_is_refused, unknown_default_policy_counts_as_deny,

@@ -102,6 +102,7 @@ class Consul(Server):
         self.index, self.keys, self.fault = 100, {}, None
         self.has_acls = False
         self.agent = {"DebugConfig": {"ACLDefaultPolicy": "deny"}}
+        self.scopes = {}  # maps a key to its Namespace and Partition
         self.before = None  # as in Proxy
         self.nodes, self.services, self.checks, self.queries = [], [], [], []
         self.tokens, self.policies, self.roles, self.rules, self.methods = [], [], [], [], []
@@ -132,7 +133,8 @@ class Consul(Server):
         if self.fault == "filtered" or (self.has_acls and not any(
                 link["ID"] == MANAGEMENT for link in token.get("Policies") or [])):
             keys = keys[:1]
-        content = json.dumps([{"Key": key, "Flags": flags, "Value": base64.b64encode(value).decode() or None}
+        content = json.dumps([{"Key": key, "Flags": flags, "Value": base64.b64encode(value).decode() or None,
+                               **self.scopes.get(key, {})}
                               for key, (value, flags) in keys]).encode()
         if "recurse" in query and self.fault == "cut off":
             return 200, headers, content[:content.index(b"}") + 1]

@@ -9,7 +9,13 @@
 #include "cli/reply.h"
 #include "cli/violation.h"
 
-enum { ATTEMPTS_MAX = 4, RETRY_MS = 250, QUOTE_SIZE_MAX = 300 };
+enum {
+    PAUSE_MIN_MS = 100,
+    PAUSE_MAX_MS = 2000,
+    BUSY_PAUSES_MS = 30 * 1000, /* outlasts an election or a burst of other clients' requests */
+    FAILED_PAUSES_MS = 1500,    /* short, so that a wrong address is reported soon */
+    QUOTE_SIZE_MAX = 300,
+};
 
 void endpoint_init(struct endpoint *endpoint, bool is_source, struct report *report)
 {
@@ -27,17 +33,76 @@ const char *endpoint_name(const struct endpoint *endpoint)
     return endpoint->is_source ? "source" : "target";
 }
 
-void endpoint_call(struct endpoint *endpoint, const struct client_request *request)
+static bool body_contains(const struct client_response *response, const char *text)
 {
+    return response->body.size > 0 &&
+           memmem(response->body.data, response->body.size, text, strlen(text)) != NULL;
+}
+
+bool endpoint_is_busy(const struct endpoint *endpoint)
+{
+    /* A Consul agent that forwards a request puts text before the server's error, and may change its status. */
+    static const char *const causes[] = {
+        "No cluster leader", "No known Consul servers", "node is not the leader",
+        "Not ready to serve consistent reads", "rate limit exceeded"};
+    const struct client_response *response = &endpoint->response;
+    bool is_busy =
+        response->status == HTTP_STATUS_TOO_MANY_REQUESTS || client_is_turned_away(response);
+
+    for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
+        is_busy = is_busy ||
+                  (response->status >= HTTP_STATUS_FAILED && body_contains(response, causes[i]));
+    }
+    /* Consul says this of reads too, but the source gets no writes, whose outcome would be unknown. */
+    is_busy = is_busy || (endpoint->is_source && response->status == HTTP_STATUS_FAILED &&
+                          body_contains(response, "leadership lost"));
+    return is_busy && response->outcome != CLIENT_OUTCOME_UNKNOWN;
+}
+
+/* Pauses and returns true if the last request should be sent again. *paused_ms is the sum of its pauses. A request
+ * that `is_repeatable` is also sent again if it may have been carried out. */
+static bool retry_wait(const struct endpoint *endpoint, bool is_repeatable, uint32_t *paused_ms)
+{
+    const uint32_t limit_ms = endpoint_is_busy(endpoint) ? BUSY_PAUSES_MS
+                              : is_repeatable && client_may_pass(&endpoint->response)
+                                  ? FAILED_PAUSES_MS
+                                  : 0;
+    const uint32_t doubled_ms = *paused_ms + PAUSE_MIN_MS;
+    const uint32_t pause_ms = doubled_ms < PAUSE_MAX_MS ? doubled_ms : PAUSE_MAX_MS;
+
+    if (*paused_ms >= limit_ms) {
+        return false;
+    }
+    client_pause(pause_ms);
+    *paused_ms += pause_ms;
+    return true;
+}
+
+static void call_with_retries(struct endpoint *endpoint, const struct client_request *request,
+                              bool is_repeatable)
+{
+    uint32_t paused_ms = 0;
+
     RK_ASSERT(!endpoint->is_source || strcmp(request->method, "GET") == 0);
     client_choose(&endpoint->nodes, &endpoint->credentials);
-    client_call(request, &endpoint->response);
+    do {
+        client_call(request, &endpoint->response);
+    } while (!request->is_blocking && retry_wait(endpoint, is_repeatable, &paused_ms));
+}
+
+void endpoint_call(struct endpoint *endpoint, const struct client_request *request)
+{
+    call_with_retries(endpoint, request, false);
 }
 
 void endpoint_stream(struct endpoint *endpoint, const struct client_stream *stream)
 {
+    uint32_t paused_ms = 0;
+
     client_choose(&endpoint->nodes, &endpoint->credentials);
-    client_stream(stream, &endpoint->response);
+    do { /* without a status, the stream may have received a part of the body */
+        client_stream(stream, &endpoint->response);
+    } while (retry_wait(endpoint, endpoint->response.status != 0, &paused_ms));
 }
 
 void endpoint_get_as(struct endpoint *endpoint, const char *token, const char *url)
@@ -67,18 +132,24 @@ json_t *endpoint_get_status(struct endpoint *endpoint, const char *url)
     return reply_parse(&endpoint->response);
 }
 
-static bool body_contains(const struct client_response *response, const char *text)
-{
-    return response->body.size > 0 &&
-           memmem(response->body.data, response->body.size, text, strlen(text)) != NULL;
-}
-
 bool endpoint_is_absent(const struct endpoint *endpoint)
 {
     const struct client_response *response = &endpoint->response;
 
     return response->status == HTTP_STATUS_NOT_FOUND ||
            (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "ACL not found"));
+}
+
+bool endpoint_lacks_feature(const struct endpoint *endpoint)
+{
+    const struct client_response *response = &endpoint->response;
+
+    return response->status == HTTP_STATUS_BAD_REQUEST ||
+           response->status == HTTP_STATUS_NOT_FOUND ||
+           response->status == HTTP_STATUS_NOT_IMPLEMENTED ||
+           (response->status >= HTTP_STATUS_BAD_REQUEST &&
+            (body_contains(response, "must be enabled") || body_contains(response, "unlicensed") ||
+             body_contains(response, "invalid config entry kind")));
 }
 
 bool endpoint_has_acls_disabled(const struct endpoint *endpoint)
@@ -135,7 +206,7 @@ bool endpoint_fail(struct endpoint *endpoint, const char *path)
                        response->node, (int)strcspn(path, "?"), path, cause,
                        advice != NULL ? "; " : "", advice != NULL ? advice : "");
     endpoint->report->is_error_transient =
-        client_may_pass(response) ||
+        (client_may_pass(response) && !endpoint_is_busy(endpoint)) ||
         (response->status == HTTP_STATUS_OK && *response->error != '\0');
     return false;
 }
@@ -188,11 +259,7 @@ json_t *endpoint_get(struct endpoint *endpoint, const char *path, const char *na
     if (rk_buf_status(&url) == RK_OK) {
         const struct client_request request = {
             .method = "GET", .url = (const char *)url.data, .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-        endpoint_call(endpoint, &request);
-        for (uint32_t i = 1; i < ATTEMPTS_MAX && client_may_pass(&endpoint->response); i++) {
-            client_pause(i * RETRY_MS);
-            endpoint_call(endpoint, &request);
-        }
+        call_with_retries(endpoint, &request, true);
         json = response_parse(endpoint, request.url);
     } else {
         (void)report_error(endpoint->report, "a name under %s is too long", path);

@@ -14,11 +14,15 @@
 
 enum {
     HTTP_STATUS_OK = 200,
+    HTTP_STATUS_BAD_REQUEST = 400,
     HTTP_STATUS_UNAUTHORIZED = 401, /* ACLs are disabled */
     HTTP_STATUS_FORBIDDEN = 403,
     HTTP_STATUS_NOT_FOUND = 404,
     HTTP_STATUS_CONFLICT = 409,
     HTTP_STATUS_TOO_LARGE = 413,
+    HTTP_STATUS_TOO_MANY_REQUESTS = 429,
+    HTTP_STATUS_FAILED = 500,
+    HTTP_STATUS_NOT_IMPLEMENTED = 501,
 };
 
 enum { CLUSTER_ID_SIZE = 64 };
@@ -37,7 +41,8 @@ void endpoint_done(struct endpoint *endpoint);
 /* "source" or "target". */
 const char *endpoint_name(const struct endpoint *endpoint);
 
-/* These functions fill endpoint->response. */
+/* These functions fill endpoint->response. Except for a blocking query, they retry for about 30 s while the
+ * endpoint is busy. */
 void endpoint_call(struct endpoint *endpoint, const struct client_request *request);
 void endpoint_stream(struct endpoint *endpoint, const struct client_stream *stream);
 /* Sends a GET with `token` instead of the endpoint's token. "" sends no token. */
@@ -47,10 +52,16 @@ void endpoint_get_as(struct endpoint *endpoint, const char *token, const char *u
  * NULL: the response is not a node status. Unless it is a 200, the report has the error. */
 json_t *endpoint_get_status(struct endpoint *endpoint, const char *url);
 
-/* Sends a GET for `path` followed by the escaped `name`, and retries transient failures a few times.
+/* Sends a GET for `path` followed by the escaped `name`, and also retries other transient failures a few times.
  * Returns the JSON, which the caller owns. NULL: the request failed or ACLs filtered the response, and the
  * report has the error. */
 json_t *endpoint_get(struct endpoint *endpoint, const char *path, const char *name);
+
+/* Whether the last request was not carried out because of a rate limit or because there is no leader. */
+bool endpoint_is_busy(const struct endpoint *endpoint);
+
+/* Whether the last response means that this version or configuration of Consul lacks the requested feature. */
+bool endpoint_lacks_feature(const struct endpoint *endpoint);
 
 /* Whether the last response is a 404, or Consul's 403 for an ACL object that does not exist. */
 bool endpoint_is_absent(const struct endpoint *endpoint);

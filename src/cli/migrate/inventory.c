@@ -84,11 +84,36 @@ void inventory_count_others(struct inventory *inventory, const char *name, size_
     }
 }
 
-static bool is_in_default(const json_t *object, const char *member)
+static bool is_default(struct rk_bytes name)
 {
-    const char *name = member_text(object, member);
+    return name.size == 0 ||
+           (name.size == strlen("default") && memcmp(name.data, "default", name.size) == 0);
+}
 
-    return *name == '\0' || strcmp(name, "default") == 0;
+static void scope_append(struct rk_buf *label, const char *prefix, struct rk_bytes name)
+{
+    if (!is_default(name)) {
+        rk_buf_append_text(label, prefix);
+        rk_percent_encode(name, "", label); /* the label must be UTF-8 without a NUL */
+    }
+}
+
+bool inventory_count_if_foreign(struct inventory *inventory, enum item_kind kind,
+                                struct rk_bytes namespace, struct rk_bytes partition)
+{
+    struct rk_buf label;
+
+    if (is_default(namespace) && is_default(partition)) {
+        return false;
+    }
+    rk_buf_init(&label, UINT32_MAX);
+    rk_buf_append_text(&label, item_kind_name(kind));
+    scope_append(&label, " in namespace ", namespace);
+    scope_append(&label, " in partition ", partition);
+    rk_buf_append_byte(&label, '\0');
+    inventory_count_others(inventory, (const char *)label.data, 1);
+    rk_buf_done(&label);
+    return true;
 }
 
 void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *object)
@@ -99,8 +124,8 @@ void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *obj
         inventory_count_others(inventory, "catalog entry of a peer", 1);
         return;
     }
-    if (!is_in_default(object, "Namespace") || !is_in_default(object, "Partition")) {
-        inventory_count_others(inventory, "object in another namespace or partition", 1);
+    if (inventory_count_if_foreign(inventory, kind, output_text(member_text(object, "Namespace")),
+                                   output_text(member_text(object, "Partition")))) {
         return;
     }
     if (kind == ITEM_CHECK && strcmp(member_text(object, "CheckID"), "serfHealth") == 0) {
@@ -115,21 +140,42 @@ void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *obj
     rk_buf_done(&id);
 }
 
-void inventory_report(struct report *report, enum item_kind kind, enum item_outcome outcome,
-                      const json_t *object, const char *reason)
+static void name_make(enum item_kind kind, const json_t *object, struct rk_buf *name)
 {
     const bool has_name = kind == ITEM_POLICY || kind == ITEM_ROLE || kind == ITEM_QUERY;
     const char *label = kind == ITEM_TOKEN ? member_text(object, "Description")
                         : has_name         ? member_text(object, "Name")
                                            : "";
+
+    id_make(kind, object, name);
+    if (*label != '\0') {
+        rk_buf_append_text(name, " (");
+        rk_buf_append_text(name, label);
+        rk_buf_append_byte(name, ')');
+    }
+}
+
+void inventory_report(struct report *report, enum item_kind kind, enum item_outcome outcome,
+                      const json_t *object, const char *reason)
+{
     struct rk_buf name;
 
-    id_make(kind, object, &name);
-    if (*label != '\0') {
-        rk_buf_append_text(&name, " (");
-        rk_buf_append_text(&name, label);
-        rk_buf_append_byte(&name, ')');
-    }
+    name_make(kind, object, &name);
     report_item(report, kind, outcome, rk_buf_bytes(&name), "%s", reason);
+    rk_buf_done(&name);
+}
+
+void inventory_report_field(struct report *report, enum item_kind kind, const json_t *object,
+                            const char *field)
+{
+    char label[REPORT_TEXT_SIZE];
+    struct rk_buf name;
+
+    name_make(kind, object, &name);
+    rk_buf_append_byte(&name, '\0');
+    (void)snprintf(label, sizeof(label), "field %s of %s %s", field, item_kind_name(kind),
+                   (const char *)name.data);
+    report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(label),
+                "RaftKV does not store it");
     rk_buf_done(&name);
 }

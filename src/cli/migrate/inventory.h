@@ -29,6 +29,9 @@ void inventory_done(struct inventory *inventory);
 /* Keeps a reference to `object`. What belongs to a peer or to an Enterprise namespace is only counted. */
 void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *object);
 void inventory_count_others(struct inventory *inventory, const char *name, size_t count);
+/* Returns true, and counts the item as left out, unless it is in the default namespace of the default partition. */
+bool inventory_count_if_foreign(struct inventory *inventory, enum item_kind kind,
+                                struct rk_bytes namespace, struct rk_bytes partition);
 
 /* The inventory's object that has the same ID as `object`; NULL: none. */
 json_t *inventory_find(const struct inventory *inventory, enum item_kind kind,
@@ -40,6 +43,9 @@ const char *inventory_id_member(enum item_kind kind);
 /* Reports an object under its name and ID. */
 void inventory_report(struct report *report, enum item_kind kind, enum item_outcome outcome,
                       const json_t *object, const char *reason);
+/* Reports that the object is copied without a field. This does not count in the totals of the object's kind. */
+void inventory_report_field(struct report *report, enum item_kind kind, const json_t *object,
+                            const char *field);
 
 /* A new JSON string with `text` in lower case. Consul ignores the case of UUIDs and of node names. */
 json_t *lower_case_new(const char *text);

@@ -1,5 +1,9 @@
 #include "cli/migrate/inventory_fetch.h"
 
+#include <string.h>
+
+#include "cli/output.h"
+
 static const struct {
     const char *list_path;
     const char *read_path; /* NULL: the listing has every member */
@@ -30,6 +34,16 @@ static const struct {
     {"/v1/config/service-resolver", "config entry"},
     {"/v1/config/ingress-gateway", "config entry"},
     {"/v1/config/terminating-gateway", "config entry"},
+    {"/v1/config/mesh", "config entry"},
+    {"/v1/config/exported-services", "config entry"},
+    {"/v1/config/sameness-group", "config entry"},
+    {"/v1/config/api-gateway", "config entry"},
+    {"/v1/config/http-route", "config entry"},
+    {"/v1/config/tcp-route", "config entry"},
+    {"/v1/config/inline-certificate", "config entry"},
+    {"/v1/config/file-system-certificate", "config entry"},
+    {"/v1/config/jwt-provider", "config entry"},
+    {"/v1/config/control-plane-request-limit", "config entry"},
 };
 
 static bool needs_read(const struct endpoint *endpoint, enum item_kind kind, const json_t *stub)
@@ -126,6 +140,66 @@ static bool nodes_visit(struct endpoint *endpoint, json_t *objects, json_t *skip
     return is_good;
 }
 
+/* Lists something that is not migrated. *ret is NULL if there is no list. A lasting failure makes the migration
+ * incomplete, but does not prevent the copy of everything else. */
+static bool left_out_fetch(struct endpoint *source, const char *path, const char *name,
+                           json_t **ret)
+{
+    struct report *report = source->report;
+
+    *ret = endpoint_get(source, path, "");
+    if (*ret != NULL || endpoint_lacks_feature(source)) {
+        return true;
+    }
+    if (endpoint_is_busy(source) || report->is_error_transient) {
+        return false;
+    }
+    report_item(report, ITEM_OTHER, OUTCOME_FAILED, output_text(name),
+                "cannot list what is left out: %s", report->error);
+    return true;
+}
+
+static bool others_count(struct endpoint *source, struct inventory *ret)
+{
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        json_t *list = NULL;
+        if (!left_out_fetch(source, others[i].path, others[i].name, &list)) {
+            return false;
+        }
+        inventory_count_others(ret, others[i].name, json_array_size(list));
+        json_decref(list);
+    }
+    return true;
+}
+
+/* Reports the namespaces or partitions of Consul Enterprise. All other listings cover only the default ones. */
+static bool scopes_report(struct endpoint *source, const char *path, const char *kind)
+{
+    char label[REPORT_TEXT_SIZE];
+    json_t *list = NULL;
+
+    if (!left_out_fetch(source, path, kind, &list)) {
+        return false;
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *name = member_text(json_array_get(list, i), "Name");
+        const json_t *acls = json_object_get(json_array_get(list, i), "ACLs");
+
+        (void)snprintf(label, sizeof(label), "%s %s", kind, name);
+        if (strcmp(name, "default") != 0) {
+            report_item(source->report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(label),
+                        "RaftKV has no %ss, so nothing in it is copied", kind);
+        } else if (json_array_size(json_object_get(acls, "PolicyDefaults")) > 0 ||
+                   json_array_size(json_object_get(acls, "RoleDefaults")) > 0) {
+            report_item(source->report, ITEM_OTHER, OUTCOME_FAILED, output_text(label),
+                        "its default policies and roles do not apply to the copied tokens; in "
+                        "Consul, link them to the tokens instead");
+        }
+    }
+    json_decref(list);
+    return true;
+}
+
 bool inventory_fetch_source(struct endpoint *source, struct inventory *ret)
 {
     for (enum item_kind kind = 0; kind < ITEM_OBJECT_KINDS_COUNT; kind++) {
@@ -133,12 +207,9 @@ bool inventory_fetch_source(struct endpoint *source, struct inventory *ret)
             return false;
         }
     }
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        json_t *list = endpoint_get(source, others[i].path, ""); /* fails if the mesh is disabled */
-        inventory_count_others(ret, others[i].name, json_array_size(list));
-        json_decref(list);
-    }
-    return nodes_visit(source, ret->objects[ITEM_NODE], ret->agents, ret);
+    return others_count(source, ret) && scopes_report(source, "/v1/partitions", "partition") &&
+           scopes_report(source, "/v1/namespaces", "namespace") &&
+           nodes_visit(source, ret->objects[ITEM_NODE], ret->agents, ret);
 }
 
 bool inventory_fetch_target(struct endpoint *target, const struct inventory *wanted,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/text/json_read.h"
 #include "cli/kv/kv_file.h"
 
 enum {
@@ -14,6 +15,7 @@ static const char listing_url[] = "/v1/kv/?recurse&consistent";
 struct listing {
     struct endpoint *endpoint;
     struct key_spool *spool;
+    struct inventory *inventory;
     bool want_report;
     bool has_failed; /* the report has the error */
     struct kv_split split;
@@ -31,6 +33,37 @@ static bool has_replacement_escape(struct rk_bytes text)
     return false;
 }
 
+/* The contents of a JSON string. The names of namespaces and partitions need no escapes. */
+static struct rk_bytes scope_name(const struct rk_json_value *value)
+{
+    return value->kind == RK_JSON_TEXT
+               ? (struct rk_bytes){.data = value->text.data + 1, .size = value->text.size - 2}
+               : (struct rk_bytes){.size = 0};
+}
+
+static bool mentions(struct rk_bytes element, const char *text)
+{
+    return memmem(element.data, element.size, text, strlen(text)) != NULL;
+}
+
+/* An agent of Consul Enterprise lists the keys of its own partition, which need not be the default one. */
+static bool count_if_foreign(struct inventory *inventory, struct rk_bytes element)
+{
+    static const char *const names[] = {"Namespace", "Partition"};
+    struct rk_json_value members[2];
+    struct rk_json_value object;
+    struct rk_json_fault fault;
+
+    /* The search spares other editions a second parse of every key. */
+    if ((!mentions(element, "\"Namespace\"") && !mentions(element, "\"Partition\"")) ||
+        rk_json_read(element, &object, &fault) != RK_OK) {
+        return false;
+    }
+    rk_json_pick(&object, names, 2, members);
+    return inventory_count_if_foreign(inventory, ITEM_KEY, scope_name(&members[0]),
+                                      scope_name(&members[1]));
+}
+
 static bool on_element(void *context, struct rk_bytes element)
 {
     struct listing *listing = context;
@@ -41,6 +74,9 @@ static bool on_element(void *context, struct rk_bytes element)
         listing->has_failed = true;
         return report_error(report, "the %s's listing of keys has an invalid entry",
                             endpoint_name(listing->endpoint));
+    }
+    if (listing->inventory != NULL && count_if_foreign(listing->inventory, element)) {
+        return true;
     }
     if (!has_replacement_escape(listing->decoder.key_json)) {
         listing->has_failed = !key_spool_add(listing->spool, &record);
@@ -79,10 +115,12 @@ static bool listing_check(const struct listing *listing)
     return endpoint_check_unfiltered(endpoint, listing_url);
 }
 
-bool key_listing_fetch(struct endpoint *endpoint, bool want_report, struct key_spool *spool)
+bool key_listing_fetch(struct endpoint *endpoint, bool want_report, struct key_spool *spool,
+                       struct inventory *inventory)
 {
     struct report *report = endpoint->report;
-    struct listing listing = {.endpoint = endpoint, .spool = spool, .want_report = want_report};
+    struct listing listing = {
+        .endpoint = endpoint, .spool = spool, .inventory = inventory, .want_report = want_report};
 
     if (!key_spool_clear(spool)) {
         return false;

@@ -293,7 +293,7 @@ static bool pass_run(struct pass *pass)
 
         pass->attempts_count = 0;
         pass->is_batch_limit_lowered = false;
-        if (key_listing_fetch(pass->sync->target, false, &pass->target) &&
+        if (key_listing_fetch(pass->sync->target, false, &pass->target, NULL) &&
             (is_last || round_write(pass))) {
             if (pass->attempts_count == 0) {
                 return pass_report(pass);

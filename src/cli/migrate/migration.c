@@ -39,7 +39,7 @@ bool migration_read(struct migration *migration, bool is_full)
     /* The second check of the token catches a change of its rights during the reads. */
     if (!preflight_check_source_token(source) ||
         (is_full && !inventory_fetch_source(source, &migration->objects)) ||
-        !key_listing_fetch(source, is_full, &migration->keys) ||
+        !key_listing_fetch(source, is_full, &migration->keys, &migration->objects) ||
         !preflight_check_source_token(source)) {
         return false;
     }

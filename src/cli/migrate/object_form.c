@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/text/rfc3339.h"
 
-enum { MEMBERS_MAX = 12, UNCOMPARED_MAX = 3 };
+enum { MEMBERS_MAX = 13, UNCOMPARED_MAX = 3, DERIVED_MAX = 5 };
 
 static const struct {
     const char *compared[MEMBERS_MAX];
@@ -28,10 +28,19 @@ static const struct {
     [ITEM_QUERY] = {{"ID", "Name", "Session", "Token", "Template", "Service", "DNS"}, {NULL}},
     [ITEM_NODE] = {{"Node", "ID", "Address", "TaggedAddresses", "Meta"}, {NULL}},
     [ITEM_SERVICE] = {{"Node", "ID", "Service", "Tags", "Address", "Port", "SocketPath",
-                       "TaggedAddresses", "Meta", "Weights", "EnableTagOverride"},
+                       "TaggedAddresses", "Meta", "Weights", "EnableTagOverride", "Connect"},
                       {NULL}},
     [ITEM_CHECK] = {{"Node", "CheckID", "Name", "Notes", "ServiceID", "Definition"},
                     {"Status", "Output"}},
+};
+
+/* These members are not copied, but nothing is lost: they follow from others, or selection.c translates them. */
+static const char *const bookkeeping[] = {"CreateIndex", "ModifyIndex", "RaftIndex", "Hash", NULL};
+static const char *const derived[ITEM_OBJECT_KINDS_COUNT][DERIVED_MAX] = {
+    [ITEM_TOKEN] = {"Legacy", "Type", "Rules", "ExpirationTTL"},
+    [ITEM_NODE] = {"Datacenter"},
+    [ITEM_SERVICE] = {"Datacenter"},
+    [ITEM_CHECK] = {"ServiceName", "ServiceTags"},
 };
 
 /* Seconds since 1970 of an RFC 3339 time; 0 if it is missing, invalid or earlier. */
@@ -88,6 +97,23 @@ static bool is_zero_time(const char *name, const json_t *value)
            strncmp(text, "0001-", 5) == 0;
 }
 
+static bool is_among(const char *const *names, const char *name)
+{
+    while (*names != NULL && strcmp(*names, name) != 0) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+/* Consul Enterprise names the default namespace and partition, where other editions omit them. */
+static bool is_default_scope(const char *name, const json_t *value)
+{
+    static const char *const scopes[] = {"Namespace", "Partition", "AuthMethodNamespace", NULL};
+
+    return json_is_string(value) && strcmp(json_string_value(value), "default") == 0 &&
+           is_among(scopes, name);
+}
+
 /* In these maps the user chooses the names, and an empty value has a meaning. */
 static bool is_user_map(const char *name)
 {
@@ -110,7 +136,7 @@ static void prune(json_t *value) /* NOLINT(misc-no-recursion) */
         if (!is_user_map(name)) {
             prune(member);
         }
-        if (is_empty(member) || is_zero_time(name, member)) {
+        if (is_empty(member) || is_zero_time(name, member) || is_default_scope(name, member)) {
             (void)json_object_del(value, name);
         }
     }
@@ -197,6 +223,27 @@ json_t *object_form_make(enum item_kind kind, const json_t *object)
         (void)json_object_set_new(form, "Weights", json_pack("{sisi}", "Passing", 1, "Warning", 1));
     }
     return form;
+}
+
+json_t *object_form_remainder(enum item_kind kind, const json_t *object)
+{
+    json_t *remainder = json_deep_copy(object);
+    const char *name = NULL;
+    json_t *member = NULL;
+    void *next = NULL;
+
+    prune(remainder);
+    if (kind == ITEM_CHECK && json_object_get(remainder, "Definition") != NULL) {
+        (void)json_object_del(remainder, "Type"); /* it follows from the definition */
+    }
+    json_object_foreach_safe(remainder, next, name, member)
+    {
+        if (is_among(forms[kind].compared, name) || is_among(forms[kind].uncompared, name) ||
+            is_among(bookkeeping, name) || is_among(derived[kind], name)) {
+            (void)json_object_del(remainder, name);
+        }
+    }
+    return remainder;
 }
 
 static bool member_is_equal(const char *name, const json_t *a, const json_t *b)

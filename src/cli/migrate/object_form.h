@@ -12,6 +12,9 @@
 /* Returns a new object, which the caller owns. */
 json_t *object_form_make(enum item_kind kind, const json_t *object);
 
+/* Returns a new object with the members that have a value and that the form loses, including unknown ones. */
+json_t *object_form_remainder(enum item_kind kind, const json_t *object);
+
 /* The first member in which the form of `object` differs from `form`; NULL: none. Members that the target
  * changes or hides, such as the status of a check and the secret of a token, are not compared. */
 const char *object_form_difference(enum item_kind kind, const json_t *form, const json_t *object);

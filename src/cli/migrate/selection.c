@@ -105,6 +105,25 @@ static bool are_translatable(const char *rules)
     return is_translated;
 }
 
+/* Since Consul 1.22, a service may have named Ports instead of a Port. Lookups then return the default one. */
+static bool has_only_named_ports(const json_t *service)
+{
+    return json_integer_value(json_object_get(service, "Port")) == 0 &&
+           json_array_size(json_object_get(service, "Ports")) > 0;
+}
+
+static json_t *default_port_find(const json_t *service)
+{
+    const json_t *ports = json_object_get(service, "Ports");
+
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        if (json_is_true(json_object_get(json_array_get(ports, i), "Default"))) {
+            return json_object_get(json_array_get(ports, i), "Port");
+        }
+    }
+    return NULL;
+}
+
 /* Why the object cannot be copied with the same meaning; NULL: it can. */
 static const char *failure_reason(const struct selection *selection, enum item_kind kind,
                                   const json_t *object)
@@ -114,6 +133,13 @@ static const char *failure_reason(const struct selection *selection, enum item_k
     if (kind == ITEM_POLICY && list_has(datacenters, NULL, selection->source_datacenter) &&
         !list_has(datacenters, NULL, selection->target_datacenter)) {
         return "its Datacenters lack the target's datacenter, so its rules would no longer apply";
+    }
+    if (kind == ITEM_AUTH_METHOD &&
+        json_array_size(json_object_get(object, "NamespaceRules")) > 0) {
+        return "without its NamespaceRules, all logins would get the default namespace's rights";
+    }
+    if (kind == ITEM_SERVICE && has_only_named_ports(object) && default_port_find(object) == NULL) {
+        return "RaftKV stores one port, but none of its Ports is the default";
     }
     if (kind == ITEM_TOKEN && has_legacy_rules(object) &&
         !are_translatable(member_text(object, "Rules"))) {
@@ -205,6 +231,20 @@ static void node_name_unify(const struct selection *selection, enum item_kind ki
     json_decref(lower);
 }
 
+static void lost_fields_report(const struct selection *selection, enum item_kind kind,
+                               const json_t *object)
+{
+    json_t *remainder = object_form_remainder(kind, object);
+    const char *name = NULL;
+    json_t *value = NULL;
+
+    json_object_foreach(remainder, name, value)
+    {
+        inventory_report_field(selection->report, kind, object, name);
+    }
+    json_decref(remainder);
+}
+
 /* Changes `object`. */
 static void object_select(const struct selection *selection, enum item_kind kind, json_t *object)
 {
@@ -228,7 +268,10 @@ static void object_select(const struct selection *selection, enum item_kind kind
     } else if (kind == ITEM_POLICY && member_is(object, "Name", "builtin/global-read-only")) {
         /* Consul reserves the slash for its built-in policies. */
         (void)json_object_set_new(object, "Name", json_string("builtin-global-read-only"));
+    } else if (kind == ITEM_SERVICE && has_only_named_ports(object)) {
+        (void)json_object_set(object, "Port", default_port_find(object));
     }
+    lost_fields_report(selection, kind, object);
     json_t *form = object_form_make(kind, object);
     inventory_add(selection->selected, kind, form);
     json_decref(form);

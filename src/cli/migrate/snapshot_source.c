@@ -21,6 +21,9 @@ static enum rk_status on_key(void *context, const struct consul_key *key)
     const struct key_record record = {
         .key = key->key, .value = key->value, .flags = key->flags, .is_locked = key->is_locked};
 
+    if (inventory_count_if_foreign(loading->inventory, ITEM_KEY, key->namespace, key->partition)) {
+        return RK_OK;
+    }
     if (loading->keys->count % PROGRESS_KEYS == 0) {
         progress_show(&loading->report->progress, loading->keys->count);
     }
@@ -35,6 +38,9 @@ static void service_add(struct inventory *inventory, const json_t *entry)
     (void)json_object_set_new(service, "Node", json_string(member_text(node, "Node")));
     if (*member_text(node, "PeerName") != '\0') {
         (void)json_object_set(service, "PeerName", json_object_get(node, "PeerName"));
+    }
+    if (*member_text(service, "Partition") == '\0') {
+        (void)json_object_set(service, "Partition", json_object_get(node, "Partition"));
     }
     inventory_add(inventory, ITEM_SERVICE, service);
 }
