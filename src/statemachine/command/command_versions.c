@@ -12,6 +12,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/evict.h"
+#include "statemachine/versions/purge.h"
 
 enum {
     CONFIG_FIXED_SIZE = 40,
@@ -241,7 +242,7 @@ static void forget_apply(struct sm *sm, const struct sm_place *place,
         ret->reason = SM_HISTORY_DISABLED;
         return;
     }
-    const struct gap_mark newest = evict_scope(&sm->versions, scope);
+    const struct gap_mark newest = versions_purge(&sm->versions, scope);
     if (newest.position > 0) {
         gaps_add(&sm->versions, scope.key, scope, newest);
         evict_to_limit(&sm->versions); /* the gap can be larger than the records were */
