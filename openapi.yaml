@@ -985,7 +985,8 @@ paths:
       description: |
         Removes all recorded versions of `key`, or with `recurse` of all keys that start with `key`. The current keys
         are not changed. Deleted and overwritten values stay readable until they are purged or the retention limits
-        remove them. Existing backups keep them, and so do the Raft log and the snapshots until the next compaction.
+        remove them. Within a minute of this request, every running member also removes them from its Raft log and its
+        snapshots. Existing backups keep them.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"

@@ -220,12 +220,12 @@ static enum rk_status load_newest(struct node *node, const struct log_store *sto
 }
 
 /* The one that was read, and those before it that the log reaches back to, should it be damaged at the
- * next start. */
+ * next start. An unfinished erasure keeps no older ones. */
 static void hold(struct node *node, const struct log_store *store, const struct snap_info *newest)
 {
     struct snap_info info;
 
-    for (uint32_t i = 0; i < store->snapshots_count; i++) {
+    for (uint32_t i = 0; !store->is_erasing && i < store->snapshots_count; i++) {
         const struct log_snapshot *noted = &store->snapshots[i];
         if (noted->id.index >= store->bounds.base.index && noted->id.index < newest->ref.id.index &&
             snapshot_list_decode(noted, &info) == RK_OK) {
@@ -394,6 +394,7 @@ static enum rk_status read_log(struct restoring *restoring, const struct node_st
     }
     node->log.base = (struct log_base){.id = store->bounds.base, .chain = store->bounds.base_chain};
     compaction_open(&node->snaps.compaction, &store->bounds);
+    erasure_open(&node->snaps.erasure, store);
     return status;
 }
 

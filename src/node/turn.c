@@ -55,6 +55,10 @@ static void take_results(struct node *node)
         case DISK_COMPACT:
             compaction_done(&node->snaps.compaction, job);
             break;
+        case DISK_MARK_ERASING:
+        case DISK_SCRUB:
+            erasure_job_done(&node->snaps.erasure, job);
+            break;
         }
         node_log_finish(&node->log, job);
         node_deliver_results(node);

@@ -66,6 +66,7 @@ struct snap_job {
     /* RETAIN: all others are removed. */
     struct raft_entry_id ids[LOG_SNAPSHOTS_MAX + 3]; /* beside those noted down: taken, received */
     uint32_t ids_count;
+    bool drops_received; /* RETAIN: also remove the partial file that is being received */
 };
 
 struct snap_job *snap_job_new(enum snap_job_type type);

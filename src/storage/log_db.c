@@ -8,6 +8,7 @@
  *     node_name    as it is
  *     incarnation  16 hexadecimal digits
  *     base         index, term and chain of the log's base, 16 hexadecimal digits each
+ *     erasing      1; the row exists only while an erasure is unfinished (log_db_erase.h)
  *   snapshot(idx INTEGER PRIMARY KEY, term, chain, config_index, config BLOB, size, digest, checksum)
  *                                                   checksum: log_db_snapshot.c
  *

@@ -10,6 +10,7 @@ enum statement {
     STATEMENT_SELECT,
     STATEMENT_COPY_START,
     STATEMENT_DELETE,
+    STATEMENT_CUT_START,
 };
 
 /* With the default conflict clause, SQLite would copy each page that a multi-row statement changes, in order to undo
@@ -29,6 +30,8 @@ static const char *const statement_sql[LOG_ROWS_STATEMENTS_COUNT] = {
                              " SELECT ?1, substr(CAST(frame AS BLOB), 1, ?2) FROM log"
                              " WHERE idx > ?1 ORDER BY idx LIMIT 1",
     [STATEMENT_DELETE] = "DELETE FROM log WHERE idx >= ?1",
+    [STATEMENT_CUT_START] = "UPDATE log SET frame = substr(CAST(frame AS BLOB), ?2 + 1)"
+                            " WHERE idx = (SELECT min(idx) FROM log WHERE idx > ?1)",
 };
 
 int log_rows_open(struct log_rows *rows, sqlite3 *db)
@@ -248,4 +251,18 @@ int log_rows_truncate(struct log_rows *rows, raft_index from)
         code = log_db_run(rows->statements[STATEMENT_DELETE]);
     }
     return code;
+}
+
+int log_rows_trim(struct log_rows *rows, raft_index base)
+{
+    sqlite3_stmt *cut_start = rows->statements[STATEMENT_CUT_START];
+    uint32_t size = 0;
+    const int code = size_before(rows, base + 1, &size);
+
+    if (code != SQLITE_OK || size == 0) {
+        return code;
+    }
+    log_db_bind_u64(cut_start, 1, base);
+    log_db_bind_u64(cut_start, 2, size);
+    return log_db_run(cut_start);
 }

@@ -425,6 +425,27 @@ enum rk_status log_store_maintain(struct log_store *store)
     return status;
 }
 
+enum rk_status log_store_set_erasing(struct log_store *store, bool is_erasing)
+{
+    if (store->has_failed) {
+        return RK_IO;
+    }
+    const enum rk_status status = store->ops->set_erasing(store, is_erasing);
+    store->has_failed = status != RK_OK;
+    store->is_erasing = is_erasing;
+    return status;
+}
+
+enum rk_status log_store_scrub(struct log_store *store, enum log_scrub *ret)
+{
+    if (store->has_failed) {
+        return RK_IO;
+    }
+    const enum rk_status status = store->ops->scrub(store, ret);
+    store->has_failed = status != RK_OK;
+    return status;
+}
+
 struct scan {
     log_store_visit *on_entry;
     void *context;

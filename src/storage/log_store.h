@@ -42,6 +42,13 @@ enum {
 
 struct log_store;
 
+/* The result of log_store_scrub(). */
+enum log_scrub {
+    LOG_SCRUB_MORE,      /* call it again */
+    LOG_SCRUB_DONE,      /* deleted data remains at most in the pages of the entries held now */
+    LOG_SCRUB_REWRITTEN, /* no deleted data remains */
+};
+
 /* Who owns this directory. Written once, when the directory is new. */
 struct log_identity {
     char node_name[65];   /* NUL-terminated */
@@ -61,6 +68,8 @@ struct log_store_ops {
     enum rk_status (*remove_snapshot)(struct log_store *store, raft_index index);
     enum rk_status (*forget)(struct log_store *store); /* all entries; the base is {0, 0} */
     enum rk_status (*maintain)(struct log_store *store);
+    enum rk_status (*set_erasing)(struct log_store *store, bool is_erasing);
+    enum rk_status (*scrub)(struct log_store *store, enum log_scrub *ret);
     void (*close)(struct log_store *store);
 };
 
@@ -76,6 +85,7 @@ struct log_store {
     struct log_snapshot snapshots[LOG_SNAPSHOTS_MAX]; /* ascending by index; configs are owned */
     uint32_t snapshots_count;
     bool is_compacting; /* the last slice has left some for another */
+    bool is_erasing;    /* see log_store_set_erasing() */
     uint64_t commit_us; /* of the last write: how long its commit took; 0: there is none */
     /* The caller sets this to the cluster's feature level. The store's format stays readable for every version of
      * RaftKV that could still join the cluster. */
@@ -126,6 +136,14 @@ RK_MUST_USE enum rk_status log_store_forget(struct log_store *store);
 /* Called between batches, when no write waits: checkpoints the WAL when it has grown enough to be
  * worth it, and gives room that compaction has left back to the file system, a little at a time. Errors: RK_IO, RK_FULL, RK_CORRUPT: as for a write. */
 RK_MUST_USE enum rk_status log_store_maintain(struct log_store *store);
+
+/* Durably marks that erased values may still be in the node's files, or removes the mark.
+ * Errors: as for a write. */
+RK_MUST_USE enum rk_status log_store_set_erasing(struct log_store *store, bool is_erasing);
+
+/* Does one short step of removing deleted entries from the store's files. From the first step until the mark is
+ * removed, entries are overwritten when they are deleted. Errors: as for a write. */
+RK_MUST_USE enum rk_status log_store_scrub(struct log_store *store, enum log_scrub *ret);
 
 /* What a start learns from the log; everything is checked on the way: contiguity, terms that never
  * fall, CRCs, the hash chain from base to last. `on_entry` is called for every entry in order and

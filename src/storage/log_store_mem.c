@@ -171,6 +171,20 @@ static enum rk_status mem_maintain(struct log_store *store)
     return RK_OK;
 }
 
+static enum rk_status mem_set_erasing(struct log_store *store, bool is_erasing)
+{
+    (void)store;
+    (void)is_erasing;
+    return RK_OK;
+}
+
+static enum rk_status mem_scrub(struct log_store *store, enum log_scrub *ret)
+{
+    (void)store;
+    *ret = LOG_SCRUB_REWRITTEN;
+    return RK_OK;
+}
+
 static void mem_close(struct log_store *store)
 {
     struct log_store_mem *mem = mem_of(store);
@@ -187,6 +201,8 @@ static const struct log_store_ops mem_ops = {
     .remove_snapshot = mem_remove_snapshot,
     .forget = mem_forget,
     .maintain = mem_maintain,
+    .set_erasing = mem_set_erasing,
+    .scrub = mem_scrub,
     .close = mem_close,
 };
 

@@ -15,6 +15,7 @@
 #include "base/text/parse.h"
 #include "storage/files.h"
 #include "storage/log_db.h"
+#include "storage/log_db_erase.h"
 #include "storage/log_rows.h"
 
 enum {
@@ -306,6 +307,22 @@ static enum rk_status sqlite_maintain(struct log_store *store)
     return RK_OK;
 }
 
+/* ---- erasing ---- */
+
+static enum rk_status sqlite_set_erasing(struct log_store *store, bool is_erasing)
+{
+    return log_db_status(log_db_set_erasing(sqlite_of(store)->db, is_erasing));
+}
+
+static enum rk_status sqlite_scrub(struct log_store *store, enum log_scrub *ret)
+{
+    struct log_store_sqlite *self = sqlite_of(store);
+    const int code = log_db_scrub(self->db, &self->rows, store->bounds.base.index, ret);
+
+    self->wal_bytes = 0;
+    return log_db_status(code);
+}
+
 /* ---- opening ---- */
 
 static enum rk_status load_identity(const struct complaint *complaint,
@@ -505,6 +522,9 @@ static enum rk_status load_all(const struct complaint *complaint, struct log_sto
     if (status == RK_OK) {
         status = load_bounds(complaint, self);
     }
+    if (status == RK_OK && log_db_load_erasing(self->db, &self->base.is_erasing) != SQLITE_OK) {
+        status = log_db_refuse(complaint, self->db, "cannot read the erasure mark");
+    }
     return status;
 }
 
@@ -531,6 +551,8 @@ static const struct log_store_ops sqlite_ops = {
     .remove_snapshot = sqlite_remove_snapshot,
     .forget = sqlite_forget,
     .maintain = sqlite_maintain,
+    .set_erasing = sqlite_set_erasing,
+    .scrub = sqlite_scrub,
     .close = sqlite_close,
 };
 

@@ -10,7 +10,15 @@
 #include "storage/data_dir.h"
 #include "storage/log_store.h"
 
-enum disk_job_type { DISK_WRITE = 1, DISK_READ, DISK_SPACE, DISK_SNAPSHOT, DISK_COMPACT };
+enum disk_job_type {
+    DISK_WRITE = 1,
+    DISK_READ,
+    DISK_SPACE,
+    DISK_SNAPSHOT,
+    DISK_COMPACT,
+    DISK_MARK_ERASING,
+    DISK_SCRUB,
+};
 
 struct disk_job {
     enum disk_job_type type;
@@ -28,7 +36,7 @@ struct disk_job {
     uint32_t blocks_count;
     uint32_t feature_level; /* of the applied state */
 
-    uint64_t took_us; /* DISK_READ, DISK_COMPACT: how long the job occupied the disk thread */
+    uint64_t took_us; /* all but DISK_WRITE: how long the job occupied the disk thread */
 
     /* DISK_READ: reads the frames first .. read_last. It reads at least one, and stops at `last` or
      * after about bytes_max bytes. */
@@ -54,6 +62,9 @@ struct disk_job {
     bool is_more;
     struct raft_entry_id base;
     uint64_t base_chain;
+
+    bool is_erasing;      /* DISK_MARK_ERASING: see log_store_set_erasing() */
+    enum log_scrub scrub; /* the result of a DISK_SCRUB */
 };
 
 struct disk_job *disk_job_new(enum disk_job_type type);

@@ -191,6 +191,10 @@ static enum rk_status run_one(struct disk_work *work, struct disk_job *job)
         return run_snapshot(work, job);
     case DISK_COMPACT:
         return run_compact(work, job);
+    case DISK_MARK_ERASING:
+        return log_store_set_erasing(work->store, job->is_erasing);
+    case DISK_SCRUB:
+        return log_store_scrub(work->store, &job->scrub);
     case DISK_READ:
     case DISK_WRITE:
         break;
@@ -207,7 +211,7 @@ static void run_other(struct disk_work *work, struct disk_job *job)
     if (work->failed == RK_OK) {
         job->status = run_one(work, job);
         job->took_us = rk_monotonic_us() - began_us;
-        if (job->type == DISK_SNAPSHOT || job->type == DISK_COMPACT) {
+        if (job->type != DISK_READ && job->type != DISK_SPACE) {
             work->failed = job->status;
         }
         return;

@@ -15,6 +15,7 @@ enum {
     PAUSE_FACTOR = 2,
     SLICE_ENTRIES_MIN = 8,
     SLICE_ENTRIES_FIRST = 256,
+    URGENT_SLICES_PER_TIMEOUT = 10, /* an urgent slice takes this part of the election timeout */
 };
 
 uint64_t compaction_lag_max(const struct node_context *context)
@@ -38,6 +39,8 @@ static void notify_core(struct compaction *compaction)
 {
     const struct snapshot_env *env = compaction->env;
     const struct snap_info *newest = snapshot_list_newest(env->list);
+    const uint64_t lag_max =
+        compaction->urgency == COMPACTION_OVERDUE ? 0 : compaction_lag_max(env->context);
     struct raft_snapshot snapshot;
 
     RK_ASSERT(newest != NULL);
@@ -46,7 +49,7 @@ static void notify_core(struct compaction *compaction)
                              .type = RAFT_EVENT_COMPACTED,
                              .compacted = {.snapshot = &snapshot,
                                            .base_index = compaction->wanted,
-                                           .lag_max = compaction_lag_max(env->context)},
+                                           .lag_max = lag_max},
                          });
     compaction->notify_ms = env->context->now_ms + COMPACTION_NOTIFY_MS;
 }
@@ -58,6 +61,20 @@ void compaction_begin(struct compaction *compaction)
 
     compaction->wanted = index > trailing ? index - trailing : 0;
     notify_core(compaction);
+}
+
+void compaction_set_urgency(struct compaction *compaction, enum compaction_urgency urgency,
+                            raft_index index)
+{
+    if (compaction->urgency == COMPACTION_ROUTINE) {
+        /* Overwriting entries is much slower than deleting them, so the last slice is no guide. */
+        compaction->slice_entries = SLICE_ENTRIES_MIN;
+        compaction->notify_ms = 0;
+    }
+    compaction->urgency = urgency;
+    if (compaction->wanted < index) {
+        compaction->wanted = index;
+    }
 }
 
 /* A transfer that held the log back may have ended. Also, a snapshot from the leader that came too late
@@ -100,9 +117,16 @@ void compaction_turn(struct compaction *compaction)
 }
 
 /* Entries may be of any size, so the size of a slice adapts to how long the last one took. */
-static uint32_t next_slice(uint32_t entries, uint64_t took_us)
+static uint32_t next_slice(const struct compaction *compaction, uint64_t took_us)
 {
-    if (took_us > COMPACTION_SLICE_US) {
+    const uint32_t entries = compaction->slice_entries;
+    const uint64_t timeout_us =
+        (uint64_t)compaction->env->context->options->election_timeout_ms * 1000;
+    const uint64_t target_us = compaction->urgency == COMPACTION_ROUTINE
+                                   ? COMPACTION_SLICE_US
+                                   : timeout_us / URGENT_SLICES_PER_TIMEOUT;
+
+    if (took_us > target_us) {
         return entries > SLICE_ENTRIES_MIN ? entries / 2 : entries;
     }
     return entries < COMPACTION_ENTRIES_MAX ? entries * 2 : entries;
@@ -117,7 +141,7 @@ void compaction_done(struct compaction *compaction, const struct disk_job *job)
         node_fatal(env->context, job->status, "storage_failed", job->last);
     }
     compaction->is_busy = false;
-    compaction->slice_entries = next_slice(compaction->slice_entries, job->took_us);
+    compaction->slice_entries = next_slice(compaction, job->took_us);
     compaction->slice_due_ms = env->context->now_ms + 1 + PAUSE_FACTOR * job->took_us / 1000;
     if (job->base.index > env->log->base.id.index) { /* unless a snapshot has replaced the log */
         env->log->base = (struct log_base){.id = job->base, .chain = job->base_chain};

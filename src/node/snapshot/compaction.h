@@ -13,11 +13,18 @@ enum {
     COMPACTION_NOTIFY_MS = 1000, /* between two notifications of the core */
 };
 
+enum compaction_urgency {
+    COMPACTION_ROUTINE,
+    COMPACTION_URGENT,  /* slices are longer, so that a slow fsync does not limit the progress */
+    COMPACTION_OVERDUE, /* in addition, no entries are kept for lagging peers */
+};
+
 struct compaction {
     const struct snapshot_env *env;
     raft_index wanted;  /* the log's base, if no peer needs earlier entries */
     uint64_t notify_ms; /* the earliest time at which the core is notified again */
     bool is_busy;       /* the disk thread is deleting a slice */
+    enum compaction_urgency urgency;
     uint32_t slice_entries;
     uint64_t slice_due_ms; /* the earliest time for the next slice */
 };
@@ -27,6 +34,10 @@ void compaction_open(struct compaction *compaction, const struct log_bounds *bou
 
 /* Compacts the log up to the snapshot that was just recorded, except for the trailing entries. */
 void compaction_begin(struct compaction *compaction);
+
+/* Also compacts the trailing entries up to `index`, which the newest snapshot covers. */
+void compaction_set_urgency(struct compaction *compaction, enum compaction_urgency urgency,
+                            raft_index index);
 
 /* Takes the result of a DISK_COMPACT. */
 void compaction_done(struct compaction *compaction, const struct disk_job *job);

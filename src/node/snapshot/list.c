@@ -90,7 +90,7 @@ static bool is_retained(const struct snapshot_list *list, uint32_t at, raft_inde
 {
     const struct raft_entry_id id = list->items[at].ref.id;
 
-    if (id.index >= newest) {
+    if (id.index >= newest || list->keeps_only_newest) {
         return false;
     }
     const bool is_previous = at + 1 == list->count;

@@ -15,7 +15,8 @@ struct snapshot_list {
     uint32_t count;
     raft_index lost[LOG_SNAPSHOTS_MAX]; /* recorded but unreadable; the next add removes them */
     uint32_t lost_count;
-    bool is_recording; /* the disk thread is recording `recording` */
+    bool keeps_only_newest; /* older snapshots may have erased values; see erasure.h */
+    bool is_recording;      /* the disk thread is recording `recording` */
     struct raft_entry_id recording;
 };
 

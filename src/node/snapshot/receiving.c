@@ -260,6 +260,16 @@ void receiving_built(struct node_receiving *receiving, struct snap_job *job)
     }
 }
 
+bool receiving_drop_outdated(struct node_receiving *receiving)
+{
+    if (receiving->state != RECEIVING_CHUNKS || is_wanted(receiving, receiving->ref.id) ||
+        receiving->ref.id.index > snapshot_list_newest_index(receiving->env->list)) {
+        return false;
+    }
+    reset(receiving);
+    return true;
+}
+
 /* -- installing -- */
 
 void receiving_turn(struct node_receiving *receiving)

@@ -57,6 +57,10 @@ void receiving_deliver(struct node_receiving *receiving);
 void receiving_written(struct node_receiving *receiving, const struct snap_job *job);
 void receiving_built(struct node_receiving *receiving, struct snap_job *job);
 
+/* Ends an abandoned transfer that this node's newest snapshot has overtaken. If it returns true, the caller must have
+ * the snapshot thread delete the partial file. */
+RK_MUST_USE bool receiving_drop_outdated(struct node_receiving *receiving);
+
 /* Once the state of a received snapshot is built, records the snapshot in the log store as soon as possible. */
 void receiving_turn(struct node_receiving *receiving);
 

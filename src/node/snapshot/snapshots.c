@@ -25,6 +25,8 @@ void snapshots_open(struct node_snapshots *snaps, struct node_applier *applier,
     snaps->list.peers = consensus->transport->peers;
     snaps->create.env = &snaps->env;
     snaps->compaction.env = &snaps->env;
+    snaps->erasure = (struct erasure){
+        .env = &snaps->env, .create = &snaps->create, .compaction = &snaps->compaction};
     snaps->receiving.env = &snaps->env;
 }
 
@@ -52,6 +54,7 @@ static void delete_unused_files(struct node_snapshots *snaps)
     if (snaps->receiving.state >= RECEIVING_BUILDING) {
         job->ids[job->ids_count++] = snaps->receiving.ref.id;
     }
+    job->drops_received = receiving_drop_outdated(&snaps->receiving);
     snaps->receiving.has_unused_file = false;
     snap_submit(snaps->env.thread, job);
 }
@@ -108,6 +111,7 @@ void snapshots_applied(struct node_snapshots *snaps, const struct rk_frame *fram
         rk_log(RK_LOG_WARN, "restore", "restored", RK_U64("index", context->last_applied), RK_END);
     }
     snaps->create.applied_bytes += RK_FRAME_HEADER_SIZE + frame->payload.size;
+    erasure_applied(&snaps->erasure, frame);
 }
 
 static void install_received(struct node_snapshots *snaps)
@@ -206,7 +210,13 @@ void snapshots_turn(struct node_snapshots *snaps)
     if (!snaps->create.is_busy) { /* the pinned root may belong to a replaced state */
         replaced_turn(&snaps->replaced, snaps->applier->board, env->thread);
     }
+    erasure_turn(&snaps->erasure);
     snapshot_create_turn(&snaps->create);
+    /* The entries that a received snapshot skips may include a `kv forget`. */
+    if (snaps->receiving.state == RECEIVING_BUILT &&
+        sm_view(snaps->receiving.sm).versions.state.is_configured) {
+        erasure_request(&snaps->erasure);
+    }
     receiving_turn(&snaps->receiving);
     if (snaps->receiving.has_unused_file) {
         delete_unused_files(snaps);
@@ -219,7 +229,8 @@ uint64_t snapshots_deadline_ms(const struct node_snapshots *snaps)
 {
     const struct snapshot_env *env = &snaps->env;
     const uint64_t deadline_ms =
-        rk_min_u64(sending_deadline_ms(env), compaction_deadline_ms(&snaps->compaction));
+        rk_min_u64(rk_min_u64(sending_deadline_ms(env), erasure_deadline_ms(&snaps->erasure)),
+                   compaction_deadline_ms(&snaps->compaction));
 
     return snaps->replaced == NULL
                ? deadline_ms

@@ -12,6 +12,7 @@
 #include "node/snapshot/compaction.h"
 #include "node/snapshot/create.h"
 #include "node/snapshot/env.h"
+#include "node/snapshot/erasure.h"
 #include "node/snapshot/list.h"
 #include "node/snapshot/receiving.h"
 #include "node/snapshot/replaced_states.h"
@@ -23,6 +24,7 @@ struct node_snapshots {
     struct snapshot_create create;
     struct snapshot_list list;
     struct compaction compaction;
+    struct erasure erasure;
     struct node_receiving receiving;
     struct node_restore restore;
     struct replaced_sm *replaced; /* replaced states that readers may still use */

@@ -1,0 +1,185 @@
+#include "node/snapshot/erasure.h"
+
+#include "base/log.h"
+#include "base/min.h"
+#include "node/common/fatal.h"
+#include "statemachine/command.h"
+
+/* -- requests -- */
+
+/* The disk thread runs its jobs in order, so the mark is durable before any later snapshot is recorded. Until then,
+ * a restart applies the `kv forget` again. */
+static void set_mark(struct erasure *erasure, bool is_erasing)
+{
+    struct disk_job *job = disk_job_new(DISK_MARK_ERASING);
+
+    erasure->env->list->keeps_only_newest = is_erasing;
+    job->is_erasing = is_erasing;
+    node_log_submit(erasure->env->log, job);
+}
+
+void erasure_open(struct erasure *erasure, const struct log_store *store)
+{
+    if (store->is_erasing) {
+        erasure->env->list->keeps_only_newest = true;
+        erasure->is_requested = true;
+        erasure->requested_ms = erasure->env->context->now_ms;
+        erasure->index = store->bounds.last.index; /* the `kv forget` may not be applied yet */
+    }
+}
+
+void erasure_request(struct erasure *erasure)
+{
+    if (erasure->is_requested) {
+        return;
+    }
+    if (erasure->phase == ERASURE_IDLE) {
+        set_mark(erasure, true);
+    }
+    erasure->is_requested = true;
+    erasure->requested_ms = erasure->env->context->now_ms;
+}
+
+static bool is_forget(struct rk_bytes command)
+{
+    const struct rk_bytes inner = sm_command_unguarded(command);
+    struct sm_command once;
+
+    if (*inner.data == SM_COMMAND_ONCE && sm_command_decode(inner, &once) == RK_OK) {
+        return *once.once.command.data == SM_COMMAND_KV_FORGET;
+    }
+    return *inner.data == SM_COMMAND_KV_FORGET;
+}
+
+void erasure_applied(struct erasure *erasure, const struct rk_frame *frame)
+{
+    if (frame->type == RAFT_ENTRY_COMMAND && is_forget(frame->body)) {
+        erasure_request(erasure);
+    }
+}
+
+/* -- rounds -- */
+
+static void begin_round(struct erasure *erasure)
+{
+    const struct node_context *context = erasure->env->context;
+
+    erasure->is_requested = false;
+    erasure->next_round_ms = context->now_ms + ERASURE_INTERVAL_MS;
+    erasure->phase = ERASURE_PREPARING;
+    erasure->patient_until_ms = erasure->requested_ms + ERASURE_PATIENCE_MS;
+    if (erasure->index < context->last_applied) {
+        erasure->index = context->last_applied;
+    }
+}
+
+static void end_round(struct erasure *erasure)
+{
+    rk_log(RK_LOG_INFO, "snapshot", "erased", RK_U64("index", erasure->index), RK_END);
+    erasure->phase = ERASURE_IDLE;
+    if (!erasure->is_requested) {
+        set_mark(erasure, false);
+    }
+}
+
+static bool is_scrub_wanted(const struct erasure *erasure)
+{
+    return !erasure->is_busy &&
+           (erasure->phase == ERASURE_PREPARING || erasure->phase == ERASURE_FINISHING);
+}
+
+void erasure_job_done(struct erasure *erasure, const struct disk_job *job)
+{
+    struct node_context *context = erasure->env->context;
+
+    if (job->status != RK_OK) {
+        node_fatal(context, job->status, "storage_failed", erasure->index);
+    }
+    if (job->type != DISK_SCRUB) {
+        return;
+    }
+    erasure->is_busy = false;
+    erasure->scrub_due_ms = context->now_ms + job->took_us / 1000; /* leaves time for writes */
+    if (job->scrub == LOG_SCRUB_MORE) {
+        return;
+    }
+    if (erasure->phase == ERASURE_FINISHING) {
+        end_round(erasure);
+        return;
+    }
+    if (job->scrub != LOG_SCRUB_REWRITTEN) {
+        erasure->index = context->view.last.index; /* any entry so far may be on a reused page */
+    }
+    erasure->phase = ERASURE_SNAPSHOTTING;
+}
+
+static bool is_sending_snapshot(const struct node_peers *peers)
+{
+    for (uint32_t i = 0; i < peers->count; i++) {
+        if (peers->items[i].sending.is_active && peers->items[i].sending.is_asked) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The new snapshot ends the transfers of older ones, so they get some time to finish. */
+static void snapshot_turn(struct erasure *erasure, bool is_patient)
+{
+    const struct snapshot_env *env = erasure->env;
+
+    if (snapshot_list_newest_index(env->list) >= erasure->index) {
+        erasure->phase = ERASURE_COMPACTING;
+    } else if (env->context->last_applied >= erasure->index && !erasure->create->is_busy &&
+               !env->list->is_recording &&
+               !(is_patient && is_sending_snapshot(env->transport->peers))) {
+        snapshot_create_request(erasure->create);
+    }
+}
+
+static void compaction_phase_turn(struct erasure *erasure, bool is_patient)
+{
+    if (erasure->env->log->base.id.index >= erasure->index) {
+        compaction_set_urgency(erasure->compaction, COMPACTION_ROUTINE, 0);
+        erasure->phase = ERASURE_FINISHING;
+    } else {
+        compaction_set_urgency(erasure->compaction,
+                               is_patient ? COMPACTION_URGENT : COMPACTION_OVERDUE, erasure->index);
+    }
+}
+
+void erasure_turn(struct erasure *erasure)
+{
+    const struct snapshot_env *env = erasure->env;
+    const struct node_context *context = env->context;
+
+    if (context->standing != STANDING_MEMBER) {
+        return;
+    }
+    /* A received snapshot that is being recorded has yet to replace the log. */
+    if (erasure->phase == ERASURE_IDLE && erasure->is_requested && !env->list->is_recording &&
+        context->now_ms >= erasure->next_round_ms) {
+        begin_round(erasure);
+    }
+    /* A new leader may have truncated the log. */
+    erasure->index = rk_min_u64(erasure->index, context->view.last.index);
+    const bool is_patient = context->now_ms < erasure->patient_until_ms;
+    if (erasure->phase == ERASURE_SNAPSHOTTING) {
+        snapshot_turn(erasure, is_patient);
+    }
+    if (erasure->phase == ERASURE_COMPACTING) {
+        compaction_phase_turn(erasure, is_patient);
+    }
+    if (is_scrub_wanted(erasure) && context->now_ms >= erasure->scrub_due_ms) {
+        erasure->is_busy = true;
+        node_log_submit(env->log, disk_job_new(DISK_SCRUB));
+    }
+}
+
+/* The longer waits need no deadline, because measuring the free space wakes the node several times a second. */
+uint64_t erasure_deadline_ms(const struct erasure *erasure)
+{
+    return is_scrub_wanted(erasure) && erasure->env->context->standing == STANDING_MEMBER
+               ? erasure->scrub_due_ms
+               : UINT64_MAX;
+}

@@ -1,0 +1,61 @@
+/* erasure.h -- removes the values that `kv forget` has erased from this node's files.
+ *
+ * Every member does this on its own. It takes a snapshot that no longer has the values, deletes the older snapshots,
+ * compacts the log without keeping trailing entries, and scrubs the database. A mark in the log store makes an
+ * interrupted erasure start again after a restart. docs/internals/storage.md has the design.
+ *
+ * Thread: the node thread. */
+#ifndef RK_NODE_SNAPSHOT_ERASURE_H
+#define RK_NODE_SNAPSHOT_ERASURE_H
+
+#include "base/frame.h"
+#include "node/snapshot/compaction.h"
+#include "node/snapshot/create.h"
+
+enum {
+    ERASURE_INTERVAL_MS =
+        5000, /* between the starts of two rounds; requests in between share one */
+    ERASURE_PATIENCE_MS = 20000, /* how long a request waits for peers that are catching up */
+};
+
+enum erasure_phase {
+    ERASURE_IDLE,
+    ERASURE_PREPARING, /* scrubbing, so that new entries do not reuse pages with old values */
+    ERASURE_SNAPSHOTTING,
+    ERASURE_COMPACTING,
+    ERASURE_FINISHING, /* scrubbing what the compaction has left */
+};
+
+struct erasure {
+    const struct snapshot_env *env; /* borrowed, like the next two */
+    struct snapshot_create *create;
+    struct compaction *compaction;
+
+    bool is_requested; /* another round is needed */
+    uint64_t requested_ms;
+    uint64_t next_round_ms; /* the earliest start of that round */
+
+    enum erasure_phase phase;
+    raft_index index;          /* the round removes the entries up to this one */
+    uint64_t patient_until_ms; /* see ERASURE_PATIENCE_MS */
+    bool is_busy;              /* the disk thread is scrubbing */
+    uint64_t scrub_due_ms;
+};
+
+/* At startup: resumes the erasure that `store` has a mark for. */
+void erasure_open(struct erasure *erasure, const struct log_store *store);
+
+/* Requests an erasure of everything that the applied state no longer has. Call it before a snapshot of that state
+ * is recorded. */
+void erasure_request(struct erasure *erasure);
+
+/* Requests an erasure if the applied entry is a `kv forget`. */
+void erasure_applied(struct erasure *erasure, const struct rk_frame *frame);
+
+/* Takes the result of a DISK_MARK_ERASING or DISK_SCRUB. */
+void erasure_job_done(struct erasure *erasure, const struct disk_job *job);
+
+void erasure_turn(struct erasure *erasure);
+uint64_t erasure_deadline_ms(const struct erasure *erasure);
+
+#endif
