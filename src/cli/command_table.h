@@ -160,9 +160,10 @@
       "Search values for a regular expression, and print the matching lines.")                     \
     X("kv", "sync", 2, 2,                                                                          \
       ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
-                ARGS_MESSAGE),                                                                     \
+                ARGS_EXCLUDE, ARGS_MESSAGE),                                                       \
       cmd_kv_sync,                                                                                 \
-      "DIR PREFIX [--delete] [--expand] [--dry-run | --check | --yes] [--batches] [-m TEXT]",      \
+      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... "                                   \
+      "[--dry-run | --check | --yes] [--batches] [-m TEXT]",                                       \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
       "atomically.")                                                                               \
     X("kv", "export", 0, 1, ARGS_LIST(ARGS_DIR, ARGS_FROM_SNAPSHOT, ARGS_STALE, ARGS_CONSISTENT),  \

@@ -144,8 +144,8 @@ static const struct flag_type an_age = {age_store, "a time such as 30d, or 0"};
 static const struct flag_type a_size = {size_store, "a size such as 64MiB"};
 static const struct flag_type a_point = {point_store, POINT_FORMS};
 static const struct flag_type on_or_off = {on_off_store, "on or off"};
-static const struct flag_type a_prefix = {policy_store,
-                                          "one of up to 64 non-empty prefixes in UTF-8"};
+static const struct flag_type a_prefix = {
+    policy_store, "one of up to 64 non-empty prefixes or patterns in UTF-8"};
 static const struct flag_type a_signal = {signal_store,
                                           "one of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH"};
 static const struct flag_type a_list = {list_store,
@@ -174,9 +174,10 @@ static const struct args_flag_row flags[] = {
      "Versions to keep of each key. With 0, there is no limit."},
     {"max-age", "TIME", ARGS_MAX_AGE, FIELD(an_age, max_age_ms),
      "How long to keep old versions, such as 30d. With 0, there is no limit."},
-    {"exclude", "PREFIX", ARGS_EXCLUDE, FIELD(a_prefix, excludes),
-     "Erase and stop recording the history of the keys that start with PREFIX. May be repeated. "
-     "The list replaces the previous one."},
+    {"exclude", "KEYS", ARGS_EXCLUDE, FIELD(a_prefix, excludes),
+     "For `kv sync`, neither write nor delete the keys that match this pattern. For `history "
+     "configure`, erase and stop recording the history of the keys with this prefix; the list "
+     "replaces the previous one. May be repeated."},
     {"no-exclude", NULL, ARGS_NO_EXCLUDE, NO_VALUE, "Clear the list of excluded prefixes."},
     {"include-locks", "SWITCH", ARGS_INCLUDE_LOCKS, FIELD(on_or_off, include_locks),
      "Whether to record locks: `on` or `off`."},

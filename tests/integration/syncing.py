@@ -191,6 +191,85 @@ def bad_directory_deletes_nothing() -> None:
     assert live() == {"app/a": "1"}
 
 
+def missing_submodule_deletes_nothing() -> None:
+    names = ("a", "lib/b #1", "z")
+    modules = "".join(f'[submodule "{name}"]\r\n\tpath = "conf/{name}"\r\n\turl = ../x\r\n' for name in names)
+    write({".gitmodules": modules + "[submodule]\npath = elsewhere\npath = conf/.theme", ".git/HEAD": ""}, ".")
+    files = {f"{name}/key": "1" for name in (*names, "z/inner")} | {"z/.gitmodules": "path=inner ; nested"}
+    write(files)
+    sync("--delete", "--yes")
+    before = live()
+    for name in (*names, "z/inner"):
+        shutil.rmtree("conf/" + name)
+        sync("--delete", "--yes", status=2, says=f"conf/{name}: the submodule is not checked out")
+        os.mkdir("conf/" + name)
+        sync("--delete", "--check", status=2, says=f"conf/{name}: the submodule is not checked out")
+        sync("--yes", says="not checked out")
+        sync("--delete", "--yes", "--exclude", name)
+        write({name + "/.git": "gitdir: elsewhere"})
+        sync("--delete", "--yes", status=2, says=f"conf/{name}: the repository has no files")
+        os.unlink(f"conf/{name}/.git")
+        write(files)
+    assert live() == before
+    write({".gitmodules": ""}, ".")
+    os.unlink("conf/a/key")
+    assert "0 to update, 1 to delete." in sync("--delete", "--yes")
+
+
+def placeholder_file_deletes_nothing() -> None:
+    files = {"a.json": '{"x": 1}', "m.yaml": "x: 1", "z.yml": "x: [1]", "none.json": "{}", "text": "<<<<<<< a"}
+    write(files)
+    sync("--expand", "--delete", "--yes")
+    before = live()
+    for name, text, says in (("a.json", "{}", "no settings"), ("m.yaml", "~", "no settings"),
+                             ("z.yml", "<html>Bad Gateway</html>", "no settings"), ("a.json", "[]", "no settings"),
+                             ("m.yaml", "---\n# x: 1\n", "defines no keys"),
+                             ("text", "version https://git-lfs.github.com/spec/v1\noid sha256:0\n", "LFS"),
+                             ("text", "\0GITCRYPT\0x", "encrypted"),
+                             ("text", "<<<<<<< HEAD\n1\n=======\n2\n>>>>>>> main\n", "merge conflict"),
+                             ("text", "0\r\n<<<<<<< HEAD\r\n=======\r\n2\r\n>>>>>>> main", "merge conflict")):
+        write(files | {name: text})
+        sync("--expand", "--delete", "--yes", status=2, says=says)
+    assert live() == before
+    write(files)
+    os.unlink("conf/m.yaml")
+    assert "0 to update, 1 to delete." in sync("--expand", "--delete", "--yes")
+
+
+def every_expanded_key_can_be_deleted() -> None:
+    odd = json.dumps({"https://a": 1, "/admin": 2, ".php": 3, "dir/": 4, "n" * 300: 5, "/".join("d" * 101): 6, "p": 7})
+    store({"app/.hidden/x": "1", "app//x": "2"})
+    before = live() | {"app/kept/p/q": "8"}
+    write({"kept.json": odd, "kept/p/q": "8", "sub/removed.json": odd})
+    assert "15 to create" in sync("--expand", "--yes")
+    write({"kept.json": '{"p/q": 8}'})
+    shutil.rmtree("conf/kept")
+    shutil.rmtree("conf/sub")
+    sync("--expand", "--delete", "--yes", says="app/.hidden/x: not deleted")
+    assert live() == before
+    write({"routes.yaml": "/admin/:"})
+    sync("--expand", "--yes", status=2, says="routes.yaml:1: a name that ends with a slash needs a value")
+    write({"kept/p/q/r": "9"})
+    sync("--dry-run", says="app/kept/p/q: a directory takes the name")
+
+
+def excluded_keys_are_neither_written_nor_deleted() -> None:
+    patterns = ("*.md", "run/", "/top", "app/whole/key", "db/pass*", "*.json", "secrets.yaml", "deep/**/x")
+    flags = [word for pattern in patterns for word in ("--exclude", pattern)]
+    kept = {"app/" + name: "live" for name in (
+        "a.md", "sub/b.md", "run/pid", "sub/run/a/b", "top", "top/a", "whole/key", "db/password", "broken/a",
+        "secrets/a", "deep/a/b/x")}
+    store(kept | {"app/" + name: "live" for name in ("a.mdx", "run", "sub/top", "topmost", "sub/db/pass", "old/a")})
+    write({"a.md": "file", "new.md": "file", "run/new": "file", "broken.json": "{", "db.yaml": "password: file",
+           "web.yaml": "secrets: file"})
+    Path("conf/run/link").symlink_to("missing")
+    sync("--expand", "--delete", "--yes", *flags)
+    assert live() == kept | {"app/web/secrets": "file"}
+    sync("--expand", "--delete", "--check", *flags)
+    sync("--delete", "--yes", "--exclude", "*", status=2, says="has no files")
+    sync("--delete", "--yes", "--exclude", "", status=2, says="non-empty")
+
+
 def config_map_mount_is_read() -> None:
     write({"..2026_01_01/url": "u", "..2026_01_01/sub/port": "80"})
     Path("conf/..data").symlink_to("..2026_01_01")
@@ -317,6 +396,8 @@ def delete_asks_only_at_a_terminal() -> None:
 
 CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff,
          write_during_the_question_fails_the_whole_sync, large_sync_needs_batches,
+         missing_submodule_deletes_nothing, placeholder_file_deletes_nothing, every_expanded_key_can_be_deleted,
+         excluded_keys_are_neither_written_nor_deleted,
          bad_directory_deletes_nothing, config_map_mount_is_read, filtered_listing_deletes_nothing,
          keys_of_running_programs_are_kept, export_and_sync_lose_no_key, export_follows_no_link,
          expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup, grep_prints_matching_lines,

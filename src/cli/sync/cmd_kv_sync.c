@@ -11,6 +11,7 @@ struct sync {
     const struct cli *cli;
     const struct args *args;
     struct key_folder folder;
+    struct exclusions exclusions;
     struct key_set wanted;
     struct key_set live;
 };
@@ -19,7 +20,7 @@ static enum cli_exit wanted_read(struct sync *sync)
 {
     const char *directory = sync->args->words[2];
 
-    if (!directory_read(sync->cli, sync->args, directory, &sync->folder, &sync->wanted)) {
+    if (!directory_read(sync->cli, sync->args, directory, &sync->exclusions, &sync->wanted)) {
         fprintf(sync->cli->err, "raftkv: %s: nothing was written\n", what);
         return CLI_USAGE;
     }
@@ -106,9 +107,30 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     return CLI_DONE;
 }
 
+static enum cli_exit differences_sync(const struct sync *sync)
+{
+    const struct cli *cli = sync->cli;
+    struct plan plan;
+    uint32_t applied = 0;
+    enum cli_exit result = CLI_USAGE;
+
+    plan_make(&plan, cli, sync->args, &sync->exclusions, &sync->wanted, &sync->live);
+    if (!plan_check_documents(&plan, cli, &sync->wanted)) {
+        fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
+    } else {
+        result = plan_run(sync, &plan, &applied);
+        if (sync->args->json) {
+            plan_print_json(&plan, applied, cli->out);
+        }
+    }
+    plan_done(&plan);
+    return result;
+}
+
 enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
 {
-    struct sync sync = {.cli = cli, .args = args};
+    struct sync sync = {
+        .cli = cli, .args = args, .exclusions = {.args = args, .folder = &sync.folder}};
 
     /* An unset shell variable must not select the whole store. */
     if (args->words[3][0] == '\0') {
@@ -124,16 +146,10 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
         result = live_read(&sync);
     }
     if (result == CLI_DONE) {
-        struct plan plan;
-        uint32_t applied = 0;
-        plan_make(&plan, cli, args, &sync.folder, &sync.wanted, &sync.live);
-        result = plan_run(&sync, &plan, &applied);
-        if (args->json) {
-            plan_print_json(&plan, applied, cli->out);
-        }
-        plan_done(&plan);
+        result = differences_sync(&sync);
     }
     key_set_done(&sync.live);
     key_set_done(&sync.wanted);
+    exclusions_done(&sync.exclusions);
     return result;
 }

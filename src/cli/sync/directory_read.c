@@ -11,6 +11,7 @@
 
 #include "cli/input.h"
 #include "cli/output.h"
+#include "cli/sync/checkout.h"
 #include "cli/sync/expand.h"
 
 enum {
@@ -24,7 +25,7 @@ static const char what[] = "kv sync";
 struct walk {
     const struct cli *cli;
     const struct args *args;
-    const struct key_folder *folder;
+    struct exclusions *exclusions;
     struct key_set *keys;
     char root[PATH_MAX]; /* the directory, with links resolved */
     char path[PATH_MAX]; /* the current entry, starting with the directory as the user typed it */
@@ -32,6 +33,7 @@ struct walk {
     struct stat ancestors[KEY_SET_DEPTH_MAX];
     uint32_t depth;
     uint32_t entries_count;
+    uint32_t leaves_count; /* of the current file, including the excluded ones */
     uint32_t faults_count;
     struct rk_buf contents;
 };
@@ -40,6 +42,13 @@ static void fail(struct walk *walk, const char *reason)
 {
     key_report(walk->cli, what, output_text(walk->path), reason);
     walk->faults_count++;
+}
+
+/* Without --delete, a part that is missing from the directory removes no keys. */
+static void damage_report(struct walk *walk, const char *path, const char *reason)
+{
+    key_report(walk->cli, what, output_text(path), reason);
+    walk->faults_count += args_has(walk->args, ARGS_DELETE) ? 1 : 0;
 }
 
 static bool is_stopped(const struct walk *walk)
@@ -54,6 +63,10 @@ static const char *key_add(void *context, struct rk_bytes key, struct rk_bytes v
     struct walk *walk = context;
     char origin[PATH_MAX + 16];
 
+    walk->leaves_count++;
+    if (exclusions_match(walk->exclusions, key)) {
+        return NULL;
+    }
     if (key.size > RK_KEY_SIZE_MAX) {
         return "the key is longer than 4096 bytes";
     }
@@ -62,6 +75,9 @@ static const char *key_add(void *context, struct rk_bytes key, struct rk_bytes v
     }
     if (value.size > RK_VALUE_SIZE_MAX) {
         return "a value must not be larger than 512 KiB";
+    }
+    if (key_is_folder_marker(&(struct key_record){.key = key, .value = value})) {
+        return "a name that ends with a slash needs a value, or no sync could delete its key";
     }
     if (line > 0) {
         (void)snprintf(origin, sizeof(origin), "%s:%u", walk->path, line);
@@ -96,17 +112,22 @@ static bool contents_read(struct walk *walk, const char *real_path, size_t size_
 static void file_expand(struct walk *walk, const struct expand_format *format, struct rk_buf *key)
 {
     const uint32_t count = walk->keys->count;
+    const size_t stem_size = key->size - strlen(strrchr(walk->path, '.'));
     struct expansion expansion = {.key = key, .visit = key_add, .context = walk};
     char place[PATH_MAX + 16];
 
+    walk->leaves_count = 0;
     if (walk->contents.size > INPUT_SIZE_MAX) {
         fail(walk, "a file to expand must not be larger than 8 MiB");
     } else if (!expand(format, rk_buf_bytes(&walk->contents), &expansion)) {
         (void)snprintf(place, sizeof(place), "%s:%u", walk->path, expansion.line);
         key_report(walk->cli, what, output_text(place), expansion.reason);
         walk->faults_count++;
-    } else if (walk->keys->count == count && args_has(walk->args, ARGS_DELETE)) {
+    } else if (walk->leaves_count == 0 && args_has(walk->args, ARGS_DELETE)) {
         fail(walk, "the file defines no keys; to delete all of its keys, remove the file");
+    } else if (walk->keys->count > count) {
+        struct key_item *first = &walk->keys->items[count];
+        first->is_whole_document = first->record.key.size == stem_size;
     }
 }
 
@@ -121,8 +142,12 @@ static void file_read(struct walk *walk, const char *real_path)
         fail(walk, strerror(errno));
         return;
     }
+    const char *damage = checkout_contents_fault(rk_buf_bytes(&walk->contents));
+    if (damage != NULL) {
+        damage_report(walk, walk->path, damage);
+    }
     rk_buf_init(&key, RK_KEY_SIZE_MAX + PATH_MAX);
-    rk_buf_append_text(&key, walk->folder->text);
+    rk_buf_append_text(&key, walk->exclusions->folder->text);
     rk_buf_append_text(&key, name);
     if (format != NULL) {
         file_expand(walk, format, &key);
@@ -135,14 +160,61 @@ static void file_read(struct walk *walk, const char *real_path)
     rk_buf_done(&key);
 }
 
+/* Returns the rest of the path after the directory, which is empty or starts with a slash, or NULL if it is outside. */
+static const char *path_below(const struct walk *walk, const char *real_path)
+{
+    const size_t size = strcmp(walk->root, "/") == 0 ? 0 : strlen(walk->root);
+
+    return strncmp(real_path, walk->root, size) == 0 &&
+                   (real_path[size] == '/' || real_path[size] == '\0')
+               ? real_path + size
+               : NULL;
+}
+
+/* An empty directory alone proves nothing, because removing its last file leaves one too. */
+static void submodule_check(void *context, const char *real_path)
+{
+    struct walk *walk = context;
+    const char *below = path_below(walk, real_path);
+    char path[2 * PATH_MAX];
+
+    if (below != NULL && *below != '\0' && strstr(below, "/.") == NULL && !is_stopped(walk) &&
+        !exclusions_skip_entry(walk->exclusions, below + 1, true) &&
+        checkout_lacks_files(real_path) && !checkout_is_repository(real_path)) {
+        (void)snprintf(path, sizeof(path), "%.*s%s", (int)walk->name_start - 1, walk->path, below);
+        damage_report(walk, path,
+                      "the submodule is not checked out; run `git submodule update --init "
+                      "--recursive`, or remove it from .gitmodules");
+    }
+}
+
+static void submodules_check(struct walk *walk, const char *real_path)
+{
+    if (!checkout_visit_submodules(real_path, submodule_check, walk)) {
+        damage_report(walk, real_path, "cannot read the .gitmodules file of this directory");
+    }
+}
+
+/* The directory is often only a part of its repository. */
+static void outer_submodules_check(struct walk *walk)
+{
+    char path[PATH_MAX];
+
+    memcpy(path, walk->root, sizeof(path));
+    for (char *slash = strrchr(path, '/'); slash != NULL && !checkout_is_repository(path);
+         slash = strrchr(path, '/')) {
+        *slash = '\0';
+        submodules_check(walk, path);
+    }
+}
+
 /* A link must not publish what the sync would otherwise skip, such as .git/config. The exception is names that
  * start with two dots, because Kubernetes keeps the files of a ConfigMap in such a directory. */
 static const char *target_fault(const struct walk *walk, const char *real_path)
 {
-    const size_t root_size = strcmp(walk->root, "/") == 0 ? 0 : strlen(walk->root);
-    const char *below = real_path + root_size;
+    const char *below = path_below(walk, real_path);
 
-    if (strncmp(real_path, walk->root, root_size) != 0 || (*below != '/' && *below != '\0')) {
+    if (below == NULL) {
         return "the symbolic link leads out of the directory";
     }
     for (const char *dot = strstr(below, "/."); dot != NULL; dot = strstr(dot + 1, "/.")) {
@@ -160,9 +232,15 @@ static void entry_read(struct walk *walk)
     char real_path[PATH_MAX];
     struct stat info;
 
-    if (realpath(walk->path, real_path) == NULL || lstat(real_path, &info) != 0) {
-        fail(walk, errno == ENOENT ? "the file or the target of the symbolic link does not exist"
-                                   : strerror(errno));
+    const bool exists = realpath(walk->path, real_path) != NULL && lstat(real_path, &info) == 0;
+    const int error = errno;
+    if (exclusions_skip_entry(walk->exclusions, walk->path + walk->name_start,
+                              exists && S_ISDIR(info.st_mode))) {
+        return;
+    }
+    if (!exists) {
+        fail(walk, error == ENOENT ? "the file or the target of the symbolic link does not exist"
+                                   : strerror(error));
     } else if (target_fault(walk, real_path) != NULL) {
         fail(walk, target_fault(walk, real_path));
     } else if (S_ISDIR(info.st_mode)) {
@@ -216,6 +294,11 @@ static void entries_read(struct walk *walk, const char *real_path, const struct 
     if (!ancestor_push(walk, info)) {
         return;
     }
+    submodules_check(walk, real_path);
+    if (walk->depth > 1 && checkout_is_repository(real_path) && checkout_lacks_files(real_path)) {
+        damage_report(walk, walk->path,
+                      "the repository has no files; its checkout may have failed");
+    }
     const int count = scandir(real_path, &entries, NULL, alphasort);
     if (count < 0) {
         fail(walk, strerror(errno));
@@ -246,9 +329,9 @@ static void duplicates_report(struct walk *walk)
 }
 
 bool directory_read(const struct cli *cli, const struct args *args, const char *path,
-                    const struct key_folder *folder, struct key_set *keys)
+                    struct exclusions *exclusions, struct key_set *keys)
 {
-    struct walk walk = {.cli = cli, .args = args, .folder = folder, .keys = keys};
+    struct walk walk = {.cli = cli, .args = args, .exclusions = exclusions, .keys = keys};
     struct stat info;
     size_t size = strlen(path);
 
@@ -262,9 +345,11 @@ bool directory_read(const struct cli *cli, const struct args *args, const char *
     (void)snprintf(walk.path, sizeof(walk.path), "%.*s", (int)size, path);
     walk.name_start = strlen(walk.path) + 1;
     rk_buf_init(&walk.contents, 2 * (size_t)INPUT_SIZE_MAX);
+    outer_submodules_check(&walk);
     entries_read(&walk, walk.root, &info);
     rk_buf_done(&walk.contents);
     key_set_sort(keys);
+    key_set_sort(&exclusions->documents);
     duplicates_report(&walk);
     return walk.faults_count == 0;
 }

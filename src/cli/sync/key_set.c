@@ -87,6 +87,39 @@ void key_set_sort(struct key_set *set)
     }
 }
 
+/* Returns the position of the first key that is not less than `key`. */
+static uint32_t position_of(const struct key_set *set, struct rk_bytes key)
+{
+    uint32_t low = 0;
+
+    for (uint32_t high = set->count; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (key_compare(set->items[middle].record.key, key) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+const struct key_item *key_set_find(const struct key_set *set, struct rk_bytes key)
+{
+    const uint32_t position = position_of(set, key);
+
+    return position < set->count && key_compare(set->items[position].record.key, key) == 0
+               ? &set->items[position]
+               : NULL;
+}
+
+struct rk_bytes key_parent(struct rk_bytes key)
+{
+    const uint8_t *slash = memrchr(key.data, '/', key.size);
+
+    key.size = slash != NULL ? (uint32_t)(slash - key.data) : 0;
+    return key;
+}
+
 struct fetching {
     struct key_set *set;
     const struct cli *cli;
@@ -160,23 +193,15 @@ bool key_set_has_directory(const struct key_set *set, const struct key_folder *f
 {
     uint8_t text[RK_KEY_SIZE_MAX];
     const struct rk_bytes prefix = {.data = text, .size = key.size + 1};
-    uint32_t low = 0;
 
     if (key.size >= sizeof(text)) {
         return false;
     }
     rk_bytes_copy(text, key);
     text[key.size] = '/';
-    for (uint32_t high = set->count; low < high;) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (key_compare(set->items[middle].record.key, prefix) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    for (; low < set->count && rk_bytes_has_prefix(set->items[low].record.key, prefix); low++) {
-        if (key_file_name_fault(folder, set->items[low].record.key) == NULL) {
+    for (uint32_t i = position_of(set, prefix);
+         i < set->count && rk_bytes_has_prefix(set->items[i].record.key, prefix); i++) {
+        if (key_file_name_fault(folder, set->items[i].record.key) == NULL) {
             return true;
         }
     }

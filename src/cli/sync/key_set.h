@@ -17,6 +17,7 @@ struct key_item {
     struct key_record record;
     const char
         *origin; /* "FILE" or "FILE:LINE" for a key that was read from a directory, else "" */
+    bool is_whole_document; /* an expanded file that is only a scalar, or an empty map or list */
     uint8_t *memory;
 };
 
@@ -42,6 +43,12 @@ void key_set_done(struct key_set *set);
 /* Adds a copy of the record. Returns false if the set would exceed KEY_SET_SIZE_MAX. */
 bool key_set_add(struct key_set *set, const struct key_record *record, const char *origin);
 void key_set_sort(struct key_set *set);
+
+/* Returns the item of `key` in a sorted set, or NULL. */
+const struct key_item *key_set_find(const struct key_set *set, struct rk_bytes key);
+
+/* Returns the part of the key before its last slash, which is empty if there is no slash. */
+struct rk_bytes key_parent(struct rk_bytes key);
 
 /* Fills an empty set through key_source_read(), and sorts it. Sets source->on_key and source->context. */
 enum cli_exit key_set_fetch(struct key_set *set, const struct cli *cli, const struct args *args,

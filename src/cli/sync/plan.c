@@ -1,30 +1,20 @@
 #include "cli/sync/plan.h"
 
+#include <string.h>
+
 #include "base/heap.h"
 #include "base/text/json_write.h"
 #include "cli/diff.h"
 #include "cli/output.h"
 
-/* Returns the record of `key` or NULL, for keys that are looked up in ascending order. */
-static const struct key_record *seek(const struct key_set *set, uint32_t *position,
-                                     struct rk_bytes key)
-{
-    int order = -1;
-
-    while (*position < set->count &&
-           (order = key_compare(set->items[*position].record.key, key)) < 0) {
-        ++*position;
-    }
-    return order == 0 ? &set->items[*position].record : NULL;
-}
+static const char what[] = "kv sync";
 
 static void writes_add(struct plan *plan, const struct key_set *wanted, const struct key_set *live)
 {
-    uint32_t position = 0;
-
     for (uint32_t i = 0; i < wanted->count; i++) {
         const struct key_item *item = &wanted->items[i];
-        const struct key_record *old = seek(live, &position, item->record.key);
+        const struct key_item *found = key_set_find(live, item->record.key);
+        const struct key_record *old = found != NULL ? &found->record : NULL;
         if (old == NULL || old->has_ttl || key_compare(old->value, item->record.value) != 0) {
             plan->changes[plan->count++] =
                 (struct plan_change){.key = item->record.key, .live = old, .wanted = item};
@@ -33,29 +23,37 @@ static void writes_add(struct plan *plan, const struct key_set *wanted, const st
     }
 }
 
-/* A missing file is a request to delete only if `kv export --dir` could have written the file, and if the key
- * does not belong to a running program. */
-static const char *keep_reason(const struct key_folder *folder, const struct key_set *wanted,
-                               const struct key_set *live, const struct key_record *record)
+/* A missing file is a request to delete only if a file could have defined the key, and if the key does not belong to a
+ * running program. */
+static const char *keep_reason(const struct args *args, const struct key_folder *folder,
+                               const struct key_set *wanted, const struct key_set *live,
+                               const struct key_record *record)
 {
+    struct rk_bytes key = record->key;
+
     if (record->is_locked) {
         return "a session holds its lock";
     }
     if (record->has_ttl) {
         return "it has a TTL";
     }
-    if (key_set_has_directory(wanted, folder, record->key) &&
-        key_set_has_directory(live, folder, record->key)) {
+    if (args_has(args, ARGS_EXPAND)) {
+        /* Only the first component must come from a file name. The names in a file can be anything. */
+        const uint8_t *slash = memchr(key.data + folder->size, '/', key.size - folder->size);
+        key.size = slash != NULL && slash > key.data + folder->size ? (uint32_t)(slash - key.data)
+                                                                    : key.size;
+    } else if (key_set_has_directory(wanted, folder, key) &&
+               key_set_has_directory(live, folder, key)) {
         return "other keys need a directory with this name";
     }
-    return key_file_name_fault(folder, record->key);
+    return key_file_name_fault(folder, key);
 }
 
 void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
-               const struct key_folder *folder, const struct key_set *wanted,
+               const struct exclusions *exclusions, const struct key_set *wanted,
                const struct key_set *live)
 {
-    uint32_t position = 0;
+    const struct key_folder *folder = exclusions->folder;
     char text[128];
 
     *plan = (struct plan){
@@ -63,20 +61,47 @@ void plan_make(struct plan *plan, const struct cli *cli, const struct args *args
     writes_add(plan, wanted, live);
     for (uint32_t i = 0; i < live->count; i++) {
         const struct key_record *record = &live->items[i].record;
-        if (seek(wanted, &position, record->key) != NULL || key_is_folder_marker(record)) {
+        if (key_set_find(wanted, record->key) != NULL || key_is_folder_marker(record) ||
+            exclusions_protect(exclusions, record->key)) {
             continue;
         }
-        const char *reason = keep_reason(folder, wanted, live, record);
-        if (!args_has(args, ARGS_DELETE)) {
-            plan->extras_count += reason == NULL ? 1 : 0;
-        } else if (reason != NULL) {
-            (void)snprintf(text, sizeof(text), "not deleted: %s", reason);
-            key_report(cli, "kv sync", record->key, text);
-        } else {
+        const char *reason = keep_reason(args, folder, wanted, live, record);
+        if (reason == NULL && args_has(args, ARGS_DELETE)) {
             plan->changes[plan->count++] = (struct plan_change){.key = record->key, .live = record};
             plan->deletes_count++;
+        } else if (args_has(args, ARGS_DELETE)) {
+            (void)snprintf(text, sizeof(text), "not deleted: %s", reason);
+            key_report(cli, what, record->key, text);
+        } else if (reason == NULL) {
+            plan->extras_count++;
+            if (!args_has(args, ARGS_EXPAND) &&
+                key_set_has_directory(wanted, folder, record->key)) {
+                key_report(cli, what, record->key,
+                           "a directory takes the name of this key; after this sync, only `raftkv "
+                           "kv delete` removes the key");
+            }
         }
     }
+}
+
+bool plan_check_documents(const struct plan *plan, const struct cli *cli,
+                          const struct key_set *wanted)
+{
+    const struct key_item *reported = NULL;
+
+    for (uint32_t i = plan->count - plan->deletes_count; i < plan->count; i++) {
+        for (struct rk_bytes name = key_parent(plan->changes[i].key); name.size > 0;
+             name = key_parent(name)) {
+            const struct key_item *item = key_set_find(wanted, name);
+            if (item != NULL && item->is_whole_document && item != reported) {
+                key_report(
+                    cli, what, output_text(item->origin),
+                    "the file holds no settings; to delete all of its keys, remove the file");
+                reported = item;
+            }
+        }
+    }
+    return reported == NULL;
 }
 
 void plan_done(struct plan *plan)

@@ -5,7 +5,7 @@
 #ifndef RK_CLI_SYNC_PLAN_H
 #define RK_CLI_SYNC_PLAN_H
 
-#include "cli/sync/key_set.h"
+#include "cli/sync/exclusions.h"
 
 struct plan_change {
     struct rk_bytes key;
@@ -26,9 +26,13 @@ struct plan {
 
 /* Compares two sorted sets. With --delete, reports on cli->err each key that has no file and is still kept. */
 void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
-               const struct key_folder *folder, const struct key_set *wanted,
+               const struct exclusions *exclusions, const struct key_set *wanted,
                const struct key_set *live);
 void plan_done(struct plan *plan);
+
+/* Returns false, with the cause on cli->err, if the plan deletes the keys of an expanded file that has no settings. */
+bool plan_check_documents(const struct plan *plan, const struct cli *cli,
+                          const struct key_set *wanted);
 
 /* Prints a diff of each change, and a summary. */
 void plan_print(const struct plan *plan, FILE *out);

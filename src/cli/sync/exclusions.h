@@ -1,0 +1,31 @@
+/* exclusions.h -- the files and keys that the --exclude patterns of `raftkv kv sync` select.
+ *
+ * As in .gitignore, a pattern that has a slash before its end is relative to the top, any other pattern matches at
+ * every depth, and a pattern that matches a folder also matches everything in it.
+ *
+ * Thread: the main one. Memory: rk_heap; exclusions_done() frees.
+ */
+#ifndef RK_CLI_SYNC_EXCLUSIONS_H
+#define RK_CLI_SYNC_EXCLUSIONS_H
+
+#include "cli/sync/key_set.h"
+
+/* Set `args` and `folder`, which are borrowed, and zero the rest. */
+struct exclusions {
+    const struct args *args;
+    const struct key_folder *folder;
+    struct key_set documents; /* the keys of the excluded files that --expand would have read */
+};
+
+void exclusions_done(struct exclusions *exclusions);
+
+/* Whether to skip the entry `name`, which is a path below the directory. Sort `documents` after the last call. */
+bool exclusions_skip_entry(struct exclusions *exclusions, const char *name, bool is_directory);
+
+/* Whether a pattern matches the key, which must be in the folder. */
+bool exclusions_match(const struct exclusions *exclusions, struct rk_bytes key);
+
+/* Whether the key must not be deleted: a pattern matches it, or matches a file that would expand to it. */
+bool exclusions_protect(const struct exclusions *exclusions, struct rk_bytes key);
+
+#endif
