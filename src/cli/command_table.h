@@ -160,9 +160,9 @@
       "Search values for a regular expression, and print the matching lines.")                     \
     X("kv", "sync", 2, 2,                                                                          \
       ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
-                ARGS_EXCLUDE, ARGS_MESSAGE),                                                       \
+                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_MESSAGE),                                  \
       cmd_kv_sync,                                                                                 \
-      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... "                                   \
+      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--keep-rollbacks] "                \
       "[--dry-run | --check | --yes] [--batches] [-m TEXT]",                                       \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
       "atomically.")                                                                               \

@@ -290,6 +290,9 @@ static const struct args_flag_row flags[] = {
     {"delete", NULL, ARGS_DELETE, NO_VALUE, "Also delete the keys under PREFIX that have no file."},
     {"expand", NULL, ARGS_EXPAND, NO_VALUE,
      "Turn YAML, JSON, `.env` and `.properties` files into one key per leaf."},
+    {"keep-rollbacks", NULL, ARGS_KEEP_ROLLBACKS, NO_VALUE,
+     "Leave a key that `kv revert` rolled back alone until its file changes, apply the rest, and "
+     "exit with status 3."},
     {"ignore-case", NULL, ARGS_IGNORE_CASE, NO_VALUE,
      "Match ASCII letters in either case. The short form is `-i`."},
     {"keys-only", NULL, ARGS_KEYS_ONLY, NO_VALUE,

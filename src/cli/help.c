@@ -72,8 +72,9 @@ static void all_print(FILE *file)
                   "The command line is invalid, for example because of an unknown flag or an "
                   "unreadable `@FILE`.");
     rk_wrap_entry(file, "3",
-                  "`raftkv kv sync --check` found differences, `raftkv kv export --dir` left keys "
-                  "out, `raftkv schema check` found violations, or `raftkv migrate consul` "
+                  "`raftkv kv sync --check` found differences, `raftkv kv sync --keep-rollbacks` "
+                  "or `raftkv kv export --dir` left keys out, `raftkv schema check` found "
+                  "violations, or `raftkv migrate consul` "
                   "reported conflicts or failures.");
     rk_wrap_entry(file, "75", "`raftkv lock` gave up because another client held the lock.");
     fputs("\nRun `raftkv help COMMAND` for the flags of a command, or see raftkv(1).\n", file);

@@ -354,6 +354,98 @@ def expanded_files_keep_their_scalars() -> None:
     assert live() == before
 
 
+def last_index() -> int:
+    return json.loads(api("GET", "kv/app/?history&recurse&limit=1"))[0]["Index"]
+
+
+def revert(index: int) -> None:
+    run("kv", "revert", "app", "--recurse", "--to", str(index), "--yes")
+
+
+def kept_by_sync(*flags: str) -> dict[str, str]:
+    """Syncs with --keep-rollbacks, and returns the action of each change that was left out."""
+    done = subprocess.run(["raftkv", "kv", "sync", "conf", "app", "--expand", "--delete", "--keep-rollbacks", "--json",
+                           *(flags or ["--yes", "--batches"])], capture_output=True, text=True, timeout=DEADLINE_S)
+    kept = {change["Key"]: change["Action"] for change in json.loads(done.stdout).get("Kept", [])}
+    assert done.returncode == (3 if kept else 0) and all(f"{key}: left alone" in done.stderr for key in kept), done
+    return kept
+
+
+def rollback_is_kept_until_the_file_changes() -> None:
+    """The second round has enough changes for the sync to read the history of the whole folder."""
+    for others in (1, 40):
+        shutil.rmtree("conf", ignore_errors=True)
+        api("DELETE", "kv/?recurse")
+        store({"app/z": "old"})
+        write({"a": "8", "db.yaml": "pool: 5\nurl: u", "z": "old"})
+        assert not kept_by_sync()
+        good = last_index()
+        os.unlink("conf/z")
+        write({"a": "0", "db.yaml": "pool: 0\nurl: u\ndebug: 1"})
+        assert not kept_by_sync()
+        revert(good)
+        expected = {"app/a": "update", "app/db/debug": "create", "app/db/pool": "update", "app/z": "delete"}
+        assert kept_by_sync("--check") == kept_by_sync("--dry-run") == kept_by_sync() == expected
+        rest = {f"m{number}": "1" for number in range(others)}
+        write(rest | {"db.yaml": "pool: 0\nurl: new\ndebug: 1"})
+        assert kept_by_sync() == expected
+        assert live() == {"app/a": "8", "app/db/pool": "5", "app/db/url": "new", "app/z": "old",
+                          **{"app/" + name: "1" for name in rest}}
+
+        write(dict.fromkeys(rest, "2") | {"a": "4"})
+        del expected["app/a"]
+        assert kept_by_sync() == expected and live()["app/a"] == "4"
+        write(dict.fromkeys(rest, "3") | {"a": "0"})
+        assert kept_by_sync() == expected and live()["app/a"] == "0"
+        sync("--expand", "--delete", "--yes", says="app/db/pool: warning: the change undoes the rollback of 2")
+        assert live()["app/db/pool"] == "0" and not kept_by_sync("--check")
+
+
+def rollback_is_found_behind_other_writes() -> None:
+    indexes = []
+    for value in ("1", "2", "bad"):
+        write({"a": value})
+        sync("--yes")
+        indexes.append(last_index())
+    api("PUT", "kv/app/a", "attempt")
+    api("PUT", "kv/app/by-hand", "x")
+    write({"by-hand": "x"})
+    revert(indexes[1])
+    revert(indexes[0])
+    for number in range(25):
+        api("PUT", "kv/app/a", f"tuned {number}")
+    assert kept_by_sync() == {"app/a": "update", "app/by-hand": "create"}
+    write({"a": "2", "by-hand": "y"})
+    assert kept_by_sync() == {"app/a": "update"}
+    write({"a": "1"})
+    assert not kept_by_sync() and live() == {"app/a": "1", "app/by-hand": "y"}
+
+    for value in ("ancient", "good"):
+        api("PUT", "kv/app/a", value)
+    good = last_index()
+    api("PUT", "kv/app/a", "bad")
+    revert(good)
+    write({"a": "ancient"})
+    assert not kept_by_sync()
+
+
+def incomplete_history_keeps_a_rollback() -> None:
+    api("PUT", "kv/app/a", "good")
+    good = last_index()
+    for value in ("bad", "worse", "worst"):
+        api("PUT", "kv/app/a", value)
+    revert(good)
+    api("PUT", "history/config", '{"MaxVersions": 2}')
+    write({"a": "bad"} | {f"m{number}": "1" for number in range(40)})
+    sync("--keep-rollbacks", "--yes", status=3, says="app/a: left alone: the history is incomplete")
+    api("PUT", "history/config", '{"MaxVersions": 1000, "Enabled": false}')
+    sync("--keep-rollbacks", "--yes", status=1, says="--keep-rollbacks needs the history")
+    assert live()["app/a"] == "good"
+    sync("--dry-run")
+    api("PUT", "history/config", '{"Enabled": true}')
+    sync("--keep-rollbacks", "--yes", says="app/a: warning: the history does not have the last write")
+
+
 def prefix_is_recovered_from_a_backup() -> None:
     store({"app/a": "1", "app/b/\ufffd<": "", "app2/a": "2"})
     run("kv", "put", "app/flagged", "3", "--flags", "9")
@@ -397,7 +489,8 @@ def delete_asks_only_at_a_terminal() -> None:
 CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff,
          write_during_the_question_fails_the_whole_sync, large_sync_needs_batches,
          missing_submodule_deletes_nothing, placeholder_file_deletes_nothing, every_expanded_key_can_be_deleted,
-         excluded_keys_are_neither_written_nor_deleted,
+         excluded_keys_are_neither_written_nor_deleted, rollback_is_kept_until_the_file_changes,
+         rollback_is_found_behind_other_writes, incomplete_history_keeps_a_rollback,
          bad_directory_deletes_nothing, config_map_mount_is_read, filtered_listing_deletes_nothing,
          keys_of_running_programs_are_kept, export_and_sync_lose_no_key, export_follows_no_link,
          expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup, grep_prints_matching_lines,
@@ -406,6 +499,7 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
 for case in CASES:
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:
         api("DELETE", "kv/?recurse")
+        api("DELETE", "history/kv/?recurse")
         os.mkdir(case.__name__)
         os.chdir(case.__name__)
         case()

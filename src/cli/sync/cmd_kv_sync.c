@@ -4,6 +4,7 @@
 #include "cli/schema/precheck.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/directory_read.h"
+#include "cli/sync/rollback.h"
 
 static const char what[] = "kv sync";
 
@@ -117,11 +118,16 @@ static enum cli_exit differences_sync(const struct sync *sync)
     plan_make(&plan, cli, sync->args, &sync->exclusions, &sync->wanted, &sync->live);
     if (!plan_check_documents(&plan, cli, &sync->wanted)) {
         fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
+    } else if (!rollback_check(cli, sync->args, &sync->folder, &plan)) {
+        result = CLI_REFUSED;
     } else {
         result = plan_run(sync, &plan, &applied);
         if (sync->args->json) {
             plan_print_json(&plan, applied, cli->out);
         }
+    }
+    if (result == CLI_DONE && plan.kept_count > 0) {
+        result = CLI_INCOMPLETE;
     }
     plan_done(&plan);
     return result;

@@ -107,6 +107,28 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
 void plan_done(struct plan *plan)
 {
     rk_heap_free(plan->changes);
+    rk_heap_free(plan->kept);
+}
+
+void plan_set_aside_kept(struct plan *plan)
+{
+    const uint32_t count = plan->count;
+
+    plan->kept = rk_heap_zalloc(count + 1, sizeof(*plan->kept));
+    plan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct plan_change change = plan->changes[i];
+        if (!change.is_kept) {
+            plan->changes[plan->count++] = change;
+            continue;
+        }
+        plan->kept[plan->kept_count++] = change;
+        if (change.wanted == NULL) {
+            plan->deletes_count--;
+        } else {
+            --*(change.live == NULL ? &plan->creates_count : &plan->updates_count);
+        }
+    }
 }
 
 void plan_print(const struct plan *plan, FILE *out)
@@ -134,6 +156,9 @@ void plan_print(const struct plan *plan, FILE *out)
     } else {
         fputs("No changes.\n", out);
     }
+    if (plan->kept_count > 0) {
+        fprintf(out, "Rolled-back keys that are left alone: %u\n", plan->kept_count);
+    }
     if (plan->extras_count > 0) {
         fprintf(out, "Keys without a file, which --delete would delete: %u\n", plan->extras_count);
     }
@@ -147,24 +172,33 @@ static const char *action_of(const struct plan_change *change)
     return change->live == NULL ? "create" : "update";
 }
 
-void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out)
+static void changes_print_json(const struct plan_change *changes, uint32_t count, FILE *out)
 {
     struct rk_buf buf;
     struct rk_json json;
 
     rk_buf_init(&buf, 10 * (size_t)RK_KEY_SIZE_MAX);
-    fputs("{\"Changes\":[", out);
-    for (uint32_t i = 0; i < plan->count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         rk_buf_reset(&buf);
         rk_json_init(&json, &buf, false);
         rk_json_object_begin(&json);
-        rk_json_member_bytes(&json, "Key", "KeyBytes", plan->changes[i].key);
-        rk_json_member_text(&json, "Action", action_of(&plan->changes[i]));
+        rk_json_member_bytes(&json, "Key", "KeyBytes", changes[i].key);
+        rk_json_member_text(&json, "Action", action_of(&changes[i]));
         rk_json_object_end(&json);
         fputs(i > 0 ? "," : "", out);
         output_bytes(out, rk_buf_bytes(&buf));
     }
+    rk_buf_done(&buf);
+}
+
+void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out)
+{
+    fputs("{\"Changes\":[", out);
+    changes_print_json(plan->changes, plan->count, out);
+    if (plan->kept_count > 0) {
+        fputs("],\"Kept\":[", out);
+        changes_print_json(plan->kept, plan->kept_count, out);
+    }
     fprintf(out, "],\"Applied\":%s,\"Changed\":%u}\n",
             applied_count > 0 && applied_count == plan->count ? "true" : "false", applied_count);
-    rk_buf_done(&buf);
 }

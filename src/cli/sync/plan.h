@@ -11,6 +11,7 @@ struct plan_change {
     struct rk_bytes key;
     const struct key_record *live; /* NULL: the key is created */
     const struct key_item *wanted; /* NULL: the key is deleted */
+    bool is_kept;                  /* the change would undo a rollback, and is not to be made */
 };
 
 struct plan {
@@ -21,7 +22,9 @@ struct plan {
     uint32_t creates_count;
     uint32_t updates_count;
     uint32_t deletes_count;
-    uint32_t extras_count; /* keys that --delete would delete, if it was not given */
+    uint32_t extras_count;    /* keys that --delete would delete, if it was not given */
+    struct plan_change *kept; /* not part of `changes` or of the counts above */
+    uint32_t kept_count;
 };
 
 /* Compares two sorted sets. With --delete, reports on cli->err each key that has no file and is still kept. */
@@ -33,6 +36,9 @@ void plan_done(struct plan *plan);
 /* Returns false, with the cause on cli->err, if the plan deletes the keys of an expanded file that has no settings. */
 bool plan_check_documents(const struct plan *plan, const struct cli *cli,
                           const struct key_set *wanted);
+
+/* Moves the changes that have is_kept to plan->kept. */
+void plan_set_aside_kept(struct plan *plan);
 
 /* Prints a diff of each change, and a summary. */
 void plan_print(const struct plan *plan, FILE *out);

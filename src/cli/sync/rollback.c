@@ -1,0 +1,326 @@
+/* The cluster does not know what a file contained earlier, so the history of its key has to show that. The search goes
+ * back from the newest version and ends at the last transaction, which is how a sync writes. A change undoes a revert
+ * if it restores one of the states between that revert and the state that the revert restored. */
+#include "cli/sync/rollback.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/heap.h"
+#include "cli/history/history_call.h"
+#include "cli/kv/kv_request.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+
+enum {
+    STATUS_OK = 200,
+    STATUS_NOT_FOUND = 404,
+    STATUS_DISABLED = 409,
+    /* With more changes, reading the history of the whole folder takes fewer requests. */
+    SINGLE_KEYS_MAX = 32,
+};
+
+static const char what[] = "kv sync";
+
+enum verdict {
+    VERDICT_OPEN, /* older versions may still matter */
+    VERDICT_SAFE,
+    VERDICT_UNDOES,
+    VERDICT_UNKNOWN, /* the key was reverted, but the history lacks a state that the revert replaced */
+};
+
+struct search {
+    struct plan_change *change;
+    enum verdict verdict;
+    bool has_record;      /* the history has a write of the key */
+    bool is_oldest_known; /* the history has the write of the oldest version so far */
+    json_t *revert;       /* owned: the revert whose replaced states are being examined, or NULL */
+};
+
+struct reader {
+    struct search *searches; /* in key order */
+    uint32_t count;
+    struct client_pool *pool;
+    struct client_response response;
+    struct rk_buf cursor;
+};
+
+/* -- one key -- */
+
+static bool has_cause(const json_t *version, const char *cause)
+{
+    return key_compare(output_text(json_string_value(json_object_get(version, "Cause"))),
+                       output_text(cause)) == 0;
+}
+
+static bool is_deleted(const json_t *version)
+{
+    return json_is_true(json_object_get(version, "Deleted"));
+}
+
+static bool is_same_state(const json_t *a, const json_t *b)
+{
+    return is_deleted(a) == is_deleted(b) &&
+           json_equal(json_object_get(a, "Value"), json_object_get(b, "Value"));
+}
+
+static bool is_wanted(const json_t *version, const struct key_item *wanted)
+{
+    struct rk_buf value;
+
+    if (wanted == NULL || is_deleted(version)) {
+        return wanted == NULL && is_deleted(version);
+    }
+    history_value_take(version, &value);
+    const bool is_equal = key_compare(rk_buf_bytes(&value), wanted->record.value) == 0;
+    rk_buf_done(&value);
+    return is_equal;
+}
+
+/* Takes the next older version of the key. */
+static void search_step(struct search *search, json_t *version)
+{
+    search->is_oldest_known = !has_cause(version, "unknown");
+    search->has_record = search->has_record || search->is_oldest_known;
+    if (search->revert != NULL) {
+        if (json_is_true(json_object_get(version, "ValueMissing"))) {
+            search->verdict = VERDICT_UNKNOWN;
+            return;
+        }
+        if (is_wanted(version, search->change->wanted)) {
+            search->verdict = VERDICT_UNDOES;
+            return;
+        }
+        if (is_same_state(version, search->revert)) {
+            json_decref(search->revert);
+            search->revert = NULL;
+        }
+    }
+    if (search->revert == NULL && has_cause(version, "revert")) {
+        search->revert = json_incref(version);
+    } else if (has_cause(version, "transaction")) {
+        search->verdict = VERDICT_SAFE;
+    }
+}
+
+/* Call this after the last version in the key's own history. If the write of that version is known, it created the
+ * key. */
+static void search_finish(struct search *search)
+{
+    if (search->verdict != VERDICT_OPEN || search->revert == NULL) {
+        return;
+    }
+    if (!search->is_oldest_known) {
+        search->verdict = VERDICT_UNKNOWN;
+    } else if (search->change->wanted == NULL) {
+        search->verdict = VERDICT_UNDOES;
+    }
+}
+
+/* -- reading the history -- */
+
+static int search_compare(const void *one, const void *other)
+{
+    return key_compare(((const struct search *)one)->change->key,
+                       ((const struct search *)other)->change->key);
+}
+
+/* Returns the number of searches that the version ends. */
+static uint32_t version_take(const struct reader *reader, struct search *only, json_t *version)
+{
+    struct search *search = only;
+
+    if (search == NULL) {
+        struct rk_buf key;
+        history_key_take(version, &key);
+        struct plan_change change = {.key = rk_buf_bytes(&key)};
+        search = bsearch(&(struct search){.change = &change}, reader->searches, reader->count,
+                         sizeof(*search), search_compare);
+        rk_buf_done(&key);
+    }
+    if (search == NULL || search->verdict != VERDICT_OPEN) {
+        return 0;
+    }
+    search_step(search, version);
+    return search->verdict != VERDICT_OPEN ? 1 : 0;
+}
+
+/* Returns the next page of versions, or NULL after a failure. */
+static json_t *page_fetch(struct reader *reader, struct rk_bytes key, const char *query)
+{
+    struct client_response *response = &reader->response;
+    char name[RK_KEY_SIZE_MAX + 1];
+    struct rk_buf url;
+
+    (void)snprintf(name, sizeof(name), "%.*s", (int)key.size, (const char *)key.data);
+    kv_url_begin(&url, name);
+    kv_url_flag(&url, query);
+    if (reader->cursor.size > 0) {
+        kv_url_flag(&url, "start-after=");
+        rk_buf_append(&url, reader->cursor.data, reader->cursor.size);
+    }
+    rk_buf_append_byte(&url, '\0');
+    client_response_reset(response);
+    if (rk_buf_status(&url) == RK_OK) {
+        client_call_paced(&(struct client_request){.method = "GET",
+                                                   .url = (const char *)url.data,
+                                                   .timeout_ms = CLIENT_CALL_TIMEOUT_MS,
+                                                   .pool = reader->pool},
+                          response);
+    }
+    rk_buf_done(&url);
+    if (response->status == STATUS_NOT_FOUND && response->index != 0) {
+        return json_array();
+    }
+    json_t *page = response->status != STATUS_OK
+                       ? NULL
+                       : json_loadb((const char *)response->body.data, response->body.size,
+                                    JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    /* A node that has no history ignores the parameter, and responds with the live keys. */
+    if (!json_is_array(page) ||
+        (json_array_size(page) > 0 && json_object_get(json_array_get(page, 0), "Cause") == NULL)) {
+        json_decref(page);
+        return NULL;
+    }
+    return page;
+}
+
+/* Reads the history of one key, or of the folder `key` if `only` is NULL, for as long as a search is open. */
+static bool history_read(struct reader *reader, struct rk_bytes key, struct search *only)
+{
+    uint32_t open_count = only != NULL ? 1 : reader->count;
+
+    rk_buf_reset(&reader->cursor);
+    do {
+        json_t *page =
+            page_fetch(reader, key, only != NULL ? "history&limit=20" : "history&recurse");
+        if (page == NULL) {
+            return false;
+        }
+        for (size_t i = 0; i < json_array_size(page); i++) {
+            open_count -= version_take(reader, only, json_array_get(page, i));
+        }
+        json_decref(page);
+    } while (open_count > 0 && reader->cursor.size > 0);
+    return true;
+}
+
+static bool searches_run(struct reader *reader, const struct key_folder *folder)
+{
+    const bool reads_folder = reader->count > SINGLE_KEYS_MAX;
+
+    if (reads_folder && !history_read(reader, output_text(folder->text), NULL)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < reader->count; i++) {
+        struct search *search = &reader->searches[i];
+        /* Only the history of a single key also lists the values whose writes were evicted. */
+        if (reads_folder && (search->verdict != VERDICT_OPEN || search->revert == NULL)) {
+            continue;
+        }
+        json_decref(search->revert);
+        *search = (struct search){.change = search->change};
+        if (!history_read(reader, search->change->key, search)) {
+            return false;
+        }
+        search_finish(search);
+    }
+    return true;
+}
+
+/* -- reports -- */
+
+static void search_report(const struct cli *cli, const struct search *search, bool keeps)
+{
+    char time[64];
+    char text[256];
+
+    if (search->verdict == VERDICT_UNDOES || search->verdict == VERDICT_UNKNOWN) {
+        reply_take_text(search->revert, "Time", time, sizeof(time));
+        (void)snprintf(text, sizeof(text), "%s: %s the rollback of %s",
+                       keeps ? "left alone" : "warning",
+                       search->verdict == VERDICT_UNDOES
+                           ? "the change undoes"
+                           : "the history is incomplete, and the change may undo",
+                       time);
+        key_report(cli, what, search->change->key, text);
+    } else if (keeps && search->change->live != NULL && !search->has_record) {
+        /* Leaving such keys alone would block every setting that is older than the history. */
+        key_report(
+            cli, what, search->change->key,
+            "warning: the history does not have the last write of the key, so it cannot show "
+            "a rollback");
+    }
+}
+
+static void searches_conclude(const struct reader *reader, const struct cli *cli, bool keeps)
+{
+    bool has_any = false;
+
+    for (uint32_t i = 0; i < reader->count; i++) {
+        const struct search *search = &reader->searches[i];
+        const bool undoes = search->verdict == VERDICT_UNDOES || search->verdict == VERDICT_UNKNOWN;
+        search_report(cli, search, keeps);
+        search->change->is_kept = keeps && undoes;
+        has_any = has_any || undoes;
+    }
+    if (has_any) {
+        fputs(keeps ? "raftkv: correct the files, or sync once without --keep-rollbacks to apply "
+                      "them as they are\n"
+                    : "raftkv: pass --keep-rollbacks to leave rolled-back keys alone until their "
+                      "files change\n",
+              cli->err);
+    }
+}
+
+static void failure_report(const struct cli *cli, const struct client_response *response,
+                           bool keeps)
+{
+    const bool has_no_history =
+        response->status == STATUS_DISABLED || response->status == STATUS_OK;
+
+    if (has_no_history && !keeps) {
+        return;
+    }
+    if (response->status == STATUS_OK) {
+        fprintf(cli->err, "raftkv: %s: %s: the node's version has no key history\n", what,
+                response->node);
+    } else {
+        (void)cli_refused(cli, what, response);
+    }
+    fprintf(cli->err, "raftkv: %s: %s\n", what,
+            keeps ? "--keep-rollbacks needs the history of the keys; nothing was written"
+                  : "warning: cannot read the history, so the sync may undo a rollback");
+}
+
+bool rollback_check(const struct cli *cli, const struct args *args, const struct key_folder *folder,
+                    struct plan *plan)
+{
+    const bool keeps = args_has(args, ARGS_KEEP_ROLLBACKS);
+    struct reader reader = {.searches = rk_heap_zalloc(plan->count + 1, sizeof(struct search)),
+                            .count = plan->count,
+                            .pool = client_pool_new()};
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        reader.searches[i].change = &plan->changes[i];
+    }
+    qsort(reader.searches, reader.count, sizeof(struct search), search_compare);
+    rk_buf_init(&reader.cursor, CLIENT_URL_SIZE_MAX);
+    client_response_init(&reader.response);
+    reader.response.cursor = &reader.cursor;
+    const bool is_read = searches_run(&reader, folder);
+    if (is_read) {
+        searches_conclude(&reader, cli, keeps);
+        plan_set_aside_kept(plan);
+    } else {
+        failure_report(cli, &reader.response, keeps);
+    }
+    for (uint32_t i = 0; i < reader.count; i++) {
+        json_decref(reader.searches[i].revert);
+    }
+    client_response_done(&reader.response);
+    rk_buf_done(&reader.cursor);
+    client_pool_free(reader.pool);
+    rk_heap_free(reader.searches);
+    return is_read || !keeps;
+}
