@@ -486,6 +486,16 @@ def delete_asks_only_at_a_terminal() -> None:
     assert (done.returncode, done.stdout, done.stderr, live()) == (0, b"", b"", {})
 
 
+def delete_warns_about_neighbors() -> None:
+    for prefix, others, warning in (("app", ["app2/a", "app2/b"], "matches app2/;"), ("/app", ["app-x"], "matches app-x;"),
+                                    ("app", [f"app{number:02}" for number in range(20)], "app07 and more;"),
+                                    ("app", [], ""), ("app/", ["app2/a"], "")):
+        store(dict.fromkeys(["app", "app/a", "app/b/c", "ap", *others], ""))
+        done = subprocess.run(["raftkv", "kv", "delete", prefix, "--recurse"], input="", capture_output=True, text=True)
+        assert done.returncode == 0 and warning in done.stderr and bool(warning) == bool(done.stderr), done
+        assert set(live()) == ({"ap", "app", *others} if prefix == "app/" else {"ap"})
+
+
 CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff,
          write_during_the_question_fails_the_whole_sync, large_sync_needs_batches,
          missing_submodule_deletes_nothing, placeholder_file_deletes_nothing, every_expanded_key_can_be_deleted,
@@ -494,7 +504,7 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          bad_directory_deletes_nothing, config_map_mount_is_read, filtered_listing_deletes_nothing,
          keys_of_running_programs_are_kept, export_and_sync_lose_no_key, export_follows_no_link,
          expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup, grep_prints_matching_lines,
-         delete_asks_only_at_a_terminal, schema_violation_names_the_file)
+         delete_asks_only_at_a_terminal, delete_warns_about_neighbors, schema_violation_names_the_file)
 
 for case in CASES:
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:

@@ -139,6 +139,57 @@ static long long keys_count(const struct cli *cli, const char *prefix)
     return count;
 }
 
+/* `names` has the keys and folders that start with `prefix`. */
+static void neighbors_print(const struct cli *cli, const char *prefix, const json_t *names,
+                            bool has_more)
+{
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const struct rk_bytes name = output_text(json_string_value(json_array_get(names, i)));
+        if (name.size > strlen(prefix) && name.data[strlen(prefix)] != '/') {
+            fputs(count++ == 0 ? "raftkv: kv delete: warning: the prefix also matches " : ", ",
+                  cli->err);
+            output_escaped(cli->err, name);
+        }
+    }
+    if (count > 0) {
+        fprintf(cli->err, "%s; to delete only a folder, end the prefix with a slash\n",
+                has_more ? " and more" : "");
+    }
+}
+
+/* Warns if the prefix `app` matches more than the key `app` and the folder `app/`. Returns false, with the cause on
+ * cli->err, if no node responds. */
+static bool neighbors_warn(const struct cli *cli, const char *typed)
+{
+    const char *prefix = typed + strspn(typed, "/");
+    struct client_response response;
+    struct rk_buf url;
+
+    if (*prefix == '\0' || prefix[strlen(prefix) - 1] == '/') {
+        return true;
+    }
+    client_response_init(&response);
+    kv_url_begin(&url, prefix);
+    kv_url_flag(&url, "keys&separator=/&limit=10");
+    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK &&
+        response.status == 0) {
+        (void)cli_refused(cli, "kv delete", &response);
+    } else if (response.status == STATUS_OK) {
+        json_t *names = json_loadb((const char *)response.body.data, response.body.size, 0, NULL);
+        neighbors_print(cli, prefix, names, response.has_more);
+        json_decref(names);
+    } else if (response.status != STATUS_NOT_FOUND && response.status != 0) {
+        fputs("raftkv: kv delete: warning: cannot list what else starts with the prefix; to delete "
+              "only a folder, end the prefix with a slash\n",
+              cli->err);
+    }
+    const bool has_responded = response.status != 0;
+    client_response_done(&response);
+    return has_responded;
+}
+
 static bool whole_store_confirm(const struct cli *cli, const struct args *args, long long count)
 {
     char question[96] = "Delete every key in the store?";
@@ -160,7 +211,10 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
         fputs("raftkv: kv delete: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
-    /* A script that redirects its input or its errors gets no extra request, output or question. */
+    if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, kv_operand(args, 0))) {
+        return CLI_REFUSED;
+    }
+    /* A script that redirects its input or its errors gets no count and no question. */
     const bool is_interactive = args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) &&
                                 terminal_behind(cli->err) != NULL;
     const long long count = is_interactive ? keys_count(cli, kv_operand(args, 0)) : -1;
