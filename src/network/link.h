@@ -8,8 +8,10 @@
  * could be cut short unseen, and counts as cut short. No request is ever sent twice.
  *
  * Host names are resolved in the background, and requests use the last known addresses. A request waits
- * only for a name's first lookup, and for no longer than it would wait for a connection. Its timeout
- * starts after that.
+ * only for a name's first lookup, and for no longer than it would wait for a connection.
+ *
+ * A request's timeout starts when the request has a connection. Connecting takes up to three round trips and
+ * has its own timeout, so a timeout that suits an open connection also suits a new one.
  *
  * Event loop: the link has an epoll descriptor of its own. The owner watches link_fd() for
  * reading, calls link_run() when it is readable or when link_deadline_ms() has passed, and gets
@@ -52,6 +54,7 @@ struct link_result {
     uint64_t round_trip_us;
     enum link_lookup lookup; /* with RK_NOT_FOUND: whether the peer's name is the cause */
     bool is_refused;         /* with RK_NOT_FOUND: the connection was refused, not timed out */
+    bool is_timed_out;       /* no connection (RK_NOT_FOUND) or no response (RK_UNKNOWN) in time */
 };
 
 struct link_options {
@@ -60,9 +63,9 @@ struct link_options {
      * followers do not talk to each other until an election, which must not wait for a lookup. */
     const char *(*peer_address)(void *context, uint32_t index);
     void *context;
-    resolver_function resolve; /* NULL: the system's */
-    struct tls_state *tls;     /* borrowed; NULL: plain for ever */
-    uint32_t connect_timeout_ms;
+    resolver_function resolve;   /* NULL: the system's */
+    struct tls_state *tls;       /* borrowed; NULL: plain for ever */
+    uint32_t connect_timeout_ms; /* for each round trip of a new connection */
     uint32_t requests_max; /* under way, of all classes together; past it link_post() is RK_BUSY */
     uint32_t answer_size_max;
     uint32_t

@@ -9,7 +9,6 @@
  * connection was found dead in time). The count of bytes sent also tells RK_NOT_FOUND from
  * RK_UNKNOWN afterwards, whatever the error was. */
 #include <curl/curl.h>
-#include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
 
@@ -18,6 +17,7 @@
 #include "base/heap.h"
 #include "base/limits.h"
 #include "network/link.h"
+#include "network/link_outcome.h"
 #include "network/link_route.h"
 #include "network/link_sockets.h"
 #include "network/link_tls.h"
@@ -58,6 +58,7 @@ struct request {
     uint64_t cookie;
     uint64_t posted_at_us;
     uint32_t timeout_ms;
+    uint64_t expires_at_ms;  /* UINT64_MAX until the request has a connection */
     enum link_lookup lookup; /* libcurl has the request only if this is LINK_LOOKUP_OK */
     struct link_route route;
     struct link_tls tls;
@@ -79,6 +80,7 @@ struct link {
     uint32_t under_way_count;
     struct name_cache *names;
     uint64_t unresolved_at_ms; /* when to revisit requests that wait for a lookup */
+    uint64_t expire_at_ms;     /* no request expires before this time */
     uint64_t prefetch_at_ms;
 };
 
@@ -136,14 +138,6 @@ static size_t on_answer_header(char *data, size_t size, size_t count, void *cont
     return request->headers_size <= ANSWER_HEADERS_SIZE_MAX ? size * count : 0;
 }
 
-static bool has_sent(CURL *easy)
-{
-    long sent = 0;
-    const CURLcode code = curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &sent);
-
-    return code != CURLE_OK || sent > 0;
-}
-
 static int before_sending(void *context, char *remote_address, char *local_address, int remote_port,
                           int local_port)
 {
@@ -151,9 +145,14 @@ static int before_sending(void *context, char *remote_address, char *local_addre
     (void)local_address;
     (void)remote_port;
     (void)local_port;
-    const struct request *request = context;
+    struct request *request = context;
 
-    return has_sent(request->easy) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+    if (link_outcome_has_sent(request->easy)) {
+        return CURL_PREREQFUNC_ABORT;
+    }
+    request->expires_at_ms = rk_monotonic_ms() + request->timeout_ms;
+    request->link->expire_at_ms = earlier(request->link->expire_at_ms, request->expires_at_ms);
+    return CURL_PREREQFUNC_OK;
 }
 
 /* ---- Requests ---- */
@@ -272,6 +271,9 @@ static void remove_under_way(struct link *link, struct request *request)
         request->next->previous = request->previous;
     }
     link->under_way_count--;
+    if (link->under_way == NULL) {
+        link->expire_at_ms = UINT64_MAX;
+    }
 }
 
 static void set_request(struct request *request, const char *path, bool is_post)
@@ -315,7 +317,10 @@ static bool start_or_expire(struct link *link, struct request *request, uint64_t
     request->lookup =
         link_route_apply(&request->route, link->names, request->easy, !request->tls.is_on);
     if (request->lookup == LINK_LOOKUP_OK) {
-        set_number(request->easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+        /* libcurl's timeout includes connecting, so it is only an outer limit. See run_expired(). */
+        set_number(request->easy, CURLOPT_TIMEOUT_MS,
+                   (long)request->timeout_ms +
+                       link_tls_connect_ms(&request->tls, link->options.connect_timeout_ms));
         const CURLMcode code =
             curl_multi_add_handle(link->channels[request->class].multi, request->easy);
         RK_ASSERT(code == CURLM_OK);
@@ -345,6 +350,7 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
         return is_url ? RK_BUSY : RK_INVALID;
     }
     request->timeout_ms = timeout_ms;
+    request->expires_at_ms = UINT64_MAX;
     request->class = class;
     request->cookie = cookie;
     request->posted_at_us = rk_monotonic_us();
@@ -361,30 +367,9 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
 
 /* ---- Results ---- */
 
-/* Without a length, or the marks of chunks, an answer ends where its connection does, and one that
- * was cut short looks whole. Peers always send a length. */
-static bool is_whole(const struct request *request)
-{
-    curl_off_t size = -1;
-    const CURLcode code =
-        curl_easy_getinfo(request->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &size);
-
-    return request->answer.size == 0 ||
-           (code == CURLE_OK && size == (curl_off_t)request->answer.size);
-}
-
-static bool is_refused(CURL *easy, CURLcode code)
-{
-    long error = 0;
-
-    return code == CURLE_COULDNT_CONNECT &&
-           curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &error) == CURLE_OK && error == ECONNREFUSED;
-}
-
 static struct link_result result_of(const struct request *request, CURLcode code)
 {
     struct link_result result = {.cookie = request->cookie, .lookup = request->lookup};
-    long http_status = 0;
 
     result.round_trip_us = rk_monotonic_us() - request->posted_at_us;
     if (request->lookup != LINK_LOOKUP_OK) {
@@ -393,24 +378,8 @@ static struct link_result result_of(const struct request *request, CURLcode code
     }
     if (code != CURLE_OK) {
         link_tls_report(&request->tls, request->route.address, code);
-        result.status = has_sent(request->easy) ? RK_UNKNOWN : RK_NOT_FOUND;
-        result.is_refused = result.status == RK_NOT_FOUND && is_refused(request->easy, code);
-        return result;
     }
-    if (!is_whole(request)) {
-        result.status = RK_UNKNOWN;
-        return result;
-    }
-    code = curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &http_status);
-    RK_ASSERT(code == CURLE_OK);
-    if (http_status == TLS_PEER_REFUSED_STATUS) {
-        link_tls_report_refusal(request->easy, rk_buf_bytes(&request->answer));
-        result.status = RK_NOT_FOUND;
-        return result;
-    }
-    result.status = RK_OK;
-    result.http_status = (uint32_t)http_status;
-    result.body = rk_buf_bytes(&request->answer);
+    link_outcome_fill(request->easy, code, rk_buf_bytes(&request->answer), &result);
     return result;
 }
 
@@ -514,7 +483,8 @@ static void run_timer(struct channel *channel)
 
 uint64_t link_deadline_ms(const struct link *link)
 {
-    uint64_t deadline_ms = earlier(link->unresolved_at_ms, link->prefetch_at_ms);
+    uint64_t deadline_ms =
+        earlier(earlier(link->unresolved_at_ms, link->expire_at_ms), link->prefetch_at_ms);
 
     for (int class = 0; class < LINK_CLASSES; class ++) {
         if (link->channels[class].timer_at_ms < deadline_ms) {
@@ -543,6 +513,20 @@ static void run_unresolved(struct link *link)
     }
 }
 
+/* Removing an unfinished transfer makes libcurl close its connection. */
+static void run_expired(struct link *link, uint64_t now_ms)
+{
+    link->expire_at_ms = UINT64_MAX;
+    for (struct request *request = link->under_way, *older; request != NULL; request = older) {
+        older = request->next;
+        if (request->expires_at_ms <= now_ms) {
+            finish(link, request, CURLE_OPERATION_TIMEDOUT);
+        } else {
+            link->expire_at_ms = earlier(link->expire_at_ms, request->expires_at_ms);
+        }
+    }
+}
+
 static void prefetch(struct link *link, uint64_t now_ms)
 {
     link->prefetch_at_ms = now_ms + PREFETCH_MS;
@@ -566,6 +550,9 @@ static void run_channels(struct link *link, uint64_t now_ms)
             run_timer(channel);
         }
         deliver(link, channel);
+    }
+    if (link->expire_at_ms <= now_ms) {
+        run_expired(link, now_ms);
     }
 }
 
@@ -651,6 +638,7 @@ struct link *link_new(const struct link_options *options)
         link_sockets_watch(&link->sockets, name_cache_fd(link->names), CURL_POLL_IN, NAMES_TAG);
     RK_ASSERT(failed == 0);
     link->unresolved_at_ms = UINT64_MAX;
+    link->expire_at_ms = UINT64_MAX;
     link->prefetch_at_ms = options->peer_address != NULL ? 0 : UINT64_MAX;
     link->headers = make_headers();
     for (int class = 0; class < LINK_CLASSES; class ++) {

@@ -26,9 +26,14 @@ static bool set_credentials(struct link_tls *tls, CURL *easy)
            curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L) == CURLE_OK;
 }
 
+long link_tls_connect_ms(const struct link_tls *tls, uint32_t connect_timeout_ms)
+{
+    return (long)connect_timeout_ms * (tls->is_on ? CONNECT_ROUND_TRIPS : 1);
+}
+
 /* A handle that did not take the credentials stays confined to http, and so fails every https request. */
 static void follow(struct link_tls *tls, struct tls_state *state, CURL *easy,
-                   long connect_timeout_ms)
+                   uint32_t connect_timeout_ms)
 {
     struct tls_credentials *credentials = tls_hold(state);
 
@@ -41,7 +46,7 @@ static void follow(struct link_tls *tls, struct tls_state *state, CURL *easy,
         curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, is_ready ? "https" : "http") == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, tls->is_on ? tls->error : NULL) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
-                         connect_timeout_ms * (tls->is_on ? CONNECT_ROUND_TRIPS : 1)) == CURLE_OK;
+                         link_tls_connect_ms(tls, connect_timeout_ms)) == CURLE_OK;
     RK_ASSERT(is_set);
 }
 
@@ -69,7 +74,7 @@ void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, con
 
     if (tls->generation != tls_generation(state) ||
         (tls->is_on && tls->has_all_cas != tls->credentials->needs_all_cas)) {
-        follow(tls, state, easy, (long)connect_timeout_ms);
+        follow(tls, state, easy, connect_timeout_ms);
     }
     const CURLcode code =
         curl_easy_setopt(easy, CURLOPT_URL, tls->is_on ? role_url(url, room) : url);

@@ -23,6 +23,8 @@ struct link_tls {
 /* Before each request: gives the handle what is in force, and `url`, which is "http://HOST:PORT/PATH". */
 void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, const char *url,
                   uint32_t connect_timeout_ms);
+/* The time allowed for a new connection, including its TLS handshake. Call link_tls_aim() first. */
+long link_tls_connect_ms(const struct link_tls *tls, uint32_t connect_timeout_ms);
 
 void link_tls_done(struct link_tls *tls); /* after the handle's last transfer */
 

@@ -35,8 +35,12 @@ const char *peer_failure(const struct link_result *result)
     if (result->status == RK_OK) {
         return "the server is not a peer: is it an address for clients?";
     }
-    return result->status == RK_NOT_FOUND ? "nobody listens there"
-                                          : "no complete response arrived in time";
+    if (result->status != RK_NOT_FOUND) {
+        return "no complete response arrived in time";
+    }
+    return result->is_timed_out ? "connecting timed out: it is down, cut off, or too distant for "
+                                  "election-timeout"
+                                : "nobody listens there";
 }
 
 void peer_report_down(struct peer *peer, const struct link_result *result)

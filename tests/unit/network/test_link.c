@@ -422,6 +422,36 @@ static void add_faults(TCase *tcase)
     tcase_add_test(tcase, freeing_gives_no_results);
 }
 
+/* The clock moves while the connection is being opened, as it does for a distant peer. */
+START_TEST(connecting_does_not_count_against_the_timeout)
+{
+    hold_time();
+    post_to(link_server_address(server), SHORT_MS);
+    advance_time(TIMEOUT_MS / 2);
+    run_until(1);
+    atomic_store(&held_ns, 0);
+    ck_assert_int_eq(results[0].is.status, RK_OK);
+}
+END_TEST
+
+START_TEST(each_request_expires_at_its_own_time)
+{
+    hold_time();
+    for (int i = 0; i < 3; i++) {
+        ck_assert_int_eq(link_post(link_, LINK_BULK, link_server_address(server), "/hold", NULL,
+                                   SHORT_MS * (1 + (uint32_t)(i + _i) % 3), (uint64_t)(i + _i) % 3),
+                         RK_OK);
+    }
+    run_until_server(link_server_requests, 3);
+    for (uint32_t i = 0; i < 3; i++) {
+        advance_time(SHORT_MS);
+        run_until(i + 1);
+        ck_assert(results[i].is.cookie == i && results[i].is.is_timed_out);
+    }
+    atomic_store(&held_ns, 0);
+}
+END_TEST
+
 TEST_SUITE(link)
 {
     tcase_add_checked_fixture(tcase, open_all, close_all);
@@ -438,4 +468,6 @@ TEST_SUITE(link)
     tcase_add_test(tcase, a_post_asks_for_a_turn_at_once);
     tcase_add_test(tcase, a_link_without_requests_rests);
     add_faults(tcase);
+    tcase_add_test(tcase, connecting_does_not_count_against_the_timeout);
+    tcase_add_loop_test(tcase, each_request_expires_at_its_own_time, 0, 3);
 }
