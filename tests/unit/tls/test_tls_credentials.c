@@ -481,6 +481,18 @@ START_TEST(load_fails_cleanly_at_any_descriptor_limit)
 }
 END_TEST
 
+START_TEST(ca_file_may_have_leaf_certificates_before_and_after_the_ca)
+{
+    for (int i = 0; i < 3; i++) {
+        cert_append("mixed.pem", i == _i ? tls.ca : tls.node);
+    }
+    path_set(tls.settings.ca, "mixed.pem");
+    ck_assert_str_eq(load(), "");
+    ck_assert_uint_eq(certs_in(loaded->ca.pem), 3);
+    expect_expiry(100, "tls-cert");
+}
+END_TEST
+
 TEST_SUITE(tls_credentials)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -506,4 +518,5 @@ TEST_SUITE(tls_credentials)
     tcase_add_test(tcase, file_has_at_most_1_mib_and_is_made_canonical);
     tcase_add_loop_test(tcase, descriptor_0_is_an_ordinary_descriptor, 0, 2);
     tcase_add_test(tcase, load_fails_cleanly_at_any_descriptor_limit);
+    tcase_add_loop_test(tcase, ca_file_may_have_leaf_certificates_before_and_after_the_ca, 0, 3);
 }

@@ -1,6 +1,7 @@
 /* Requests that are still in progress while the state or their token changes. */
 #include <string.h>
 
+#include "api/kv/api_watch.h"
 #include "base/frame.h"
 #include "statemachine/watch/watch.h"
 #include "support/run.h"
@@ -100,6 +101,45 @@ START_TEST(anonymous_token_cannot_be_read_before_the_bootstrap)
 }
 END_TEST
 
+static const struct {
+    const char *watched;
+    const char *deleted;
+    bool is_shown;
+} tree_deletions[] = {
+    {"a/", "a/hidden/", false},      {"a/", "a/open/", true},
+    {"a/", "a/open/x/", true},       {"a/", "a/", true},
+    {"a/hidden/x/", "a/", false},    {"a/open/x/", "a/", true},
+    {"a/open/", "a/hidden/", false}, {"", "a/open/secret/", false},
+};
+
+/* The deleted tree is below, above or beside the watched prefix. */
+START_TEST(stream_shows_the_deletion_of_a_tree_only_if_a_watched_part_is_readable)
+{
+    const struct uuid secret = secured_token(
+        "key_prefix `a/open/` {policy=read} key_prefix `a/open/secret/` {policy=deny}");
+    bool is_streamed = false;
+    struct rk_buf events;
+
+    secured_do("PUT kv/a/hidden/x/key", "1");
+    secured_do("PUT kv/a/open/x/key", "1");
+    secured_do("PUT kv/a/open/secret/key", "1");
+    const char *path = formatted("watch/%s?since=%llu", tree_deletions[_i].watched,
+                                 (unsigned long long)harness.index);
+    secured_do(formatted("DELETE kv/%s?recurse", tree_deletions[_i].deleted), "");
+    ck_assert_int_eq(begin(HTTP_GET, path, secret.text), API_READ);
+    api_finish_read(&call, &root, &harness.node, &response, &is_streamed);
+    ck_assert_ptr_nonnull(call.events);
+    rk_buf_init(&events, API_EVENTS_SIZE_MAX);
+    while (api_events_render(call.events, &root, &events) == API_EVENTS_MORE) {
+    }
+    rk_buf_append_byte(&events, '\0');
+    ck_assert_msg((strstr((const char *)events.data, "delete") != NULL) ==
+                      tree_deletions[_i].is_shown,
+                  "%s", (const char *)events.data);
+    rk_buf_done(&events);
+}
+END_TEST
+
 TEST_SUITE(secured_waits)
 {
     tcase_add_checked_fixture(tcase, secured_open, teardown);
@@ -108,4 +148,7 @@ TEST_SUITE(secured_waits)
                         3);
     tcase_add_test(tcase, update_of_a_token_that_was_deleted_meanwhile_fails);
     tcase_add_test(tcase, anonymous_token_cannot_be_read_before_the_bootstrap);
+    tcase_add_loop_test(tcase,
+                        stream_shows_the_deletion_of_a_tree_only_if_a_watched_part_is_readable, 0,
+                        sizeof(tree_deletions) / sizeof(tree_deletions[0]));
 }
