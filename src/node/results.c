@@ -11,7 +11,7 @@ void node_deliver_results(struct node *node)
         results->truncated_from = 0;
     }
     if (results->is_configuration_truncated) {
-        node->bootstrap.due_ms = node->context.now_ms; /* this node may have to join again */
+        bootstrap_end_round(&node->bootstrap); /* this node may have to join again */
         results->is_configuration_truncated = false;
     }
     for (uint32_t i = 0; i < results->reads_count; i++) {

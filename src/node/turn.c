@@ -196,7 +196,7 @@ uint64_t node_deadline_ms(struct node *node)
         blocking_queries_deadline_ms(&node->blocking_queries),
         snapshots_deadline_ms(&node->snaps),
         restore_deadline_ms(&node->snaps.restore),
-        node->bootstrap.due_ms,
+        handshake_deadline_ms(&node->bootstrap),
         members_deadline_ms(&node->members),
     };
     uint64_t deadline_ms = UINT64_MAX;

@@ -29,6 +29,7 @@ struct bootstrap {
     uint64_t formation;             /* the fingerprint of initial-cluster */
     struct raft_restored *restored; /* the state at startup; NULL if it was a member */
     uint64_t due_ms;                /* of the next round of handshakes */
+    uint64_t first_round_ms;
     struct forming_round round;
 };
 
@@ -44,6 +45,13 @@ void bootstrap_keep(struct bootstrap *bootstrap, const struct raft_restored *res
 
 /* Enters STANDING_REFUSED, because the cluster knows `self` at another peer address. */
 void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *self);
+
+/* Starts the next round of handshakes without waiting for the responses to the current one. */
+static inline void bootstrap_end_round(struct bootstrap *bootstrap)
+{
+    bootstrap->round.pending = 0;
+    bootstrap->due_ms = bootstrap->context->now_ms;
+}
 
 /* Whether the log has lost entries that it once held. */
 static inline bool bootstrap_lacks_entries(const struct bootstrap *bootstrap)

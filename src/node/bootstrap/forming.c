@@ -2,20 +2,13 @@
 
 #include <string.h>
 
-enum { GRACE_ROUNDS = 10 }; /* how long to wait for nodes that start late */
-
-bool forming_is_late(const struct forming_round *round)
-{
-    return round->number > GRACE_ROUNDS;
-}
-
 /* Waiting briefly for the remaining nodes pays off: a node whose incarnation is in the first configuration
  * does not have to be recorded later. */
 static bool has_enough_nodes(const struct forming_round *round, uint32_t initial_count)
 {
     const uint32_t new_nodes = round->new_nodes + 1; /* including this node */
 
-    return new_nodes == initial_count || (new_nodes > initial_count / 2 && forming_is_late(round));
+    return new_nodes == initial_count || (new_nodes > initial_count / 2 && round->is_late);
 }
 
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,

@@ -12,15 +12,16 @@
 #include "node/common/context.h"
 #include "node/peer/peers.h"
 
+enum { FORMING_GRACE_MS = 2000 }; /* how long to wait for nodes that start late */
+
 /* One round of handshakes. */
 struct forming_round {
-    uint32_t number; /* 0: none yet */
+    uint32_t number;  /* 0: none yet */
+    uint32_t pending; /* requests that have neither been answered nor failed */
+    bool is_late;     /* it began after the grace period for nodes that start late */
     uint32_t responses;
     uint32_t new_nodes; /* responses from nodes with a new data directory */
 };
-
-/* Whether the grace period for nodes that start late is over. */
-bool forming_is_late(const struct forming_round *round);
 
 /* Whether the node may begin to bootstrap after `round`. `lacks_entries`: its log has lost entries. */
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,

@@ -63,6 +63,13 @@ static bool member_needs_handshakes(const struct bootstrap *bootstrap)
     return join_suspects_removal(context) || join_client_address_changed(context);
 }
 
+static uint32_t timeout_of(const struct node_context *context)
+{
+    const uint32_t election_ms = context->options->election_timeout_ms;
+
+    return election_ms > HANDSHAKE_INTERVAL_MS ? election_ms : HANDSHAKE_INTERVAL_MS;
+}
+
 static void send_request(struct bootstrap *bootstrap, const struct peer *peer)
 {
     struct outgoing sent = {.type = OUTGOING_IDENTITY, .peer = peer->id};
@@ -73,14 +80,24 @@ static void send_request(struct bootstrap *bootstrap, const struct peer *peer)
     fill_identity(bootstrap, &identity);
     rk_buf_init(&body, IDENTITY_SIZE);
     wire_encode_identity(&identity, &body);
-    const enum rk_status status = transport_post(bootstrap->transport, &sent, LINK_CONTROL,
-                                                 "/raft/identity", &body, HANDSHAKE_INTERVAL_MS);
-    RK_MAYBE(status != RK_OK); /* the next round retries */
+    const uint32_t timeout_ms = timeout_of(bootstrap->context);
+    if (transport_post(bootstrap->transport, &sent, LINK_CONTROL, "/raft/identity", &body,
+                       timeout_ms) == RK_OK) {
+        bootstrap->round.pending++;
+    } /* otherwise the next round retries */
 }
 
 static void send_round(struct bootstrap *bootstrap)
 {
-    bootstrap->round = (struct forming_round){.number = bootstrap->round.number + 1};
+    const uint64_t now_ms = bootstrap->context->now_ms;
+
+    if (bootstrap->round.number == 0) {
+        bootstrap->first_round_ms = now_ms;
+    }
+    bootstrap->round = (struct forming_round){
+        .number = bootstrap->round.number + 1,
+        .is_late = now_ms - bootstrap->first_round_ms >= FORMING_GRACE_MS,
+    };
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
         struct peer *peer = &bootstrap->peers->items[i];
         peer->is_foreign = false;
@@ -109,7 +126,7 @@ void handshake_turn(struct bootstrap *bootstrap)
     const bool is_needed = member_needs_handshakes(bootstrap);
     const bool is_resumed = is_needed && bootstrap->due_ms == UINT64_MAX;
 
-    if (!is_resumed && context->now_ms < bootstrap->due_ms) {
+    if (bootstrap->round.pending > 0 || (!is_resumed && context->now_ms < bootstrap->due_ms)) {
         return;
     }
     const bool is_settled =
@@ -128,6 +145,11 @@ void handshake_turn(struct bootstrap *bootstrap)
     }
 }
 
+uint64_t handshake_deadline_ms(const struct bootstrap *bootstrap)
+{
+    return bootstrap->round.pending > 0 ? UINT64_MAX : bootstrap->due_ms;
+}
+
 /* -- receiving responses -- */
 
 /* Until a cluster exists, only handshakes can show that a peer is down. A peer that merely starts a little later
@@ -138,7 +160,7 @@ static void report_unreachable(const struct bootstrap *bootstrap, struct peer *p
     const bool is_unreachable = result->status != RK_OK || result->http_status == HTTP_NO_PEER;
 
     if (is_unreachable && bootstrap->context->standing == STANDING_ASKING &&
-        forming_is_late(&bootstrap->round)) {
+        bootstrap->round.is_late) {
         peer_report_down(peer, result);
     }
 }
@@ -167,14 +189,17 @@ void handshake_response(struct bootstrap *bootstrap, const struct outgoing *outg
 {
     struct wire_identity identity;
     struct peer *peer = peers_find(bootstrap->peers, outgoing->peer);
+    const bool is_current = outgoing->round == bootstrap->round.number;
 
+    if (is_current && bootstrap->round.pending > 0) {
+        bootstrap->round.pending--;
+    }
     if (peer == NULL) {
         return;
     }
     report_unreachable(bootstrap, peer, result);
     /* A response to an earlier round is ignored, so that no peer counts twice. */
-    if (result->status == RK_OK && result->http_status == 200 &&
-        outgoing->round == bootstrap->round.number &&
+    if (result->status == RK_OK && result->http_status == 200 && is_current &&
         decode_response(peer, result->body, &identity)) {
         transitions_follow(bootstrap, peer, &identity);
     }

@@ -4,6 +4,9 @@
  * A new node sends handshakes until it is a member, a member while it has no leader or its client address is
  * outdated, and a leader to the members that it is waiting for.
  *
+ * Handshakes are sent in rounds. A round lasts until each of its requests has been answered or has failed, so
+ * that a distant peer counts like a near one.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_BOOTSTRAP_HANDSHAKE_H
 #define RK_NODE_BOOTSTRAP_HANDSHAKE_H
@@ -11,12 +14,13 @@
 #include "node/bootstrap/bootstrap.h"
 
 enum {
-    HANDSHAKE_INTERVAL_MS = 200,         /* between two rounds */
+    HANDSHAKE_INTERVAL_MS = 200,         /* the shortest time between two rounds */
     HANDSHAKE_MEMBER_INTERVAL_MS = 1000, /* the same, once the node has been a member */
 };
 
 /* Starts a round of handshakes if one is due. */
 void handshake_turn(struct bootstrap *bootstrap);
+uint64_t handshake_deadline_ms(const struct bootstrap *bootstrap); /* UINT64_MAX: none */
 
 /* Handles the response to an OUTGOING_IDENTITY, or its failure. */
 void handshake_response(struct bootstrap *bootstrap, const struct outgoing *outgoing,

@@ -78,7 +78,7 @@ static void begin_joining(struct bootstrap *bootstrap, const struct wire_identit
 {
     bootstrap->identity->seen_cluster = join_cluster_of(response);
     bootstrap->context->is_new_cluster = response->is_new_cluster;
-    bootstrap->due_ms = bootstrap->context->now_ms; /* the leader must see the new ID */
+    bootstrap_end_round(bootstrap); /* the leader must see the new ID */
     identity_set_standing(bootstrap->identity, bootstrap->context, STANDING_CLAIMING, "claiming");
     if (cluster_id_equal(join_cluster_of(response), bootstrap->context->membership.cluster)) {
         identity_follow_configuration(bootstrap->context);
@@ -162,7 +162,7 @@ static void handle_new_node(struct bootstrap *bootstrap, struct peer *peer,
     if (response->formation != bootstrap->formation) {
         report_once(peer, "initial_cluster_differs");
     } else if (forming_add_response(&bootstrap->round, bootstrap->context, peer, response)) {
-        bootstrap->due_ms = bootstrap->context->now_ms;
+        bootstrap_end_round(bootstrap);
     }
 }
 

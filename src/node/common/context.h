@@ -27,7 +27,7 @@ enum standing {
 enum {
     CONTEXT_PATIENCE_TIMEOUTS = 6,  /* election timeouts for which a request waits for a leader */
     NODE_RETRY_MS = 5,              /* see context_retry_later() */
-    NODE_FORWARD_TIMEOUT_MS = 5000, /* of a request that is forwarded to the leader */
+    NODE_FORWARD_TIMEOUT_MS = 5000, /* the shortest timeout of a request forwarded to the leader */
 };
 
 struct node_context {

@@ -5,7 +5,6 @@
 
 enum {
     BODY_SIZE_MAX = 4096,
-    TIMEOUT_MS = 2 * MONITOR_HOLD_MS,
     ESTABLISHED_MS = 1000, /* a request that was open for this long has reached the leader */
     RETRY_DOUBLINGS_MAX = 10,
 };
@@ -89,9 +88,11 @@ static void send_request(struct leader_monitor *monitor)
 
     rk_buf_init(&body, BODY_SIZE_MAX);
     wire_encode_monitor(&envelope, &body);
+    const uint32_t timeout_ms =
+        MONITOR_HOLD_MS + transport_timeout_ms(transport->context, 0, MONITOR_HOLD_MS);
     /* Not LINK_CONTROL, whose few connections must stay free for votes. */
     monitor->is_in_flight =
-        transport_post(transport, &request, LINK_BULK, "/raft/monitor", &body, TIMEOUT_MS) == RK_OK;
+        transport_post(transport, &request, LINK_BULK, "/raft/monitor", &body, timeout_ms) == RK_OK;
     if (!monitor->is_in_flight) {
         retry_later(monitor);
     }

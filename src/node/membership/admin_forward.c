@@ -57,8 +57,10 @@ static void send_first(struct admin_forward *forward, raft_node_id leader)
 
     encode(request, &envelope, &body);
     client_list_push(&sent.items, request);
-    if (transport_post(forward->transport, &sent, LINK_BULK, "/raft/admin", &body,
-                       NODE_FORWARD_TIMEOUT_MS) == RK_OK) {
+    const uint32_t timeout_ms =
+        transport_timeout_ms(forward->transport->context, body.size, NODE_FORWARD_TIMEOUT_MS);
+    if (transport_post(forward->transport, &sent, LINK_BULK, "/raft/admin", &body, timeout_ms) ==
+        RK_OK) {
         forward->in_flight++;
     } else {
         requeue(forward, request);

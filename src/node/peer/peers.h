@@ -20,11 +20,12 @@ struct node_sending {
     raft_term term;
     uint64_t sequence;
     struct snap_ref ref;
-    bool is_asked;      /* the peer has reported its offset */
-    uint64_t offset;    /* bytes that the peer has */
-    bool is_busy;       /* a chunk is being read or is in flight */
-    uint64_t due_ms;    /* earliest time of the next chunk */
-    bool is_failed_due; /* the core must be told of the failure in this iteration */
+    bool is_asked;        /* the peer has reported its offset */
+    uint64_t offset;      /* bytes that the peer has */
+    bool is_busy;         /* a chunk is being read or is in flight */
+    uint64_t due_ms;      /* earliest time of the next chunk */
+    uint64_t reported_ms; /* when the core was last told that the transfer continues */
+    bool is_failed_due;   /* the core must be told of the failure in this iteration */
 };
 
 /* Flow control of heartbeats (messages.h). */

@@ -68,6 +68,13 @@ uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_
            (uint32_t)(bytes / APPEND_BYTES_PER_MS);
 }
 
+uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes, uint32_t min_ms)
+{
+    const uint32_t timeout_ms = transport_append_timeout_ms(context, bytes);
+
+    return timeout_ms > min_ms ? timeout_ms : min_ms;
+}
+
 enum rk_status transport_post_message(struct transport *transport, raft_node_id to,
                                       const struct raft_message *message, struct rk_buf *body)
 {

@@ -76,6 +76,10 @@ RK_MUST_USE enum rk_status transport_post_message(struct transport *transport, r
 /* How long an append of that size may take before it counts as lost. */
 uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_t bytes);
 
+/* The timeout of another request that waits for a disk or for a commit: that of an append of the same size,
+ * but at least `min_ms`. */
+uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes, uint32_t min_ms);
+
 /* Frees a request whose response has been handled. */
 void transport_finish(struct transport *transport, struct outgoing *outgoing);
 

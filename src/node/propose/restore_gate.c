@@ -2,7 +2,7 @@
 
 #include "statemachine/command.h"
 
-enum { IDLE_MS = 5000 };
+enum { IDLE_MS_MIN = 5000 };
 
 bool restore_gate_is_closed(const struct restore_gate *gate, const struct node_context *context)
 {
@@ -53,5 +53,9 @@ enum rk_status restore_gate_admit(struct restore_gate *gate, const struct node_c
 uint64_t restore_gate_deadline_ms(const struct restore_gate *gate,
                                   const struct node_context *context)
 {
-    return restore_gate_is_closed(gate, context) ? gate->heard_ms + IDLE_MS : UINT64_MAX;
+    /* The node that sends the parts allows each of them the request timeout. */
+    const uint64_t patience_ms = context_patience_ms(context);
+    const uint64_t idle_ms = patience_ms > IDLE_MS_MIN ? patience_ms : IDLE_MS_MIN;
+
+    return restore_gate_is_closed(gate, context) ? gate->heard_ms + idle_ms : UINT64_MAX;
 }

@@ -64,8 +64,9 @@ static bool send_batch(struct forwards *forwards, bool is_large)
     if (batch->count > 0) {
         rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
         wire_encode_forward(batch, &body);
-        status = transport_post(transport, &request, LINK_BULK, "/raft/forward", &body,
-                                NODE_FORWARD_TIMEOUT_MS + held_ms);
+        const uint32_t timeout_ms =
+            transport_timeout_ms(context, body.size, NODE_FORWARD_TIMEOUT_MS) + held_ms;
+        status = transport_post(transport, &request, LINK_BULK, "/raft/forward", &body, timeout_ms);
         if (status == RK_OK) {
             forwards->in_flight[is_large]++;
         } else {

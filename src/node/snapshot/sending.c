@@ -62,8 +62,9 @@ static void send_chunk(const struct snapshot_env *env, struct peer *peer, struct
     /* The rate limit spaces the requests out. Time lost to a slow response is not made up for. */
     sending->due_ms =
         env->context->now_ms + (uint64_t)chunk.size * 1000 / env->context->options->snapshot_rate;
+    const uint32_t timeout_ms = transport_timeout_ms(env->context, body.size, SENDING_TIMEOUT_MS);
     sending->is_busy = transport_post(env->transport, &request, LINK_SNAPSHOT, "/raft/snapshot",
-                                      &body, SENDING_TIMEOUT_MS) == RK_OK;
+                                      &body, timeout_ms) == RK_OK;
     if (!sending->is_busy) {
         fail(sending);
     }
@@ -243,6 +244,21 @@ void sending_response(const struct snapshot_env *env, const struct outgoing *out
 
 /* -- the event loop -- */
 
+/* The core abandons a transfer that is silent for two election timeouts. A chunk can take longer on a distant
+ * link or at a low snapshot-rate, and has a timeout of its own. */
+static void keep_offer_alive(const struct snapshot_env *env, struct peer *peer)
+{
+    const struct node_context *context = env->context;
+    struct node_sending *sending = &peer->sending;
+
+    if (sending->is_active && (sending->is_busy || sending->is_asked) &&
+        context->now_ms - sending->reported_ms >= context->options->election_timeout_ms / 2) {
+        sending->reported_ms = context->now_ms;
+        snapshot_notify(
+            env, (struct raft_event){.type = RAFT_EVENT_SNAPSHOT_PROGRESS, .peer = peer->id});
+    }
+}
+
 void sending_turn(const struct snapshot_env *env)
 {
     struct node_peers *peers = env->transport->peers;
@@ -255,6 +271,7 @@ void sending_turn(const struct snapshot_env *env)
                 env, (struct raft_event){.type = RAFT_EVENT_SNAPSHOT_FAILED, .peer = peer->id});
         }
         advance(env, peer);
+        keep_offer_alive(env, peer);
     }
 }
 

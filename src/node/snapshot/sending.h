@@ -9,7 +9,7 @@
 #include "node/snapshot/env.h"
 
 enum {
-    SENDING_TIMEOUT_MS = 10 * 1000,     /* of the request for one chunk */
+    SENDING_TIMEOUT_MS = 10 * 1000,     /* the shortest timeout of the request for one chunk */
     SENDING_REFUSED_MS = 1000,          /* the backoff after a peer has rejected a snapshot */
     SENDING_REFUSED_MAX_MS = 30 * 1000, /* the backoff doubles up to this limit */
     SENDING_POLL_MS = 20,               /* between two requests to a peer that is busy */

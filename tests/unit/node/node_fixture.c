@@ -364,6 +364,16 @@ void fixture_lose(struct fixture_post *post, enum rk_status status)
 
 /* -- forming -- */
 
+void fixture_lose_handshakes(void)
+{
+    for (uint32_t i = 0; i < fixture.posts_count; i++) {
+        struct fixture_post *post = &fixture.posts[i];
+        if (!post->is_answered && strcmp(post->path, "/raft/identity") == 0) {
+            fixture_lose(post, RK_UNKNOWN);
+        }
+    }
+}
+
 struct wire_identity fixture_new_identity(const char *name)
 {
     const struct peer *peer = fixture_peer(name);

@@ -93,6 +93,8 @@ void fixture_answer(struct fixture_post *post, struct rk_buf *body);
 void fixture_reply(const char *path, const char *name, const struct raft_message *message);
 /* It comes back without an answer. */
 void fixture_lose(struct fixture_post *post, enum rk_status status);
+/* All handshakes in flight time out, which ends their round. */
+void fixture_lose_handshakes(void);
 
 /* `message` from `name` comes in; the answer, if there is one, is in *exchange. */
 void fixture_receive(struct http_exchange *exchange, const char *name,

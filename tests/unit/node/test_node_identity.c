@@ -15,6 +15,7 @@ static void answer(const char *name, const struct wire_identity *identity)
 /* The time of one round of asking. */
 static void next_round(void)
 {
+    fixture_lose_handshakes();
     fixture_wait(HANDSHAKE_INTERVAL_MS);
     handshake_turn(&fixture.node->bootstrap);
 }
@@ -102,7 +103,8 @@ START_TEST(answer_to_an_earlier_round_is_not_counted)
 
     handshake_turn(&fixture.node->bootstrap);
     struct fixture_post *late = fixture_post_to("/raft/identity", "n2");
-    next_round();
+    bootstrap_end_round(&fixture.node->bootstrap);
+    handshake_turn(&fixture.node->bootstrap);
     answer("n2", &identity);
     fixture_identify(late, &identity);
 
@@ -465,6 +467,7 @@ START_TEST(truncated_claim_is_made_again)
     struct node *node = fixture.node;
 
     fixture_lead();
+    fixture_lose_handshakes();
     handshake_turn(&node->bootstrap);
     ck_assert_uint_eq(node->bootstrap.due_ms, UINT64_MAX);
     struct membership without = node->context.membership;
@@ -563,6 +566,7 @@ START_TEST(leader_asks_a_member_that_refuses_it)
     struct node *node = fixture.node;
 
     fixture_lead();
+    fixture_lose_handshakes();
     const uint32_t posts = fixture.posts_count;
     node->bootstrap.due_ms = 0;
     handshake_turn(&node->bootstrap);

@@ -25,8 +25,9 @@ static void set_up(void)
     fixture_receive(&exchange, "n2", &heartbeat);
     fixture_persist();
     fixture_exchange_done(&exchange);
+    fixture_lose_handshakes();
     handshake_turn(&fixture.node->bootstrap);
-    lose_all("/raft/identity");
+    fixture_lose_handshakes();
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 
@@ -162,6 +163,7 @@ END_TEST
 START_TEST(removed_node_becomes_a_member_again_when_told_so)
 {
     be_removed();
+    fixture_lose_handshakes();
     fixture_wait(HANDSHAKE_MEMBER_INTERVAL_MS);
     ck_assert(asks());
     struct wire_identity word = word_of("n3", true);
@@ -202,6 +204,7 @@ START_TEST(pitfall_86_newcomer_that_was_removed_hears_of_it)
     hear("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REMOVED);
 
+    fixture_lose_handshakes();
     fixture_wait(HANDSHAKE_MEMBER_INTERVAL_MS);
     ck_assert(asks());
     word.asked_is_member = true;

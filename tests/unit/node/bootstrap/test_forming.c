@@ -8,7 +8,7 @@
 #include "node/peer/formation.h"
 #include "support/run.h"
 
-enum { NODES = 5, GRACE_ROUNDS = 10 };
+enum { NODES = 5 };
 
 static struct options options;
 static struct node_context context;
@@ -47,9 +47,8 @@ END_TEST
 
 START_TEST(majority_bootstraps_after_the_grace_period)
 {
-    forming.number = GRACE_ROUNDS;
     ck_assert(!may_begin(2, 0));
-    forming.number++;
+    forming.is_late = true;
     ck_assert(may_begin(2, 0));
     ck_assert(!may_begin(1, 0));
 }
@@ -58,7 +57,7 @@ END_TEST
 /* That node may hold entries that a cluster has acknowledged. */
 START_TEST(one_used_directory_prevents_bootstrap)
 {
-    forming.number = GRACE_ROUNDS + 1;
+    forming.is_late = true;
     ck_assert(!may_begin(3, 1));
 }
 END_TEST

@@ -135,6 +135,49 @@ START_TEST(truncated_configuration_restores_the_peers_and_starts_a_round)
 }
 END_TEST
 
+static void respond_as_new(const char *name)
+{
+    const struct wire_identity identity = fixture_new_identity(name);
+
+    fixture_identify(fixture_post_to("/raft/identity", name), &identity);
+}
+
+static void wait_and_turn(uint64_t ms)
+{
+    fixture_wait(ms);
+    handshake_turn(&fixture.node->bootstrap);
+}
+
+START_TEST(round_waits_for_a_distant_peer)
+{
+    fixture.options.election_timeout_ms = 1500;
+    wait_and_turn(0);
+    ck_assert_uint_eq(fixture_post_to("/raft/identity", "n2")->timeout_ms, 1500);
+    respond_as_new(_i == 0 ? "n2" : "n3");
+    wait_and_turn(600);
+    ck_assert_uint_eq(fixture.posts_count, 2);
+    ck_assert_uint_eq(handshake_deadline_ms(&fixture.node->bootstrap), UINT64_MAX);
+    respond_as_new(_i == 0 ? "n3" : "n2");
+    wait_and_turn(0);
+    ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
+}
+END_TEST
+
+/* Each round lasts until the request to the absent node times out. */
+START_TEST(grace_period_does_not_grow_with_the_rounds)
+{
+    wait_and_turn(0);
+    for (uint32_t round = 0; round < 3; round++) {
+        ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
+        respond_as_new("n2");
+        wait_and_turn(FORMING_GRACE_MS / 2);
+        fixture_lose(fixture_post_to("/raft/identity", "n3"), RK_NOT_FOUND);
+        wait_and_turn(0);
+    }
+    ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
+}
+END_TEST
+
 TEST_SUITE(handshake)
 {
     tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
@@ -143,4 +186,6 @@ TEST_SUITE(handshake)
     tcase_add_test(tcase, leader_contacts_only_the_members_it_waits_for);
     tcase_add_test(tcase, member_announces_its_new_client_address);
     tcase_add_test(tcase, truncated_configuration_restores_the_peers_and_starts_a_round);
+    tcase_add_loop_test(tcase, round_waits_for_a_distant_peer, 0, 2);
+    tcase_add_test(tcase, grace_period_does_not_grow_with_the_rounds);
 }

@@ -203,6 +203,14 @@ START_TEST(response_after_a_stop_is_ignored)
 }
 END_TEST
 
+START_TEST(timeout_grows_with_the_election_timeout)
+{
+    fixture.options.election_timeout_ms = 3000;
+    client_begin(0, ADMIN_REMOVE, "n3");
+    ck_assert_uint_eq(sent()->timeout_ms, 12000);
+}
+END_TEST
+
 TEST_SUITE(admin_forward)
 {
     tcase_add_checked_fixture(tcase, setup, admin_teardown);
@@ -216,4 +224,5 @@ TEST_SUITE(admin_forward)
     tcase_add_loop_test(tcase, change_with_an_unknown_outcome_is_not_retried, 0, 5);
     tcase_add_loop_test(tcase, read_only_request_is_always_retried, 0, 5);
     tcase_add_test(tcase, response_after_a_stop_is_ignored);
+    tcase_add_test(tcase, timeout_grows_with_the_election_timeout);
 }

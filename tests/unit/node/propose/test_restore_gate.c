@@ -8,12 +8,15 @@
 
 enum { ID = 7, TERM = 3, IDLE_MS = 5000 };
 
+static struct options options;
 static struct node_context context;
 static struct restore_gate gate;
 
 static void setup(void)
 {
+    options.election_timeout_ms = 400;
     context = (struct node_context){
+        .options = &options,
         .now_ms = 1000,
         .membership = {.members_count = 3},
         .view = {.role = RAFT_LEADER, .hard_state = {.term = TERM}},
@@ -81,6 +84,8 @@ START_TEST(restore_goes_on_for_as_long_as_its_parts_come)
     context.now_ms += IDLE_MS - 1;
     ck_assert_int_eq(admit_part(SM_COMMAND_RESTORE_RECORD, ID), RK_OK);
     ck_assert_uint_eq(restore_gate_deadline_ms(&gate, &context), context.now_ms + IDLE_MS);
+    options.election_timeout_ms = 3000;
+    ck_assert_uint_eq(restore_gate_deadline_ms(&gate, &context), context.now_ms + 18000);
 }
 END_TEST
 

@@ -377,6 +377,16 @@ START_TEST(malformed_batch_is_refused)
 }
 END_TEST
 
+START_TEST(timeout_grows_with_the_election_timeout)
+{
+    follow();
+    fixture.options.election_timeout_ms = 3000;
+    (void)put(1, SMALL);
+    turn();
+    ck_assert_uint_eq(sent.timeout_ms, 12000);
+}
+END_TEST
+
 TEST_SUITE(forward)
 {
     tcase_add_checked_fixture(tcase, write_fixture_open, write_fixture_close);
@@ -398,4 +408,5 @@ TEST_SUITE(forward)
     tcase_add_test(tcase, rejected_write_carries_the_reason);
     tcase_add_test(tcase, batch_from_another_cluster_is_refused);
     tcase_add_test(tcase, malformed_batch_is_refused);
+    tcase_add_test(tcase, timeout_grows_with_the_election_timeout);
 }

@@ -285,6 +285,35 @@ START_TEST(backoff_doubles_while_the_peer_rejects_the_snapshot)
 }
 END_TEST
 
+/* The chunk is in flight on a slow link, or waits for the rate limit. */
+START_TEST(slow_chunk_keeps_the_offer_alive)
+{
+    const uint64_t sequence = request().sequence;
+
+    fixture.options.snapshot_rate = 100;
+    report_progress(0);
+    read_chunk(1000);
+    if (_i == 1) {
+        report_progress(1000);
+    }
+    for (uint32_t i = 0; i < 20; i++) {
+        advance_clock(fixture.options.election_timeout_ms / 4);
+        exchange_heartbeat();
+        turn();
+    }
+    ck_assert_uint_eq(peer->sending.sequence, sequence);
+}
+END_TEST
+
+START_TEST(timeout_of_a_chunk_grows_with_the_election_timeout)
+{
+    report_progress(0);
+    fixture.options.election_timeout_ms = 5000;
+    read_chunk(1000);
+    ck_assert_uint_ge(in_flight()->timeout_ms, 20000);
+}
+END_TEST
+
 TEST_SUITE(sending)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
@@ -302,4 +331,6 @@ TEST_SUITE(sending)
     tcase_add_test(tcase, response_to_the_previous_offer_is_ignored);
     tcase_add_test(tcase, former_leader_stops_sending);
     tcase_add_test(tcase, backoff_doubles_while_the_peer_rejects_the_snapshot);
+    tcase_add_loop_test(tcase, slow_chunk_keeps_the_offer_alive, 0, 2);
+    tcase_add_test(tcase, timeout_of_a_chunk_grows_with_the_election_timeout);
 }
