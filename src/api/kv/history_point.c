@@ -109,6 +109,25 @@ static bool is_in_the_past(const struct api_call *call, const struct sm_root *ro
     return true;
 }
 
+/* Such a history has given the same time, or a wrong one, to its latest writes. */
+static bool history_clock_is_plausible(const struct api_call *call, const struct sm_root *root,
+                                       enum api_parameter parameter, struct http_response *response)
+{
+    char time[TIMESTAMP_SIZE];
+
+    if (root->versions.state.wall_ms <= rk_wall_ms() + CLOCK_SKEW_MS) {
+        return true;
+    }
+    timestamp_format(root->versions.state.wall_ms, time);
+    invalid_begin(call, parameter,
+                  ": the time does not identify one index, because the history's clock is at ",
+                  response);
+    rk_buf_append_text(&response->body, time);
+    rk_buf_append_text(&response->body,
+                       ", ahead of this node's clock; use an index from `raftkv kv log`");
+    return false;
+}
+
 /* The text names no key, because the missing version may belong to a key that the caller cannot read. */
 static void answer_gone(struct sm_versions_point oldest, struct http_response *response)
 {
@@ -145,7 +164,8 @@ bool history_point_resolve(const struct api_call *call, const struct sm_root *ro
     if (call->survey != NULL) { /* a listing that was paused stays at its index */
         asked = (struct sm_versions_point){.index = call->survey->at};
     }
-    if (!is_in_the_past(call, root, parameter, asked, response)) {
+    if (!is_in_the_past(call, root, parameter, asked, response) ||
+        (asked.wall_ms != 0 && !history_clock_is_plausible(call, root, parameter, response))) {
         return false;
     }
     /* Index 1 is never a write, so it stands for the empty store too. */
@@ -162,6 +182,11 @@ bool history_point_resolve(const struct api_call *call, const struct sm_root *ro
         answer_text(response, 410,
                     "The history of this key was not recorded: it is under an excluded prefix, or "
                     "it was a lock or had a TTL");
+    } else if (status == SM_VERSIONS_AMBIGUOUS) {
+        invalid_begin(call, parameter,
+                      ": the time does not identify one index, because the leader's clock "
+                      "jumped; use an index from `raftkv kv log`",
+                      response);
     } else if (status != SM_VERSIONS_AVAILABLE) {
         answer_gone(found, response);
     }

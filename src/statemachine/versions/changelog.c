@@ -5,6 +5,7 @@
  */
 #include "base/heap.h"
 #include "statemachine/versions/rows.h"
+#include "statemachine/versions/timeline.h"
 
 static void set_value(struct sm_version *version, const struct sm_kv_entry *entry)
 {
@@ -70,6 +71,19 @@ static uint64_t since_position(const struct sm_root *root, const struct sm_versi
                                         : state->restored_index);
 }
 
+/* Returns the cut after which versions are listed. If the time is ambiguous, it is the earliest one. */
+static struct timeline_cut since_cut(const struct sm_root *root,
+                                     const struct sm_versions_query *query)
+{
+    struct timeline_cut cuts[TIMELINE_CUTS_MAX];
+
+    if (query->since_wall_ms == 0) {
+        return (struct timeline_cut){.end = 0};
+    }
+    (void)timeline_cuts(&root->versions, query->since_wall_ms, cuts);
+    return cuts[0];
+}
+
 static bool may_read(const struct sm_versions_query *query, struct rk_bytes key)
 {
     return query->reader == NULL || acl_allows(query->reader, ACL_KEY, key, ACL_READ);
@@ -79,6 +93,7 @@ static bool may_read(const struct sm_versions_query *query, struct rk_bytes key)
 
 struct page {
     const struct sm_versions_query *query;
+    struct timeline_cut since;
     struct sm_version *versions;
     uint32_t count;
     uint32_t capacity;
@@ -91,7 +106,7 @@ static void page_add(struct page *page, const struct sm_version *version)
     if (page->count < page->capacity &&
         (query->after_position == 0 || version->position < query->after_position) &&
         (query->since_index == 0 || version->index > query->since_index) &&
-        (query->since_wall_ms == 0 || version->wall_ms > query->since_wall_ms)) {
+        (query->since_wall_ms == 0 || version->cause != SM_CAUSE_NONE)) {
         page->versions[page->count++] = *version;
     }
 }
@@ -124,7 +139,7 @@ static void list_key(const struct sm_root *root, struct page *page)
     }
     while (page->count < page->capacity &&
            undo_find_before(versions->records, key, before, &record) && record.position > since &&
-           record.wall_ms >= query->since_wall_ms) {
+           !timeline_cut_includes(&page->since, record.position, record.wall_ms)) {
         const struct sm_version version = version_of(root, &record);
         page_add(page, &version);
         before = record.position;
@@ -150,6 +165,7 @@ struct candidate {
 struct search {
     struct omap_newest walk;
     const struct sm_versions_query *query;
+    const struct timeline_cut *since;
     struct candidate *heap;
     uint32_t count;
     uint32_t capacity;
@@ -197,7 +213,7 @@ static void visit(void *context, const struct omap_item *item)
 
     undo_read(item, &record);
     const struct candidate candidate = {.position = record.position, .item = item};
-    if (query->since_wall_ms > 0 && record.wall_ms <= query->since_wall_ms) {
+    if (timeline_cut_includes(search->since, record.position, record.wall_ms)) {
         search->walk.after = record.position;
         return;
     }
@@ -261,6 +277,7 @@ static void list_prefix(const struct sm_root *root, struct page *page)
                  .visit = visit,
                  .context = &search},
         .query = query,
+        .since = &page->since,
         .heap = rk_heap_zalloc(page->capacity, sizeof(struct candidate)),
         .capacity = page->capacity,
     };
@@ -283,7 +300,8 @@ static void list_prefix(const struct sm_root *root, struct page *page)
 uint32_t sm_versions_log(const struct sm_root *root, const struct sm_versions_query *query,
                          struct sm_version *ret, uint32_t capacity)
 {
-    struct page page = {.query = query, .versions = ret, .capacity = capacity};
+    struct page page = {
+        .query = query, .since = since_cut(root, query), .versions = ret, .capacity = capacity};
 
     if (capacity == 0 || !sm_versions_key_is_legal(query->scope.key)) {
         return 0;

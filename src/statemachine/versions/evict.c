@@ -1,5 +1,6 @@
 #include "statemachine/versions/evict.h"
 
+#include "statemachine/versions/timeline.h"
 #include "statemachine/versions/victim.h"
 
 /* Like every constant here, these affect the replicated state and must not change. */
@@ -142,9 +143,10 @@ static void removal_finish(struct sm_versions *versions, struct removal *removal
 struct bounds {
     uint64_t count;
     uint64_t size;
-    uint64_t wall_ms; /* only older records */
+    const struct timeline *timeline; /* NULL: the age does not matter */
+    uint64_t wall_ms;                /* only records whose timeline_present_ms() is earlier */
 };
-static const struct bounds unbounded = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
+static const struct bounds unbounded = {.count = UINT64_MAX, .size = UINT64_MAX};
 
 /* Removes the first records of the scope, which for one key are the oldest. */
 static void remove_first(struct sm_versions *versions, struct sm_versions_scope scope,
@@ -161,7 +163,8 @@ static void remove_first(struct sm_versions *versions, struct sm_versions_scope 
          rk_bytes_has_prefix(omap_item_key(at.item), start.key);
          at = omap_next(records, at)) {
         undo_read(at.item, &record);
-        if (record.wall_ms >= bounds.wall_ms) {
+        if (bounds.timeline != NULL && timeline_present_ms(bounds.timeline, record.position,
+                                                           record.wall_ms) >= bounds.wall_ms) {
             break;
         }
         removal_add(versions, ret, at.item, &record);
@@ -266,10 +269,9 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
         if (held.size > victim->size_to_keep &&
             (i == 0 || (held.count >= victim->count_min && !is_spared(versions, victim, key)))) {
             const uint64_t excess = held.size - victim->size_to_keep;
-            const struct bounds bounds = {.count = held.count - 1 < ENTRY_WORK_MAX ? held.count - 1
-                                                                                   : ENTRY_WORK_MAX,
-                                          .size = excess < wanted - freed ? excess : wanted - freed,
-                                          .wall_ms = UINT64_MAX};
+            const struct bounds bounds = {
+                .count = held.count - 1 < ENTRY_WORK_MAX ? held.count - 1 : ENTRY_WORK_MAX,
+                .size = excess < wanted - freed ? excess : wanted - freed};
             freed += shorten(versions, key, bounds, work);
         }
         *work += 4;
@@ -376,13 +378,14 @@ void evict_start_sweep(struct sm_versions *versions)
     put_sweep(versions, nothing);
 }
 
-static void sweep_key(struct sm_versions *versions, struct undo_record oldest, uint64_t cutoff_ms)
+static void sweep_key(struct sm_versions *versions, const struct timeline *timeline,
+                      struct undo_record oldest, uint64_t cutoff_ms)
 {
     struct sm_versions_state *state = &versions->state;
     const struct rk_bytes key = oldest.key;
 
-    if (oldest.wall_ms < cutoff_ms) {
-        const struct bounds bounds = {UINT64_MAX, UINT64_MAX, cutoff_ms};
+    if (timeline_present_ms(timeline, oldest.position, oldest.wall_ms) < cutoff_ms) {
+        const struct bounds bounds = {UINT64_MAX, UINT64_MAX, timeline, cutoff_ms};
         struct removal removal;
         struct row_key row;
         remove_first(versions, (struct sm_versions_scope){.key = key}, bounds, &removal);
@@ -393,15 +396,16 @@ static void sweep_key(struct sm_versions *versions, struct undo_record oldest, u
             return;
         }
     }
-    if (oldest.wall_ms < state->oldest_ms) {
-        state->oldest_ms = oldest.wall_ms;
+    const uint64_t oldest_ms = timeline_present_ms(timeline, oldest.position, oldest.wall_ms);
+    if (oldest_ms < state->oldest_ms) {
+        state->oldest_ms = oldest_ms;
     }
     if (state->max_versions > 0) {
         limit_versions(versions, key, versions_to_keep(state));
     }
 }
 
-/* The age is measured by the leader's clock, so that a write from a node with a wrong clock evicts nothing. */
+/* Steps of the clock do not count towards the age, so that a wrong clock evicts nothing. */
 void evict_sweep(struct sm_versions *versions, uint64_t wall_ms)
 {
     struct sm_versions_state *state = &versions->state;
@@ -410,6 +414,7 @@ void evict_sweep(struct sm_versions *versions, uint64_t wall_ms)
         state->max_age_ms > 0 && wall_ms > state->max_age_ms ? wall_ms - state->max_age_ms : 0;
     struct omap_entry sweep = {.value = nothing};
     struct undo_record oldest;
+    struct timeline timeline;
     struct row_key row;
     const struct rk_bytes sweep_row = note_row_key(&row, NOTE_SWEEP, nothing);
 
@@ -420,12 +425,13 @@ void evict_sweep(struct sm_versions *versions, uint64_t wall_ms)
         state->oldest_ms = state->wall_ms;
     }
     state->swept_ms = wall_ms;
+    timeline_read(root.notes, &timeline);
     const struct omap_item *item =
         omap_first_after(root.records, (struct omap_cut){.key = sweep.value, .side = OMAP_BEFORE})
             .item;
     for (uint32_t i = 0; item != NULL && i < SWEEP_KEYS; i++) {
         undo_read(item, &oldest);
-        sweep_key(versions, oldest, cutoff_ms);
+        sweep_key(versions, &timeline, oldest, cutoff_ms);
         item = next_key(versions, oldest.key);
     }
     if (item != NULL) {

@@ -257,9 +257,9 @@ struct rk_bytes note_row_key(struct row_key *row, enum note_kind kind, struct rk
     return (struct rk_bytes){.data = row->bytes, .size = 1 + name.size};
 }
 
-struct rk_bytes note_author_key(struct row_key *row, uint64_t position)
+struct rk_bytes note_position_key(struct row_key *row, enum note_kind kind, uint64_t position)
 {
-    row->bytes[0] = NOTE_AUTHOR;
+    row->bytes[0] = (uint8_t)kind;
     put_position(&row->bytes[1], position);
     return (struct rk_bytes){.data = row->bytes, .size = 1 + sizeof(position)};
 }
@@ -313,6 +313,14 @@ bool note_row_is_legal(const struct omap_entry *entry)
         return entry->key.size <= 2 + RK_KEY_SIZE_MAX && entry->value.size <= 1 + RK_KEY_SIZE_MAX;
     case NOTE_SWEEP:
         return entry->key.size == 1 && sm_versions_key_is_legal(entry->value);
+    case NOTE_STEP:
+        return omap_bytes_compare(note_position_key(&row, NOTE_STEP, entry->modify_index),
+                                  entry->key) == 0 &&
+               entry->value.size == NOTE_STEP_SIZE &&
+               rk_le_u64(entry->value.data) <= SM_WALL_MS_MAX &&
+               entry->value.data[NOTE_STEP_SIZE - 1] <= 1;
+    case NOTE_TERM:
+        return entry->key.size == 1 && entry->value.size == NOTE_TERM_SIZE;
     case NOTE_EXCLUDES:
         return entry->key.size == 1 && sm_versions_config_is_legal(&config);
     default:

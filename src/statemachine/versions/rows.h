@@ -71,10 +71,17 @@ enum note_kind {
     NOTE_FLOOR = 'f',    /* a key that still has records: its newest evicted record */
     NOTE_GAP = 'g',      /* the start of a key range: its end, and its newest missing write */
     NOTE_SWEEP = 's',    /* no name: the key at which the current sweep continues */
+    NOTE_STEP = 't',     /* a position: a step of the clock (timeline.h) */
+    NOTE_TERM = 'u',     /* no name: the term in which the clock was last set */
     NOTE_EXCLUDES = 'x', /* no name: the excluded prefixes */
 };
+enum { NOTE_STEP_SIZE = 9, NOTE_TERM_SIZE = 8 }; /* of the values */
 struct rk_bytes note_row_key(struct row_key *row, enum note_kind kind, struct rk_bytes name);
-struct rk_bytes note_author_key(struct row_key *row, uint64_t position);
+struct rk_bytes note_position_key(struct row_key *row, enum note_kind kind, uint64_t position);
+static inline struct rk_bytes note_author_key(struct row_key *row, uint64_t position)
+{
+    return note_position_key(row, NOTE_AUTHOR, position);
+}
 bool note_find(const struct omap_node *notes, struct rk_bytes row_key, struct omap_entry *ret);
 
 /* Returns the encoded list of excluded prefixes. */

@@ -5,6 +5,7 @@
 #include "statemachine/versions/evict.h"
 #include "statemachine/versions/gaps.h"
 #include "statemachine/versions/rows.h"
+#include "statemachine/versions/timeline.h"
 
 /* The first records of an entry hold their own copy of the author, which spares small writes a second row. */
 enum { INLINE_AUTHORS_MAX = 16 };
@@ -30,7 +31,12 @@ static uint64_t entry_position(const struct sm_versions *versions)
     return versions_position(&versions->state, versions->entry.place.index);
 }
 
-/* The clock never goes back, so times are ordered like indexes. */
+static bool has_timeline(const struct sm_versions *versions)
+{
+    return versions->state.is_enabled && versions->entry.feature_level >= SM_TIMELINE_LEVEL;
+}
+
+/* Dates the current entry. This never sets the clock back. */
 static void set_time(struct sm_versions *versions, uint64_t wall_ms)
 {
     struct sm_versions_state *state = &versions->state;
@@ -41,6 +47,15 @@ static void set_time(struct sm_versions *versions, uint64_t wall_ms)
     if (state->floor_ms == SM_WALL_MS_MAX) {
         state->floor_ms = state->wall_ms;
     }
+}
+
+/* Dates the current entry with a reading of the leader's clock. */
+static void follow_clock(struct sm_versions *versions, uint64_t wall_ms)
+{
+    if (has_timeline(versions)) {
+        timeline_advance(versions, wall_ms);
+    }
+    set_time(versions, wall_ms);
 }
 
 static struct gap_mark entry_mark(struct sm_versions *versions)
@@ -62,7 +77,7 @@ void sm_versions_begin_entry(struct sm_versions *versions, const struct sm_place
 void sm_versions_annotate(struct sm_versions *versions, const struct sm_command_annotated *wrapper)
 {
     if (versions->state.is_enabled) {
-        set_time(versions, wrapper->wall_ms);
+        follow_clock(versions, wrapper->wall_ms);
         sm_author_encode(&wrapper->author, &versions->author);
     }
 }
@@ -268,6 +283,7 @@ static void enable(struct sm *sm, uint64_t wall_ms)
     state->swept_ms = 0;
     state->floor_position = is_complete ? 1 : entry_position(&sm->versions);
     state->floor_ms = is_complete ? 0 : wall_ms;
+    follow_clock(&sm->versions, wall_ms);
 }
 
 static void disable(struct sm_versions *versions)
@@ -308,22 +324,26 @@ void sm_versions_configure(struct sm *sm, const struct sm_command_versions_confi
     if (!state->is_configured) {
         *state = sm_versions_defaults;
     }
+    /* The time in the command is that of the member that received it, and the leader has not checked it. */
+    const uint64_t wall_ms = has_timeline(versions)
+                                 ? sm_versions_wall_ms(state, versions->entry.place.time_ms)
+                                 : config->wall_ms;
     set_limits(state, config);
-    set_time(versions, config->wall_ms);
+    follow_clock(versions, wall_ms);
     if ((config->fields & SM_VERSIONS_FIELD_EXCLUDES) != 0) {
         change_excludes(versions, config->excludes);
     }
     if ((config->fields & SM_VERSIONS_FIELD_ENABLED) != 0 &&
         config->is_enabled != state->is_enabled) {
         if (config->is_enabled) {
-            enable(sm, config->wall_ms);
+            enable(sm, wall_ms);
         } else {
             disable(versions);
         }
     }
     if ((config->fields & SM_VERSIONS_FIELD_VERSIONS) != 0 && versions->records.root != NULL) {
         evict_start_sweep(versions);
-        evict_sweep(versions, config->wall_ms);
+        evict_sweep(versions, wall_ms);
     }
     evict_to_limit(versions);
 }
@@ -332,7 +352,7 @@ void sm_versions_trim(struct sm_versions *versions, const struct sm_command_vers
 {
     if (versions->state.is_enabled) {
         versions->state.size_cap = trim->size_cap;
-        set_time(versions, trim->wall_ms);
+        follow_clock(versions, trim->wall_ms);
         evict_sweep(versions, trim->wall_ms);
         evict_to_limit(versions);
     }
@@ -354,6 +374,7 @@ void sm_versions_restore(struct sm_versions *restored, const struct sm_versions 
     } else {
         state->offset += backup_index;
     }
+    timeline_reset(restored);
     state->restored_index = place->index;
     state->floor_position = versions_position(state, place->index);
     state->evictions = current->state.evictions;
@@ -363,6 +384,6 @@ void sm_versions_restore(struct sm_versions *restored, const struct sm_versions 
     if (current->state.is_enabled) {
         state->size_cap = current->state.size_cap;
         sm_versions_begin_entry(restored, place, current->entry.feature_level);
-        set_time(restored, sm_versions_wall_ms(&current->state, place->time_ms));
+        follow_clock(restored, sm_versions_wall_ms(&current->state, place->time_ms));
     }
 }

@@ -2,6 +2,7 @@
 
 #include "statemachine/versions/gaps.h"
 #include "statemachine/versions/rows.h"
+#include "statemachine/versions/timeline.h"
 
 enum { SWEEPS_PER_AGE = 16 };
 
@@ -139,7 +140,8 @@ enum sm_versions_status sm_versions_check(const struct sm_root *root,
 
 struct time_search {
     struct omap_newest walk;
-    uint64_t wall_ms;
+    const struct timeline_cut *cut;
+    uint64_t next_ms; /* the earliest time after the cut in its segment; UINT64_MAX: none */
 };
 
 static void visit_by_time(void *context, const struct omap_item *item)
@@ -148,9 +150,57 @@ static void visit_by_time(void *context, const struct omap_item *item)
     struct undo_record record;
 
     undo_read(item, &record);
-    if (record.wall_ms <= search->wall_ms) {
+    if (timeline_cut_includes(search->cut, record.position, record.wall_ms)) {
         search->walk.after = record.position;
+    } else if (record.wall_ms < search->next_ms) {
+        search->next_ms = record.wall_ms;
     }
+}
+
+/* Finds the position of the scope's last change before the cut. `oldest` is the scope's newest missing write. */
+static enum sm_versions_status find_last_change(const struct sm_root *root,
+                                                struct sm_versions_scope scope,
+                                                struct gap_mark oldest,
+                                                const struct timeline_cut *cut, uint64_t *ret)
+{
+    struct time_search search = {.walk = {.after = oldest.position,
+                                          .before = cut->end,
+                                          .visit = visit_by_time,
+                                          .context = &search},
+                                 .cut = cut,
+                                 .next_ms = UINT64_MAX};
+    struct row_key row;
+
+    if (!timeline_cut_includes(cut, oldest.position, oldest.wall_ms)) {
+        return SM_VERSIONS_GONE;
+    }
+    omap_visit_newest(root->versions.records, undo_row_prefix(&row, scope), &search.walk);
+    *ret = search.walk.after;
+    return search.next_ms != UINT64_MAX && search.next_ms > cut->trusted_until_ms
+               ? SM_VERSIONS_AMBIGUOUS
+               : SM_VERSIONS_AVAILABLE;
+}
+
+/* The time identifies a position only if all of its cuts lead to the same one. */
+static enum sm_versions_status find_time(const struct sm_root *root, struct sm_versions_scope scope,
+                                         struct gap_mark oldest, uint64_t wall_ms, uint64_t *ret)
+{
+    struct timeline_cut cuts[TIMELINE_CUTS_MAX];
+    const uint32_t count = timeline_cuts(&root->versions, wall_ms, cuts);
+
+    if (count == 1 && cuts[0].end == UINT64_MAX && wall_ms >= root->versions.state.wall_ms &&
+        wall_ms >= oldest.wall_ms) {
+        *ret = versions_position(&root->versions.state, root->last_applied);
+        return SM_VERSIONS_AVAILABLE;
+    }
+    const enum sm_versions_status status = find_last_change(root, scope, oldest, &cuts[0], ret);
+    for (uint32_t i = 1; i < count; i++) {
+        uint64_t other = *ret;
+        if (find_last_change(root, scope, oldest, &cuts[i], &other) != status || other != *ret) {
+            return SM_VERSIONS_AMBIGUOUS;
+        }
+    }
+    return status;
 }
 
 enum sm_versions_status sm_versions_resolve_time(const struct sm_root *root,
@@ -158,25 +208,19 @@ enum sm_versions_status sm_versions_resolve_time(const struct sm_root *root,
                                                  struct sm_versions_point *ret)
 {
     const struct sm_versions_state *state = &root->versions.state;
-    const enum sm_versions_status status = check_settings(&root->versions, scope);
-    struct row_key row;
+    enum sm_versions_status status = check_settings(&root->versions, scope);
+    uint64_t position = 0;
 
     if (status != SM_VERSIONS_AVAILABLE) {
         return status;
     }
     const struct gap_mark oldest = gaps_newest(&root->versions, scope);
-    if (wall_ms < oldest.wall_ms) {
+    status = find_time(root, scope, oldest, wall_ms, &position);
+    if (status != SM_VERSIONS_AVAILABLE) {
         *ret = point_of(state, oldest);
-        return SM_VERSIONS_GONE;
+        return status;
     }
-    *ret = (struct sm_versions_point){.index = root->last_applied, .wall_ms = wall_ms};
-    if (wall_ms < state->wall_ms) {
-        struct time_search search = {
-            .walk = {.after = oldest.position, .visit = visit_by_time, .context = &search},
-            .wall_ms = wall_ms};
-        omap_visit_newest(root->versions.records, undo_row_prefix(&row, scope), &search.walk);
-        ret->index = versions_index(state, search.walk.after);
-    }
+    *ret = (struct sm_versions_point){.index = versions_index(state, position), .wall_ms = wall_ms};
     return sm_versions_check(root, scope, ret->index, ret);
 }
 

@@ -50,6 +50,9 @@ uint64_t sm_versions_sweep_due_ms(const struct sm_versions_root *versions);
 
 /* -- points in time -- */
 
+/* From this feature level on, the history's clock follows the leader's in both directions. */
+enum { SM_TIMELINE_LEVEL = 9 };
+
 /* Returns the Unix time that a write without an annotation, such as an expiry, gets at cluster time `time_ms`. */
 uint64_t sm_versions_wall_ms(const struct sm_versions_state *state, uint64_t time_ms);
 
@@ -63,7 +66,8 @@ enum sm_versions_status {
     SM_VERSIONS_DISABLED,
     SM_VERSIONS_GONE, /* the point precedes the oldest one */
     SM_VERSIONS_EXCLUDED, /* the scope is under an excluded prefix, or the key was a lock or had a TTL */
-    SM_VERSIONS_FUTURE, /* the index has not been applied */
+    SM_VERSIONS_FUTURE,    /* the index has not been applied */
+    SM_VERSIONS_AMBIGUOUS, /* the clock jumped, and the time fits several states of the scope */
 };
 
 /* Whether the scope can be read as it was after `index`. Sets *ret_oldest for SM_VERSIONS_GONE. O(log n). */
@@ -72,8 +76,8 @@ enum sm_versions_status sm_versions_check(const struct sm_root *root,
                                           struct sm_versions_point *ret_oldest);
 
 /* Finds an index at which the scope was as it was at `wall_ms`: that of its last change up to that time. The index is
- * valid only for this scope. Returns as sm_versions_check(); *ret is the index or the oldest point. The work is
- * linear in the number of the scope's records after that time. */
+ * valid only for this scope. Returns as sm_versions_check(), or SM_VERSIONS_AMBIGUOUS. *ret is the index or the
+ * oldest point. The work is linear in the number of the scope's records after that time. */
 enum sm_versions_status sm_versions_resolve_time(const struct sm_root *root,
                                                  struct sm_versions_scope scope, uint64_t wall_ms,
                                                  struct sm_versions_point *ret);

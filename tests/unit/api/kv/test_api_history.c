@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "statemachine/command.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
@@ -33,6 +34,24 @@ static uint64_t written(const char *target, const char *value)
     expect("PUT", target, value, 200, "true");
     return harness.index;
 }
+
+/* Below feature level 9, a wrong clock leaves the history frozen in the future. */
+START_TEST(time_is_refused_while_the_history_is_dated_in_the_future)
+{
+    const struct sm_command trim = {
+        .type = SM_COMMAND_VERSIONS_TRIM,
+        .versions_trim = {.wall_ms = rk_wall_ms() + 86400000, .size_cap = SM_VERSIONS_SIZE_MAX}};
+    char time[TIMESTAMP_SIZE];
+    char target[96];
+
+    ck_assert(sm_do(harness.sm, ++harness.index, &trim).accepted);
+    (void)snprintf(target, sizeof(target), "/v1/kv/k?raw&at=%" PRIu64, written("/v1/kv/k", "good"));
+    expect("GET", target, "", 200, "good");
+    timestamp_format(rk_wall_ms(), time);
+    (void)snprintf(target, sizeof(target), "/v1/kv/k?at=%s", time);
+    expect_containing("GET", target, "", 400, "the time does not identify one index");
+}
+END_TEST
 
 /* -- attribution -- */
 
@@ -497,6 +516,7 @@ END_TEST
 TEST_SUITE(api_history)
 {
     tcase_add_checked_fixture(tcase, enabled_open, harness_close);
+    tcase_add_test(tcase, time_is_refused_while_the_history_is_dated_in_the_future);
     tcase_add_test(tcase, version_has_its_author_message_and_time);
     tcase_add_loop_test(tcase, every_kind_of_write_is_attributed, 0, COUNT(writes));
     tcase_add_test(tcase, only_a_trusted_proxy_names_the_client);

@@ -12,8 +12,15 @@
 struct replica {
     struct sm *sm;
     raft_index index;
-    uint64_t time_ms; /* cluster time; Unix time is EPOCH_MS later */
+    uint64_t time_ms;        /* cluster time; Unix time is EPOCH_MS later */
+    int64_t clock_offset_ms; /* by how much the leader's wall clock is ahead of that */
+    raft_term elections;     /* after the first one */
 };
+
+static inline uint64_t replica_wall_ms(const struct replica *replica)
+{
+    return EPOCH_MS + replica->time_ms + (uint64_t)replica->clock_offset_ms;
+}
 
 static inline struct sm_root view_of(const struct replica *replica)
 {
@@ -36,14 +43,14 @@ static inline enum sm_reason replica_apply(struct replica *replica,
                                          .description = bytes_of("alice"),
                                          .address = bytes_of("192.0.2.1"),
                                          .message = bytes_of(message)};
-        sm_command_encode(
-            &(struct sm_command){
-                .type = SM_COMMAND_ANNOTATED,
-                .annotated = {.author = author, .wall_ms = EPOCH_MS + replica->time_ms}},
-            &buf);
+        sm_command_encode(&(struct sm_command){.type = SM_COMMAND_ANNOTATED,
+                                               .annotated = {.author = author,
+                                                             .wall_ms = replica_wall_ms(replica)}},
+                          &buf);
     }
     sm_command_encode(command, &buf);
-    const struct sm_place place = {.term = 1, .index = replica->index, .time_ms = replica->time_ms};
+    const struct sm_place place = {
+        .term = 1 + replica->elections, .index = replica->index, .time_ms = replica->time_ms};
     quick_assert(sm_apply(replica->sm, &place, rk_buf_bytes(&buf), &result) == RK_OK);
     rk_buf_done(&buf);
     sm_result_done(&result);
@@ -54,7 +61,7 @@ static inline enum sm_reason replica_apply(struct replica *replica,
 static inline void replica_configure(struct replica *replica,
                                      struct sm_command_versions_config config)
 {
-    config.wall_ms = EPOCH_MS + replica->time_ms + 10;
+    config.wall_ms = replica_wall_ms(replica) + 10;
     (void)replica_apply(
         replica,
         &(struct sm_command){.type = SM_COMMAND_VERSIONS_CONFIG, .versions_config = config}, NULL);
@@ -85,7 +92,7 @@ static inline struct replica replica_new(void)
 
 static inline void replica_trim(struct replica *replica, uint64_t size_cap)
 {
-    const struct sm_command_versions_trim trim = {.wall_ms = EPOCH_MS + replica->time_ms + 10,
+    const struct sm_command_versions_trim trim = {.wall_ms = replica_wall_ms(replica) + 10,
                                                   .size_cap = size_cap};
 
     (void)replica_apply(
