@@ -6127,8 +6127,8 @@ components:
       in: query
       description: |
         RaftKV extension. Reads the state after this log index or RFC 3339 time. The request fails with status 400 if
-        the node has not applied the index yet, if the time is more than 5 seconds ahead of the node's clock, or if
-        the request also has `index`.
+        the node has not applied the index yet, if the time is more than 5 seconds ahead of the node's clock, if a
+        wrong clock has made the time ambiguous, or if the request also has `index`.
       schema:
         type: string
       example: "2030-01-31T12:00:00Z"
@@ -7619,6 +7619,15 @@ components:
           description: |
             The name of the voter with the smallest `max-state-size`. This field is empty while this node is not a
             member.
+        clock_offset_ms:
+          type: integer
+          description: |
+            The number of milliseconds by which the clock of `clock_offset_member` is ahead of this node's. A negative
+            value means that it is behind. Only a leader reports this field, and only while a member's clock differs
+            from its own by about 2 seconds or more.
+        clock_offset_member:
+          type: string
+          description: The name of the member whose clock differs most from the leader's. Present with `clock_offset_ms`.
         tls:
           type: object
           description: The TLS settings that are currently in effect.

@@ -47,6 +47,7 @@ struct wire_envelope {
     uint32_t feature_level;       /* that the sender reads; 0: it does not say, and is of 0.1 */
     struct wire_check check;      /* of heartbeats and their answers alone */
     struct wire_quota quota;      /* the same */
+    uint64_t wall_ms; /* the sender's Unix time, in heartbeat responses; 0: not reported */
 };
 
 /* An append's `previous` carries its chain (design: one record format). */

@@ -149,6 +149,9 @@ static void put_body(struct rk_json *json, const struct raft_message *message,
         put_heartbeat_response(json, &message->heartbeat_response);
         put_check(json, &envelope->check, true);
         put_quota(json, &envelope->quota);
+        if (envelope->wall_ms > 0) {
+            wire_put_number(json, "wall_ms", envelope->wall_ms);
+        }
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:
@@ -327,6 +330,7 @@ static void get_body(struct wire_line *line, struct wire_message *ret)
         get_heartbeat_response(line, &ret->message);
         get_check(line, &ret->envelope.check, true);
         get_quota(line, &ret->envelope.quota);
+        ret->envelope.wall_ms = WIRE_OPTIONAL(line, "wall_ms", WIRE_NUMBER_MAX);
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:

@@ -6,30 +6,9 @@
 . "$(dirname "$0")/lib.sh"
 
 ! is_benchmark || ELECTION_MS=800
-SHIM=$RK_BUILD/tests/integration/faults/shim.so
-[ -f "$SHIM" ] || skip "no $SHIM"
-[ "$SLOW" = 1 ] || skip "a sanitizer wants to be loaded before anything else"
-
-# shim I WALL_S STEADY_S SYNC_S: what node I's clocks are ahead by, and what a sync takes longer.
-shim() {
-    python3 - "$WORK/shim$1" "$2" "$3" "$4" <<'END' || fail "the shim of node $1"
-import struct, sys
-path, seconds = sys.argv[1], [int(float(text) * 1000000) for text in sys.argv[2:]]
-with open(path, "r+b") as file:
-    used = struct.unpack("<Q", file.read(8))[0] + 1
-    file.seek(8 + used % 2 * 40)
-    file.write(struct.pack("<5q", seconds[0], seconds[1], 0, 0, seconds[2]))
-    file.flush()
-    file.seek(0)
-    file.write(struct.pack("<Q", used))
-END
-}
 
 cluster_new 3 --election-timeout "${ELECTION_MS}ms" --heartbeat-interval 100ms
-for i in 1 2 3; do
-    head -c 88 /dev/zero >"$WORK/shim$i"
-    WRAP[$i]="env LD_PRELOAD=$SHIM RK_SHIM=$WORK/shim$i"
-done
+shims_use 1 2 3
 disk=
 if [ "$(id -u)" -eq 0 ] && command -v mkfs.ext4 >/dev/null; then
     truncate -s 64M "$WORK/image"
@@ -57,7 +36,7 @@ level() {
 # -- a leader whose disk hangs: it gives up within three election timeouts (F9) --
 leader_wait
 old=$LEADER
-shim "$old" 0 0 600
+shim_set "$old" 0 0 600
 began=$(now_ms)
 http PUT "$(url "$old")/v1/kv/hangs" -d 1 -m 1 # its fate is open
 wait_for 10 "another leader" another_leads "$old"
@@ -67,7 +46,7 @@ note "the leader gave up after $took ms"
 bench_limit "$took" $((3 * ELECTION_MS)) "milliseconds until the leader gave up"
 [ "$took" -ge "$ELECTION_MS" ] || fail "the leader gave up after $took ms: not because of its disk"
 put "$LEADER" during 2
-shim "$old" 0 0 0
+shim_set "$old" 0 0 0
 level
 expect_get "$old" during 2
 
@@ -81,21 +60,21 @@ session_lives() {
 leader_wait
 term=$(node_field "$LEADER" .term)
 for i in 1 2 3; do # the clocks of the wall: nothing is measured by them
-    shim "$i" $((i % 2 == 0 ? 86400 : -86400)) 0 0
+    shim_set "$i" $((i % 2 == 0 ? 86400 : -86400)) 0 0
 done
 put 1 wall 3
 session_lives || fail "a session with an hour to live ended by the wall's clock"
 [ "$(node_field 1 .term)" = "$term" ] || fail "the clock of the wall cost an election"
 follower_find
-shim "$FOLLOWER" 0 600 0 # a machine that slept: it asks before it disturbs
+shim_set "$FOLLOWER" 0 600 0 # a machine that slept: it asks before it disturbs
 put 1 slept 4
 level
 leader_wait
 slept=$LEADER
-shim "$slept" 0 600 0
+shim_set "$slept" 0 600 0
 put 1 leader-slept 5
 level
-shim "$slept" 0 599.5 0 # the shim must stop a monotonic clock instead of setting it back
+shim_set "$slept" 0 599.5 0 # the shim must stop a monotonic clock instead of setting it back
 wait_for 10 "the node whose clock stood still responds" get_is "$slept" leader-slept 5
 for key in before:1 during:2 wall:3 slept:4 leader-slept:5; do
     expect_get 1 "${key%:*}" "${key#*:}"

@@ -303,6 +303,32 @@ node_resume() {
     kill -CONT "${PID[$1]}"
 }
 
+# shims_use I...: these nodes will start with faults/shim.c, or else the test is skipped.
+shims_use() {
+    local i shim=$RK_BUILD/tests/integration/faults/shim.so
+    [ -f "$shim" ] || skip "no $shim"
+    [ "$SLOW" = 1 ] || skip "a sanitizer must be loaded before the shim"
+    for i in "$@"; do
+        head -c 88 /dev/zero >"$WORK/shim$i"
+        WRAP[$i]="env LD_PRELOAD=$shim RK_SHIM=$WORK/shim$i"
+    done
+}
+
+# shim_set I WALL_S STEADY_S SYNC_S: what node I's clocks are ahead by, and what a sync takes longer.
+shim_set() {
+    python3 - "$WORK/shim$1" "$2" "$3" "$4" <<'END' || fail "the shim of node $1"
+import struct, sys
+path, seconds = sys.argv[1], [int(float(text) * 1000000) for text in sys.argv[2:]]
+with open(path, "r+b") as file:
+    used = struct.unpack("<Q", file.read(8))[0] + 1
+    file.seek(8 + used % 2 * 40)
+    file.write(struct.pack("<5q", seconds[0], seconds[1], 0, 0, seconds[2]))
+    file.flush()
+    file.seek(0)
+    file.write(struct.pack("<Q", used))
+END
+}
+
 cluster_start() {
     local i
     for ((i = 1; i <= COUNT; i++)); do

@@ -73,6 +73,11 @@ static void condition_render(struct rk_json *json, const struct node_view *node)
     rk_json_member_u64(json, "state_size", node->state_size);
     rk_json_member_u64(json, "max_state_size", node->state_limit);
     rk_json_member_text(json, "max_state_size_member", node->state_limit_member);
+    if (node->clock_offset_ms != 0) {
+        rk_json_name(json, "clock_offset_ms");
+        rk_json_i64(json, node->clock_offset_ms);
+        rk_json_member_text(json, "clock_offset_member", node->clock_offset_member);
+    }
     rk_json_member_u64(json, "differs_at", node->differs);
     rk_json_member_u64(json, "feature_level", node->feature_level);
     rk_json_member_u64(json, "feature_level_max", node->feature_level_max);

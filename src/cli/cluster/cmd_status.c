@@ -182,6 +182,24 @@ static enum cli_exit check(const struct cli *cli)
     return result;
 }
 
+/* Returns false unless a leader reports a member whose clock differs from its own. */
+static bool clock_warning(const struct survey *survey, char *ret, size_t size)
+{
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        const double offset_s = row->clock_offset_ms / 1000;
+        if (row->why[0] == '\0' && row->clock_offset_member[0] != '\0') {
+            (void)snprintf(ret, size,
+                           "warning: the clock of %s is %.0f s %s the clock of the leader, %s: "
+                           "synchronize the members' clocks",
+                           row->clock_offset_member, offset_s > 0 ? offset_s : -offset_s,
+                           offset_s > 0 ? "ahead of" : "behind", row->name);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A full screen would hide standard error. */
 static void warnings_render(struct rk_buf *text, const struct survey *survey, uint32_t columns)
 {
@@ -194,6 +212,9 @@ static void warnings_render(struct rk_buf *text, const struct survey *survey, ui
             (void)snprintf(line, sizeof(line), "warning: %s %s", survey->rows[i].name, found[j]);
             output_append_wrapped(text, line, "", columns);
         }
+    }
+    if (clock_warning(survey, line, sizeof(line))) {
+        output_append_wrapped(text, line, "", columns);
     }
 }
 
@@ -229,11 +250,15 @@ static void refresh(void *context, const int interrupts[CLIENT_INTERRUPTS_MAX])
 static enum cli_exit print(struct status *status, const struct screen_view *view, bool repeats)
 {
     const struct cli *cli = status->cli;
+    char warning[512];
 
     if (status->survey.denial != NULL) {
         fprintf(cli->err, "raftkv: status: " SURVEY_DENIED "%s\n", status->survey.denial);
     }
     exposure_warn(cli, "status", &status->survey, 0);
+    if (clock_warning(&status->survey, warning, sizeof(warning))) {
+        fprintf(cli->err, "raftkv: status: %s\n", warning);
+    }
     (void)screen_print(cli, view);
     while (repeats && fputc('\n', cli->out) != EOF && fflush(cli->out) == 0) {
         client_pause(SCREEN_REFRESH_MS);

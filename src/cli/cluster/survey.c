@@ -76,6 +76,9 @@ static void facts_take(struct survey_row *row, const json_t *status)
     row->max_state_size = reply_take_number(status, "max_state_size");
     reply_take_text(status, "max_state_size_member", row->max_state_size_member,
                     sizeof(row->max_state_size_member));
+    row->clock_offset_ms = json_number_value(json_object_get(status, "clock_offset_ms"));
+    reply_take_text(status, "clock_offset_member", row->clock_offset_member,
+                    sizeof(row->clock_offset_member));
     row->acl = acl_of(json_object_get(status, "acl"));
     tls_take(&row->tls, json_object_get(status, "tls"));
 }

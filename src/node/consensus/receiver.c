@@ -210,6 +210,8 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
     if (decoded->message.type == RAFT_HEARTBEAT_RESPONSE) {
         replica_check_heard(peer, &decoded->envelope.check, context);
         peer->max_state_size = decoded->envelope.quota.limit;
+        member_clocks_heard(transport->peers, context, peer, outgoing->posted_ms,
+                            decoded->envelope.wall_ms);
     }
     standby_heard(&peer->standby, &decoded->message);
     standby_choose(transport->peers, context);

@@ -1,6 +1,5 @@
 #include "node/leader/history_upkeep.h"
 
-#include "base/clock.h"
 #include "node/common/fatal.h"
 #include "statemachine/versions/versions.h"
 #include "storage/files.h"
@@ -8,6 +7,7 @@
 enum {
     PAUSE_MS = 20,       /* between two proposals */
     CLOCK_LAG_MS = 2000, /* cluster time stands still while the whole cluster is down */
+    FROZEN_MS = 5000,    /* older leaders accept the time of a member that is this far ahead */
     ROOM_DIVISOR = 4,    /* the history may use this part of the room that the data leaves */
 };
 
@@ -29,6 +29,11 @@ static void propose(struct history_upkeep *upkeep, const struct sm_command *comm
     upkeep->proposed = proposals_add_own(upkeep->proposals, command);
     upkeep->pause_until_ms = upkeep->proposals->context->now_ms + PAUSE_MS;
     upkeep->due_ms = upkeep->pause_until_ms;
+}
+
+static uint64_t wall_ms(const struct history_upkeep *upkeep)
+{
+    return member_clocks_wall_ms(upkeep->proposals->peers, upkeep->proposals->context);
 }
 
 /* -- new clusters -- */
@@ -72,7 +77,7 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
         const struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
                                            .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED,
                                                                .is_enabled = true,
-                                                               .wall_ms = rk_wall_ms()}};
+                                                               .wall_ms = wall_ms(upkeep)}};
         upkeep->proposed = proposals_add_own(upkeep->proposals, &command);
     }
     const uint64_t until_ms = context->led_since_ms + context->options->election_timeout_ms;
@@ -104,20 +109,37 @@ static uint64_t next_size_cap(const struct node_context *context, const struct s
     return is_high || is_low ? target : state->size_cap;
 }
 
+/* Below SM_TIMELINE_LEVEL, a history that is dated in the future stays frozen until that time comes. */
+static bool should_thaw(const struct history_upkeep *upkeep, const struct sm_root *root)
+{
+    const struct proposals *proposals = upkeep->proposals;
+
+    return root->feature_level < SM_TIMELINE_LEVEL &&
+           root->versions.state.wall_ms > wall_ms(upkeep) + FROZEN_MS &&
+           feature_support(proposals->context, proposals->peers, SM_TIMELINE_LEVEL) ==
+               FEATURE_SUPPORTED;
+}
+
 static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *root)
 {
     const struct node_context *context = upkeep->proposals->context;
     const struct sm_versions_state *state = &root->versions.state;
     const struct sm_versions_usage usage = sm_versions_usage(root);
     const uint64_t sweep_ms = sm_versions_sweep_due_ms(&root->versions);
-    const struct sm_command_versions_trim trim = {.wall_ms = rk_wall_ms(),
+    const struct sm_command_versions_trim trim = {.wall_ms = wall_ms(upkeep),
                                                   .size_cap = next_size_cap(context, root)};
     const uint64_t clock_ms =
         sm_versions_wall_ms(state, cluster_time_ms(upkeep->time, context->now_ms));
+    const bool is_clock_off =
+        clock_ms + CLOCK_LAG_MS < trim.wall_ms ||
+        (root->feature_level >= SM_TIMELINE_LEVEL && clock_ms > trim.wall_ms + CLOCK_LAG_MS);
 
-    if (sweep_ms <= trim.wall_ms || trim.size_cap != state->size_cap ||
-        (usage.size > usage.limit && usage.count > 0) || clock_ms + CLOCK_LAG_MS < trim.wall_ms ||
-        state->floor_ms == SM_WALL_MS_MAX) {
+    if (should_thaw(upkeep, root)) {
+        propose(upkeep, &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                             .feature_level.level = SM_TIMELINE_LEVEL});
+    } else if (sweep_ms <= trim.wall_ms || trim.size_cap != state->size_cap ||
+               (usage.size > usage.limit && usage.count > 0) || is_clock_off ||
+               state->floor_ms == SM_WALL_MS_MAX) {
         propose(upkeep,
                 &(struct sm_command){.type = SM_COMMAND_VERSIONS_TRIM, .versions_trim = trim});
     } else if (sweep_ms != UINT64_MAX) {

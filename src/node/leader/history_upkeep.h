@@ -6,7 +6,8 @@
  * the flag across restarts.
  *
  * While history is enabled, the leader proposes a trim when versions are too old or too large, when the room under
- * max-state-size changes, and when the history's clock is late.
+ * max-state-size changes, and when the history's clock differs from its own. It raises the feature level of an upgraded
+ * cluster whose history is frozen in the future.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_HISTORY_UPKEEP_H

@@ -1,5 +1,6 @@
 #include "node/peer/messages.h"
 
+#include "base/clock.h"
 #include "base/min.h"
 #include "node/common/context.h"
 #include "node/common/fatal.h"
@@ -33,6 +34,7 @@ static void send_response(struct transport *transport, const struct raft_message
         replica_check_answer(transport->check, transport->check->requested, &envelope.check);
         envelope.quota =
             (struct wire_quota){.limit = context->options->max_state_size, .member = context->id};
+        envelope.wall_ms = rk_wall_ms();
     }
     struct rk_buf body = encode_control(&envelope, message);
     transport_respond(transport, (struct http_exchange *)(uintptr_t)message->request, &body);

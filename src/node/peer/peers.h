@@ -10,6 +10,7 @@
 #include "node/common/context.h"
 #include "node/peer/appends.h"
 #include "node/peer/digests.h"
+#include "node/peer/member_clocks.h"
 #include "node/peer/standby.h"
 #include "raft/raft.h"
 #include "snapshots/work.h"
@@ -72,7 +73,8 @@ struct peer {
     uint64_t heard_incarnation; /* reported by the peer during bootstrap; 0: none */
     char heard_client_address[RK_ADDRESS_SIZE_MAX + 1];
 
-    struct catch_up catch_up; /* on the leader */
+    struct member_clock clock; /* on the leader */
+    struct catch_up catch_up;  /* on the leader */
     bool was_alive;
     uint64_t stable_since_ms; /* Unix time at which was_alive last changed, for display */
 };
@@ -81,7 +83,8 @@ struct node_peers {
     struct peer
         items[RAFT_MEMBERS_MAX + 1]; /* the members, plus a leader outside the configuration */
     uint32_t count;
-    raft_node_id told_by; /* the peer that last claimed to be the leader; 0: none */
+    raft_node_id told_by;                /* the peer that last claimed to be the leader; 0: none */
+    struct clock_reading majority_clock; /* the time on which a majority of the voters agree */
 };
 
 /* Placeholder IDs for the address to join and for a leader's address that another node reported. */

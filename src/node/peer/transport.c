@@ -86,6 +86,7 @@ enum rk_status transport_post_message(struct transport *transport, raft_node_id 
         .term = message->term,
         .bytes = body->size,
         .sent_us = is_append ? rk_monotonic_us() : 0,
+        .posted_ms = transport->context->now_ms,
     };
     const uint32_t timeout_ms = is_append
                                     ? transport_append_timeout_ms(transport->context, body->size)

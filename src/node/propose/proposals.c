@@ -186,14 +186,15 @@ static enum rk_status admit_feature_level(struct proposals *proposals, const str
     return status;
 }
 
-/* The history's clock never goes back, so one member whose clock is ahead would stop it. */
-static void correct_write_time(struct rk_buf *frame)
+/* All times in the history must come from one clock. A small difference is not worth a new checksum. */
+static void correct_write_time(const struct proposals *proposals, struct rk_buf *frame)
 {
-    enum { SKEW_MAX_MS = 5000 };
+    enum { SKEW_MAX_MS = 100 };
     const struct rk_bytes command = rk_frame_body(rk_buf_bytes(frame));
 
     if (*command.data == SM_COMMAND_ANNOTATED &&
-        sm_annotation_correct_time(frame->data + (command.data - frame->data), rk_wall_ms(),
+        sm_annotation_correct_time(frame->data + (command.data - frame->data),
+                                   member_clocks_wall_ms(proposals->peers, proposals->context),
                                    SKEW_MAX_MS)) {
         frame->size -= RK_FRAME_CHECK_SIZE;
         rk_frame_end(frame, 0);
@@ -215,7 +216,7 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
         return RK_NOT_LEADER;
     }
     feature_fall_back(context, proposals->peers, frame);
-    correct_write_time(frame);
+    correct_write_time(proposals, frame);
     if (pending_count(&proposals->outcomes.pending) >= context->options->max_pending_writes) {
         return RK_BUSY;
     }

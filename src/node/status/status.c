@@ -146,6 +146,16 @@ static void copy_quota(const struct node_context *context, struct node_view *vie
     }
 }
 
+static void copy_clocks(const struct transport *transport, struct node_view *view)
+{
+    const struct peer *furthest = member_clocks_furthest(transport->peers, transport->context);
+
+    if (furthest != NULL) {
+        view->clock_offset_ms = furthest->clock.offset_ms;
+        memcpy(view->clock_offset_member, furthest->name, sizeof(view->clock_offset_member));
+    }
+}
+
 /* A node that has not joined yet counts too: the lost entries may include its own membership. */
 static bool is_recovering(const struct node_context *context)
 {
@@ -241,6 +251,7 @@ static void copy_view(const struct node_status *status, struct node_view *view)
     }
     copy_leader(context, view);
     copy_quota(context, view);
+    copy_clocks(status->transport, view);
     copy_reason(status->transport, view);
     /* view_copy() adds the conditions that depend on the time of the query. */
     view->is_ready = context->view.role != RAFT_LEADER ||

@@ -35,7 +35,7 @@ uint64_t rk_boottime_ms(void)
 
 uint64_t rk_wall_ms(void)
 {
-    return 1;
+    return fixture.wall_ms > 0 ? fixture.wall_ms : 1;
 }
 
 uint64_t rk_random_u64(void)

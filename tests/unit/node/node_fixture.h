@@ -37,6 +37,7 @@ struct fixture {
     struct node *node;
     struct options options;
     uint64_t now_ms;
+    uint64_t wall_ms;     /* 0: the wall clock shows 1 */
     bool is_end_expected; /* the test's process then exits with FIXTURE_ENDED */
     enum rk_status end_status;
     struct wire_check others_check; /* what they say with heartbeats */

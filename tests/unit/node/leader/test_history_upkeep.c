@@ -187,8 +187,31 @@ START_TEST(leader_corrects_the_time_of_a_member_whose_clock_is_ahead)
     start_new_cluster(SM_VERSIONS_LEVEL);
     commit();
     (void)settle();
-    ck_assert_int_eq(put(1, 86400000), RK_OK);
+    ck_assert_int_eq(put(1, _i == 0 ? 86400000 : 500), RK_OK);
     ck_assert_uint_eq(sm_view(context->sm).versions.state.wall_ms, 1);
+}
+END_TEST
+
+START_TEST(upgrade_thaws_a_history_that_is_frozen_in_the_future)
+{
+    start_new_cluster(SM_VERSIONS_LEVEL);
+    commit();
+    (void)settle();
+    report_levels(SM_TIMELINE_LEVEL);
+    fixture_peer("n2")->feature_level = SM_TIMELINE_LEVEL;
+    ck_assert_uint_eq(settle(), 0); /* a sound history can still be downgraded */
+
+    fixture_peer("n3")->feature_level = SM_EVICTION_LEVEL;
+    fixture.wall_ms = 86400000;
+    (void)settle();
+    fixture.wall_ms = 5000;
+    ck_assert_uint_eq(settle(), 0);
+    ck_assert_uint_eq(sm_view(context->sm).versions.state.wall_ms, 86400000);
+
+    report_levels(SM_TIMELINE_LEVEL);
+    fixture_peer("n2")->feature_level = SM_TIMELINE_LEVEL;
+    ck_assert_uint_eq(settle(), 2);
+    ck_assert_uint_eq(sm_view(context->sm).versions.state.wall_ms, 5000);
 }
 END_TEST
 
@@ -221,6 +244,7 @@ TEST_SUITE(history_upkeep)
     tcase_add_test(tcase, outdated_marker_does_not_enable_history_in_a_cluster_with_schemas);
     tcase_add_test(tcase, resumed_bootstrap_without_a_marker_does_not_enable_history);
     tcase_add_loop_test(tcase, upgraded_cluster_stays_below_level_7, 0, 2);
-    tcase_add_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead);
+    tcase_add_loop_test(tcase, leader_corrects_the_time_of_a_member_whose_clock_is_ahead, 0, 2);
+    tcase_add_test(tcase, upgrade_thaws_a_history_that_is_frozen_in_the_future);
     tcase_add_test(tcase, history_gives_way_to_data_under_max_state_size);
 }

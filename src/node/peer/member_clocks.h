@@ -1,0 +1,40 @@
+/* member_clocks.h -- compares the members' wall clocks, which heartbeat responses report to the leader.
+ *
+ * Consensus and expiry do not depend on wall clocks, but the times in the key history do.
+ *
+ * Thread: the node thread. */
+#ifndef RK_NODE_PEER_MEMBER_CLOCKS_H
+#define RK_NODE_PEER_MEMBER_CLOCKS_H
+
+#include "node/common/context.h"
+
+struct node_peers;
+struct peer;
+
+/* Another clock. It is kept relative to this node's monotonic clock, so a jump of this node's wall clock does not
+ * affect it. */
+struct clock_reading {
+    int64_t base_ms;   /* its Unix time minus this node's monotonic time */
+    uint64_t taken_ms; /* monotonic; 0: never */
+};
+
+struct member_clock {
+    struct clock_reading reading;
+    int64_t offset_ms; /* by how much it is ahead of this node's; 0: the two agree */
+};
+
+/* Takes the time in the response to a heartbeat that was sent at `sent_ms`. Older members report 0. Logs when the
+ * member's clock begins or ceases to differ from this node's. */
+void member_clocks_heard(struct node_peers *peers, struct node_context *context, struct peer *peer,
+                         uint64_t sent_ms, uint64_t wall_ms);
+
+/* Returns the Unix time with which the leader dates writes. This is the time of its own clock, unless a majority of
+ * the voters agree on a different one. */
+uint64_t member_clocks_wall_ms(const struct node_peers *peers, const struct node_context *context);
+
+/* Returns the reachable member whose clock differs most from the leader's. NULL: all agree, or this node is not the
+ * leader. */
+const struct peer *member_clocks_furthest(const struct node_peers *peers,
+                                          const struct node_context *context);
+
+#endif
