@@ -238,7 +238,8 @@ class Logins(unittest.TestCase):
 
     def test_either_of_two_rules_decides(self):
         """Rules are applied in the order of their random IDs, so each takes a turn."""
-        method = self.method(rules=[("service", "a", "x in list.groups"), ("service", "b", "y in list.groups")])
+        method = self.method(rules=[("service", "a", "x in list.groups"),
+                                    ("service", "b", "y in list.groups")])
         for groups, services in (["x"], ["a"]), (["y"], ["b"]), (["x", "y"], ["a", "b"]):
             self.assertEqual(self.services(method, groups=groups), services)
         self.login(403, method, self.key.jwt(groups=["z"]))
@@ -273,10 +274,11 @@ class Logins(unittest.TestCase):
 
     def test_history_names_the_subject_after_logout(self):
         """workloads_log_in.sh looks for the same subjects in the audit log."""
-        self.call(200, "PUT", "acl/policy", {"Name": "shop", "Rules": 'key_prefix "shop/" { policy = "write" }'})
+        rules = 'key_prefix "shop/" { policy = "write" }'
+        self.call(200, "PUT", "acl/policy", {"Name": "shop", "Rules": rules})
         method = self.method(rules=[("policy", "shop", "")], ClaimMappings={})
-        for subject, author in [("dana@example.com", ' as "dana@example.com"'), ('a"b\\\0c', r' as "a\"b\\?c"'),
-                                (42, ' as "42"'), (None, "")]:
+        for subject, author in [("dana@example.com", ' as "dana@example.com"'),
+                                ('a"b\\\0c', r' as "a\"b\\?c"'), (42, ' as "42"'), (None, "")]:
             secret = self.login(200, method, self.key.jwt(sub=subject), Meta={"a": "x" * 991})["SecretID"]
             self.call(200, "PUT", "kv/shop/a", [subject], secret)
             self.call(200, "POST", "acl/logout", None, secret)
