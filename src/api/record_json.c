@@ -8,8 +8,6 @@
 #include "base/text/parse.h"
 #include "base/utf8.h"
 
-enum { NS_PER_S = 1000000000 };
-
 bool record_fault(struct http_response *response, const char *name, const char *what)
 {
     answer_text_begin(response, 400);
@@ -109,9 +107,6 @@ static bool duration_take(struct taking *taking, const struct rk_json_value *val
     }
     if (duration_ns < 0) {
         return record_taking_fault(taking, "is negative");
-    }
-    if (taking->member->type == RECORD_INTERVAL && duration_ns > 0 && duration_ns < NS_PER_S) {
-        duration_ns = NS_PER_S;
     }
     return number_put(taking, (uint64_t)duration_ns);
 }
@@ -247,7 +242,6 @@ static bool value_take(struct taking *taking, const struct rk_json_value *value)
     case RECORD_FLAG:
         return flag_take(taking, value);
     case RECORD_DURATION:
-    case RECORD_INTERVAL:
         return duration_take(taking, value);
     case RECORD_STATUS:
         return status_take(taking, value);

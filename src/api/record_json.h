@@ -19,7 +19,6 @@ enum record_type {
     RECORD_NUMBER,    /* not negative */
     RECORD_FLAG,      /* true or false */
     RECORD_DURATION,  /* "10s", or nanoseconds */
-    RECORD_INTERVAL,  /* the same, and not below a second */
     RECORD_STATUS,    /* of a check */
     RECORD_TEXTS,     /* an array */
     RECORD_PLACES,    /* an object of addresses */

@@ -5,7 +5,7 @@
 #include "base/text/parse.h"
 #include "registry/check.h"
 
-enum { NS_PER_MS = 1000000, DURATION_SIZE = 32 };
+enum { DURATION_SIZE = 32 };
 
 /* What says of which kind a check is: the first that it has. */
 static const struct {
@@ -42,7 +42,7 @@ static void duration_render(struct rk_json *json, const char *name, uint64_t dur
 
     rk_buf_init(&text, DURATION_SIZE);
     if (duration_ns > 0) {
-        rk_duration_append((duration_ns + NS_PER_MS - 1) / NS_PER_MS, &text);
+        rk_duration_append_ns(duration_ns, &text);
     }
     catalog_member_bytes(json, name, rk_buf_bytes(&text));
     rk_buf_done(&text);
@@ -79,7 +79,7 @@ static void header_render(struct rk_json *json, struct rk_bytes list)
 static const struct shown {
     uint8_t tag;
     const char *name;
-    enum { SHOWN_TEXT, SHOWN_FLAG, SHOWN_DURATION } as;
+    enum { SHOWN_TEXT, SHOWN_LIST, SHOWN_FLAG, SHOWN_NUMBER, SHOWN_DURATION } as;
 } shown[] = {
     {REGISTRY_CHECK_HTTP, "HTTP", SHOWN_TEXT},
     {REGISTRY_CHECK_TLS_SERVER_NAME, "TLSServerName", SHOWN_TEXT},
@@ -97,6 +97,16 @@ static const struct shown {
     {REGISTRY_CHECK_INTERVAL, "Interval", SHOWN_DURATION},
     {REGISTRY_CHECK_TIMEOUT, "Timeout", SHOWN_DURATION},
     {REGISTRY_CHECK_DEREGISTER_AFTER, "DeregisterCriticalServiceAfter", SHOWN_DURATION},
+    {REGISTRY_CHECK_TTL, "TTL", SHOWN_NUMBER}, /* Consul shows this duration in nanoseconds */
+    {REGISTRY_CHECK_SCRIPT_ARGS, "ScriptArgs", SHOWN_LIST},
+    {REGISTRY_CHECK_DOCKER, "DockerContainerID", SHOWN_TEXT},
+    {REGISTRY_CHECK_SHELL, "Shell", SHOWN_TEXT},
+    {REGISTRY_CHECK_ALIAS_NODE, "AliasNode", SHOWN_TEXT},
+    {REGISTRY_CHECK_ALIAS_SERVICE, "AliasService", SHOWN_TEXT},
+    {REGISTRY_CHECK_SUCCESS_BEFORE_PASSING, "SuccessBeforePassing", SHOWN_NUMBER},
+    {REGISTRY_CHECK_FAILURES_BEFORE_WARNING, "FailuresBeforeWarning", SHOWN_NUMBER},
+    {REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL, "FailuresBeforeCritical", SHOWN_NUMBER},
+    {REGISTRY_CHECK_OUTPUT_SIZE_MAX, "OutputMaxSize", SHOWN_NUMBER},
 };
 
 static void shown_render(struct rk_json *json, const struct registry_record *record,
@@ -104,6 +114,11 @@ static void shown_render(struct rk_json *json, const struct registry_record *rec
 {
     if (one->as == SHOWN_TEXT) {
         catalog_member_bytes(json, one->name, registry_text(record, one->tag));
+    } else if (one->as == SHOWN_LIST) {
+        rk_json_name(json, one->name);
+        catalog_list_render(json, registry_text(record, one->tag));
+    } else if (one->as == SHOWN_NUMBER) {
+        rk_json_member_u64(json, one->name, registry_number(record, one->tag));
     } else if (one->as == SHOWN_FLAG) {
         rk_json_member_bool(json, one->name, registry_number(record, one->tag) != 0);
     } else {
@@ -122,6 +137,10 @@ static void definition_render(struct rk_json *json, const struct registry_record
         if (registry_text(record, shown[i].tag).data != NULL) {
             shown_render(json, record, &shown[i]);
         }
+    }
+    if (is_shown && registry_text(record, REGISTRY_CHECK_H2PING).size > 0 &&
+        registry_number(record, REGISTRY_CHECK_H2PING_USE_TLS) != 0) {
+        rk_json_member_bool(json, "H2PingUseTLS", true);
     }
     if (is_shown && registry_text(record, REGISTRY_CHECK_HEADER).size > 0) {
         header_render(json, registry_text(record, REGISTRY_CHECK_HEADER));

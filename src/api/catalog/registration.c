@@ -35,7 +35,7 @@ static const struct record_member check_members[] = {
 
 static const struct record_member definition_members[] = {
     {REGISTRY_CHECK_TTL, RECORD_DURATION, "TTL", NULL, NULL},
-    {REGISTRY_CHECK_INTERVAL, RECORD_INTERVAL, "Interval", "IntervalDuration", NULL},
+    {REGISTRY_CHECK_INTERVAL, RECORD_DURATION, "Interval", "IntervalDuration", NULL},
     {REGISTRY_CHECK_TIMEOUT, RECORD_DURATION, "Timeout", "TimeoutDuration", NULL},
     {REGISTRY_CHECK_DEREGISTER_AFTER, RECORD_DURATION, "DeregisterCriticalServiceAfter",
      "deregister_critical_service_after", NULL},
@@ -353,6 +353,11 @@ bool registration_parse_check(struct registration *registration, const struct rk
     }
     if (!registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret)) {
         return record_fault(response, "Check", "is too long");
+    }
+    /* A record without this field means true, which is the default of Consul's agent but not of its catalog. */
+    if (with->shows_definition && registry_text(ret, REGISTRY_CHECK_H2PING).size > 0 &&
+        record_pick(with->definition, "H2PingUseTLS", "h2ping_use_tls").kind == RK_JSON_NULL) {
+        ret->fields[REGISTRY_CHECK_H2PING_USE_TLS] = REGISTRY_BYTES("");
     }
     unused_fields_mark(with->definition, ret);
     return true;

@@ -191,39 +191,52 @@ enum rk_status rk_parse_duration(const char *text, int64_t *ret_ns)
     return RK_OK;
 }
 
-/* The part behind the point, without zeros at its end. */
-static void append_fraction(struct rk_buf *buf, uint64_t ms)
+/* Appends value / unit without trailing zeros. `unit` is a power of ten. */
+static void append_decimal(struct rk_buf *buf, uint64_t value, uint64_t unit)
 {
-    if (ms == 0) {
-        return;
+    rk_buf_append_u64(buf, value / unit);
+    value %= unit;
+    if (value > 0) {
+        rk_buf_append_byte(buf, '.');
     }
-    rk_buf_append_byte(buf, '.');
-    for (uint64_t unit = 100; ms > 0; unit /= 10) {
-        rk_buf_append_byte(buf, (uint8_t)('0' + ms / unit));
-        ms %= unit;
+    while (value > 0) {
+        unit /= 10;
+        rk_buf_append_byte(buf, (uint8_t)('0' + value / unit));
+        value %= unit;
     }
+}
+
+/* Appends a duration of `value` units, of which `per_second` make a second. */
+static void append_duration(struct rk_buf *buf, uint64_t value, uint64_t per_second)
+{
+    static const char *const suffixes[] = {"s", "ms", "\xc2\xb5s", "ns"};
+    const uint64_t minutes = value / per_second / 60;
+    uint64_t unit = per_second;
+    uint32_t scale = 0;
+
+    if (minutes >= 60) {
+        rk_buf_append_u64(buf, minutes / 60);
+        rk_buf_append_byte(buf, 'h');
+    }
+    if (minutes > 0) {
+        rk_buf_append_u64(buf, minutes % 60);
+        rk_buf_append_byte(buf, 'm');
+    }
+    for (; value > 0 && value < unit; unit /= 1000) {
+        scale++;
+    }
+    append_decimal(buf, value % (60 * per_second), unit);
+    rk_buf_append_text(buf, suffixes[scale]);
 }
 
 void rk_duration_append(uint64_t duration_ms, struct rk_buf *buf)
 {
-    const uint64_t seconds = duration_ms / 1000;
+    append_duration(buf, duration_ms, 1000);
+}
 
-    if (duration_ms > 0 && seconds == 0) {
-        rk_buf_append_u64(buf, duration_ms);
-        rk_buf_append_text(buf, "ms");
-        return;
-    }
-    if (seconds >= 3600) {
-        rk_buf_append_u64(buf, seconds / 3600);
-        rk_buf_append_byte(buf, 'h');
-    }
-    if (seconds >= 60) {
-        rk_buf_append_u64(buf, seconds / 60 % 60);
-        rk_buf_append_byte(buf, 'm');
-    }
-    rk_buf_append_u64(buf, seconds % 60);
-    append_fraction(buf, duration_ms % 1000);
-    rk_buf_append_byte(buf, 's');
+void rk_duration_append_ns(uint64_t duration_ns, struct rk_buf *buf)
+{
+    append_duration(buf, duration_ns, 1000000000);
 }
 
 /* How many %XX there are; false when one is broken. */

@@ -27,6 +27,7 @@ RK_MUST_USE enum rk_status rk_parse_duration(const char *text, int64_t *ret_ns);
 
 /* Appends a duration as Go prints it: `0s`, `200ms`, `1.5s`, `1m30s`, `24h0m0s`. */
 void rk_duration_append(uint64_t duration_ms, struct rk_buf *buf);
+void rk_duration_append_ns(uint64_t duration_ns, struct rk_buf *buf);
 
 /* Appends `text` with %XX decoded exactly once; with `plus_is_space`, '+' becomes ' '.
  * Errors: RK_INVALID (a broken escape), RK_TOO_LARGE (buf's ceiling). */

@@ -144,6 +144,42 @@ START_TEST(definition_is_stored_and_shown)
 }
 END_TEST
 
+static const char *const definitions[] = {
+    "{\"TCP\":\"h:1\",\"Interval\":\"500ms\",\"Timeout\":\"1.5ms\","
+    "\"DeregisterCriticalServiceAfter\":\"30s\"}",
+    "{\"Interval\":\"10ns\",\"Timeout\":\"250\xc2\xb5s\","
+    "\"DeregisterCriticalServiceAfter\":\"1h0m0.000000001s\"}",
+    "{\"HTTP\":\"http://h/\",\"SuccessBeforePassing\":2,\"FailuresBeforeWarning\":3,"
+    "\"FailuresBeforeCritical\":4,\"OutputMaxSize\":100}",
+    "{\"H2PING\":\"h:1\"}",
+    "{\"H2PING\":\"h:1\",\"H2PingUseTLS\":true}",
+    "{\"TTL\":30000000000}",
+    "{\"ScriptArgs\":[\"a\",\"b\"],\"DockerContainerID\":\"d\",\"Shell\":\"sh\"}",
+    "{\"AliasNode\":\"n\",\"AliasService\":\"s\"}",
+};
+
+START_TEST(definition_reads_back_as_written_in_every_view)
+{
+    static const char *const views[] = {"/v1/health/checks/web", "/v1/health/service/web",
+                                        "/v1/health/node/n", "/v1/health/state/any"};
+    char body[512];
+
+    (void)snprintf(body, sizeof(body),
+                   "{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\"},"
+                   "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"web\",\"Definition\":%s}}",
+                   definitions[_i]);
+    catalog("register", body);
+    for (size_t i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
+        ck_assert_msg(shows(views[i], definitions[_i]), "%s", harness.answer.body);
+    }
+    (void)snprintf(body, sizeof(body),
+                   "[{\"Check\":{\"Verb\":\"set\",\"Check\":{\"Node\":\"n\",\"Name\":\"d\","
+                   "\"Definition\":%s}}}]",
+                   definitions[_i]);
+    ck_assert_ptr_nonnull(strstr(put("/v1/txn", body)->body, definitions[_i]));
+}
+END_TEST
+
 /* ?passing: every check that is shown with it, the node's own too. */
 START_TEST(instance_passes_when_all_its_checks_do)
 {
@@ -480,6 +516,8 @@ TEST_SUITE(api_register)
     tcase_add_test(tcase, instance_is_shown_with_all_members);
     tcase_add_test(tcase, case_100_check_is_called_by_its_name_and_critical);
     tcase_add_test(tcase, definition_is_stored_and_shown);
+    tcase_add_loop_test(tcase, definition_reads_back_as_written_in_every_view, 0,
+                        sizeof(definitions) / sizeof(definitions[0]));
     tcase_add_test(tcase, instance_passes_when_all_its_checks_do);
     tcase_add_test(tcase, member_that_is_critical_fails_only_instances_without_a_check);
     tcase_add_test(tcase, case_101_node_keeps_what_is_not_updated);
