@@ -16,13 +16,15 @@ struct aliased {
     enum registry_status status; /* of the worst check, as name and output */
     struct rk_bytes name;
     struct rk_bytes output;
+    bool is_declined; /* no check with that status is run */
 };
 
 static void check_add(struct aliased *aliased, enum registry_status status, struct rk_bytes name,
-                      struct rk_bytes output)
+                      struct rk_bytes output, bool is_declined)
 {
     aliased->checks_count++;
-    if (status > aliased->status) {
+    if (status > aliased->status || (status == aliased->status && aliased->is_declined)) {
+        aliased->is_declined = is_declined;
         aliased->status = status;
         aliased->name = name;
         aliased->output = output;
@@ -33,7 +35,8 @@ static void row_add(struct aliased *aliased, const struct registry_item *check)
 {
     check_add(aliased, registry_check_status(check),
               registry_text(&check->record, REGISTRY_CHECK_NAME),
-              registry_text(&check->record, REGISTRY_CHECK_OUTPUT));
+              registry_text(&check->record, REGISTRY_CHECK_OUTPUT),
+              registry_check_is_declined(&check->record));
 }
 
 /* Aliases begin as critical: those that see themselves, or each other on their node, would stay so. */
@@ -82,7 +85,7 @@ static void all_add(struct aliased *aliased)
     }
     if (aliased->checks_count == 0 && sm_node_get(aliased->root, aliased->node, &member)) {
         check_add(aliased, member.status == SM_CHECK_PASSING ? REGISTRY_PASSING : REGISTRY_CRITICAL,
-                  REGISTRY_BYTES("Serf Health Status"), REGISTRY_BYTES(HOST_SILENT_TEXT));
+                  REGISTRY_BYTES("Serf Health Status"), REGISTRY_BYTES(HOST_SILENT_TEXT), false);
     }
     checks_add(aliased, REGISTRY_BYTES(""));
 }
@@ -123,6 +126,9 @@ static void say_worst(const struct aliased *aliased, struct rk_buf *output)
     if (aliased->status == REGISTRY_PASSING) {
         rk_buf_append_text(output,
                            aliased->checks_count > 0 ? "All checks passing." : "No checks found.");
+    } else if (aliased->is_declined) {
+        say(output, REGISTRY_NOT_RUN_TEXT "it is an alias of \"", aliased->name);
+        rk_buf_append_text(output, "\", which is not run");
     } else {
         say(output, "Aliased check \"", aliased->name);
         say(output, "\" failing: ", aliased->output);

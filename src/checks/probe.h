@@ -21,7 +21,8 @@ enum probe_connection {
     PROBE_REFUSED,   /* the machine is there, nothing listens */
     PROBE_SILENT,    /* not accepted in time, or unreachable */
     PROBE_FORBIDDEN, /* by the rules; not tried */
-    PROBE_NOT_TRIED, /* a malformed definition, or a name that does not resolve */
+    PROBE_INVALID,   /* a malformed definition; not tried */
+    PROBE_NOT_TRIED, /* a name that does not resolve, or a local error */
     PROBE_NO_SOCKET, /* this process is out of descriptors: says nothing of the target */
 };
 
@@ -49,7 +50,7 @@ struct probe_own_port {
 };
 
 struct probe_request {
-    const struct registry_record *check; /* with HTTP, TCP or GRPC; another is PROBE_NOT_TRIED */
+    const struct registry_record *check; /* with HTTP, TCP or GRPC; another is PROBE_INVALID */
     struct rk_bytes origin; /* the IP address that the registration came from, as text; or empty */
     /* Address or name of the instance's host, which `localhost`, loopback and wildcard addresses in the
      * check stand for. The rules apply to it like to any other. Empty or loopback: this machine. */

@@ -122,7 +122,7 @@ void probe_begin(struct prober *prober, const struct probe_request *request)
     host_choose(probe, request->host);
     origin_take(probe, request->origin);
     if (fault != NULL) {
-        end(probe, PROBE_NOT_TRIED, fault);
+        end(probe, PROBE_INVALID, fault);
     }
 }
 

@@ -4,8 +4,6 @@
 #include "checks/host.h"
 #include "checks/runner_internal.h"
 
-#define NOT_RUN_TEXT "This check is not run: "
-
 enum { SHORTAGE_LOG_MS = 60000 };
 
 static bool is_news(const struct runner *runner, const struct job *job,
@@ -16,6 +14,13 @@ static bool is_news(const struct runner *runner, const struct job *job,
     return job->status != registry_check_status(check) ||
            (omap_bytes_compare(rk_buf_bytes(&job->output), output) != 0 &&
             (!job->is_output_only || runner->now_ms >= job->output_due_ms));
+}
+
+/* Whether the check begins or ceases to be run. That stops or starts the time to its instance's removal. */
+static bool is_decline_changed(const struct job *job, const struct registry_item *check)
+{
+    return rk_bytes_has_prefix(rk_buf_bytes(&job->output), REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT)) !=
+           registry_check_is_declined(&check->record);
 }
 
 static void reach_set(const struct runner *runner, struct job *job, bool is_unreached)
@@ -39,7 +44,8 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     job->status = counts ? status : registry_check_status(check);
     const bool is_change = job->status != registry_check_status(check);
     /* A host's output names the port that its silence is judged by, so it cannot wait. */
-    job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST;
+    job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST &&
+                          !is_decline_changed(job, check);
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
         confirm_request(runner, job);
     } else if (counts && is_news(runner, job, check)) {
@@ -47,12 +53,6 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     } else {
         runner_rest(runner, job);
     }
-}
-
-/* A refusal may come from a firewall in front of this member, and a name may fail at its resolver alone. */
-static bool is_unreached(enum probe_connection connection)
-{
-    return connection != PROBE_ANSWERED && connection != PROBE_FORBIDDEN;
 }
 
 /* The silence of a host that has never answered changes no status, but the confirmer may get an answer. */
@@ -94,20 +94,24 @@ static void output_append(struct rk_buf *output, struct rk_bytes text)
     rk_buf_append(output, text.data, rk_utf8_prefix_size(text.data, text.size, room));
 }
 
-/* Consul never runs the checks of catalog/register, and another program may be updating this one. It therefore
- * keeps its status, and its output follows the reason. */
+/* Consul never runs the checks of catalog/register, and another program may be updating such a check. It therefore
+ * keeps its status, and its output follows the reason. Any other check becomes critical. */
 static void not_run_take(struct runner *runner, struct job *job, const struct registry_item *check,
                          struct rk_bytes reason)
 {
-    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
+    const bool is_of_catalog =
+        registry_number(&check->record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0;
+    const struct rk_bytes kept =
+        is_of_catalog ? registry_text(&check->record, REGISTRY_CHECK_OUTPUT) : REGISTRY_BYTES("");
 
-    if (!rk_bytes_has_prefix(output, REGISTRY_BYTES(NOT_RUN_TEXT))) {
-        output_append(&job->output, REGISTRY_BYTES(NOT_RUN_TEXT));
+    if (!rk_bytes_has_prefix(kept, REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT))) {
+        output_append(&job->output, REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT));
         output_append(&job->output, reason);
-        output_append(&job->output, output.size > 0 ? REGISTRY_BYTES("\n") : output);
+        output_append(&job->output, kept.size > 0 ? REGISTRY_BYTES("\n") : kept);
     }
-    output_append(&job->output, output);
-    results_take(runner, job, check, registry_check_status(check), false);
+    output_append(&job->output, kept);
+    results_take(runner, job, check,
+                 is_of_catalog ? registry_check_status(check) : REGISTRY_CRITICAL, false);
 }
 
 static void run_take(struct runner *runner, struct job *job, const struct probe_result *result)
@@ -120,8 +124,7 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
         runner_retry(runner, job);
     } else if (job->kind == CHECK_HOST) {
         host_take(runner, job, &check, result->connection);
-    } else if (result->connection == PROBE_FORBIDDEN &&
-               registry_number(&check.record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0) {
+    } else if (result->connection == PROBE_FORBIDDEN || result->connection == PROBE_INVALID) {
         not_run_take(runner, job, &check, result->output);
     } else if (job->is_confirming && result->connection == PROBE_ANSWERED &&
                result->status == REGISTRY_CRITICAL) {
@@ -131,7 +134,8 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
         jobs_wait(&runner->jobs, job, runner->now_ms);
     } else {
         rk_buf_append(&job->output, result->output.data, result->output.size);
-        results_take(runner, job, &check, result->status, is_unreached(result->connection));
+        /* A refusal may come from a firewall in front of this member, and a name may fail at its resolver alone. */
+        results_take(runner, job, &check, result->status, result->connection != PROBE_ANSWERED);
     }
 }
 

@@ -24,6 +24,23 @@ bool registry_check_is_script(const struct registry_record *check)
     return has(check, REGISTRY_CHECK_SCRIPT_ARGS) || has(check, REGISTRY_CHECK_DOCKER);
 }
 
+bool registry_check_is_declined(const struct registry_record *check)
+{
+    if (has(check, REGISTRY_CHECK_TTL)) {
+        return false;
+    }
+    if (registry_check_is_script(check)) {
+        return true;
+    }
+    if (registry_check_connects(check) || has(check, REGISTRY_CHECK_ALIAS_NODE) ||
+        has(check, REGISTRY_CHECK_ALIAS_SERVICE)) {
+        return rk_bytes_has_prefix(registry_text(check, REGISTRY_CHECK_OUTPUT),
+                                   REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT));
+    }
+    return has(check, REGISTRY_CHECK_UDP) || has(check, REGISTRY_CHECK_H2PING) ||
+           has(check, REGISTRY_CHECK_OS_SERVICE);
+}
+
 bool registry_check_is_maintenance(const struct registry_item *check)
 {
     return rk_bytes_has_prefix(check->id, REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE)) ||

@@ -19,6 +19,9 @@
 #define REGISTRY_RESPONSE_TEXT     " Output: "
 #define REGISTRY_HOST_PORT_TEXT    ": last answer on port "
 
+/* Begins the output of a check that its member declined to run. */
+#define REGISTRY_NOT_RUN_TEXT "This check is not run: "
+
 /* Of a string literal. */
 #define REGISTRY_BYTES(text) \
     ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
@@ -29,6 +32,9 @@ enum registry_status registry_check_status(const struct registry_item *check);
 bool registry_check_connects(const struct registry_record *check);
 /* A script or Docker check, which nobody runs. */
 bool registry_check_is_script(const struct registry_record *check);
+/* Whether RaftKV declines to run the check because of its type, its target or an invalid definition. Its status then
+ * says nothing about the instance. Displacement depends on this result, so a change needs a new feature level. */
+bool registry_check_is_declined(const struct registry_record *check);
 bool registry_check_is_maintenance(const struct registry_item *check);
 /* The serfHealth that the registry gives a host which is no member; its origin is the host's address. A
  * check that a client calls so is none. */

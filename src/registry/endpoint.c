@@ -95,6 +95,7 @@ struct search {
     raft_index index;
     const struct registry_item *instance;
     struct rk_bytes node_address;
+    bool ignores_declined;
     uint32_t budget;
     struct rk_buf *found;
 };
@@ -107,7 +108,8 @@ static bool has_failed(const struct search *search, const struct registry_item *
     registry_walk_checks(&walk, search->root, instance->node, instance->id);
     while (registry_walk_next(&walk, &check)) {
         if (registry_check_status(&check) == REGISTRY_CRITICAL && registry_check_is_vital(&check) &&
-            check.modify_index < search->index && has_result(&check)) {
+            check.modify_index < search->index && has_result(&check) &&
+            !(search->ignores_declined && registry_check_is_declined(&check.record))) {
             return true;
         }
     }
@@ -197,7 +199,8 @@ static bool any_check_is_critical(const struct registry_root *root)
 }
 
 void registry_endpoint_find_failed(const struct registry_root *root, raft_index index,
-                                   const struct registry_item *instance, struct rk_buf *ret)
+                                   const struct registry_item *instance, bool ignores_declined,
+                                   struct rk_buf *ret)
 {
     if (port_of(instance) == 0 || !any_check_is_critical(root)) {
         return;
@@ -206,6 +209,7 @@ void registry_endpoint_find_failed(const struct registry_root *root, raft_index 
                             .index = index,
                             .instance = instance,
                             .node_address = node_address(root, instance->node),
+                            .ignores_declined = ignores_declined,
                             .budget = REGISTRY_ENDPOINT_SEARCH_MAX,
                             .found = ret};
     const struct rk_bytes address =

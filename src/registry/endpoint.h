@@ -14,8 +14,10 @@ enum { REGISTRY_ENDPOINT_SEARCH_MAX = 256 };
 
 /* Appends the node and the ID, as two parts (registry_part_put()), of each instance that has the address and port of
  * `instance` and that failed before the entry `index`. An instance has failed if one of its checks, or its host's
- * serfHealth, reported it critical. Maintenance and checks without a first result do not count. */
+ * serfHealth, reported it critical. Maintenance and checks without a first result do not count. Neither do
+ * the checks that RaftKV declines to run, if `ignores_declined`. */
 void registry_endpoint_find_failed(const struct registry_root *root, raft_index index,
-                                   const struct registry_item *instance, struct rk_buf *ret);
+                                   const struct registry_item *instance, bool ignores_declined,
+                                   struct rk_buf *ret);
 
 #endif

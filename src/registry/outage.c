@@ -77,7 +77,8 @@ static struct verdict instance_verdict(const struct registry_root *root,
     registry_walk_checks(&walk, root, instance->node, instance->id);
     while (registry_walk_next(&walk, &check)) {
         const struct verdict verdict = check_verdict(&check, host);
-        if (registry_check_is_vital(&check) && verdict.health > worst.health) {
+        if (registry_check_is_vital(&check) && !registry_check_is_declined(&check.record) &&
+            verdict.health > worst.health) {
             worst = verdict;
         }
     }

@@ -70,7 +70,7 @@ expect_shown web "passing: HTTP GET $TARGET/web: 200 OK Output: said web"
 expect_shown twin 'passing: All checks passing.'
 expect_shown open "passing: TCP connect 127.0.0.1:$OPEN: Success"
 expect_shown closed 'critical: *connection refused'
-expect_shown unlisted 'critical: *forbidden*check-targets*'
+expect_shown unlisted 'critical: This check is not run: *forbidden*check-targets*'
 expect_shown writer 'critical: *forbidden*'
 wait_for 15 "the host to answer" host_has_answered
 

@@ -141,9 +141,14 @@ static bool has_expired(const struct registry_item *check)
            rk_bytes_has_prefix(output_of(check), REGISTRY_BYTES(EXPIRED));
 }
 
-static bool is_failing(const struct registry_item *check)
+/* A check begins as critical, and every run of a probe leaves an output. */
+bool check_is_failing(const struct registry_item *check)
 {
-    return registry_check_status(check) == REGISTRY_CRITICAL && registry_check_is_vital(check);
+    const bool awaits_first_run = registry_check_connects(&check->record) &&
+                                  !check_has_ttl(check) && output_of(check).size == 0;
+
+    return registry_check_status(check) == REGISTRY_CRITICAL && registry_check_is_vital(check) &&
+           !awaits_first_run && !registry_check_is_declined(&check->record);
 }
 
 bool check_has_ttl(const struct registry_item *check)
@@ -158,7 +163,7 @@ bool check_may_expire(const struct registry_item *check)
 
 bool check_needs_timer(const struct registry_item *check)
 {
-    return check_has_ttl(check) || is_failing(check);
+    return check_has_ttl(check) || check_is_failing(check);
 }
 
 /* --- restarting a timer --- */
@@ -205,11 +210,13 @@ void check_sync_timer(const struct timed_check *check, raft_term term)
         return;
     }
     restart(check, timer->term != term || timer->create_index != item->create_index ||
-                       timer->status != registry_check_status(item));
+                       timer->status != registry_check_status(item) ||
+                       timer->is_failing != check_is_failing(item));
     timer->term = term;
     timer->create_index = item->create_index;
     timer->modify_index = item->modify_index;
     timer->status = registry_check_status(item);
+    timer->is_failing = check_is_failing(item);
 }
 
 void check_registered(const struct timed_check *check)
@@ -271,7 +278,7 @@ uint64_t check_removal_left_ms(const struct timed_check *check)
     const uint64_t after_ms =
         own_ms > 0 ? max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
 
-    if (check->timer->is_reported || !is_failing(check->item) || after_ms == 0) {
+    if (check->timer->is_reported || !check_is_failing(check->item) || after_ms == 0) {
         return UINT64_MAX;
     }
     return max_u64(left_ms(check->timer->critical_since_ms, after_ms, clock->now_ms),

@@ -22,6 +22,7 @@ struct check_timer {
     raft_index create_index;
     raft_index modify_index;
     enum registry_status status;
+    bool is_failing;  /* see check_is_failing() */
     bool is_reported; /* its expiry or removal is in the log */
     bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
     bool is_revived;  /* of a critical serfHealth: a TTL update of its host has arrived */
@@ -75,6 +76,8 @@ struct timed_check {
 
 bool check_has_ttl(const struct registry_item *check);
 bool check_may_expire(const struct registry_item *check); /* it has a TTL and has not expired */
+/* Whether the check is critical in a way that leads to the removal of its instance. */
+bool check_is_failing(const struct registry_item *check);
 bool check_needs_timer(const struct registry_item *check);
 
 /* Brings the timer up to date. A TTL restarts with a change of the check, and with a new term; the caller

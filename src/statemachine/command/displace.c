@@ -9,6 +9,7 @@
 enum {
     FOUND_SIZE_MAX = REGISTRY_ENDPOINT_SEARCH_MAX * 2 * (4 + REGISTRY_NAME_SIZE_MAX),
     DENIAL_SIZE_MAX = 4096,
+    IGNORES_DECLINED_LEVEL = 9,
 };
 
 bool sm_displace_is_new(const struct sm *sm, const struct registry_registration *it)
@@ -117,7 +118,8 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
         return;
     }
     rk_buf_init(&found, FOUND_SIZE_MAX);
-    registry_endpoint_find_failed(&root, index, &instance, &found);
+    registry_endpoint_find_failed(&root, index, &instance,
+                                  sm->feature_level >= IGNORES_DECLINED_LEVEL, &found);
     struct rk_bytes rest = rk_buf_bytes(&found);
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
         if (instance_remove(sm, index, it, node, id)) {

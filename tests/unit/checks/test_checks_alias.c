@@ -94,10 +94,29 @@ START_TEST(alias_sees_the_maintenance_of_a_whole_service)
 }
 END_TEST
 
+/* The instance's check is visited before that of its node. Either may be the one that is run. */
+START_TEST(alias_is_declined_unless_a_check_that_is_run_fails)
+{
+    world_start(1);
+    world.targets[0] =
+        (struct world_target){.connection = PROBE_FORBIDDEN, .status = REGISTRY_CRITICAL};
+    world.targets[1] = world.targets[0];
+    REGISTER(0, .interval_ms = SECOND);
+    REGISTER(1, .interval_ms = SECOND, .is_of_node = true);
+    REGISTER(2, OF_SERVICE("c0"));
+    world_run(3 * SECOND);
+    ck_assert_ptr_nonnull(strstr(shown("c2"), "critical: This check is not run: it is an alias"));
+    world.targets[_i].connection = PROBE_REFUSED;
+    world_run(3 * SECOND);
+    ck_assert_ptr_nonnull(strstr(shown("c2"), "critical: Aliased check"));
+}
+END_TEST
+
 TEST_SUITE(checks_alias)
 {
     world_fixture_add(tcase);
     tcase_add_test(tcase, alias_has_the_worst_status_of_the_instance_and_its_node);
+    tcase_add_loop_test(tcase, alias_is_declined_unless_a_check_that_is_run_fails, 0, 2);
     tcase_add_test(tcase, alias_of_what_is_not_there_is_critical);
     tcase_add_test(tcase, alias_of_a_member_follows_its_serf_health);
     tcase_add_test(tcase, aliases_on_a_node_do_not_keep_themselves_critical);

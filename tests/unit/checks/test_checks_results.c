@@ -120,18 +120,31 @@ START_TEST(lost_report_is_made_again_from_a_new_run)
 }
 END_TEST
 
-START_TEST(catalog_check_with_a_forbidden_target_keeps_its_status)
+START_TEST(declined_check_says_so_and_keeps_its_status_in_the_catalog)
 {
     world_start(1);
-    world.targets[0] =
-        (struct world_target){.connection = PROBE_FORBIDDEN, .status = REGISTRY_CRITICAL};
+    world.targets[0] = (struct world_target){
+        .connection = _i == 0 ? PROBE_FORBIDDEN : PROBE_INVALID, .status = REGISTRY_CRITICAL};
     world.targets[1] = world.targets[0];
     REGISTER(0, .status = REGISTRY_PASSING, .is_of_catalog = true);
     REGISTER(1, .status = REGISTRY_PASSING);
     world_run(HOUR);
     ck_assert_str_eq(shown("c0"), "passing: This check is not run: no connection\nregistered");
-    ck_assert_str_eq(shown("c1"), "critical: no connection");
+    ck_assert_str_eq(shown("c1"), "critical: This check is not run: no connection");
     ck_assert_uint_le(world.entries, 2);
+}
+END_TEST
+
+START_TEST(start_and_end_of_a_decline_are_reported_at_once)
+{
+    world_start(1);
+    world.targets[0] = (struct world_target){.status = REGISTRY_CRITICAL};
+    REGISTER(0, .interval_ms = SECOND);
+    for (uint32_t i = 0; i < 6; i++) {
+        world.targets[0].connection = i % 2 == 0 ? PROBE_REFUSED : PROBE_FORBIDDEN;
+        world_run(3 * SECOND);
+        ck_assert((strstr(shown("c0"), "is not run") != NULL) == (i % 2 == 1));
+    }
 }
 END_TEST
 
@@ -146,6 +159,7 @@ TEST_SUITE(checks_results)
     tcase_add_test(tcase, output_changes_once_at_once_and_then_every_five_minutes);
     tcase_add_test(tcase, changes_go_in_batches_and_peace_costs_no_entry);
     tcase_add_test(tcase, more_changes_than_fit_an_entry_take_several);
-    tcase_add_test(tcase, catalog_check_with_a_forbidden_target_keeps_its_status);
+    tcase_add_loop_test(tcase, declined_check_says_so_and_keeps_its_status_in_the_catalog, 0, 2);
+    tcase_add_test(tcase, start_and_end_of_a_decline_are_reported_at_once);
     tcase_add_test(tcase, lost_report_is_made_again_from_a_new_run);
 }

@@ -73,18 +73,16 @@ END_TEST
 START_TEST(malformed_definition_is_named_and_not_tried)
 {
     static const struct row rows[] = {
-        {{.http = HERE, .header = {"A", "b\r\nC: d"}}, FAILS(NOT_TRIED), "*value in Header*"},
-        {{.http = HERE, .header = {"A: b\r\nC", "d"}}, FAILS(NOT_TRIED), "*name in Header*"},
-        {{.http = HERE, .method = "GET /a"}, FAILS(NOT_TRIED), "*Method*"},
-        {{.http = HERE "/a\r\nB:c"}, FAILS(NOT_TRIED), "*URL*"},
-        {{.http = "gopher://127.0.0.1:$0"}, FAILS(NOT_TRIED), "*http:// or https://"},
-        {{.http = "127.0.0.1:$0"}, FAILS(NOT_TRIED), "*http:// or https://"},
-        {{.http = "https://one.test:$1", .server_name = "a/b"},
-         FAILS(NOT_TRIED),
-         "*TLSServerName*"},
-        {{.tcp = "one.test"}, FAILS(NOT_TRIED), "*HOST:PORT"},
-        {{.tcp = "one.test:65536"}, FAILS(NOT_TRIED), "*65535"},
-        {{.tcp = NULL}, FAILS(NOT_TRIED), "*no HTTP, TCP or GRPC*"},
+        {{.http = HERE, .header = {"A", "b\r\nC: d"}}, FAILS(INVALID), "*value in Header*"},
+        {{.http = HERE, .header = {"A: b\r\nC", "d"}}, FAILS(INVALID), "*name in Header*"},
+        {{.http = HERE, .method = "GET /a"}, FAILS(INVALID), "*Method*"},
+        {{.http = HERE "/a\r\nB:c"}, FAILS(INVALID), "*URL*"},
+        {{.http = "gopher://127.0.0.1:$0"}, FAILS(INVALID), "*http:// or https://"},
+        {{.http = "127.0.0.1:$0"}, FAILS(INVALID), "*http:// or https://"},
+        {{.http = "https://one.test:$1", .server_name = "a/b"}, FAILS(INVALID), "*TLSServerName*"},
+        {{.tcp = "one.test"}, FAILS(INVALID), "*HOST:PORT"},
+        {{.tcp = "one.test:65536"}, FAILS(INVALID), "*65535"},
+        {{.tcp = NULL}, FAILS(INVALID), "*no HTTP, TCP or GRPC*"},
     };
     expect(rows, COUNT(rows));
 }

@@ -130,6 +130,22 @@ START_TEST(catalog_registration_displaces_too)
 }
 END_TEST
 
+START_TEST(declined_check_displaces_nothing_from_feature_level_9)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
+                                     .feature_level.level = (uint32_t)_i};
+
+    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
+    put_ok("/v1/catalog/register",
+           "{\"Node\":\"a\",\"Address\":\"" HOST "\",\"Service\":{\"Service\":\"old\",\"Port\":80},"
+           "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"old\",\"Output\":\"" REGISTRY_NOT_RUN_TEXT
+           "\","
+           "\"Definition\":{\"TCP\":\"a:80\"}}}");
+    add("new", 80, "");
+    ck_assert(is_listed("old") == (_i == 9));
+}
+END_TEST
+
 START_TEST(instances_that_have_not_failed_stay)
 {
     add("healthy", 80, TTL);
@@ -219,6 +235,7 @@ TEST_SUITE(api_displace)
     tcase_add_test(tcase, loopback_addresses_of_two_machines_are_different);
     tcase_add_test(tcase, instances_without_a_port_are_never_displaced);
     tcase_add_test(tcase, catalog_registration_displaces_too);
+    tcase_add_loop_test(tcase, declined_check_displaces_nothing_from_feature_level_9, 8, 10);
     tcase_add_test(tcase, instances_that_have_not_failed_stay);
     tcase_add_test(tcase, repeated_registration_displaces_nothing);
     tcase_add_test(tcase, new_instance_on_a_dead_host_passes_at_once);

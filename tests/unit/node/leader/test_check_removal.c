@@ -71,6 +71,53 @@ START_TEST(maintenance_removes_nothing)
 }
 END_TEST
 
+/* --- checks that are not run --- */
+
+static void catalog_check_set(const char *id, const char *definition, const char *output)
+{
+    char body[512];
+
+    (void)snprintf(
+        body, sizeof(body),
+        "{\"Node\":\"h\",\"Address\":\"h\",\"Service\":{\"ID\":\"a\",\"Service\":\"web\"},"
+        "\"Check\":{\"Name\":\"%s\",\"ServiceID\":\"a\",\"Output\":\"%s\","
+        "\"Definition\":{%s,\"DeregisterCriticalServiceAfter\":\"30s\"}}}",
+        id, output, definition);
+    expect("PUT", "/v1/catalog/register", body, 200, "true");
+}
+
+static const char *const not_run[][2] = {
+    {"\"TCP\":\"h:1\"", REGISTRY_NOT_RUN_TEXT "forbidden"},
+    {"\"TCP\":\"h:1\"", ""},
+    {"\"AliasService\":\"b\"", REGISTRY_NOT_RUN_TEXT "it is an alias"},
+    {"\"ScriptArgs\":[\"true\"]", "text"},
+    {"\"DockerContainerID\":\"d\"", ""},
+    {"\"UDP\":\"h:1\"", ""},
+    {"\"H2PING\":\"h:1\"", ""},
+    {"\"OSService\":\"s\"", ""},
+};
+
+START_TEST(check_that_is_not_run_removes_nothing_but_another_check_does)
+{
+    catalog_check_set("m", not_run[_i][0], not_run[_i][1]);
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(entries, 0);
+    catalog_check_set(_i % 2 == 0 ? "a" : "z", "\"TCP\":\"h:1\"", "connection refused");
+    a_is_removed_after(MINUTE_MS);
+}
+END_TEST
+
+START_TEST(time_during_which_a_check_was_not_run_does_not_count)
+{
+    catalog_check_set("c", "\"TCP\":\"h:1\"", "connection refused");
+    pass_ms(20000);
+    catalog_check_set("c", "\"TCP\":\"h:1\"", REGISTRY_NOT_RUN_TEXT);
+    pass_ms(20000);
+    catalog_check_set("c", "\"TCP\":\"h:1\"", "connection refused");
+    a_is_removed_after(MINUTE_MS);
+}
+END_TEST
+
 /* --- halted removals --- */
 
 #define SILENT "TCP connect localhost:80: timeout: the connection was not accepted"
@@ -268,6 +315,9 @@ TEST_SUITE(check_removal)
     tcase_add_test(tcase, without_a_time_of_its_own_the_setting_counts_and_0_is_never);
     tcase_add_test(tcase, recovery_restarts_the_removal_time_and_a_note_does_not);
     tcase_add_test(tcase, maintenance_removes_nothing);
+    tcase_add_loop_test(tcase, check_that_is_not_run_removes_nothing_but_another_check_does, 0,
+                        sizeof(not_run) / sizeof(not_run[0]));
+    tcase_add_test(tcase, time_during_which_a_check_was_not_run_does_not_count);
     tcase_add_test(tcase, removals_halt_while_three_and_over_a_third_are_unreachable);
     tcase_add_loop_test(tcase, only_failures_without_a_response_halt_removals, 0,
                         sizeof(failures) / sizeof(failures[0]));
