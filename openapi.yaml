@@ -30,6 +30,9 @@ info:
     the response has the header `X-Consul-Results-Filtered-By-Acls: true`. The header `X-Raftkv-Readable` reports
     whether the token may read `all`, `some` or `none` of the list.
 
+    Key listings, `/v1/health/service` responses, watch streams and 403 responses have the cluster ID in the header
+    `X-Raftkv-Cluster`. If the ID changes, an empty list may mean that a new cluster has not been restored yet.
+
     Every response has the headers `X-Consul-Default-Acl-Policy` (`allow` or `deny`) and `Vary: Accept-Encoding`.
 
     ## Consistency and failed writes

@@ -92,6 +92,13 @@ void answer_read_headers(struct http_response *response, const struct node_view 
     answer_standing_headers(response, node);
 }
 
+void api_name_cluster(struct http_response *response, const struct node_view *node)
+{
+    if (node->cluster_id[0] != '\0') {
+        http_response_header(response, "X-Raftkv-Cluster", node->cluster_id);
+    }
+}
+
 static const char known_leader[] = "X-Consul-Knownleader";
 static const char last_contact[] = "X-Consul-Lastcontact";
 

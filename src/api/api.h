@@ -162,6 +162,9 @@ bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
 /* A finished answer says that acl-default-policy is deny. */
 void api_say_default_deny(struct http_response *response);
 
+/* Adds X-Raftkv-Cluster, by which a watcher tells a deletion from a new cluster that is not yet restored. */
+void api_name_cluster(struct http_response *response, const struct node_view *node);
+
 /* The write was applied (status RK_OK, *result set), or was not, or nobody knows (RK_UNKNOWN):
  * status, text and X-Raftkv-Outcome follow from `status` (api/error.c). */
 void api_finish_write(struct api_call *call, enum rk_status status, const struct sm_result *result,

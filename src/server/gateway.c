@@ -84,6 +84,9 @@ void gateway_respond(struct call *call, struct http_response *response)
     if (call->loop->gateway->is_audited) {
         gateway_audit_end(call, response);
     }
+    if (response->status == 403) { /* a new cluster knows no tokens until it is restored */
+        api_name_cluster(response, &call->loop->view);
+    }
     gateway_acl_say_default(call->loop, response);
     http_exchange_respond(call->request.exchange, response);
 }

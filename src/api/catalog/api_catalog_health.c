@@ -76,6 +76,7 @@ static void health_service_finish(struct api_call *call, const struct sm_root *r
 {
     catalog_list_service(call, root, node, response, ret_streams, instances_step);
     readable_header_service(call, response);
+    api_name_cluster(response, node);
 }
 
 static void health_checks_finish(struct api_call *call, const struct sm_root *root,

@@ -351,6 +351,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
     }
     if (lists(call)) {
         readable_header_listing(call, ACL_KEY, response);
+        api_name_cluster(response, node);
     }
     answer_read_headers(response, node, index);
     if (call->parameters.cached) {

@@ -117,6 +117,7 @@ static void stream_begin(struct api_call *call, const struct node_view *node, ra
     http_response_header_static(response, "Content-Type", "text/event-stream");
     http_response_header_static(response, "Cache-Control", "no-cache");
     readable_header_stream(call, response);
+    api_name_cluster(response, node);
     answer_read_headers(response, node, index);
 }
 
