@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/text/parse.h"
 #include "cli/lookup.h"
 #include "cli/transfer.h"
@@ -85,6 +86,12 @@ bool client_is_turned_away(const struct client_response *response)
             begins_with(rk_buf_bytes(&response->body), "this node"));
 }
 
+bool client_is_other_cluster(const struct client_response *response, const char *cluster)
+{
+    return cluster[0] != '\0' && response->cluster[0] != '\0' &&
+           strcmp(response->cluster, cluster) != 0;
+}
+
 bool client_may_pass(const struct client_response *response)
 {
     switch (response->status) {
@@ -135,14 +142,15 @@ static void upload_prepare(struct transfer *transfer, void *context)
 
 void client_send(const struct client_upload *upload, struct client_response *response)
 {
-    const struct client_request request = {
-        .method = "PUT", .url = upload->url, .timeout_ms = upload->timeout_ms};
+    const struct client_request request = {.method = "PUT", .url = upload->url};
     struct uploading uploading = {.upload = upload};
 
+    client_set_deadline(rk_monotonic_ms() + upload->timeout_ms);
     transfer_do(&request,
                 &(struct transfer_kind){
                     .is_read_once = true, .prepare = upload_prepare, .context = &uploading},
                 response);
+    client_clear_deadline();
 }
 
 /* ---- streams ---- */
@@ -238,7 +246,7 @@ void client_fetch(const char *const *urls, uint32_t count, uint32_t timeout_ms,
             results[i] = transfer_add(&transfers[i], multi, interrupts);
         }
     }
-    transfers_run(multi, interrupts);
+    (void)transfers_run(multi, interrupts, UINT64_MAX);
     transfers_results(multi, transfers, count, results);
     for (uint32_t i = 0; i < count; i++) {
         if (transfers[i].easy != NULL) {

@@ -21,13 +21,14 @@
 #include "cli/nodes.h"
 
 enum {
-    CLIENT_URL_SIZE_MAX = 20 * 1024,    /* a fully escaped key and its query */
-    CLIENT_BODY_SIZE_MAX = 1 << 30,     /* a listing is held whole */
-    CLIENT_CALL_TIMEOUT_MS = 30 * 1000, /* longer than a node takes to give a write up */
-    CLIENT_STATUS_TIMEOUT_MS = 1000,    /* twice there and back to the other side of the earth */
-    CLIENT_FETCHES_MAX = 32,
+    CLIENT_URL_SIZE_MAX = 20 * 1024,     /* a fully escaped key and its query */
+    CLIENT_BODY_SIZE_MAX = 1 << 30,      /* a listing is held whole */
+    CLIENT_CALL_TIMEOUT_MS = 30 * 1000,  /* longer than a node takes to give a write up */
+    CLIENT_STATUS_TIMEOUT_MS = 1000,     /* twice there and back to the other side of the earth */
+    CLIENT_FETCHES_MAX = 32 + NODES_MAX, /* every member, and every node of --addr */
     CLIENT_INTERRUPTS_MAX = 2,
     CLIENT_TOKEN_SIZE = 64, /* of an Idempotency-Key, with its NUL */
+    CLIENT_CLUSTER_ID_SIZE = 33,
 };
 
 enum client_outcome {
@@ -77,9 +78,10 @@ struct client_response {
     struct rk_buf *cursor;
     bool has_at; /* the response has X-Raftkv-At */
     uint64_t at_index;
-    uint64_t index;               /* X-Consul-Index; 0: there was none */
-    char source[RK_IP_TEXT_SIZE]; /* X-Raftkv-Source; "": there was none */
-    char error[256];              /* "" when an answer came */
+    uint64_t index;                       /* X-Consul-Index; 0: there was none */
+    char source[RK_IP_TEXT_SIZE];         /* X-Raftkv-Source; "": there was none */
+    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* X-Raftkv-Cluster; "": there was none */
+    char error[256];                      /* "" when an answer came */
     const char *node;     /* URL of who was asked last; "": the failure is this side's own */
     const char *advice;   /* static: cause and remedy of a failure; NULL: none */
     const char *omission; /* static: why a listing may lack entries; NULL: it has all */
@@ -95,6 +97,15 @@ void client_choose(struct nodes *chosen, struct credentials *shown);
 
 /* Sends `text` as X-Raftkv-Message with every write from now on. The text is borrowed; NULL sends none. */
 void client_set_message(const char *text);
+
+/* Until client_clear_deadline(), each request ends at `deadline_ms` (rk_monotonic_ms()) at the latest, however many
+ * nodes it tries. A node that hangs gets only its share of the time, if the request may go to the next one.
+ * client_fetch() has its own timeout. */
+void client_set_deadline(uint64_t deadline_ms);
+void client_clear_deadline(void);
+
+/* Makes the next request start at the next of the chosen nodes. */
+void client_skip_node(void);
 
 void client_response_init(struct client_response *response);
 void client_response_reset(struct client_response *response); /* to what init makes */
@@ -115,11 +126,14 @@ bool client_may_pass(const struct client_response *response);
 bool client_is_turned_away(const struct client_response *response);
 bool client_has_no_leader(const struct client_response *response);
 
+/* Whether the response comes from a cluster other than `cluster`. False if either ID is unknown. */
+bool client_is_other_cluster(const struct client_response *response, const char *cluster);
+
 /* A PUT of a body that is read while it is sent. */
 struct client_upload {
     const char *url;
     uint64_t size;
-    uint32_t timeout_ms; /* of all of it */
+    uint64_t timeout_ms; /* of all of it, at all nodes together */
     /* Fills up to `size` bytes, returns how many; 0: it cannot be read. */
     size_t (*read)(void *context, uint8_t *to, size_t size);
     void *context;

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "cli/advice.h"
 #include "cli/lookup.h"
 #include "cli/transfer_tls.h"
@@ -20,6 +21,8 @@ enum {
     SILENCE_S = 5,            /* the same, of a node that took the request */
     PORT_WAIT_MS = 1000,      /* a node that was just started opens its port in that time */
     PORT_LOOK_MS = 50,
+    PROGRESS_LOOK_MS = 50,
+    POLL_MS = 1000,
     STATUS_NO_ANSWER = 0,
     STATUS_OK = 200,
     STATUS_FORBIDDEN = 403,
@@ -29,6 +32,7 @@ enum {
 static struct nodes *nodes;
 static struct credentials *credentials;
 static const char *message;
+static uint64_t requests_deadline_ms = UINT64_MAX;
 
 void client_choose(struct nodes *chosen, struct credentials *shown)
 {
@@ -39,6 +43,28 @@ void client_choose(struct nodes *chosen, struct credentials *shown)
 void client_set_message(const char *text)
 {
     message = text;
+}
+
+void client_set_deadline(uint64_t deadline_ms)
+{
+    requests_deadline_ms = deadline_ms;
+}
+
+void client_clear_deadline(void)
+{
+    requests_deadline_ms = UINT64_MAX;
+}
+
+void client_skip_node(void)
+{
+    nodes->current = (nodes->current + 1) % nodes->count;
+}
+
+static uint64_t time_until(uint64_t until_ms)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    return now_ms < until_ms ? until_ms - now_ms : 0;
 }
 
 size_t transfer_body_take(char *data, size_t size, size_t count, void *context)
@@ -108,6 +134,18 @@ static void source_take(const char *data, size_t size, struct client_response *r
     }
 }
 
+static void cluster_take(const char *data, size_t size, struct client_response *response)
+{
+    char line[128];
+
+    (void)snprintf(line, sizeof(line), "%.*s", (int)size, data);
+    const char *value = header_value(line, strlen(line), "X-Raftkv-Cluster:");
+    if (value != NULL) {
+        (void)snprintf(response->cluster, sizeof(response->cluster), "%.*s",
+                       (int)strspn(value, "0123456789abcdef"), value);
+    }
+}
+
 static void position_take(const char *data, size_t size, struct client_response *response)
 {
     const char *cursor = header_value(data, size, "X-Raftkv-Continue-After:");
@@ -146,6 +184,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     omission_take(data, header_size, response);
     readable_take(data, header_size, &response->readable);
     source_take(data, header_size, response);
+    cluster_take(data, header_size, response);
     position_take(data, header_size, response);
     return header_size;
 }
@@ -243,8 +282,10 @@ CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
     struct client_response *response = transfer->response;
     const uint32_t timeout_ms = transfer->request->timeout_ms; /* 0: none */
     const uint64_t deadline_ms = timeout_ms > 0 ? rk_monotonic_ms() + timeout_ms : UINT64_MAX;
-    const CURLcode code =
-        lookup_wait(response->node, deadline_ms, interrupts, &transfer->resolve, response->error);
+    const uint64_t share_ms =
+        transfer->silence_ms > 0 ? rk_monotonic_ms() + transfer->silence_ms : requests_deadline_ms;
+    const CURLcode code = lookup_wait(response->node, rk_min_u64(deadline_ms, share_ms), interrupts,
+                                      &transfer->resolve, response->error);
 
     if (code != CURLE_OK) {
         return code;
@@ -270,10 +311,14 @@ static bool is_repeatable(const struct transfer *transfer)
 }
 
 /* Nobody waits long for a node while there is another. */
-static void patience_set(const struct transfer *transfer)
+static void patience_set(struct transfer *transfer, uint32_t asked)
 {
     const bool has_others = *transfer->request->url == '/' && nodes->count > 1;
+    const uint32_t untried = nodes->count - (asked % nodes->count);
 
+    if (has_others && untried > 1 && requests_deadline_ms != UINT64_MAX) {
+        transfer->silence_ms = (time_until(requests_deadline_ms) / untried) + 1;
+    }
     curl_easy_setopt(transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
                      has_others ? (long)CONNECT_OTHERS_MS : (long)CONNECT_MS);
     if (has_others && is_repeatable(transfer) && !transfer->request->is_blocking) {
@@ -354,9 +399,7 @@ void transfer_end(struct transfer *transfer, CURLcode code)
     curl_slist_free_all(transfer->resolve);
 }
 
-/* Turns the transfers of `multi` until none is under way, or an interrupt can be read; each has its
- * own timeout. */
-void transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX])
+bool transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX], uint64_t until_ms)
 {
     struct curl_waitfd news[CLIENT_INTERRUPTS_MAX];
     uint32_t news_count = 0;
@@ -369,15 +412,20 @@ void transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX])
     while (running > 0 && !is_interrupted) {
         CURLMcode code = curl_multi_perform(multi, &running);
         if (code == CURLM_OK && running > 0) {
-            code = curl_multi_poll(multi, news, news_count, 1000, NULL);
+            const uint64_t wait_ms = rk_min_u64(time_until(until_ms), POLL_MS);
+            if (wait_ms == 0) {
+                return false;
+            }
+            code = curl_multi_poll(multi, news, news_count, (int)wait_ms, NULL);
         }
         if (code != CURLM_OK) {
-            return;
+            return true;
         }
         for (uint32_t i = 0; i < news_count; i++) {
             is_interrupted = is_interrupted || news[i].revents != 0;
         }
     }
+    return true;
 }
 
 /* The result of each transfer; one that reports none was cut off. */
@@ -407,7 +455,10 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
         is_answered) {
         return false;
     }
-    nodes->current = (nodes->current + 1) % nodes->count; /* the next request, at least */
+    client_skip_node(); /* for the next request, at least */
+    if (time_until(requests_deadline_ms) == 0) {
+        return false;
+    }
     const bool may_repeat = is_repeatable(transfer) && !transfer->request->is_blocking;
     if (!transfer->is_unsent && !may_repeat &&
         (transfer->is_read_once || response->status == STATUS_NO_ANSWER)) {
@@ -442,6 +493,33 @@ void client_pool_free(struct client_pool *pool)
     rk_heap_free(pool);
 }
 
+/* Runs the transfer. False: the deadline has come, or the node has been silent for its share of the time.
+ * The deadline is read anew in each round, because a stream clears it when its first bytes arrive. */
+static bool run_in_time(const struct transfer *transfer)
+{
+    const int *interrupts = transfer->request->interrupts;
+    uint64_t heard_ms = rk_monotonic_ms();
+    curl_off_t heard_size = 0;
+
+    while (requests_deadline_ms != UINT64_MAX) {
+        if (transfers_run(transfer->multi, interrupts, rk_monotonic_ms() + PROGRESS_LOOK_MS)) {
+            return true;
+        }
+        curl_off_t size = 0;
+        long sent = 0;
+        curl_easy_getinfo(transfer->easy, CURLINFO_SIZE_DOWNLOAD_T, &size);
+        curl_easy_getinfo(transfer->easy, CURLINFO_REQUEST_SIZE, &sent);
+        heard_ms = size > heard_size ? rk_monotonic_ms() : heard_ms;
+        heard_size = size;
+        const bool may_go_on = transfer->silence_ms > 0 && (sent == 0 || is_repeatable(transfer));
+        if (time_until(requests_deadline_ms) == 0 ||
+            (may_go_on && time_until(heard_ms + transfer->silence_ms) == 0)) {
+            return false;
+        }
+    }
+    return transfers_run(transfer->multi, interrupts, UINT64_MAX);
+}
+
 static void run(struct transfer *transfer)
 {
     const struct client_pool *pool = transfer->request->pool;
@@ -449,7 +527,11 @@ static void run(struct transfer *transfer)
 
     RK_ASSERT(multi != NULL);
     CURLcode result = transfer_add(transfer, multi, transfer->request->interrupts);
-    transfers_run(multi, transfer->request->interrupts);
+    if (transfer->multi != NULL && !run_in_time(transfer)) {
+        result = CURLE_OPERATION_TIMEDOUT;
+        (void)snprintf(transfer->response->error, sizeof(transfer->response->error),
+                       "the request timed out");
+    }
     transfers_results(multi, transfer, 1, &result);
     transfer_end(transfer, result);
     if (pool == NULL) {
@@ -531,7 +613,9 @@ static bool has_token_rotated(const struct transfer *transfer)
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
                  struct client_response *response)
 {
-    const uint64_t until_ms = rk_monotonic_ms() + PORT_WAIT_MS;
+    /* A last try without time would hide that the connection was refused. */
+    const uint64_t until_ms =
+        rk_min_u64(rk_monotonic_ms() + PORT_WAIT_MS, requests_deadline_ms - (4 * PORT_LOOK_MS));
     struct heard heard = {.node = NULL};
     struct transfer transfer;
     uint32_t asked = 0;
@@ -546,7 +630,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         transfer_begin(&transfer, request, response);
         transfer.is_read_once = kind->is_read_once;
         transfer.is_stream = kind->is_stream;
-        patience_set(&transfer);
+        patience_set(&transfer, asked);
         if (kind->prepare != NULL) {
             kind->prepare(&transfer, kind->context);
         }
@@ -557,7 +641,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         asked += is_rotated ? 0 : 1;
     } while (is_rotated || goes_on(&transfer, asked, until_ms));
     if (has_stream_ended(&transfer)) { /* its node may hang or lack a leader: resume at the next */
-        nodes->current = (nodes->current + 1) % nodes->count;
+        client_skip_node();
     }
     heard_tell(&heard, &transfer, asked);
 }

@@ -25,6 +25,7 @@ struct transfer {
     bool is_write;
     bool is_read_once; /* the body: it cannot be sent again */
     bool is_stream;
+    uint64_t silence_ms;   /* the node's share of the time until the deadline; 0: all of it */
     const char *own_fault; /* static: why this side did not go on; NULL: it did */
     /* How it failed. */
     bool is_unsent;
@@ -49,7 +50,8 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
 /* Adds the transfer once its host is resolved. Returns its result in case transfers_results() has none. */
 CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
                       const int interrupts[CLIENT_INTERRUPTS_MAX]);
-void transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX]);
+/* Runs the transfers until all have ended or an interrupt can be read. False: `until_ms` came first. */
+bool transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX], uint64_t until_ms);
 void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t count,
                        CURLcode *results);
 void transfer_end(struct transfer *transfer, CURLcode code);

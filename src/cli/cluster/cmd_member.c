@@ -226,14 +226,10 @@ static enum standing watch_judge(struct watch *watch, const json_t *members)
 }
 
 /* A request that got only the last moment of --timeout would read as a node that does not answer. */
-static uint32_t answer_ms(const struct watch *watch, uint32_t most_ms)
+static void request_limit(const struct watch *watch)
 {
-    const uint64_t left = left_ms(watch);
-
-    if (left < ANSWER_MIN_MS) {
-        return ANSWER_MIN_MS;
-    }
-    return left < most_ms ? (uint32_t)left : most_ms;
+    client_set_deadline(left_ms(watch) < ANSWER_MIN_MS ? rk_monotonic_ms() + ANSWER_MIN_MS
+                                                       : watch->deadline_ms);
 }
 
 static void exposure_tell(struct watch *watch, const struct client_response *members)
@@ -251,7 +247,9 @@ static enum standing watch_look(struct watch *watch)
     struct client_response response;
 
     client_response_init(&response);
-    members_get("?consistent", answer_ms(watch, LOOK_TIMEOUT_MS), &response);
+    request_limit(watch);
+    members_get("?consistent", LOOK_TIMEOUT_MS, &response);
+    client_clear_deadline();
     json_t *members = reply_parse(&response);
     const enum standing standing =
         json_is_array(members) ? watch_judge(watch, members) : watch_refused(watch, &response);
@@ -323,9 +321,11 @@ static enum cli_exit newcomer_run(const struct cli *cli, const struct args *args
     struct change change = *asked;
     struct client_response response;
 
-    change.timeout_ms = answer_ms(&watch, CLIENT_CALL_TIMEOUT_MS);
+    change.timeout_ms = CLIENT_CALL_TIMEOUT_MS;
     client_response_init(&response);
+    request_limit(&watch);
     enum cli_exit result = change_ask(cli, &change, &response);
+    client_clear_deadline();
     if (result == CLI_DONE && waits) {
         result = newcomer_take(&watch, &response);
         result = result == CLI_DONE ? watch_run(&watch) : result;

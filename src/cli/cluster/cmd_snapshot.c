@@ -317,7 +317,7 @@ static enum cli_exit restore_send(const struct cli *cli, const struct args *args
     client_send(&(struct client_upload){.url = url,
                                         .size = restoring->disk.size,
                                         .timeout_ms = args_has(args, ARGS_TIMEOUT)
-                                                          ? (uint32_t)args->timeout_ms
+                                                          ? args->timeout_ms
                                                           : RESTORE_TIMEOUT_MS,
                                         .read = restore_bytes,
                                         .context = restoring},
