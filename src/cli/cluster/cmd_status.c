@@ -243,7 +243,9 @@ static void refresh(void *context, const int interrupts[CLIENT_INTERRUPTS_MAX])
 {
     struct status *status = context;
 
-    (void)survey_refresh(status->cli, interrupts, &status->survey);
+    if (survey_refresh(status->cli, interrupts, &status->survey)) {
+        survey_ask_leader(&status->survey, interrupts);
+    }
 }
 
 /* With `repeats`, one behind the other for as long as somebody reads them. */
@@ -283,5 +285,6 @@ enum cli_exit cmd_status(struct cli *cli, const struct args *args)
     if (survey_begin(cli, "status", &status.survey) != CLI_DONE) {
         return CLI_REFUSED;
     }
+    survey_ask_leader(&status.survey, client_no_interrupts);
     return status.is_live ? screen_run(cli, &view) : print(&status, &view, is_watch);
 }

@@ -8,7 +8,6 @@
 #include "cli/reply.h"
 
 enum {
-    SILENT_MS = 2000, /* this and the next as on the web page */
     LAG_ENTRIES = 1000,
     DAY_S = 24 * 3600,
     EXPIRY_WARNING_S = 14 * DAY_S,
@@ -53,7 +52,7 @@ static void contact_judge(const struct subject *subject)
     const json_t *age = json_object_get(subject->listed, "contact_age_ms");
     char time[OUTPUT_DURATION_SIZE];
 
-    subject->member->is_down = !json_is_number(age) || json_number_value(age) > SILENT_MS;
+    subject->member->is_down = !json_is_number(age) || json_number_value(age) > SURVEY_SILENT_MS;
     if (!json_is_number(age)) {
         const bool was_seen = json_is_true(json_object_get(subject->listed, "seen"));
         blame(subject, OVERVIEW_BAD, "unreachable",

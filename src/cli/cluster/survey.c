@@ -128,25 +128,62 @@ static void lags_compute(struct survey *survey)
 
 static void row_url(const struct survey_row *row, const char *path, char ret[SURVEY_URL_SIZE])
 {
-    (void)snprintf(ret, SURVEY_URL_SIZE, "%s%s%s", row != NULL ? row->scheme : "",
-                   row != NULL ? row->client_address : "", path);
+    if (row == NULL || row->route != NULL) {
+        (void)snprintf(ret, SURVEY_URL_SIZE, "%s%s", row != NULL ? row->route : "", path);
+    } else {
+        (void)snprintf(ret, SURVEY_URL_SIZE, "%s%s%s", row->scheme, row->client_address, path);
+    }
 }
 
-static void nodes_ask(struct survey *survey, const int *interrupts)
+/* Gives the status of the node at `route` to its member, if that member's own address did not lead to it. */
+static void route_take(struct survey *survey, const char *route,
+                       const struct client_response *response)
 {
-    static struct client_response responses[SURVEY_ROWS_MAX];
-    static char urls[SURVEY_ROWS_MAX][SURVEY_URL_SIZE];
-    const char *wanted[SURVEY_ROWS_MAX] = {NULL};
+    json_t *status = reply_parse(response);
+    const uint64_t id = reply_take_number(status, "id");
+    char name[RK_NODE_NAME_SIZE_MAX + 1];
 
-    for (uint32_t i = 0; i < survey->rows_count; i++) {
-        client_response_init(&responses[i]);
-        row_url(&survey->rows[i], "/v1/status/node", urls[i]);
-        wanted[i] = survey->rows[i].client_address[0] != '\0' ? urls[i] : "";
+    reply_take_text(status, "node", name, sizeof(name));
+    for (uint32_t i = 0; i < survey->rows_count && id != 0; i++) {
+        struct survey_row *row = &survey->rows[i];
+        if (row->id == id && strcmp(row->name, name) == 0 && row->why[0] != '\0') {
+            facts_take(row, status);
+            row->route = route;
+            reply_take_text(status, "leader", survey->leader, sizeof(survey->leader));
+        }
     }
+    json_decref(status);
+}
+
+static void nodes_ask(const struct nodes *chosen, struct survey *survey, const int *interrupts)
+{
+    static struct client_response responses[CLIENT_FETCHES_MAX];
+    static char urls[CLIENT_FETCHES_MAX][SURVEY_URL_SIZE];
+    const char *wanted[CLIENT_FETCHES_MAX];
+    const uint32_t rows_count = survey->rows_count;
+    const uint32_t count = rows_count + chosen->count;
+
+    for (uint32_t i = 0; i < count; i++) {
+        client_response_init(&responses[i]);
+        if (i < rows_count) {
+            survey->rows[i].route = NULL;
+            row_url(&survey->rows[i], "/v1/status/node", urls[i]);
+            wanted[i] = survey->rows[i].client_address[0] != '\0' ? urls[i] : "";
+        } else {
+            (void)snprintf(urls[i], SURVEY_URL_SIZE, "%s/v1/status/node",
+                           chosen->urls[i - rows_count]);
+            wanted[i] = urls[i];
+        }
+    }
+    survey->leader[0] = '\0';
     survey->taken_ms = rk_monotonic_ms();
-    client_fetch(wanted, survey->rows_count, CLIENT_STATUS_TIMEOUT_MS, interrupts, responses);
-    for (uint32_t i = 0; i < survey->rows_count; i++) {
-        status_take(&survey->rows[i], &responses[i]);
+    client_fetch(wanted, count, CLIENT_STATUS_TIMEOUT_MS, interrupts, responses);
+    for (uint32_t i = 0; i < count; i++) {
+        if (i < rows_count) {
+            status_take(&survey->rows[i], &responses[i]);
+        } else {
+            route_take(survey, chosen->urls[i - rows_count], &responses[i]);
+        }
         client_response_done(&responses[i]);
     }
     qsort(survey->rows, survey->rows_count, sizeof(survey->rows[0]), row_compare);
@@ -170,6 +207,42 @@ void survey_url(const struct survey *survey, const char *path, char ret[SURVEY_U
         }
     }
     row_url(best, path, ret);
+}
+
+static void report_take(const struct survey *survey, struct survey_row *row, const json_t *member)
+{
+    const json_t *age = json_object_get(member, "contact_age_ms");
+    const bool is_leader = strcmp(row->name, survey->leader) == 0;
+
+    if (is_leader || (json_is_number(age) && json_number_value(age) <= SURVEY_SILENT_MS)) {
+        row_fail(row, is_leader ? "leader" : "follower",
+                 "as reported by the leader; not reachable from this host");
+    }
+}
+
+void survey_ask_leader(struct survey *survey, const int interrupts[CLIENT_INTERRUPTS_MAX])
+{
+    char url[SURVEY_URL_SIZE];
+    struct client_response response;
+
+    if (survey->leader[0] == '\0') {
+        return;
+    }
+    survey_url(survey, "/v1/cluster/members?consistent", url);
+    client_response_init(&response);
+    client_fetch((const char *const[]){url}, 1, CLIENT_STATUS_TIMEOUT_MS, interrupts, &response);
+    json_t *members = reply_parse(&response);
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        for (uint32_t j = 0; j < survey->rows_count; j++) {
+            struct survey_row *row = &survey->rows[j];
+            if (row->why[0] != '\0' && row->id == reply_take_number(member, "id")) {
+                report_take(survey, row, member);
+            }
+        }
+    }
+    json_decref(members);
+    client_response_done(&response);
 }
 
 static void addresses_take(const struct nodes *nodes, struct survey *survey)
@@ -208,7 +281,7 @@ bool survey_begin_from(const struct cli *cli, const struct client_response *memb
     if (!rows_take(cli, members, ret)) {
         return false;
     }
-    nodes_ask(ret, client_no_interrupts);
+    nodes_ask(&cli->nodes, ret, client_no_interrupts);
     return true;
 }
 
@@ -244,7 +317,7 @@ bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPT
     client_call(&request, &response);
     (void)rows_take(cli, &response, &next);
     client_response_done(&response);
-    nodes_ask(&next, interrupts);
+    nodes_ask(&cli->nodes, &next, interrupts);
     if (!client_rest(interrupts, 0)) {
         return false;
     }

@@ -1,7 +1,8 @@
 /* survey.h -- the members as one node knows them, and what each says of itself.
  *
  * All are asked at once with a short timeout, so that dead nodes cost a second and not one for each. Who may
- * not list the members still gets the nodes that --addr names. Texts are safe to show.
+ * not list the members still gets the nodes that --addr names. A member that is not at its advertised address may be
+ * at an address of --addr, as with a published or forwarded port. Texts are safe to show.
  *
  * Thread: the main one.
  */
@@ -11,7 +12,11 @@
 #include "base/limits.h"
 #include "cli/cli.h"
 
-enum { SURVEY_ROWS_MAX = CLIENT_FETCHES_MAX - 1, SURVEY_URL_SIZE = NODES_URL_SIZE + 64 };
+enum { SURVEY_SILENT_MS = 2000 }; /* after which the leader has lost contact, as on the web page */
+enum {
+    SURVEY_ROWS_MAX = CLIENT_FETCHES_MAX - NODES_MAX - 1,
+    SURVEY_URL_SIZE = NODES_URL_SIZE + 64
+};
 
 #define SURVEY_DENIED \
     "Only the nodes of --addr are shown, since listing members needs operator:read; "
@@ -33,9 +38,10 @@ struct survey_row {
     char peer_address[RK_ADDRESS_SIZE_MAX + 1];
     char client_address[NODES_URL_SIZE];
     const char *scheme;
+    const char *route;   /* the URL in --addr that is used instead of client_address; NULL: none */
     char membership[16]; /* voter, learner, leaving; "": no member yet, or not known */
-    char role[32];
-    char why[256]; /* why nothing is known; "": the following are set */
+    char role[32];       /* if the member did not respond, this may be what the leader reports */
+    char why[256];       /* why nothing is known; "": the following are set */
     uint64_t term;
     uint64_t commit_index;
     uint64_t applied_index;
@@ -56,7 +62,8 @@ struct survey_row {
 struct survey {
     struct survey_row rows[SURVEY_ROWS_MAX]; /* by name */
     uint32_t rows_count;
-    uint64_t taken_ms; /* monotonic: when they were asked */
+    char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* according to a member with a route; "": none */
+    uint64_t taken_ms;                      /* monotonic: when they were asked */
     const char
         *denial; /* static: what to do, since the list of members was refused; NULL: it was not */
 };
@@ -72,6 +79,10 @@ bool survey_begin_from(const struct cli *cli, const struct client_response *memb
  * `interrupts` can be read, and nothing has changed. */
 bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPTS_MAX],
                     struct survey *survey);
+
+/* Through a forwarded port, the other members are usually out of reach although they are healthy. Gives them the
+ * roles that the leader reports. Does nothing unless a member was reached only through --addr. */
+void survey_ask_leader(struct survey *survey, const int interrupts[CLIENT_INTERRUPTS_MAX]);
 
 /* Where `path` is best asked: at the leader, else at any node that answered, else as --addr says. */
 void survey_url(const struct survey *survey, const char *path, char ret[SURVEY_URL_SIZE]);

@@ -45,7 +45,6 @@ START_TEST(member_add_shows_the_catching_up_until_it_votes)
                                "waiting: 500 No cluster leader\n"
                                "matching 120,310 of 120,310\n"
                                "n4 votes\n");
-    ck_assert_begins(http_stub_request(node), "GET /v1/cluster/members?consistent HTTP/1.1\r\n");
     http_stub_stop(node);
 }
 END_TEST

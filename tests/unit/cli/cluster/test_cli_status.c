@@ -1,4 +1,4 @@
-/* raftkv status --check: for health checks, which have two seconds and want one reason. */
+/* raftkv status: --check, which has two seconds and gives one reason, and members behind a forwarded port. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
@@ -55,8 +55,68 @@ START_TEST(check_does_not_wait_for_a_node_that_hangs)
 }
 END_TEST
 
+#define JSON_HEAD "HTTP/1.1 200 OK\r\n\r\n"
+#define MEMBER(id)                                                                              \
+    "{\"id\":" #id ",\"name\":\"n" #id "\",\"role\":\"voter\",\"client_address\":\"127.0.0.1:%" \
+    "u\"}"
+
+/* Starts member `id` of four, none of which is at its advertised address. The leader n2 has lost contact with n4. */
+static struct http_stub *forwarded_node_start(int id)
+{
+    static char members[512];
+    static char status[256];
+    static const struct http_stub_answer answers[] = {
+        {"/v1/cluster/members", members},
+        {"/v1/status/node", status},
+        {"/v1/cluster/members?consistent",
+         JSON_HEAD "[{\"id\":4,\"contact_age_ms\":9000},{\"id\":3,\"contact_age_ms\":5},"
+                   "{\"id\":2},{\"id\":1,\"contact_age_ms\":5}]"},
+        {"/v1/health/state/critical?stale", JSON_HEAD "[]"}};
+    const unsigned port = http_stub_port_unused();
+
+    (void)snprintf(members, sizeof(members),
+                   JSON_HEAD "[" MEMBER(1) "," MEMBER(2) "," MEMBER(3) "," MEMBER(4) "]", port,
+                   port, port, port);
+    (void)snprintf(status, sizeof(status),
+                   JSON_HEAD
+                   "{\"id\":%d,\"node\":\"n%d\",\"role\":\"%s\",\"term\":7,\"leader\":\"n2\"}",
+                   id, id, id == 2 ? "leader" : "follower");
+    struct http_stub *node = http_stub_start(answers, 4);
+    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u,127.0.0.1:%u", port, http_stub_port(node));
+    return node;
+}
+
+START_TEST(status_shows_the_members_through_a_forwarded_port)
+{
+    struct http_stub *node = forwarded_node_start(_i);
+    char row[64];
+
+    ck_assert_int_eq(RUN("status"), CLI_DONE);
+    for (int id = 1; id <= 3; id++) {
+        (void)snprintf(row, sizeof(row), "\nn%d    %-11s  %s ", id, id == 2 ? "leader" : "follower",
+                       id == _i ? "7" : "-");
+        ck_assert_contains(out_text, row);
+    }
+    ck_assert_contains(out_text, "\nn4    unreachable  - ");
+    http_stub_stop(node);
+}
+END_TEST
+
+START_TEST(top_reaches_the_leader_through_a_forwarded_port)
+{
+    struct http_stub *node = forwarded_node_start(2);
+
+    ck_assert_int_eq(RUN("top"), CLI_DONE);
+    ck_assert_contains(out_text, "n2    healthy");
+    ck_assert_contains(out_text, "n4 has not answered the leader for 9s");
+    http_stub_stop(node);
+}
+END_TEST
+
 void status_tests_add(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, status_shows_the_members_through_a_forwarded_port, 1, 4);
+    tcase_add_test(tcase, top_reaches_the_leader_through_a_forwarded_port);
     tcase_add_test(tcase, check_is_done_where_the_node_would_serve);
     tcase_add_test(tcase, check_says_in_one_line_why_not);
     tcase_add_test(tcase, check_does_not_wait_for_a_node_that_hangs);
