@@ -32,6 +32,7 @@ enum args_flag {
     ARGS_CHECK,
     ARGS_CLIENT,
     ARGS_CLUSTER_ID,
+    ARGS_COMMAND_TIMEOUT,
     ARGS_CONSISTENT,
     ARGS_DATA_DIR,
     ARGS_DAYS,
@@ -88,6 +89,7 @@ enum args_flag {
     ARGS_PORT,
     ARGS_PRISTINE,
     ARGS_RECURSE,
+    ARGS_REQUIRE_KEYS,
     ARGS_ROLE,
     ARGS_SANITIZE,
     ARGS_SELECTOR,
@@ -173,6 +175,7 @@ struct args {
     struct args_list files;                /* of ARGS_FILE */
     struct args_list checks;               /* of ARGS_HEALTH_CHECK */
     uint64_t interval_ms;                  /* of ARGS_INTERVAL */
+    uint64_t command_timeout_ms;           /* of ARGS_COMMAND_TIMEOUT */
     uint64_t kill_timeout_ms;              /* of ARGS_KILL_TIMEOUT */
     uint64_t for_ms;                       /* of ARGS_FOR */
     uint64_t debounce_ms;                  /* of ARGS_DEBOUNCE */

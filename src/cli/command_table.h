@@ -8,7 +8,7 @@
 #define ARGS_OF_INSTANCE                                                                     \
     ARGS_PORT, ARGS_ADDRESS, ARGS_TAG, ARGS_TAGS, ARGS_HEALTH_CHECK, ARGS_INTERVAL, ARGS_ID, \
         ARGS_NODE
-#define ARGS_OF_LISTING_WATCH ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT
+#define ARGS_OF_WATCH_COMMAND ARGS_DEBOUNCE, ARGS_COMMAND_TIMEOUT, ARGS_KILL_TIMEOUT
 
 #define ARGS_OF_SOURCE     ARGS_FROM_TOKEN_FILE, ARGS_FROM_CA, ARGS_FROM_CERT, ARGS_FROM_KEY
 #define ARGS_OF_GRANTS     ARGS_POLICY, ARGS_SERVICE_IDENTITY, ARGS_NODE_IDENTITY, ARGS_DESCRIPTION
@@ -99,11 +99,12 @@
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
-      ARGS_LIST(ARGS_OF_LISTING_WATCH, ARGS_ONCE, ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE,         \
-                ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT, ARGS_CACHE),      \
+      ARGS_LIST(ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT, ARGS_REQUIRE_KEYS, ARGS_ONCE,      \
+                ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE, ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, \
+                ARGS_VALIDATE_TIMEOUT, ARGS_CACHE),                                                \
       cmd_env,                                                                                     \
       "PREFIX [--once | --signal SIGNAL] [--upcase] [--sanitize] [--splay TIME] [--validate "      \
-      "COMMAND] [--cache FILE] -- COMMAND [ARGUMENT]...",                                          \
+      "COMMAND] [--cache FILE] [--require-keys] -- COMMAND [ARGUMENT]...",                         \
       "Run a command with the keys under PREFIX as environment variables, and restart the "        \
       "command when the keys change.")                                                             \
     X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE), cmd_help, "[COMMAND]",                          \
@@ -172,8 +173,8 @@
       "files.")                                                                                    \
     X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_kv_import, "[FILE | -] [-m TEXT]",        \
       "Import keys from a file created by `raftkv kv export`.")                                    \
-    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_LISTING_WATCH), cmd_kv_watch,            \
-      "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                                     \
+    X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_WATCH_COMMAND, ARGS_TIMEOUT),            \
+      cmd_kv_watch, "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                       \
       "Print each change to the keys that start with PREFIX, or run a command when they "          \
       "change.")                                                                                   \
     X("inspect", NULL, 0, 0, ARGS_LIST(ARGS_DATA_DIR, ARGS_OFFLINE), cmd_inspect,                  \
@@ -249,7 +250,8 @@
       "NAME --port N [--tag TAG]... [--check CHECK]... -- COMMAND [ARGUMENT]...",                  \
       "Run a command and keep it registered as a service instance until it exits.")                \
     X("service", "watch", 1, ARGS_WORDS_MAX,                                                       \
-      ARGS_LIST(ARGS_PASSING, ARGS_TAG, ARGS_TAGS, ARGS_OF_LISTING_WATCH), cmd_service_watch,      \
+      ARGS_LIST(ARGS_PASSING, ARGS_TAG, ARGS_TAGS, ARGS_OF_WATCH_COMMAND, ARGS_TIMEOUT),           \
+      cmd_service_watch,                                                                           \
       "NAME [--passing] [--tag TAG]... [[--debounce TIME] -- COMMAND [ARGUMENT]...]",              \
       "Print the instances of a service and each change to them, or run a command when they "      \
       "change.")                                                                                   \

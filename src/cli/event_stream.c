@@ -5,7 +5,9 @@
 #include "base/clock.h"
 #include "cli/entry.h"
 #include "cli/events.h"
+#include "cli/first_read.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 #include "cli/stream_rights.h"
 
 enum {
@@ -15,7 +17,7 @@ enum {
     STATUS_FAILED = 500,
     SILENCE_S = 20, /* a node gives a sign of life every 15 s */
     PAUSE_MS = 250,
-    DENIED_PAUSE_MS = 1000, /* until somebody corrects a policy */
+    DENIED_PAUSE_MS = 1000, /* until somebody corrects a policy, or restores a backup */
     VAIN_MS = 60 * 1000,    /* so long without any answer ends it */
 };
 
@@ -25,8 +27,10 @@ struct watch {
     const char *name; /* the prefix or service */
     bool json;
     struct stream_rights rights;
-    bool has_other_rights; /* the last response was not read for that reason */
-    bool lacks_right;      /* that was reported */
+    bool has_other_rights;                /* the last response was not read for that reason */
+    bool lacks_right;                     /* that was reported */
+    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* from which the events came; "": unknown */
+    bool awaits_restore;                  /* a different cluster responds, which was reported */
     struct events events;
     uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
     bool has_begun;           /* a node has answered once: from now on it is asked again */
@@ -80,10 +84,68 @@ static void on_event(void *context, const char *name, struct rk_bytes data)
     fflush(watch->cli->out);
 }
 
+static void url_make(struct rk_buf *url, const char *path, const char *name, const char *query)
+{
+    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
+    rk_buf_append_text(url, path);
+    client_append_key(url, name);
+    rk_buf_append_text(url, query);
+    rk_buf_append_byte(url, '\0');
+}
+
+static bool cluster_has_data(const struct watch *watch, const char *cluster)
+{
+    struct client_response response;
+    struct rk_buf url;
+
+    url_make(&url, watch->kind->listing_path, watch->name, watch->kind->listing_query);
+    client_response_init(&response);
+    if (rk_buf_status(&url) == RK_OK) {
+        client_call(&(struct client_request){.method = "GET",
+                                             .url = (const char *)url.data,
+                                             .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
+                    &response);
+    }
+    json_t *entries = reply_parse(&response);
+    const bool has_data = json_array_size(entries) > 0 && strcmp(response.cluster, cluster) == 0;
+    json_decref(entries);
+    client_response_done(&response);
+    rk_buf_done(&url);
+    return has_data;
+}
+
+/* After a response from a different cluster. Starting over while it is empty would look like a deletion. */
+static void cluster_check(struct watch *watch, const struct client_response *response)
+{
+    if (response->status == STATUS_OK && cluster_has_data(watch, response->cluster)) {
+        fprintf(watch->cli->err, "raftkv: %s: starting over with the data of a different cluster\n",
+                watch->kind->what);
+        memcpy(watch->cluster, response->cluster, sizeof(watch->cluster));
+        (void)snprintf(watch->events.last_id, sizeof(watch->events.last_id), "0");
+        watch->awaits_restore = false;
+        return;
+    }
+    if (!watch->awaits_restore) {
+        fprintf(watch->cli->err,
+                "raftkv: %s: a different cluster responds, which %s; paused until that cluster is "
+                "restored\n",
+                watch->kind->what, response->is_denied ? "denies access" : "has none of the data");
+    }
+    watch->awaits_restore = true;
+    client_skip_node();
+}
+
 static bool on_head(void *context, const struct client_response *response)
 {
     struct watch *watch = context;
 
+    if (client_is_other_cluster(response, watch->cluster)) {
+        return false;
+    }
+    if (response->cluster[0] != '\0') {
+        memcpy(watch->cluster, response->cluster, sizeof(watch->cluster));
+    }
+    watch->awaits_restore = false;
     watch->has_other_rights = !stream_rights_accept(&watch->rights, &response->readable);
     if (watch->lacks_right && !watch->has_other_rights) {
         fprintf(watch->cli->err, "raftkv: %s: permission is restored, resuming\n",
@@ -117,6 +179,7 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
 {
     struct watch *watch = context;
 
+    client_clear_deadline();
     watch->has_begun = true;
     if (events_take(&watch->events, bytes) != RK_OK) {
         fprintf(watch->cli->err, "raftkv: %s: an event is too large\n", watch->kind->what);
@@ -128,13 +191,12 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
 
 static bool may_come_back(struct watch *watch, const struct client_response *response)
 {
-    if (watch->has_begun && response->status == STATUS_FORBIDDEN) {
-        return response->lacks_right ||
+    if (response->status == STATUS_FORBIDDEN) {
+        return response->lacks_right || client_is_other_cluster(response, watch->cluster) ||
                credentials_may_be_rotating(&watch->cli->credentials, &watch->denied_since_ms);
     }
-    return watch->has_begun &&
-           (response->status == 0 || response->status == STATUS_OK ||
-            response->status == STATUS_BUSY || response->status == STATUS_FAILED);
+    return response->status == 0 || response->status == STATUS_OK ||
+           response->status == STATUS_BUSY || response->status == STATUS_FAILED;
 }
 
 /* One connection, to its end. Returns whether anything came. */
@@ -152,9 +214,16 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
     events_restart(&watch->events);
     watch->has_other_rights = false;
     client_stream(&stream, response);
+    if (client_is_other_cluster(response, watch->cluster)) {
+        cluster_check(watch, response);
+        return true;
+    }
     if (watch->has_other_rights) {
         rights_check(watch, response);
         return true;
+    }
+    if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->has_begun) {
+        response->status = 0; /* the first read broke off after its headers */
     }
     if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->is_over) {
         fprintf(watch->cli->err, "raftkv: %s: lost the connection to %s, reconnecting\n",
@@ -163,8 +232,9 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
     return response->status == STATUS_OK;
 }
 
-static enum cli_exit watch_run(struct watch *watch, const char *url)
+static enum cli_exit watch_run(struct watch *watch, const char *url, uint64_t timeout_ms)
 {
+    const uint64_t first_until_ms = first_read_begin(timeout_ms);
     uint64_t until_ms = rk_monotonic_ms() + VAIN_MS;
     bool goes_on = true;
 
@@ -175,16 +245,22 @@ static enum cli_exit watch_run(struct watch *watch, const char *url)
             until_ms = rk_monotonic_ms() + VAIN_MS;
             watch->denied_since_ms = 0;
         }
-        goes_on =
-            watch->is_over || (may_come_back(watch, &response) && rk_monotonic_ms() < until_ms);
+        if (watch->has_begun) {
+            goes_on =
+                watch->is_over || (may_come_back(watch, &response) && rk_monotonic_ms() < until_ms);
+        } else {
+            goes_on = first_read_may_retry(first_until_ms, &response) &&
+                      first_read_pause(first_until_ms, client_no_interrupts);
+        }
         if (!goes_on) {
             (void)cli_refused(watch->cli, watch->kind->what, &response);
         }
         client_response_done(&response);
-        if (goes_on && !watch->is_over) {
-            client_pause(watch->lacks_right ? DENIED_PAUSE_MS : PAUSE_MS);
+        if (goes_on && watch->has_begun && !watch->is_over) {
+            client_pause(watch->lacks_right || watch->awaits_restore ? DENIED_PAUSE_MS : PAUSE_MS);
         }
     }
+    client_clear_deadline();
     /* That the output failed is said of all commands alike. */
     return ferror(watch->cli->out) != 0 ? CLI_DONE : CLI_REFUSED;
 }
@@ -199,11 +275,7 @@ enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
                           .rights = {.is_of_service = kind->is_of_service}};
     struct rk_buf url;
 
-    rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(&url, kind->path);
-    client_append_key(&url, watch.name);
-    rk_buf_append_text(&url, kind->query);
-    rk_buf_append_byte(&url, '\0');
+    url_make(&url, kind->path, watch.name, kind->query);
     if (rk_buf_status(&url) != RK_OK) {
         fprintf(cli->err, "raftkv: the %s is too long\n", kind->operand);
         rk_buf_done(&url);
@@ -212,7 +284,7 @@ enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
     events_init(&watch.events);
     watch.events.on_event = on_event;
     watch.events.context = &watch;
-    const enum cli_exit result = watch_run(&watch, (const char *)url.data);
+    const enum cli_exit result = watch_run(&watch, (const char *)url.data, args->timeout_ms);
     events_done(&watch.events);
     stream_rights_done(&watch.rights);
     rk_buf_done(&url);

@@ -198,8 +198,8 @@ static const struct args_flag_row flags[] = {
      "Add the node as a non-voting member and return immediately."},
     {"timeout", "TIME", ARGS_TIMEOUT, FIELD(a_time, timeout_ms),
      "Maximum time to wait. The default is 5m for `member add` and `member replace`, and 1h for "
-     "`snapshot restore`. For `env`, `kv watch` and `service watch`, TIME is how long to retry if "
-     "the first read fails (default: no retry)."},
+     "`snapshot restore`. For `env`, `kv watch` and `service watch`, TIME limits the first read, "
+     "which is retried until then (default: no retry)."},
     {"ttl", "TIME", ARGS_TTL, FIELD(a_time, ttl_ms),
      "Time to live of the key (`kv put`), the session (`lock`) or the TTL check (`service run`). "
      "The default for `lock` and `service run` is 15s. If a lock holder dies, its lock stays held "
@@ -270,7 +270,12 @@ static const struct args_flag_row flags[] = {
     {"validate-timeout", "TIME", ARGS_VALIDATE_TIMEOUT, FIELD(a_time, validate_timeout_ms),
      "Reject the settings if their validation takes longer than TIME (default: 30s)."},
     {"cache", "FILE", ARGS_CACHE, FIELD(a_cache_file, cache),
-     "Save the accepted settings in FILE, and start with them if the cluster is unavailable."},
+     "Save the accepted settings in FILE, and start with them if the cluster is unavailable or "
+     "not yet restored."},
+    {"require-keys", NULL, ARGS_REQUIRE_KEYS, NO_VALUE,
+     "Treat a prefix without keys as an error: do not start or restart the command."},
+    {"command-timeout", "TIME", ARGS_COMMAND_TIMEOUT, FIELD(a_time, command_timeout_ms),
+     "Stop a run of the command that takes longer than TIME, and retry it (default: no limit)."},
     {"kill-timeout", "TIME", ARGS_KILL_TIMEOUT, FIELD(a_time, kill_timeout_ms),
      "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s)."},
     {"from", "SOURCE", ARGS_FROM, FIELD(a_source, from),

@@ -31,21 +31,41 @@ static bool settings_validate(struct env *env)
     return is_valid;
 }
 
+/* There is no listing if the keys came from the cache. */
+static void cache_save(struct env *env)
+{
+    if (env->cache.path != NULL && env->keys.listing.size > 0) {
+        env_cache_save(&env->cache, rk_buf_bytes(&env->keys.listing), env->keys.cluster);
+    }
+}
+
+/* After a restore, the same settings come from another cluster. The cache must name that cluster, or else a
+ * deletion there would look like a missing restore at the next start. */
+static void cache_follow_cluster(struct env *env)
+{
+    if (strcmp(env->cache.cluster, env->keys.cluster) != 0 && env->keys.changes == 0 &&
+        json_equal(env->latest.by_name, env->accepted.by_name)) {
+        cache_save(env);
+    }
+}
+
 /* Makes the latest variables those of the command, if they pass validation. */
 static bool settings_accept(struct env *env)
 {
-    if (json_array_size(env->keys.entries) == 0) {
-        fprintf(env->child.cli->err, "raftkv: env: there are no keys under \"%s\"\n", env->prefix);
+    const bool is_empty = json_array_size(env->keys.entries) == 0;
+    const bool lacks_keys =
+        args_has(env->args, ARGS_REQUIRE_KEYS) && json_object_size(env->latest.by_name) == 0;
+
+    if (is_empty || lacks_keys) {
+        fprintf(env->child.cli->err, "raftkv: env: there are no %skeys under \"%s\"\n",
+                is_empty ? "" : "usable ", env->prefix);
     }
-    if (!settings_validate(env)) {
+    if (lacks_keys || !settings_validate(env)) {
         return false;
     }
     json_decref(env->accepted.by_name);
     env->accepted.by_name = json_incref(env->latest.by_name);
-    /* There is no listing if the keys came from the cache. */
-    if (env->cache.path != NULL && env->keys.listing.size > 0) {
-        env_cache_save(&env->cache, rk_buf_bytes(&env->keys.listing));
-    }
+    cache_save(env);
     return true;
 }
 
@@ -98,6 +118,7 @@ static bool splay_wait(struct env *env)
 static bool change_await(struct env *env)
 {
     while (command_continues(env)) {
+        cache_follow_cluster(env);
         if (!listing_watch_next(&env->keys) || !settings_are_new(env) || !splay_wait(env)) {
             continue;
         }
@@ -156,20 +177,28 @@ static int command_keep(struct env *env)
     return CLI_REFUSED;
 }
 
-/* Reads the keys, from the cache only during an outage. Returns CLI_DONE, or the status to exit with. */
+/* Reads the keys. The cache replaces them only during an outage, or if a different cluster has none of its keys.
+ * Returns CLI_DONE, or the status to exit with. */
 static int keys_begin(struct env *env)
 {
     const int status = listing_watch_begin(&env->keys);
 
-    if (status != CLI_REFUSED || env->cache.path == NULL || !listing_watch_is_outage(&env->keys)) {
+    if (env->cache.path == NULL || (status != CLI_DONE && status != CLI_REFUSED)) {
         return status;
     }
     json_t *cached = env_cache_load(&env->cache);
-    if (cached == NULL) {
-        return CLI_REFUSED;
+    const bool is_outage = status == CLI_REFUSED && listing_watch_is_outage(&env->keys);
+    const bool uses_cache =
+        cached != NULL &&
+        (is_outage || listing_watch_is_foreign(&env->keys, cached, env->cache.cluster));
+    if (uses_cache) {
+        listing_watch_assume(&env->keys, cached, env->cache.cluster);
     }
-    listing_watch_assume(&env->keys, cached);
-    return CLI_DONE;
+    if (uses_cache || is_outage) {
+        env_cache_report(&env->cache);
+    }
+    json_decref(cached);
+    return uses_cache ? CLI_DONE : status;
 }
 
 static int first_settings_run(struct env *env)
@@ -189,7 +218,7 @@ static int first_settings_run(struct env *env)
 static enum cli_exit env_run(struct env *env)
 {
     listing_watch_init(&env->keys, &env->child, env->args,
-                       (struct listing_source){.name = env->prefix});
+                       (struct listing_source){.name = env->prefix, .has_fixed_names = true});
     const int begun = keys_begin(env);
     const int status = begun == CLI_DONE ? first_settings_run(env) : begun;
 

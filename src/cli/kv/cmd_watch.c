@@ -18,9 +18,11 @@ enum cli_exit cmd_kv_watch(struct cli *cli, const struct args *args)
                                              .operand = "prefix",
                                              .path = "/v1/watch/",
                                              .query = "",
+                                             .listing_path = "/v1/kv/",
+                                             .listing_query = "?keys&limit=1",
                                              .cells_append = key_cells_append};
 
-    if (args->words_count > 3 || args_has(args, ARGS_OF_LISTING_WATCH)) {
+    if (args->words_count > 3 || args_has(args, ARGS_OF_WATCH_COMMAND)) {
         return watch_handler_run(cli, args, (struct listing_source){.name = args->words[2]});
     }
     return event_stream_print(cli, args, &keys);

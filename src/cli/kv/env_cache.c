@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
-#include "cli/client.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 #include "storage/files.h"
 
 /* The file is a JSON object that begins with these bytes. */
@@ -58,7 +58,8 @@ static bool contents_write(const struct env_cache *cache, int fd, struct rk_byte
         return false;
     }
     prefix_encode(cache, &prefix);
-    fprintf(file, "%s\"Prefix\":\"%s\",\"Keys\":", magic, (const char *)prefix.data);
+    fprintf(file, "%s\"Prefix\":\"%s\",\"Cluster\":\"%s\",\"Keys\":", magic,
+            (const char *)prefix.data, cache->cluster);
     rk_buf_done(&prefix);
     output_bytes(file, listing);
     fputs("}\n", file);
@@ -89,10 +90,10 @@ static const char *file_replace(const struct env_cache *cache, struct rk_bytes l
     return files_sync_directory_of(cache->path) ? NULL : strerror(errno);
 }
 
-void env_cache_save(const struct env_cache *cache, struct rk_bytes listing)
+void env_cache_save(struct env_cache *cache, struct rk_bytes listing, const char *cluster)
 {
+    (void)snprintf(cache->cluster, sizeof(cache->cluster), "%s", cluster);
     const char *failure = file_replace(cache, listing);
-
     if (failure != NULL) {
         fprintf(cache->err, "raftkv: env: cannot write the cache %s: %s\n", cache->path, failure);
     }
@@ -141,22 +142,30 @@ static const char *file_load(const struct env_cache *cache, json_t **ret, uint64
     return failure;
 }
 
-json_t *env_cache_load(const struct env_cache *cache)
+json_t *env_cache_load(struct env_cache *cache)
 {
     json_t *contents = NULL;
     json_t *keys = NULL;
-    uint64_t age_s = 0;
-    const char *failure = file_load(cache, &contents, &age_s);
 
-    if (failure != NULL) {
-        fprintf(cache->err, "raftkv: env: cannot use the cache %s: %s\n", cache->path, failure);
-    } else {
-        char age[OUTPUT_DURATION_SIZE];
-        output_duration(age_s, age);
-        fprintf(cache->err, "raftkv: env: using the keys that were cached in %s %s ago\n",
-                cache->path, age);
+    cache->failure = file_load(cache, &contents, &cache->age_s);
+    if (cache->failure == NULL) {
+        reply_take_text(contents, "Cluster", cache->cluster, sizeof(cache->cluster));
         keys = json_incref(json_object_get(contents, "Keys"));
     }
     json_decref(contents);
     return keys;
+}
+
+void env_cache_report(const struct env_cache *cache)
+{
+    char age[OUTPUT_DURATION_SIZE];
+
+    if (cache->failure != NULL) {
+        fprintf(cache->err, "raftkv: env: cannot use the cache %s: %s\n", cache->path,
+                cache->failure);
+        return;
+    }
+    output_duration(cache->age_s, age);
+    fprintf(cache->err, "raftkv: env: using the keys that were cached in %s %s ago\n", cache->path,
+            age);
 }

@@ -62,14 +62,23 @@ bool child_has_ended(const struct child *child)
     return guard_has_ended(&child->guard);
 }
 
+bool child_wait_until(struct child *child, uint64_t until_ms)
+{
+    for (uint64_t now_ms = rk_boottime_ms(); now_ms < until_ms; now_ms = rk_boottime_ms()) {
+        (void)client_rest(child->interrupts, until_ms - now_ms);
+        child_signals_pass(child);
+        if (child_has_ended(child)) {
+            return true;
+        }
+    }
+    return child_has_ended(child);
+}
+
 int child_wait(struct child *child)
 {
     struct guard_report report;
 
-    do {
-        (void)client_rest(child->interrupts, UINT64_MAX);
-        child_signals_pass(child);
-    } while (!child_has_ended(child));
+    (void)child_wait_until(child, UINT64_MAX);
     child->interrupts[1] = 0;
     if (guard_end(&child->guard, &report) != RK_OK) {
         failure_say(child, "the supervisor process was killed");

@@ -35,6 +35,8 @@ RK_MUST_USE bool child_start(struct child *child);
 /* True from child_start() until child_wait() returns. */
 bool child_is_started(const struct child *child);
 bool child_has_ended(const struct child *child);
+/* Passes signals on until it has ended, or until `until_ms` (rk_boottime_ms()). Returns whether it has ended. */
+bool child_wait_until(struct child *child, uint64_t until_ms);
 /* Passes signals on until it has ended. Returns its status as a shell says it; CLI_REFUSED, with that said,
  * when its guard was killed. */
 int child_wait(struct child *child);

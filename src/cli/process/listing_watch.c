@@ -4,7 +4,9 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/min.h"
 #include "base/text/parse.h"
+#include "cli/first_read.h"
 #include "cli/readable.h"
 
 enum {
@@ -36,7 +38,7 @@ void listing_watch_done(struct listing_watch *watch)
     client_response_done(&watch->answer);
 }
 
-static void url_make(const struct listing_watch *watch, bool is_blocking, struct rk_buf *url)
+static void url_make(const struct listing_watch *watch, uint32_t wait_ms, struct rk_buf *url)
 {
     const struct listing_source *source = &watch->source;
     const char *query = source->is_of_service ? source->query : "?recurse";
@@ -45,24 +47,23 @@ static void url_make(const struct listing_watch *watch, bool is_blocking, struct
     rk_buf_append_text(url, source->is_of_service ? "/v1/health/service/" : "/v1/kv/");
     client_append_key(url, source->name);
     rk_buf_append_text(url, query);
-    if (is_blocking) {
+    if (wait_ms > 0) {
         rk_buf_append_text(url, *query == '\0' ? "?index=" : "&index=");
         rk_buf_append_u64(url, watch->index);
         rk_buf_append_text(url, "&wait=");
-        rk_duration_append(WAIT_MS, url);
+        rk_duration_append(wait_ms, url);
     }
     rk_buf_append_byte(url, '\0');
     RK_ASSERT(rk_buf_status(url) == RK_OK);
 }
 
-static void ask(struct listing_watch *watch, bool is_blocking)
+static void ask(struct listing_watch *watch, uint32_t wait_ms)
 {
-    struct client_request request = {.method = "GET",
-                                     .timeout_ms = ANSWER_MS + (is_blocking ? WAIT_MS : 0),
-                                     .is_blocking = is_blocking};
+    struct client_request request = {
+        .method = "GET", .timeout_ms = ANSWER_MS + wait_ms, .is_blocking = wait_ms > 0};
     struct rk_buf url;
 
-    url_make(watch, is_blocking, &url);
+    url_make(watch, wait_ms, &url);
     request.url = (const char *)url.data;
     memcpy(request.interrupts, watch->child->interrupts, sizeof(request.interrupts));
     client_call(&request, &watch->answer);
@@ -131,6 +132,55 @@ static bool missing_are_deleted(struct listing_watch *watch, const json_t *entri
     return are_deleted;
 }
 
+static bool share_a_name(const struct listing_watch *watch, const json_t *left, const json_t *right)
+{
+    json_t *left_names = names_of(watch, left);
+    json_t *right_names = names_of(watch, right);
+    const size_t count = json_object_size(left_names) + json_object_size(right_names);
+
+    (void)json_object_update(left_names, right_names);
+    const bool share = json_object_size(left_names) < count;
+    json_decref(left_names);
+    json_decref(right_names);
+    return share;
+}
+
+/* Whether the response may come from a cluster other than the one from which `kept` was read. A node of an older
+ * version names no cluster, but within one cluster the index of a listing never falls. */
+static bool may_be_other_cluster(const struct listing_watch *watch, const json_t *kept,
+                                 const char *cluster)
+{
+    if (watch->answer.cluster[0] != '\0') {
+        return strcmp(watch->answer.cluster, cluster) != 0;
+    }
+    for (size_t i = 0; i < json_array_size(kept); i++) {
+        const json_t *entry = json_array_get(kept, i);
+        const json_t *item =
+            watch->source.is_of_service ? json_object_get(entry, "Service") : entry;
+        if (json_number_value(json_object_get(item, "ModifyIndex")) > (double)watch->answer.index) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether replacing `kept` with the listing `now` of the last response would lose data that nobody deleted. */
+static bool would_lose(const struct listing_watch *watch, const json_t *kept, const char *cluster,
+                       const json_t *now)
+{
+    if (json_array_size(kept) == 0 || !may_be_other_cluster(watch, kept, cluster)) {
+        return false;
+    }
+    return watch->source.has_fixed_names ? !share_a_name(watch, kept, now)
+                                         : json_array_size(now) == 0;
+}
+
+/* The tokens of a new cluster come with the restore too. */
+static bool is_denied_by_other_cluster(const struct listing_watch *watch, const char *cluster)
+{
+    return watch->answer.is_denied && client_is_other_cluster(&watch->answer, cluster);
+}
+
 enum update { UPDATE_TAKEN, UPDATE_OUTDATED, UPDATE_FAILED };
 
 /* Numbers as reals: flags may be past what an integer of jansson's holds. */
@@ -139,7 +189,9 @@ static enum update listing_replace(struct listing_watch *watch, struct rk_bytes 
     json_t *entries = json_loadb((const char *)text.data, text.size,
                                  JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 
-    if (!json_is_array(entries)) {
+    watch->is_foreign =
+        json_is_array(entries) && would_lose(watch, watch->entries, watch->cluster, entries);
+    if (!json_is_array(entries) || watch->is_foreign) {
         json_decref(entries);
         return UPDATE_FAILED;
     }
@@ -164,10 +216,14 @@ static struct rk_bytes listing_of(const struct client_response *answer)
     return answer->status == STATUS_OK ? rk_buf_bytes(&answer->body) : (struct rk_bytes){.size = 0};
 }
 
-static bool listing_read(struct listing_watch *watch, bool is_blocking)
+/* With `wait_ms`, the request is a blocking query. */
+static bool listing_read(struct listing_watch *watch, uint32_t wait_ms)
 {
-    ask(watch, is_blocking);
-    if (!readable_require(watch->child->cli, watch->source.name, &watch->answer)) {
+    ask(watch, wait_ms);
+    const bool is_readable =
+        readable_require(watch->child->cli, watch->source.name, &watch->answer);
+    watch->is_foreign = is_denied_by_other_cluster(watch, watch->cluster);
+    if (!is_readable || watch->is_foreign) {
         return false;
     }
     const struct rk_bytes text = listing_of(&watch->answer);
@@ -178,6 +234,9 @@ static bool listing_read(struct listing_watch *watch, bool is_blocking)
     if (update == UPDATE_TAKEN) {
         watch->index = watch->answer.index;
         watch->readable = watch->answer.readable;
+    }
+    if (update == UPDATE_TAKEN && watch->answer.cluster[0] != '\0') {
+        memcpy(watch->cluster, watch->answer.cluster, sizeof(watch->cluster));
     }
     return update != UPDATE_FAILED;
 }
@@ -195,6 +254,19 @@ static void outage_note(struct listing_watch *watch, bool is_read)
                 subject);
         watch->is_failing = false;
         watch->is_denied = false;
+        watch->was_foreign = false;
+    } else if (!is_read && watch->is_foreign) {
+        if (!watch->was_foreign || watch->is_denied != watch->answer.is_denied) {
+            fprintf(child->cli->err,
+                    "raftkv: %s: %s belongs to a different cluster, which %s; keeping the last "
+                    "known %s until that cluster is restored\n",
+                    child->command.what, watch->answer.node,
+                    watch->answer.is_denied ? "denies access" : "has none of the data", subject);
+        }
+        watch->is_failing = true;
+        watch->is_denied = watch->answer.is_denied;
+        watch->was_foreign = true;
+        client_skip_node();
     } else if (!is_read && is_news && client_rest(child->interrupts, 0)) {
         (void)snprintf(what, sizeof(what), "%s: cannot read the %s, retrying", child->command.what,
                        subject);
@@ -206,14 +278,14 @@ static void outage_note(struct listing_watch *watch, bool is_read)
 
 static bool first_read(struct listing_watch *watch)
 {
-    const uint64_t until_ms = rk_boottime_ms() + watch->timeout_ms;
+    const uint64_t until_ms = first_read_begin(watch->timeout_ms);
 
-    while (!listing_read(watch, false)) {
-        if (!client_may_pass(&watch->answer) || rk_boottime_ms() >= until_ms) {
+    while (!listing_read(watch, 0)) {
+        if (!first_read_may_retry(until_ms, &watch->answer)) {
             return false;
         }
         outage_note(watch, false);
-        if (!client_rest(watch->child->interrupts, RETRY_MS)) {
+        if (!first_read_pause(until_ms, watch->child->interrupts)) {
             return false;
         }
     }
@@ -227,6 +299,7 @@ int listing_watch_begin(struct listing_watch *watch)
     struct child *child = watch->child;
     const bool is_read = first_read(watch);
 
+    client_clear_deadline();
     watch->changes = 0;
     if (child_signal_take(child)) {
         return child_signal_status(child);
@@ -240,10 +313,24 @@ bool listing_watch_is_outage(const struct listing_watch *watch)
     return client_may_pass(&watch->answer) && watch->answer.node[0] != '\0';
 }
 
-void listing_watch_assume(struct listing_watch *watch, json_t *entries)
+bool listing_watch_is_foreign(const struct listing_watch *watch, const json_t *entries,
+                              const char *cluster)
 {
+    return watch->entries != NULL ? would_lose(watch, entries, cluster, watch->entries)
+                                  : is_denied_by_other_cluster(watch, cluster);
+}
+
+void listing_watch_assume(struct listing_watch *watch, json_t *entries, const char *cluster)
+{
+    watch->is_foreign = listing_watch_is_foreign(watch, entries, cluster);
+    if (watch->is_foreign) {
+        outage_note(watch, false);
+    }
     json_decref(watch->entries);
-    watch->entries = entries;
+    watch->entries = json_incref(entries);
+    rk_buf_reset(&watch->listing);
+    watch->readable = (struct client_readable){.extent = CLIENT_READS_UNKNOWN};
+    (void)snprintf(watch->cluster, sizeof(watch->cluster), "%s", cluster);
     watch->is_failing = true;
 }
 
@@ -256,19 +343,21 @@ static uint64_t rest_ms(const struct listing_watch *watch)
 }
 
 /* After an outage no index is named: a cluster that was made anew counts from the start. */
-bool listing_watch_next(struct listing_watch *watch)
+bool listing_watch_next_within(struct listing_watch *watch, uint64_t wait_ms)
 {
     const uint32_t before = watch->changes;
+    const bool blocks = before == 0 && !watch->is_failing;
 
     if (!client_rest(watch->child->interrupts, rest_ms(watch))) {
         return false;
     }
-    const bool is_read = listing_read(watch, before == 0 && !watch->is_failing);
+    const bool is_read = listing_read(watch, blocks ? (uint32_t)rk_min_u64(wait_ms, WAIT_MS) : 0);
     const bool is_due =
         is_read && before > 0 && (watch->changes == before || before >= DEBOUNCES_MAX);
     if (is_read) {
         watch->denied_since_ms = 0;
     } else if (watch->ends_at_denial && watch->answer.is_denied && !watch->answer.lacks_right &&
+               !watch->is_foreign &&
                !credentials_may_be_rotating(&watch->child->cli->credentials,
                                             &watch->denied_since_ms)) {
         watch->has_ended = true;
@@ -279,7 +368,12 @@ bool listing_watch_next(struct listing_watch *watch)
     return is_due;
 }
 
+bool listing_watch_next(struct listing_watch *watch)
+{
+    return listing_watch_next_within(watch, WAIT_MS);
+}
+
 void listing_watch_refresh(struct listing_watch *watch)
 {
-    outage_note(watch, listing_read(watch, false));
+    outage_note(watch, listing_read(watch, 0));
 }

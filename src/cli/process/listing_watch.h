@@ -2,7 +2,8 @@
  * that depends on it.
  *
  * Each listing is one state of the store, so a command never sees half a transaction. A listing that lacks an entry
- * because the token may no longer read it counts as an outage, and the last listing stays.
+ * because the token may no longer read it counts as an outage, and the last listing stays. So does a response from a
+ * different cluster that has none of the entries, such as a new cluster whose backup is not yet restored.
  *
  * Thread: the main one. Memory: listing_watch_done() frees.
  */
@@ -17,6 +18,8 @@ struct listing_source {
     const char *name;  /* a key prefix or a service, at most RK_KEY_SIZE_MAX bytes */
     const char *query; /* of a service: "" or "?..." with the filters, percent-encoded */
     bool is_of_service;
+    /* The entries have fixed names, so a different cluster must have one of them. Otherwise any entry will do. */
+    bool has_fixed_names;
 };
 
 struct listing_watch {
@@ -27,13 +30,16 @@ struct listing_watch {
     struct rk_buf listing; /* the last that was read: a JSON array, as the node wrote it */
     json_t *entries;       /* the same, parsed */
     uint64_t index;        /* of that listing */
-    struct client_readable readable; /* likewise */
-    uint32_t changes;                /* reads that found a change, since one was reported */
-    uint64_t denied_since_ms;        /* see credentials_may_be_rotating() */
-    bool is_failing;                 /* that was said */
-    bool is_denied;                  /* what was said was a refusal of token or certificate */
-    bool ends_at_denial;             /* set by the caller: rejected credentials end the watch */
-    bool has_ended;                  /* they did; the caller reports `answer` */
+    struct client_readable readable;      /* likewise */
+    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* likewise; "": unknown */
+    uint32_t changes;                     /* reads that found a change, since one was reported */
+    uint64_t denied_since_ms;             /* see credentials_may_be_rotating() */
+    bool is_failing;                      /* that was said */
+    bool is_denied;                       /* what was said was a refusal of token or certificate */
+    bool is_foreign;     /* `answer` is from a different cluster, and was not used */
+    bool was_foreign;    /* that was reported */
+    bool ends_at_denial; /* set by the caller: rejected credentials end the watch */
+    bool has_ended;      /* they did; the caller reports `answer` */
     struct client_response answer;
 };
 
@@ -42,19 +48,27 @@ void listing_watch_init(struct listing_watch *watch, struct child *child, const 
                         struct listing_source source);
 void listing_watch_done(struct listing_watch *watch);
 
-/* Reads the first listing; while no node can serve it tries on for --timeout. Returns CLI_DONE, or the status
+/* Reads the first listing; while no node can serve it tries on for --timeout, also if nodes hang. Returns CLI_DONE, or the status
  * to end with: CLI_REFUSED, with the reason said, or that of a signal. */
 int listing_watch_begin(struct listing_watch *watch);
 
 /* Whether listing_watch_begin() failed because no node could serve, and not because one refused the request. */
 bool listing_watch_is_outage(const struct listing_watch *watch);
 
-/* After such an outage, continues as if `entries` had been read. Takes over the reference. */
-void listing_watch_assume(struct listing_watch *watch, json_t *entries);
+/* After listing_watch_begin(): whether a cluster other than `cluster` ("": unknown) responded, and either has none
+ * of `entries` or rejected the token. */
+bool listing_watch_is_foreign(const struct listing_watch *watch, const json_t *entries,
+                              const char *cluster);
+
+/* In either case, continues as if `entries` had been read from `cluster`. Takes a reference. */
+void listing_watch_assume(struct listing_watch *watch, json_t *entries, const char *cluster);
 
 /* Waits for a while, at most until an interrupt. True: the listing has changed, and has then been the same
  * for the debounce time, or has gone on changing for ten of them. An outage is said, and waited out. */
 bool listing_watch_next(struct listing_watch *watch);
+
+/* Like listing_watch_next(), but asks the node to hold a blocking query for at most `wait_ms`. */
+bool listing_watch_next_within(struct listing_watch *watch, uint64_t wait_ms);
 
 /* Reads the listing now; if that fails, the last one stays. */
 void listing_watch_refresh(struct listing_watch *watch);

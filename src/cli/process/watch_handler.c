@@ -6,13 +6,26 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/limits.h"
+#include "base/min.h"
 
 enum {
+    TIMED_OUT = -1,
     NOT_EXECUTABLE = 126,
     NOT_FOUND = 127,
+    BACKOFF_MIN_MS = 1000,
+    BACKOFF_MAX_MS = 30 * 1000,
     /* Leaves room in the URL for a fully escaped name and the blocking parameters. */
     QUERY_SIZE_MAX = CLIENT_URL_SIZE_MAX - (3 * RK_KEY_SIZE_MAX) - 128,
+};
+
+struct handler {
+    struct listing_watch *watch;
+    uint64_t timeout_ms; /* of one run; 0: none */
+    json_t *handled;     /* the essence of the instances of the last run */
+    uint64_t backoff_ms; /* 0: the last run succeeded */
+    uint64_t retry_ms;   /* when a failed run is repeated; UINT64_MAX: never */
 };
 
 /* A file in memory: a pipe would block on a command that does not read it. -1: none, which is said. */
@@ -41,28 +54,6 @@ static void index_export(uint64_t index)
     (void)setenv("RAFTKV_INDEX", text, 1);
 }
 
-static int handler_run(const struct listing_watch *watch)
-{
-    struct child *child = watch->child;
-
-    index_export(watch->index);
-    child->command.input = input_open(watch);
-    if (child->command.input < 0) {
-        return NOT_EXECUTABLE;
-    }
-    const bool is_started = child_start(child);
-    (void)close(child->command.input);
-    return is_started ? child_wait(child) : NOT_EXECUTABLE;
-}
-
-static void status_say(const struct child *child, int status)
-{
-    if (status != 0 && child->signal == 0) {
-        fprintf(child->cli->err, "raftkv: %s: %s ended with status %d\n", child->command.what,
-                child->command.argv[0], status);
-    }
-}
-
 /* The instances without the fields that change while an instance stays the same. The output of a check
  * may differ in every run, which is no reason to reload a proxy. */
 static json_t *instances_essence(const json_t *entries)
@@ -82,36 +73,101 @@ static json_t *instances_essence(const json_t *entries)
     return instances;
 }
 
-/* Whether a changed listing needs a run. *handled is the essence of the instances of the last run. */
-static bool needs_run(const struct listing_watch *watch, json_t **handled)
+/* Returns the exit status of the command, or TIMED_OUT. */
+static int command_run(const struct handler *handler)
 {
-    if (!watch->source.is_of_service) {
+    struct child *child = handler->watch->child;
+
+    index_export(handler->watch->index);
+    child->command.input = input_open(handler->watch);
+    if (child->command.input < 0) {
+        return NOT_EXECUTABLE;
+    }
+    const bool is_started = child_start(child);
+    (void)close(child->command.input);
+    if (!is_started) {
+        return NOT_EXECUTABLE;
+    }
+    /* A command that was told to stop has its --kill-timeout. */
+    if (handler->timeout_ms == 0 ||
+        child_wait_until(child, rk_boottime_ms() + handler->timeout_ms) ||
+        child->stop_signal == SIGTERM) {
+        return child_wait(child);
+    }
+    child_send(child, SIGTERM);
+    (void)child_wait(child);
+    return TIMED_OUT;
+}
+
+/* Records the outcome of a run, and schedules a retry if it failed. */
+static void run_record(struct handler *handler, int status)
+{
+    const struct listing_watch *watch = handler->watch;
+    const struct child *child = watch->child;
+    char outcome[32] = "timed out";
+
+    json_decref(handler->handled);
+    handler->handled = watch->source.is_of_service ? instances_essence(watch->entries) : NULL;
+    if (status == 0 || child->signal != 0) {
+        handler->backoff_ms = 0;
+        handler->retry_ms = UINT64_MAX;
+        return;
+    }
+    handler->backoff_ms = handler->backoff_ms == 0
+                              ? BACKOFF_MIN_MS
+                              : rk_min_u64(2 * handler->backoff_ms, BACKOFF_MAX_MS);
+    handler->retry_ms = rk_boottime_ms() + handler->backoff_ms;
+    if (status != TIMED_OUT) {
+        (void)snprintf(outcome, sizeof(outcome), "ended with status %d", status);
+    }
+    fprintf(child->cli->err, "raftkv: %s: %s %s; retrying in %llus\n", child->command.what,
+            child->command.argv[0], outcome, (unsigned long long)(handler->backoff_ms / 1000));
+}
+
+/* Whether a changed listing needs a run. */
+static bool needs_run(const struct handler *handler)
+{
+    if (!handler->watch->source.is_of_service) {
         return true;
     }
-    json_t *now = instances_essence(watch->entries);
-    const bool differs = !json_equal(now, *handled);
-    json_decref(*handled);
-    *handled = now;
+    json_t *now = instances_essence(handler->watch->entries);
+    const bool differs = !json_equal(now, handler->handled);
+    json_decref(now);
     return differs;
 }
 
-static int changes_follow(struct listing_watch *watch)
+/* Waits for a while. Returns whether the command must run. A retry does not cut a debounce short, but it does
+ * happen during an outage: the last listing is still newer than what the command last handled. */
+static bool run_await(const struct handler *handler)
+{
+    struct listing_watch *watch = handler->watch;
+    const uint64_t now_ms = rk_boottime_ms();
+    const uint64_t wait_ms = handler->retry_ms > now_ms ? handler->retry_ms - now_ms : 0;
+
+    if (listing_watch_next_within(watch, wait_ms) && needs_run(handler)) {
+        return true;
+    }
+    return rk_boottime_ms() >= handler->retry_ms && (watch->changes == 0 || watch->is_failing) &&
+           !watch->has_ended && client_rest(watch->child->interrupts, 0);
+}
+
+static int changes_follow(struct listing_watch *watch, const struct args *args)
 {
     struct child *child = watch->child;
-    const int first = handler_run(watch);
+    struct handler handler = {.watch = watch, .timeout_ms = args->command_timeout_ms};
+    const int first = command_run(&handler);
 
     if (first == NOT_EXECUTABLE || first == NOT_FOUND) {
         return first;
     }
-    status_say(child, first);
-    json_t *handled = watch->source.is_of_service ? instances_essence(watch->entries) : NULL;
+    run_record(&handler, first);
     watch->ends_at_denial = true;
     while (!watch->has_ended && child->signal == 0 && !child_signal_take(child)) {
-        if (listing_watch_next(watch) && needs_run(watch, &handled)) {
-            status_say(child, handler_run(watch));
+        if (run_await(&handler)) {
+            run_record(&handler, command_run(&handler));
         }
     }
-    json_decref(handled);
+    json_decref(handler.handled);
     return watch->has_ended ? (int)cli_refused(child->cli, child->command.what, &watch->answer)
                             : child_signal_status(child);
 }
@@ -123,7 +179,7 @@ static enum cli_exit watch_run(struct child *child, const struct args *args,
 
     listing_watch_init(&watch, child, args, source);
     const int begun = listing_watch_begin(&watch);
-    const int status = begun == CLI_DONE ? changes_follow(&watch) : begun;
+    const int status = begun == CLI_DONE ? changes_follow(&watch, args) : begun;
     listing_watch_done(&watch);
     return child_close(child, status);
 }

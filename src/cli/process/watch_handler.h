@@ -1,5 +1,6 @@
 /* watch_handler.h -- `raftkv kv watch` and `raftkv service watch` with a command: runs the command at once and after
  * changes, one run at a time, with the listing as JSON on its standard input and its index in RAFTKV_INDEX.
+ * A run that fails or exceeds --command-timeout is retried with exponential backoff.
  *
  * Thread: the main one.
  */

@@ -195,15 +195,18 @@ static void event_cells_append(struct rk_buf *line, const json_t *data)
 enum cli_exit cmd_service_watch(struct cli *cli, const struct args *args)
 {
     struct rk_buf query;
+    const char *filters = query_make(cli, args, &query);
     const struct event_stream stream = {.what = "service watch",
                                         .operand = "name",
                                         .path = "/v1/watch-service/",
-                                        .query = query_make(cli, args, &query),
+                                        .query = filters,
+                                        .listing_path = "/v1/health/service/",
+                                        .listing_query = filters,
                                         .is_of_service = true,
                                         .cells_append = event_cells_append};
     const struct listing_source source = {
         .name = args->words[2], .query = stream.query, .is_of_service = true};
-    const bool has_command = args->words_count > 3 || args_has(args, ARGS_OF_LISTING_WATCH);
+    const bool has_command = args->words_count > 3 || args_has(args, ARGS_OF_WATCH_COMMAND);
     enum cli_exit result = CLI_USAGE;
 
     if (stream.query != NULL) {

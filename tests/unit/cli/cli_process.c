@@ -166,10 +166,21 @@ void node_expect_silence(int time_ms)
                   errors_read());
 }
 
+void node_send(const char *text)
+{
+    (void)send(connection, text, strlen(text), MSG_NOSIGNAL);
+}
+
 void node_answer(const char *answer)
 {
-    (void)send(connection, answer, strlen(answer), MSG_NOSIGNAL);
+    node_send(answer);
     (void)close(connection);
+}
+
+/* The process has a copy of the descriptor, so closing it would not be enough. */
+void node_close(void)
+{
+    ck_assert_int_eq(shutdown(listener, SHUT_RDWR), 0);
 }
 
 void node_serve(const char *start, const char *answer)

@@ -30,8 +30,12 @@ const char *node_expect(const char *start);
 const char *node_expect_after(const char *skipped, const char *start);
 /* Fails if a request arrives within `time_ms`. */
 void node_expect_silence(int time_ms);
+/* Sends part of a response and keeps the connection open. */
+void node_send(const char *text);
 /* "" closes the connection without a word. */
 void node_answer(const char *answer);
+/* Refuses all further connections. */
+void node_close(void);
 /* node_expect() and node_answer(). */
 void node_serve(const char *start, const char *answer);
 

@@ -414,7 +414,9 @@ END_TEST
 #define WEB "GET /v1/health/service/web?passing"
 #define INSTANCE(node, output) \
     "{\"Node\":{\"Node\":\"" node "\"},\"Checks\":[{\"Output\":\"" output "\"}]}"
-#define WATCH_WEB "service", "watch", "web", "--passing", "--debounce=1ms", "--", "cat"
+#define WATCH_WEB_WITH(...) \
+    "service", "watch", "web", "--passing", "--debounce=1ms", "--", __VA_ARGS__
+#define WATCH_WEB WATCH_WEB_WITH("cat")
 
 START_TEST(service_watch_runs_the_command_unless_only_check_output_changes)
 {
@@ -452,10 +454,17 @@ START_TEST(service_watch_keeps_an_instance_that_has_become_hidden)
 }
 END_TEST
 
-START_TEST(watch_runs_the_command_for_each_state_though_it_fails)
+#define WATCH_APP "kv", "watch", "app/", "--debounce=1ms"
+
+static void watch_end(void)
 {
-    START("kv", "watch", "app/", "--debounce=1ms", "--", "sh", "-c",
-          "echo $RAFTKV_INDEX; cat; exit 3");
+    process_signal(SIGINT);
+    ck_assert_int_eq(process_end(), 128 + SIGINT);
+}
+
+START_TEST(watch_runs_the_command_for_each_state)
+{
+    START(WATCH_APP, "--", "sh", "-c", "echo $RAFTKV_INDEX; cat");
     begin();
     process_prints("[" A1 "]\n");
     node_serve(WAIT(1), KEYS(2, A1));
@@ -463,9 +472,95 @@ START_TEST(watch_runs_the_command_for_each_state_though_it_fails)
     node_serve(READ, NO_KEYS);
     process_prints("9\n[]\n");
     (void)node_expect(WAIT(9));
-    process_signal(SIGINT);
-    ck_assert_int_eq(process_end(), 128 + SIGINT);
-    ck_assert_contains(err_text, "sh ended with status 3");
+    watch_end();
+}
+END_TEST
+
+/* Responds to every read with `answer`, until a blocking query shows that no retry is pending. */
+static void serve_until_success(const char *answer)
+{
+    while (strstr(node_expect("GET /v1/"), "wait=20s") == NULL) {
+        node_answer(answer);
+    }
+}
+
+/* The shell counts its runs in a file that has no name. */
+static void run_counter_open(void)
+{
+    ck_assert_int_eq(dup2(fileno(tmpfile()), 9), 9);
+}
+
+#define COUNT_RUN "echo >&9; run=$(wc -l </dev/fd/9); echo $run; "
+
+static const char fails_once[] = COUNT_RUN "[ $run = 2 ] && cat";
+static const char fails_twice[] = COUNT_RUN "[ $run = 3 ] || exit 7";
+
+START_TEST(watch_retries_a_failed_command_with_backoff)
+{
+    const uint64_t start_ms = rk_boottime_ms();
+
+    run_counter_open();
+    START(WATCH_APP, "--", "sh", "-c", fails_twice);
+    begin();
+    serve_until_success(KEYS(1, A1));
+    process_prints("2\n3\n");
+    ck_assert_uint_ge(rk_boottime_ms() - start_ms, 3000);
+    watch_end();
+    ck_assert_str_eq(err_text, "raftkv: kv watch: sh ended with status 7; retrying in 1s\n"
+                               "raftkv: kv watch: sh ended with status 7; retrying in 2s\n");
+}
+END_TEST
+
+START_TEST(watch_retries_a_failed_command_during_an_outage)
+{
+    run_counter_open();
+    START(WATCH_WEB_WITH("sh", "-c", fails_once));
+    node_serve(WEB " ", KEYS(1, INSTANCE("a", "")));
+    node_close();
+    process_prints("1\n2\n[" INSTANCE("a", "") "]\n");
+    watch_end();
+}
+END_TEST
+
+/* The first run exits with status 0 when it is stopped, or has to be killed. */
+static const char *const hanging_runs[] = {
+    COUNT_RUN "[ $run != 1 ] || { trap 'exit 0' TERM; tail -f /dev/null; }",
+    COUNT_RUN "[ $run != 1 ] || { trap '' TERM; tail -f /dev/null; }"};
+
+START_TEST(watch_stops_and_retries_a_command_that_exceeds_its_limit)
+{
+    run_counter_open();
+    START(WATCH_APP, "--command-timeout=1s", "--kill-timeout=100ms", "--", "sh", "-c",
+          hanging_runs[_i]);
+    begin();
+    serve_until_success(KEYS(1, A1));
+    process_prints("2\n");
+    watch_end();
+    ck_assert_contains(err_text, "sh timed out; retrying in 1s");
+}
+END_TEST
+
+START_TEST(env_that_requires_keys_starts_nothing_without_them)
+{
+    START(ENV, "--require-keys", SERVER);
+    node_serve(READ, _i == 0 ? NO_KEYS : KEYS(1, KEY("", "")));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "keys under \"app/\"");
+}
+END_TEST
+
+START_TEST(env_that_requires_keys_keeps_running_without_them)
+{
+    START(ENV, "--require-keys", SERVER);
+    begin();
+    node_serve(WAIT(1), NO_KEYS);
+    node_serve(READ, NO_KEYS);
+    node_serve(WAIT(9), KEYS(10, A2));
+    node_serve(READ, KEYS(10, A2));
+    node_serve(READ, KEYS(10, A2));
+    process_prints("2\n");
+    server_end();
+    ck_assert_contains(err_text, "the settings at index 9 were rejected");
 }
 END_TEST
 
@@ -515,7 +610,12 @@ void env_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, env_starts_from_the_cache_in_an_outage_and_catches_up, 0, 2);
     tcase_add_loop_test(tcase, env_does_not_start_from_the_cache_otherwise, 0,
                         sizeof(unusable) / sizeof(unusable[0]));
-    tcase_add_test(tcase, watch_runs_the_command_for_each_state_though_it_fails);
+    tcase_add_test(tcase, watch_runs_the_command_for_each_state);
+    tcase_add_test(tcase, watch_retries_a_failed_command_with_backoff);
+    tcase_add_test(tcase, watch_retries_a_failed_command_during_an_outage);
+    tcase_add_loop_test(tcase, watch_stops_and_retries_a_command_that_exceeds_its_limit, 0, 2);
+    tcase_add_loop_test(tcase, env_that_requires_keys_starts_nothing_without_them, 0, 2);
+    tcase_add_test(tcase, env_that_requires_keys_keeps_running_without_them);
     tcase_add_test(tcase, watch_ends_when_there_is_no_such_command);
     tcase_add_test(tcase, watch_takes_a_lone_word_behind_dashes_for_the_prefix);
 }
