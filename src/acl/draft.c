@@ -1,6 +1,7 @@
 #include "acl/draft.h"
 
 #include "acl/rights.h"
+#include "base/ascii.h"
 #include "base/heap.h"
 #include "base/text/json_read.h"
 
@@ -32,12 +33,16 @@ static bool unquote(struct acl_draft *draft, struct rk_bytes word, struct rk_byt
     return true;
 }
 
+/* Consul ignores the case of every keyword. */
 static bool spells(struct rk_bytes word, const char *stem, const char *suffix)
 {
     const size_t size = strlen(stem);
+    bool is_equal = word.size == size + strlen(suffix);
 
-    return word.size == size + strlen(suffix) && memcmp(word.data, stem, size) == 0 &&
-           memcmp(word.data + size, suffix, word.size - size) == 0;
+    for (size_t i = 0; is_equal && i < word.size; i++) {
+        is_equal = rk_ascii_lower(word.data[i]) == (uint8_t)(i < size ? stem[i] : suffix[i - size]);
+    }
+    return is_equal;
 }
 
 bool acl_draft_resource(struct acl_draft *draft, struct rk_bytes word)
@@ -46,6 +51,13 @@ bool acl_draft_resource(struct acl_draft *draft, struct rk_bytes word)
 
     if (!unquote(draft, word, &plain)) {
         return false;
+    }
+    /* Consul 1.17 to 1.19 have these rules for the workloads of their service mesh. They are written like service
+     * rules, and cover nothing that RaftKV stores. */
+    draft->is_ignored = spells(plain, "identity", "") || spells(plain, "identity", "_prefix");
+    if (draft->is_ignored) {
+        draft->open = (struct acl_rule){.resource = ACL_SERVICE};
+        return true;
     }
     for (enum acl_resource it = ACL_KEY; it < ACL_RESOURCES_COUNT; it++) {
         const bool is_prefix = it < ACL_ACL && spells(plain, acl_resource_text(it), "_prefix");
@@ -142,6 +154,9 @@ bool acl_draft_add(struct acl_draft *draft, struct rk_bytes word)
 
     if (draft->open.level == ACL_NO_RULE) {
         return acl_draft_fail(draft, word, "the rule has no policy");
+    }
+    if (draft->is_ignored) {
+        return true;
     }
     if (behind > 0 && acl_rule_compare(place, &draft->open) == 0) {
         place->level = place->level > draft->open.level ? place->level : draft->open.level;

@@ -12,6 +12,7 @@ struct acl_draft {
     struct rk_bytes text;
     struct acl_fault fault;
     struct acl_rule open; /* the rule that is being read */
+    bool is_ignored;      /* the open rule is checked, but not added */
     struct acl_rule sorted[ACL_RULES_MAX];
     uint32_t count;
     struct rk_buf words; /* without their escapes; in `room`, so they never move */
