@@ -7062,8 +7062,8 @@ components:
           items:
             type: object
           description: |
-            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `name`, and
-            optional `Datacenters`.
+            Each has a `TemplateName` and optional `Datacenters`. `builtin/service` and `builtin/node` also need
+            `TemplateVariables` with a `name`. `builtin/dns`, `builtin/nomad-client` and `builtin/nomad-server` do not.
         AuthMethod:
           type: string
           description: The auth method that created the token. A request can set this field only with `keep-id`.
@@ -7163,8 +7163,8 @@ components:
           items:
             type: object
           description: |
-            Each has a `TemplateName` of `builtin/service` or `builtin/node`, `TemplateVariables` with a `name`, and
-            optional `Datacenters`.
+            Each has a `TemplateName` and optional `Datacenters`. `builtin/service` and `builtin/node` also need
+            `TemplateVariables` with a `name`. `builtin/dns`, `builtin/nomad-client` and `builtin/nomad-server` do not.
         Hash:
           type: string
         CreateIndex:

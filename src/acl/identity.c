@@ -77,17 +77,47 @@ static void append_write_rule(struct rk_buf *text, const char *resource, struct 
     rk_buf_append_text(text, "\" { policy = \"write\" }\n");
 }
 
+#define ON_ALL(resource, level) resource "_prefix \"\" { policy = \"" level "\" }\n"
+
 /* These are the rules of Consul's synthetic policies. */
 static void append_rules(struct rk_buf *text, const struct acl_identity *identity)
 {
-    if (identity->kind == ACL_NODE_IDENTITY || identity->kind == ACL_NODE_TEMPLATE) {
-        append_write_rule(text, "node", identity->name, "");
-    } else {
+    switch (identity->kind) {
+    case ACL_SERVICE_IDENTITY:
+    case ACL_SERVICE_TEMPLATE:
         append_write_rule(text, "service", identity->name, "");
         append_write_rule(text, "service", identity->name, "-sidecar-proxy");
-        rk_buf_append_text(text, "node_prefix \"\" { policy = \"read\" }\n");
+        rk_buf_append_text(text, ON_ALL("node", "read") ON_ALL("service", "read"));
+        break;
+    case ACL_NODE_IDENTITY:
+    case ACL_NODE_TEMPLATE:
+        append_write_rule(text, "node", identity->name, "");
+        rk_buf_append_text(text, ON_ALL("service", "read"));
+        break;
+    case ACL_DNS_TEMPLATE:
+        rk_buf_append_text(text, ON_ALL("node", "read") ON_ALL("service", "read"));
+        rk_buf_append_text(text, ON_ALL("query", "read"));
+        break;
+    case ACL_NOMAD_SERVER_TEMPLATE:
+        rk_buf_append_text(text, ON_ALL("agent", "read") ON_ALL("node", "read"));
+        rk_buf_append_text(text, ON_ALL("service", "write") "acl = \"write\"\n");
+        break;
+    case ACL_NOMAD_CLIENT_TEMPLATE:
+        rk_buf_append_text(text, ON_ALL("agent", "read") ON_ALL("node", "read"));
+        rk_buf_append_text(text, ON_ALL("service", "write") ON_ALL("key", "read"));
+        break;
     }
-    rk_buf_append_text(text, "service_prefix \"\" { policy = \"read\" }\n");
+}
+
+bool acl_identities_have_fixed_rules(struct rk_bytes list)
+{
+    struct acl_identity identity;
+    bool has = false;
+
+    while (!has && acl_identity_next(&list, &identity)) {
+        has = acl_identity_has_fixed_rules(identity.kind);
+    }
+    return has;
 }
 
 void acl_identities_compile(struct rk_bytes list, struct rk_bytes datacenter,

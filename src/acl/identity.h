@@ -16,12 +16,17 @@ enum {
     ACL_DATACENTERS_SIZE_MAX = 1024,
 };
 
-/* Values on disk. A templated policy grants the same rules as the identity, but clients see it in another field. */
+/* Values on disk. The first two templated policies grant the same rules as the identities, but clients see them in
+ * another field. */
 enum acl_identity_kind {
     ACL_SERVICE_IDENTITY = 1,
     ACL_NODE_IDENTITY = 2,
     ACL_SERVICE_TEMPLATE = 3,
     ACL_NODE_TEMPLATE = 4,
+    /* These have fixed rules, so their name may be empty. They need feature level 9. */
+    ACL_DNS_TEMPLATE = 5,
+    ACL_NOMAD_SERVER_TEMPLATE = 6,
+    ACL_NOMAD_CLIENT_TEMPLATE = 7,
 };
 
 struct acl_identity {
@@ -30,12 +35,19 @@ struct acl_identity {
     struct rk_bytes datacenters; /* a list of at most ACL_DATACENTERS_SIZE_MAX bytes */
 };
 
+static inline bool acl_identity_has_fixed_rules(enum acl_identity_kind kind)
+{
+    return kind >= ACL_DNS_TEMPLATE;
+}
+
 /* Lowercase letters and digits, with '-' and '_' allowed between them. */
 bool acl_identity_name_is_valid(struct rk_bytes name);
 /* Appends an identity with a valid name, unless the list has an equal one. Returns false if the list is full. */
 RK_MUST_USE bool acl_identity_add(struct rk_buf *list, const struct acl_identity *identity);
 /* Takes the first identity off *list. Returns false at the end. */
 bool acl_identity_next(struct rk_bytes *list, struct acl_identity *ret);
+/* Whether any identity of the list has fixed rules. */
+bool acl_identities_have_fixed_rules(struct rk_bytes list);
 /* Appends the compiled rules that a list from acl_identity_add() grants in the datacenter. */
 void acl_identities_compile(struct rk_bytes list, struct rk_bytes datacenter,
                             struct rk_buf *compiled);

@@ -68,6 +68,7 @@
     X(SM_COMMAND_ACL_DELETE, 40, sm_kind_acl_delete)                         \
     X(SM_COMMAND_ACL_PUT_BASIC, 51, sm_kind_acl_put_basic)                   \
     X(SM_COMMAND_ACL_PUT, 52, sm_kind_acl_put)                               \
+    X(SM_COMMAND_ACL_PUT_TEMPLATED, 100, sm_kind_acl_put_templated)          \
     X(SM_COMMAND_ACL_REMOVE, 53, sm_kind_acl_remove)                         \
     X(SM_COMMAND_ACL_LOGIN, 54, sm_kind_acl_login)                           \
     X(SM_COMMAND_ACL_PURGE, 55, sm_kind_acl_purge)                           \
@@ -465,6 +466,7 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
  *   ACL_LOGIN       creates a token of an auth method, and needs no ACL token
  *   ACL_REMOVE      deletes any object. An auth method takes its binding rules with it and invalidates its tokens.
  *                   A token may remove itself without acl:write.
+ * ACL_PUT_TEMPLATED is ACL_PUT for a token or role with a templated policy of feature level 9.
  * Rejections: SM_KEY_MISSING (the object to update or its auth method does not exist), SM_KEY_EXISTS (the ID, name
  * or secret is in use), SM_TOO_MANY_SERVICES (the table is full). A bootstrap is rejected with SM_STALE_INDEX, and
  * the index of the last bootstrap in modify_index. */

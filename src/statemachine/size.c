@@ -218,6 +218,7 @@ static void decode(struct rk_bytes bytes, struct sm_command *ret)
     case SM_COMMAND_ACL_SET:                   \
     case SM_COMMAND_ACL_DELETE:                \
     case SM_COMMAND_ACL_PUT_BASIC:             \
+    case SM_COMMAND_ACL_PUT_TEMPLATED:         \
     case SM_COMMAND_ACL_PUT:                   \
     case SM_COMMAND_ACL_REMOVE:                \
     case SM_COMMAND_ACL_PURGE:                 \

@@ -20,7 +20,8 @@ export const nameOf = (item) => visible(item.Name || item.Description) || 'No de
 
 /** @param {AclItem} item */
 function templatesOf({ TemplatedPolicies = [] }) {
-  return TemplatedPolicies.map((one) => `${one.TemplateName}: ${one.TemplateVariables.name}`);
+  return TemplatedPolicies.map(({ TemplateName, TemplateVariables }) => (
+    TemplateVariables ? `${TemplateName}: ${TemplateVariables.name}` : TemplateName));
 }
 
 /** @param {AclItem} item */

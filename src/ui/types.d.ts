@@ -45,7 +45,7 @@ interface AclItem {
   ID?: string; AccessorID?: string; Name?: string; Description: string; ModifyIndex?: number;
   Rules?: string; Datacenters?: string[]; Policies?: AclLink[]; Roles?: AclLink[];
   ServiceIdentities?: { ServiceName: string }[]; NodeIdentities?: { NodeName: string }[];
-  TemplatedPolicies?: { TemplateName: string; TemplateVariables: { name: string } }[];
+  TemplatedPolicies?: { TemplateName: string; TemplateVariables?: { name: string } }[];
   CreateTime?: string; ExpirationTime?: string; AuthMethod?: string;
 }
 

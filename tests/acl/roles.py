@@ -166,7 +166,7 @@ def test_mistakes_are_named():
         (500, "invalid name", "token", {"ServiceIdentities": [7]}),
         (500, "missing the datacenter", "token", {"NodeIdentities": [{"NodeName": "a"}]}),
         (400, "32 entries in total", "token", {"ServiceIdentities": many, "NodeIdentities": node}),
-        (400, '"builtin/dns"', "token", {"TemplatedPolicies": [{"TemplateName": "builtin/dns"}]}),
+        (400, '"builtin/other"', "token", {"TemplatedPolicies": [{"TemplateName": "builtin/other"}]}),
         (500, "disallowed outside of Login", "token", {"AuthMethod": "x"}),
         (400, "not a valid UUID", "token", {"SecretID": "word"}),
         (400, "at most 512 bytes", "token?keep-id", {"SecretID": "anonymous"}),

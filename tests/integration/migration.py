@@ -222,6 +222,21 @@ def fields_are_copied_or_listed():
     migrate_without_writes(3, path, says=["modern/none: RaftKV stores one port", "its NamespaceRules"])
 
 
+def rules_and_templates_of_current_consul_are_copied():
+    names = ["builtin/dns", "builtin/nomad-client", "builtin/nomad-server"]
+    rules = 'identity_prefix "" { policy = "read" intentions = "read" } key_prefix "" { policy = "Read" }'
+    path = snapshot(
+        *((TOKEN, {"AccessorID": uuid(80 + i), "SecretID": name, "TemplatedPolicies": [
+            {"TemplateID": uuid(i), "TemplateName": name, "TemplateVariables": {"Name": ""}}]})
+          for i, name in enumerate(names)),
+        (TOKEN, {"AccessorID": uuid(83), "SecretID": "reader", "Policies": [{"ID": uuid(84)}]}),
+        (POLICY, {"ID": uuid(84), "Name": "builtin/global-read-only", "Rules": rules}))
+    migrate(0, path)
+    assert all("db" in call("GET", "catalog/services", token=name)[1] for name in names)
+    assert call("GET", "kv/own", token="reader")[0] == 200
+    migrate_without_writes(0, path)
+
+
 def bad_command_lines_are_rejected():
     migrate(2, SNAPSHOT, "--follow", says=["need a URL"])
     migrate(2, source.url, "--follow", "--dry-run", says=["cannot be combined"])
@@ -645,7 +660,7 @@ GROUPS = {
                  second_run_writes_nothing, schema_violation_names_key_position_and_rule,
                  differences_need_overwrite, other_secret_is_a_difference,
                  other_namespaces_and_partitions_of_a_snapshot_are_listed, fields_are_copied_or_listed,
-                 bad_command_lines_are_rejected],
+                 rules_and_templates_of_current_consul_are_copied, bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
              legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
              templated_policy_in_the_spelling_of_a_snapshot_is_verified,

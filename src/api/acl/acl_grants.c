@@ -4,14 +4,23 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
+#include "api/warning.h"
 
 /* Parses one element of the array `member`. */
 typedef bool element_parser(struct acl_form *form, const struct rk_json_value *element);
 
-static const char service_template[] = "builtin/service";
-static const char service_template_id[] = "00000000-0000-0000-0000-000000000003";
-static const char node_template[] = "builtin/node";
-static const char node_template_id[] = "00000000-0000-0000-0000-000000000004";
+static const struct {
+    const char *name;
+    const char *id;
+} templates[] = {
+    [ACL_SERVICE_TEMPLATE] = {"builtin/service", "00000000-0000-0000-0000-000000000003"},
+    [ACL_NODE_TEMPLATE] = {"builtin/node", "00000000-0000-0000-0000-000000000004"},
+    [ACL_DNS_TEMPLATE] = {"builtin/dns", "00000000-0000-0000-0000-000000000005"},
+    [ACL_NOMAD_SERVER_TEMPLATE] = {"builtin/nomad-server", "00000000-0000-0000-0000-000000000006"},
+    [ACL_NOMAD_CLIENT_TEMPLATE] = {"builtin/nomad-client", "00000000-0000-0000-0000-000000000009"},
+};
+#define FIRST_TEMPLATE ACL_SERVICE_TEMPLATE
+#define LAST_TEMPLATE  ACL_NOMAD_CLIENT_TEMPLATE
 
 static bool array_take(struct acl_form *form, const char *member, element_parser *parse)
 {
@@ -78,8 +87,12 @@ static bool identity_add(struct acl_form *form, enum acl_identity_kind kind,
     char word[ACL_WORD_SIZE];
     const struct acl_identity identity = {
         .kind = kind, .name = extra_bytes(acl_word_of(name, word)), .datacenters = datacenters};
+    const bool is_fixed = acl_identity_has_fixed_rules(kind);
 
-    if (!acl_identity_name_is_valid(identity.name)) {
+    if (is_fixed && identity.name.size > 0) {
+        warning_add(form->call, "a name does not limit builtin/dns or the builtin/nomad templates");
+    }
+    if ((!is_fixed || identity.name.size > 0) && !acl_identity_name_is_valid(identity.name)) {
         (void)acl_form_fault(form, is_node ? "Node identity " : "Service identity ");
         answer_append_quoted(&form->response->body, word);
         rk_buf_append_text(&form->response->body,
@@ -135,15 +148,17 @@ static bool template_take(struct acl_form *form, const struct rk_json_value *obj
     const struct rk_json_value variables = record_pick(object, "TemplateVariables", NULL);
     const struct rk_json_value name = record_pick(&variables, "Name", NULL);
     char word[ACL_WORD_SIZE];
-    const bool is_service = strcmp(acl_word_of(&template, word), service_template) == 0;
 
     (void)record_pick(object, "TemplateID", NULL); /* Consul derives it from the name */
-    if (is_service || strcmp(word, node_template) == 0) {
-        return scoped_identity_add(form, is_service ? ACL_SERVICE_TEMPLATE : ACL_NODE_TEMPLATE,
-                                   &name, object);
+    (void)acl_word_of(&template, word);
+    for (enum acl_identity_kind kind = FIRST_TEMPLATE; kind <= LAST_TEMPLATE; kind++) {
+        if (strcmp(word, templates[kind].name) == 0) {
+            return scoped_identity_add(form, kind, &name, object);
+        }
     }
     (void)record_fault(form->response, "TemplatedPolicies",
-                       "supports only builtin/service and builtin/node, not ");
+                       "supports only builtin/service, builtin/node, builtin/dns, "
+                       "builtin/nomad-client and builtin/nomad-server, not ");
     answer_append_quoted(&form->response->body, word);
     return false;
 }
@@ -213,9 +228,10 @@ static void identity_render(struct rk_json *json, struct acl_identity identity)
             catalog_member_bytes(json, "Datacenter", datacenter);
         }
     } else {
-        const bool is_node = identity.kind == ACL_NODE_TEMPLATE;
-        rk_json_member_text(json, "TemplateID", is_node ? node_template_id : service_template_id);
-        rk_json_member_text(json, "TemplateName", is_node ? node_template : service_template);
+        rk_json_member_text(json, "TemplateID", templates[identity.kind].id);
+        rk_json_member_text(json, "TemplateName", templates[identity.kind].name);
+    }
+    if (identity.kind >= FIRST_TEMPLATE && identity.name.size > 0) {
         rk_json_name(json, "TemplateVariables");
         rk_json_object_begin(json);
         catalog_member_bytes(json, "name", identity.name); /* lower case, as in Consul */
@@ -264,6 +280,5 @@ void acl_grants_render(struct rk_json *json, const struct omap_node *rows,
     identities_render(json, "ServiceIdentities", identities, ACL_SERVICE_IDENTITY,
                       ACL_SERVICE_IDENTITY);
     identities_render(json, "NodeIdentities", identities, ACL_NODE_IDENTITY, ACL_NODE_IDENTITY);
-    identities_render(json, "TemplatedPolicies", identities, ACL_SERVICE_TEMPLATE,
-                      ACL_NODE_TEMPLATE);
+    identities_render(json, "TemplatedPolicies", identities, FIRST_TEMPLATE, LAST_TEMPLATE);
 }

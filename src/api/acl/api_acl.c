@@ -1,6 +1,7 @@
 /* Bootstrap, and changes of ACL objects. They begin at a fresh root, so a name means what it means now. */
 #include "api/acl/api_acl.h"
 
+#include "acl/identity.h"
 #include "api/acl/acl_auth.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
@@ -89,6 +90,11 @@ static enum api_action form_propose(struct acl_form *form, enum sm_command_type 
 /* Chooses the oldest command that suffices, so that ordinary writes do not raise the feature level. */
 static enum sm_command_type put_type(const struct sm_root *root, const struct acl_item *item)
 {
+    /* An older member would enforce these rules, but omit them from its responses and drop them in an update. */
+    if ((item->table == ACL_TOKENS || item->table == ACL_ROLES) &&
+        acl_identities_have_fixed_rules(item->fields[ACL_IDENTITIES])) {
+        return SM_COMMAND_ACL_PUT_TEMPLATED;
+    }
     if (!acl_is_basic(item)) {
         return SM_COMMAND_ACL_PUT;
     }

@@ -233,6 +233,7 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     case SM_COMMAND_ACL_DELETE:
     case SM_COMMAND_ACL_PUT_BASIC:
     case SM_COMMAND_ACL_PUT:
+    case SM_COMMAND_ACL_PUT_TEMPLATED:
     case SM_COMMAND_ACL_REMOVE:
         return is_logout(auth, command) || may_write(auth, ACL_ACL, nothing);
         CASES_WITHOUT_TOKEN

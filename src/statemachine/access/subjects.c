@@ -95,7 +95,8 @@ static struct rk_bytes event_name(struct rk_bytes record)
 /* The name in the audit log must not depend on the feature level. */
 static const char *acl_operation(enum sm_command_type type, const char *name)
 {
-    if (type == SM_COMMAND_ACL_PUT_BASIC || type == SM_COMMAND_ACL_PUT) {
+    if (type == SM_COMMAND_ACL_PUT_BASIC || type == SM_COMMAND_ACL_PUT ||
+        type == SM_COMMAND_ACL_PUT_TEMPLATED) {
         return "acl-set";
     }
     return type == SM_COMMAND_ACL_REMOVE ? "acl-delete" : name;
@@ -190,6 +191,7 @@ static void command_add(struct rk_buf *texts, const char *what, const struct sm_
     case SM_COMMAND_ACL_DELETE:
     case SM_COMMAND_ACL_PUT_BASIC:
     case SM_COMMAND_ACL_PUT:
+    case SM_COMMAND_ACL_PUT_TEMPLATED:
     case SM_COMMAND_ACL_REMOVE:
         id_add(texts, acl_operation(it->type, what), &it->acl.id, nothing);
         break;

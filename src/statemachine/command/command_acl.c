@@ -49,7 +49,8 @@ static bool is_legal(enum sm_command_type type, const struct sm_command_acl *it)
         return it->table == ACL_TOKENS && it->index == 0 &&
                item.fields[ACL_TOKEN_METHOD_ID].size > 0;
     }
-    return type == SM_COMMAND_ACL_PUT || acl_is_basic(&item);
+    return type == SM_COMMAND_ACL_PUT || type == SM_COMMAND_ACL_PUT_TEMPLATED ||
+           acl_is_basic(&item);
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
@@ -266,6 +267,7 @@ const struct sm_command_kind sm_kind_acl_delete = {KIND("acl-delete", 4, delete_
 const struct sm_command_kind sm_kind_acl_put_basic = {KIND("acl-put-basic", 6, put_apply),
                                                       .fallback = SM_COMMAND_ACL_SET};
 const struct sm_command_kind sm_kind_acl_put = {KIND("acl-put", 6, put_apply)};
+const struct sm_command_kind sm_kind_acl_put_templated = {KIND("acl-put-templated", 9, put_apply)};
 const struct sm_command_kind sm_kind_acl_login = {KIND("acl-login", 6, put_apply)};
 const struct sm_command_kind sm_kind_acl_remove = {KIND("acl-remove", 6, delete_apply)};
 

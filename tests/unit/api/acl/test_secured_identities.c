@@ -1,0 +1,137 @@
+/* The rights that identities and templated policies grant, and where they are valid. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/frame.h"
+#include "statemachine/feature.h"
+#include "support/run.h"
+#include "unit/api/acl/secured_api.h"
+
+#define ACCESSOR "acce5502-0000-4000-8000-000000000000"
+#define IDS      "'AccessorID':'" ACCESSOR "'"
+
+/* Lists the token's rights on `name`, such as "key:read acl:write ". */
+static const char *rights_on(const char *name)
+{
+    static char text[256];
+    const struct rk_bytes bytes = {.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)};
+    struct acl_rights rights;
+    struct rk_uuid accessor;
+    size_t size = 0;
+
+    ck_assert(rk_uuid_parse(ACCESSOR, &accessor) == RK_OK);
+    ck_assert(acl_rights_of(sm_registry(harness.sm).rows, accessor, false, &rights));
+    text[0] = '\0';
+    for (enum acl_resource resource = ACL_KEY; resource < ACL_RESOURCES_COUNT; resource++) {
+        const struct rk_bytes on = resource < ACL_ACL ? bytes : (struct rk_bytes){.size = 0};
+        if (acl_allows(&rights, resource, on, ACL_READ)) {
+            size += (size_t)snprintf(
+                text + size, sizeof(text) - size, "%s:%s ", acl_resource_text(resource),
+                acl_allows(&rights, resource, on, ACL_WRITE) ? "write" : "read");
+        }
+    }
+    return text;
+}
+
+static uint32_t level_of_last_write(void)
+{
+    return feature_level_of_command(rk_frame_body(rk_buf_bytes(&secured.frame)));
+}
+
+/* The cluster's datacenter is dc1. */
+static const struct {
+    const char *list;
+    bool is_valid;
+} datacenters[] = {
+    {"'dc1','far'", true},   {"'far','dc1'", true},  {"'far','dc1','near'", true},
+    {"'far','near'", false}, {"'dc','dc11'", false}, {"", true},
+};
+
+START_TEST(identity_is_valid_if_any_of_its_datacenters_matches)
+{
+    secured_do("PUT acl/token",
+               formatted("{" IDS ",'ServiceIdentities':[{'ServiceName':'web','Datacenters':[%s]}],"
+                         "'TemplatedPolicies':[{'TemplateName':'builtin/node',"
+                         "'TemplateVariables':{'name':'box'},'Datacenters':[%s]}]}",
+                         datacenters[_i].list, datacenters[_i].list));
+    ck_assert_str_eq(rights_on("web"), datacenters[_i].is_valid ? "service:write node:read " : "");
+    ck_assert_str_eq(rights_on("box"), datacenters[_i].is_valid ? "service:read node:write " : "");
+}
+END_TEST
+
+START_TEST(node_identity_is_valid_if_any_of_its_entries_names_the_datacenter)
+{
+    secured_do("PUT acl/token",
+               formatted("{" IDS ",'NodeIdentities':[{'NodeName':'box','Datacenter':'dc%d'},"
+                         "{'NodeName':'box','Datacenter':'dc%d'}]}",
+                         _i, _i + 1));
+    ck_assert_str_eq(rights_on("box"), _i < 2 ? "service:read node:write " : "");
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    char id;
+    const char *rights;
+} templates[] = {
+    {"builtin/dns", '5', "service:read node:read query:read "},
+    {"builtin/nomad-server", '6', "service:write node:read agent:read acl:write "},
+    {"builtin/nomad-client", '9', "key:read service:write node:read agent:read "},
+};
+
+START_TEST(template_without_variables_grants_its_rules_and_reads_back)
+{
+    const char *name = templates[_i].name;
+
+    secured_do("PUT acl/role",
+               formatted("{'Name':'r','TemplatedPolicies':[{'TemplateName':'%s'}]}", name));
+    ck_assert_uint_eq(level_of_last_write(), 9);
+    secured_expect(ROOT_SECRET, "GET acl/role/name/r", "", 200,
+                   formatted("'TemplatedPolicies':[{'TemplateID':'00000000-0000-0000-0000-"
+                             "00000000000%c','TemplateName':'%s'}]",
+                             templates[_i].id, name));
+    secured_do("PUT acl/token", "{" IDS ",'Roles':[{'Name':'r'}]}");
+    ck_assert_str_eq(rights_on("any"), templates[_i].rights);
+    secured_do(
+        "PUT acl/token/" ACCESSOR,
+        formatted("{'TemplatedPolicies':[{'TemplateName':'%s','Datacenters':['far']}]}", name));
+    ck_assert_str_eq(rights_on("any"), "");
+}
+END_TEST
+
+START_TEST(only_templates_without_variables_need_level_9)
+{
+    const char *names[] = {"builtin/service", "builtin/node", "builtin/service", "unused"};
+
+    names[_i] = "builtin/dns";
+    secured_do("PUT acl/token",
+               formatted("{" IDS ",'TemplatedPolicies':["
+                         "{'TemplateName':'%s','TemplateVariables':{'name':'a'}},"
+                         "{'TemplateName':'%s','TemplateVariables':{'name':'b'}},"
+                         "{'TemplateName':'%s','TemplateVariables':{'name':'c'}}]}",
+                         names[0], names[1], names[2]));
+    ck_assert_uint_eq(level_of_last_write(), _i < 3 ? 9 : 6);
+    secured_do("PUT acl/token/" ACCESSOR "/clone", "");
+    ck_assert_uint_eq(level_of_last_write(), _i < 3 ? 9 : 6);
+}
+END_TEST
+
+START_TEST(other_templates_need_a_name)
+{
+    secured_expect(ROOT_SECRET, "PUT acl/token",
+                   "{'TemplatedPolicies':[{'TemplateName':'builtin/node'}]}", 500, "invalid name");
+}
+END_TEST
+
+TEST_SUITE(secured_identities)
+{
+    tcase_add_checked_fixture(tcase, secured_open, secured_close);
+    tcase_add_loop_test(tcase, identity_is_valid_if_any_of_its_datacenters_matches, 0,
+                        sizeof(datacenters) / sizeof(datacenters[0]));
+    tcase_add_loop_test(tcase, node_identity_is_valid_if_any_of_its_entries_names_the_datacenter, 0,
+                        3);
+    tcase_add_loop_test(tcase, template_without_variables_grants_its_rules_and_reads_back, 0,
+                        sizeof(templates) / sizeof(templates[0]));
+    tcase_add_loop_test(tcase, only_templates_without_variables_need_level_9, 0, 4);
+    tcase_add_test(tcase, other_templates_need_a_name);
+}
