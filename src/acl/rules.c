@@ -215,6 +215,17 @@ bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, str
     return ret->level != ACL_NO_RULE;
 }
 
+bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret)
+{
+    for (uint32_t i = 0; i < acl_rules_count(rules); i++) {
+        *ret = rule_at(rules, i);
+        if (memchr(ret->name.data, '*', ret->name.size) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void offsets_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled)
 {
     uint32_t offset = 2 * (count + 1);

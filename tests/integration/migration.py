@@ -237,6 +237,18 @@ def rules_and_templates_of_current_consul_are_copied():
     migrate_without_writes(0, path)
 
 
+def asterisk_in_a_rule_is_pointed_out():
+    rules = 'key "a" { policy = "read" } key_prefix "app/*" { policy = "deny" }'
+    token = {"AccessorID": uuid(85), "SecretID": "old", "Rules": 'node "*" { policy = "read" }'}
+    path = snapshot((TOKEN, token), (POLICY, {"ID": uuid(86), "Name": "star", "Rules": rules}))
+    for flags in (["--dry-run"], []):
+        migrate(0, path, *flags, says=[f'{uuid(86)} (star): the * in key_prefix "app/*" is literal',
+                                       f'(legacy-{uuid(85)}): the * in node_prefix "*"'])
+    result = subprocess.run([RAFTKV, "acl", "policy", "update", "star", "-"], input=rules,
+                            env=environment(""), capture_output=True, text=True, check=True)
+    assert 'warning: "*" in a rule for key_prefix is literal' in result.stderr, result.stderr
+
+
 def bad_command_lines_are_rejected():
     migrate(2, SNAPSHOT, "--follow", says=["need a URL"])
     migrate(2, source.url, "--follow", "--dry-run", says=["cannot be combined"])
@@ -660,7 +672,8 @@ GROUPS = {
                  second_run_writes_nothing, schema_violation_names_key_position_and_rule,
                  differences_need_overwrite, other_secret_is_a_difference,
                  other_namespaces_and_partitions_of_a_snapshot_are_listed, fields_are_copied_or_listed,
-                 rules_and_templates_of_current_consul_are_copied, bad_command_lines_are_rejected],
+                 rules_and_templates_of_current_consul_are_copied, asterisk_in_a_rule_is_pointed_out,
+                 bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
              legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
              templated_policy_in_the_spelling_of_a_snapshot_is_verified,

@@ -1,7 +1,10 @@
 /* A policy from JSON and to JSON: acl_json.h. */
+#include <stdio.h>
+
 #include "api/acl/acl_json.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
+#include "api/warning.h"
 #include "base/assert.h"
 
 static const char management_rules[] = "acl = \"write\"\n"
@@ -54,6 +57,21 @@ static void hash_make(struct acl_form *form)
     rk_buf_done(&record);
 }
 
+static void asterisk_check(struct acl_form *form)
+{
+    char text[WARNINGS_SIZE_MAX];
+    struct acl_rule rule;
+
+    if (acl_rules_find_asterisk(rk_buf_bytes(&form->fields[ACL_POLICY_RULES]), &rule)) {
+        const char *resource = acl_resource_text(rule.resource);
+        (void)snprintf(text, sizeof(text),
+                       "\"*\" in a rule for %s%s is literal, not a wildcard: to match all names "
+                       "with a prefix, use %s_prefix without \"*\"",
+                       resource, rule.is_prefix ? "_prefix" : "", resource);
+        warning_add(form->call, text);
+    }
+}
+
 /* A policy for other datacenters has no rules here. */
 static bool compile(struct acl_form *form)
 {
@@ -68,6 +86,7 @@ static bool compile(struct acl_form *form)
         rk_buf_append_text(&form->response->body, fault.reason);
         return false;
     }
+    asterisk_check(form);
     if (datacenters.size > 0 &&
         !registry_list_has(datacenters, extra_bytes(form->call->options->datacenter))) {
         rk_buf_reset(&form->fields[ACL_POLICY_RULES]);

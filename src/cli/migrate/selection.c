@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "acl/rules.h"
 #include "cli/migrate/legacy_rules.h"
 #include "cli/migrate/object_form.h"
 #include "cli/output.h"
@@ -183,6 +184,26 @@ static void policy_link(json_t *token, const char *id)
     (void)json_array_append_new(json_object_get(token, "Policies"), json_pack("{ss}", "ID", id));
 }
 
+/* The target warns too, but without the policy's name, and not in a dry run. */
+static void asterisk_report(const struct selection *selection, const json_t *policy)
+{
+    char reason[REPORT_TEXT_SIZE];
+    struct acl_fault fault;
+    struct acl_rule rule;
+    struct rk_buf rules;
+
+    rk_buf_init(&rules, ACL_COMPILED_SIZE_MAX);
+    if (acl_compile(output_text(member_text(policy, "Rules")), &rules, &fault) &&
+        acl_rules_find_asterisk(rk_buf_bytes(&rules), &rule)) {
+        (void)snprintf(reason, sizeof(reason),
+                       "the * in %s%s \"%.*s\" is literal, not a wildcard, as in Consul",
+                       acl_resource_text(rule.resource), rule.is_prefix ? "_prefix" : "",
+                       (int)rule.name.size, (const char *)rule.name.data);
+        inventory_report(selection->report, ITEM_POLICY, OUTCOME_NOTE, policy, reason);
+    }
+    rk_buf_done(&rules);
+}
+
 static void legacy_policy_add(const struct selection *selection, json_t *token)
 {
     const char *accessor = member_text(token, "AccessorID");
@@ -194,6 +215,7 @@ static void legacy_policy_add(const struct selection *selection, json_t *token)
         json_pack("{ss ss+ ss ss%}", "ID", accessor, "Name", "legacy-", accessor, "Description",
                   "Rules of a legacy token", "Rules", (const char *)rules.data, rules.size);
     inventory_add(selection->selected, ITEM_POLICY, policy);
+    asterisk_report(selection, policy);
     policy_link(token, accessor);
     inventory_report(selection->report, ITEM_TOKEN, OUTCOME_NOTE, token,
                      "its legacy rules become the policy legacy-ACCESSOR");
@@ -270,6 +292,9 @@ static void object_select(const struct selection *selection, enum item_kind kind
         (void)json_object_set_new(object, "Name", json_string("builtin-global-read-only"));
     } else if (kind == ITEM_SERVICE && has_only_named_ports(object)) {
         (void)json_object_set(object, "Port", default_port_find(object));
+    }
+    if (kind == ITEM_POLICY) {
+        asterisk_report(selection, object);
     }
     lost_fields_report(selection, kind, object);
     json_t *form = object_form_make(kind, object);

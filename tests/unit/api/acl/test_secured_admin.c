@@ -1,4 +1,5 @@
 /* The /v1/acl endpoints: exact responses, validation errors and limits. */
+#include <stdio.h>
 #include <string.h>
 
 #include "support/run.h"
@@ -297,6 +298,30 @@ START_TEST(policy_applies_only_in_its_datacenters)
 }
 END_TEST
 
+static const char *const asterisks[][2] = {
+    {"key `*` {policy=read} node a {policy=read} query a {policy=read}", "rule for key is literal"},
+    {"key a {policy=read} key_prefix `b/*` {policy=deny} node a {policy=read}",
+     "for key_prefix is literal"},
+    {"key a {policy=read} node_prefix `a\\\\u002ab` {policy=read}", "for node_prefix is literal"},
+    {"/* key `*` {policy=read} */ key a {policy=read} # *", NULL},
+};
+
+START_TEST(asterisk_in_a_name_causes_a_warning)
+{
+    const char *warning = asterisks[_i][1];
+    char path[64] = "PUT acl/policy";
+
+    for (uint32_t i = 0; i < 2; i++) { /* create, then update */
+        secured_do(path, formatted("{'Name':'p','Rules':'%s'}", asterisks[_i][0]));
+        const char *headers = (const char *)secured.headers.data;
+        ck_assert_msg(warning != NULL ? strstr(headers, warning) != NULL
+                                      : strstr(headers, "X-Raftkv-Warning") == NULL,
+                      "%s", headers);
+        (void)snprintf(path, sizeof(path), "PUT acl/policy/%s", secured_uuid("ID").text);
+    }
+}
+END_TEST
+
 START_TEST(token_links_at_most_32_distinct_policies)
 {
     const char *links = "{'Name':'global-management'}";
@@ -370,6 +395,8 @@ TEST_SUITE(secured_admin)
     tcase_add_test(tcase, update_may_repeat_the_expiration_time);
     tcase_add_test(tcase, policy_is_created_read_renamed_and_deleted);
     tcase_add_loop_test(tcase, policy_applies_only_in_its_datacenters, 0, 2);
+    tcase_add_loop_test(tcase, asterisk_in_a_name_causes_a_warning, 0,
+                        sizeof(asterisks) / sizeof(asterisks[0]));
     tcase_add_test(tcase, token_links_at_most_32_distinct_policies);
     tcase_add_test(tcase, sizes_are_limited);
     tcase_add_test(tcase, there_are_at_most_4096_policies);
