@@ -142,6 +142,14 @@ static bool is_logout(const struct sm_authorizer *auth, const struct sm_command 
            !rk_uuid_equal(&command->acl.id, &acl_anonymous_id);
 }
 
+#define CASES_OF_ACL_OBJECTS           \
+    case SM_COMMAND_ACL_SET:           \
+    case SM_COMMAND_ACL_DELETE:        \
+    case SM_COMMAND_ACL_PUT_BASIC:     \
+    case SM_COMMAND_ACL_PUT:           \
+    case SM_COMMAND_ACL_PUT_TEMPLATED: \
+    case SM_COMMAND_ACL_REMOVE:
+
 /* Wrappers, and the commands that no token may send. */
 #define CASES_WITHOUT_TOKEN                    \
     case SM_COMMAND_ONCE:                      \
@@ -229,12 +237,7 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     case SM_COMMAND_QUERY_UPDATE_EXTENDED:
     case SM_COMMAND_QUERY_DELETE:
         return authorize_query(auth, command);
-    case SM_COMMAND_ACL_SET:
-    case SM_COMMAND_ACL_DELETE:
-    case SM_COMMAND_ACL_PUT_BASIC:
-    case SM_COMMAND_ACL_PUT:
-    case SM_COMMAND_ACL_PUT_TEMPLATED:
-    case SM_COMMAND_ACL_REMOVE:
+        CASES_OF_ACL_OBJECTS
         return is_logout(auth, command) || may_write(auth, ACL_ACL, nothing);
         CASES_WITHOUT_TOKEN
         break;
