@@ -6,6 +6,8 @@
 _Static_assert((int)SESSION_HOST_SIZE_MAX == (int)REGISTRY_NAME_SIZE_MAX,
                "any host may have a session");
 
+enum { POSTPONING_LEVEL = 9 }; /* the sessions of a failed check may end in later entries */
+
 /* Keys of sm->ties: the row of a check, 0, a session's id; the same with the row of a node; `lost`
  * and a session's id; or `lost_node` and a node's name. The last two exist only while an entry is applied. */
 static const uint8_t lost = 0;
@@ -185,12 +187,35 @@ void sm_ties_lose_node(struct sm *sm, struct rk_bytes node)
     }
 }
 
-/* The sessions of a node may hold any number of locks, so this entry ends only as many as an expiry entry would.
- * The leader expires the others. sm_lock_count() cannot decide this, because it may differ between replicas. */
+/* The sessions that an entry has ended. */
+struct endings {
+    uint64_t locks_before;
+    uint32_t count;
+};
+
+static struct endings endings_begin(const struct sm *sm)
+{
+    return (struct endings){.locks_before = omap_total(sm->locks.root).count};
+}
+
+/* The sessions may hold any number of locks, so one entry ends only as many as an expiry entry would. The leader
+ * expires the others. sm_lock_count() cannot decide this, because it may differ between replicas. */
+static void end_or_postpone(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id,
+                            struct endings *endings)
+{
+    if (endings->count < SM_EXPIRE_ITEMS_MAX &&
+        endings->locks_before - omap_total(sm->locks.root).count < SM_SESSION_LOCKS_MAX) {
+        sm->cause = SM_CAUSE_CHECK;
+        sm_session_end(sm, place, id);
+        endings->count++;
+    } else {
+        sm_session_set_overdue(sm, id);
+    }
+}
+
 static void lost_nodes_end(struct sm *sm, const struct sm_place *place)
 {
-    const uint64_t locks_before = omap_total(sm->locks.root).count;
-    uint32_t ended = 0;
+    struct endings endings = endings_begin(sm);
     struct registry_key ties;
     struct rk_bytes node;
 
@@ -199,14 +224,7 @@ static void lost_nodes_end(struct sm *sm, const struct sm_place *place)
         for (struct rk_bytes tie = registry_key_bytes(&ties);
              tie_next(sm, registry_key_bytes(&ties), tie, &tie);) {
             const struct rk_uuid id = session_of(tie);
-            if (ended < SM_EXPIRE_ITEMS_MAX &&
-                locks_before - omap_total(sm->locks.root).count < SM_SESSION_LOCKS_MAX) {
-                sm->cause = SM_CAUSE_CHECK;
-                sm_session_end(sm, place, &id);
-                ended++;
-            } else {
-                sm_session_set_overdue(sm, &id);
-            }
+            end_or_postpone(sm, place, &id, &endings);
         }
     }
 }
@@ -218,10 +236,13 @@ void sm_ties_end_lost(struct sm *sm, const struct sm_place *place)
     if (sm->ties.root == NULL) {
         return;
     }
+    struct endings endings = endings_begin(sm);
     while (take_first(sm, (struct rk_bytes){.data = &lost, .size = 1}, &tie)) {
         const struct rk_uuid id = session_of(tie);
-        sm->cause = SM_CAUSE_CHECK;
-        sm_session_end(sm, place, &id);
+        if (sm->feature_level < POSTPONING_LEVEL) {
+            endings = endings_begin(sm); /* older versions end all of these sessions at once */
+        }
+        end_or_postpone(sm, place, &id, &endings);
     }
     lost_nodes_end(sm, place);
 }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "statemachine/sm_internal.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
@@ -115,6 +116,34 @@ START_TEST(check_has_as_many_sessions_as_one_entry_ends)
 }
 END_TEST
 
+/* From feature level 9 on, an entry stops ending sessions when it has released SM_SESSION_LOCKS_MAX locks. */
+START_TEST(sessions_with_many_locks_are_left_to_the_leaders_expiry)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
+                                     .feature_level.level = (uint32_t)_i};
+    char target[128];
+    struct rk_buf items;
+    struct sm_command_expire expire;
+
+    (void)sm_do(harness.sm, ++harness.index, &raise);
+    for (int i = 0; i < 4; i++) {
+        does(CREATE, OF_WEB);
+        memcpy(session, harness.answer.body + strlen("{\"ID\":\""), sizeof(session) - 1);
+        for (int k = 0; k < SM_SESSION_LOCKS_MAX / 2; k++) {
+            (void)snprintf(target, sizeof(target), "/v1/kv/%d/%d?acquire=%s", i, k, session);
+            does(target, "");
+        }
+    }
+    does("/v1/agent/check/fail/service:web", "");
+    const uint32_t remaining = _i < 9 ? 0 : 2;
+    ck_assert_uint_eq(omap_total(sm_view(harness.sm).sessions).count, remaining);
+    rk_buf_init(&items, RK_COMMAND_SIZE_MAX);
+    sm_session_find_expired(harness.sm, &(struct sm_place){.time_ms = 1}, &items, &expire);
+    ck_assert_uint_eq(expire.count, remaining);
+    rk_buf_done(&items);
+}
+END_TEST
+
 /* The entries that the leader writes for a member that has stopped responding. */
 static void member_fails(void)
 {
@@ -197,4 +226,5 @@ TEST_SUITE(api_session_ties)
     tcase_add_test(tcase, check_of_a_remote_caller_comes_before_the_members);
     tcase_add_test(tcase, transaction_may_use_a_session_that_it_ends);
     tcase_add_test(tcase, check_has_as_many_sessions_as_one_entry_ends);
+    tcase_add_loop_test(tcase, sessions_with_many_locks_are_left_to_the_leaders_expiry, 8, 10);
 }
