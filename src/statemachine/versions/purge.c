@@ -2,14 +2,16 @@
 
 #include "base/heap.h"
 #include "base/min.h"
+#include "omap/omap_scan.h"
 #include "statemachine/versions/rows.h"
 
-/* A hash table that counts the deleted references to each shared author. The records of one log entry are scattered
+/* A hash table that counts the references to each shared author. The records of one log entry are scattered
  * over the map, so updating the author's row for each record would take more than a second in a full history. */
 struct references {
     struct reference {
         uint64_t position;
-        uint64_t count; /* 0: the slot is empty */
+        uint64_t count;                 /* 0: the slot is empty */
+        const struct omap_item *author; /* NULL if its row is missing */
     } * slots;
     uint64_t slots_count; /* a power of two */
     uint64_t used_count;
@@ -38,52 +40,82 @@ static void references_add(struct references *references, uint64_t position)
     }
 }
 
-static void release_author(struct sm_versions *versions, struct reference reference)
+static void count_reference(void *context, const struct omap_item *item)
 {
-    struct omap_entry author;
-    struct row_key row;
+    struct undo_record record;
 
-    if (!note_find(versions->notes.root, note_author_key(&row, reference.position), &author)) {
-        return;
-    }
-    if (author.flags > reference.count) {
-        author.flags -= reference.count;
-        omap_put(&versions->notes, &author);
-    } else {
-        (void)omap_delete(&versions->notes, author.key);
+    undo_read(item, &record);
+    if ((record.bits & UNDO_SHARES_AUTHOR) != 0) {
+        references_add(context, record.position);
     }
 }
 
-/* Releases the shared authors of the `count` records that follow `start`. */
-static void release_authors(struct sm_versions *versions, struct omap_cut start, uint64_t count)
-{
-    const struct omap_node *records = versions->records.root;
-    const uint8_t kind = NOTE_AUTHOR;
-    const struct rk_bytes authors = {.data = &kind, .size = 1};
-    const uint64_t authors_count = omap_prefix_total(versions->notes.root, authors).count;
-    struct references references = {.slots_count = 1};
-    struct undo_record record;
+static const uint8_t author_kind = NOTE_AUTHOR;
+static const struct rk_bytes authors = {.data = &author_kind, .size = 1};
 
-    if (authors_count == 0) {
-        return;
-    }
-    while (references.slots_count < 2 * rk_min_u64(count, authors_count)) {
+/* Counts the references of the records with `rows_prefix`. The caller frees the slots. */
+static struct references references_count(const struct sm_versions *versions,
+                                          struct rk_bytes rows_prefix)
+{
+    const uint64_t positions_max =
+        rk_min_u64(omap_prefix_total(versions->records.root, rows_prefix).count,
+                   omap_prefix_total(versions->notes.root, authors).count);
+    struct references references = {.slots_count = 1};
+    struct row_key row;
+
+    while (references.slots_count < 2 * positions_max) {
         references.slots_count *= 2;
     }
     references.slots = rk_heap_zalloc(references.slots_count, sizeof(references.slots[0]));
-    struct omap_place at = omap_first_after(records, start);
-    for (uint64_t i = 0; i < count; i++, at = omap_next(records, at)) {
-        undo_read(at.item, &record);
-        if ((record.bits & UNDO_SHARES_AUTHOR) != 0) {
-            references_add(&references, record.position);
+    if (positions_max > 0) {
+        omap_scan(versions->records.root, rows_prefix, count_reference, &references);
+    }
+    for (uint64_t i = 0; i < references.slots_count; i++) {
+        struct reference *reference = &references.slots[i];
+        if (reference->count > 0) {
+            reference->author =
+                omap_find(versions->notes.root, note_author_key(&row, reference->position));
         }
     }
-    for (uint64_t slot = 0; slot < references.slots_count; slot++) {
-        if (references.slots[slot].count > 0) {
-            release_author(versions, references.slots[slot]);
+    return references;
+}
+
+/* Subtracts the references of the records that are about to be deleted. */
+static void release_authors(struct sm_versions *versions, struct rk_bytes rows_prefix)
+{
+    const struct references deleted = references_count(versions, rows_prefix);
+    struct omap_entry author;
+
+    for (uint64_t i = 0; i < deleted.slots_count; i++) {
+        if (deleted.slots[i].author == NULL) {
+            continue;
+        }
+        omap_item_read(deleted.slots[i].author, &author);
+        if (author.flags > deleted.slots[i].count) {
+            author.flags -= deleted.slots[i].count;
+            omap_put(&versions->notes, &author);
+        } else {
+            (void)omap_delete(&versions->notes, author.key);
         }
     }
-    rk_heap_free(references.slots);
+    rk_heap_free(deleted.slots);
+}
+
+/* Gets the same result from the records that remain. A deleted row stays readable until the next sm_reclaim(). */
+static void recount_authors(struct sm_versions *versions)
+{
+    const struct references kept = references_count(versions, (struct rk_bytes){.size = 0});
+    struct omap_entry author;
+
+    (void)omap_delete_prefix(&versions->notes, authors);
+    for (uint64_t i = 0; i < kept.slots_count; i++) {
+        if (kept.slots[i].author != NULL) {
+            omap_item_read(kept.slots[i].author, &author);
+            author.flags = kept.slots[i].count;
+            omap_put(&versions->notes, &author);
+        }
+    }
+    rk_heap_free(kept.slots);
 }
 
 struct gap_mark versions_purge(struct sm_versions *versions, struct sm_versions_scope scope)
@@ -96,8 +128,13 @@ struct gap_mark versions_purge(struct sm_versions *versions, struct sm_versions_
 
     if (total.count > 0) {
         undo_read(omap_next_change(versions->records.root, start, total.index_max - 1), &newest);
-        release_authors(versions, start, total.count);
-        (void)omap_delete_prefix(&versions->records, start.key);
+        if (total.count <= omap_total(versions->records.root).count / 2) {
+            release_authors(versions, start.key);
+            (void)omap_delete_prefix(&versions->records, start.key);
+        } else {
+            (void)omap_delete_prefix(&versions->records, start.key);
+            recount_authors(versions);
+        }
     }
     if (scope.is_prefix) {
         (void)omap_delete_prefix(&versions->notes, floors);

@@ -8,7 +8,7 @@
 #include "statemachine/versions/gaps.h"
 
 /* Deletes the records and floors of the scope. Returns the newest record, or position 0 if there was none. The records
- * are cut out in O(log n). If authors are shared, the scope's records are read once, and each author is updated once. */
+ * are cut out in O(log n). If authors are shared, at most half of all records are read, and each author is updated once. */
 struct gap_mark versions_purge(struct sm_versions *versions, struct sm_versions_scope scope);
 
 #endif

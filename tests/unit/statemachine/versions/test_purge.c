@@ -6,7 +6,7 @@
 
 enum { FOLDERS = 3, KEYS = 40, ROUNDS = 100 };
 
-static const char *const folders[FOLDERS] = {"all/a/", "all/b/", "all/c/"};
+static const char *const folders[FOLDERS] = {"all/a1/", "all/a2/", "all/b/"};
 static struct replica replica;
 
 static void setup(void)
@@ -65,6 +65,29 @@ START_TEST(shared_author_stays_until_its_last_record_is_forgotten)
 }
 END_TEST
 
+/* The large scope is processed by counting the references that remain, and the small ones by subtracting theirs. */
+START_TEST(large_scope_leaves_the_same_authors_as_its_parts)
+{
+    uint64_t digests[2];
+
+    for (int in_parts = 0; in_parts < 2; in_parts++) {
+        teardown();
+        setup();
+        write_rounds();
+        if (in_parts) {
+            forget(folders[0]);
+            forget(folders[1]);
+        } else {
+            forget("all/a");
+        }
+        ck_assert_uint_eq(authors_count(), ROUNDS);
+        digests[in_parts] =
+            omap_prefix_total(view_of(&replica).versions.notes, bytes_of("a")).digest;
+    }
+    ck_assert_uint_eq(digests[0], digests[1]);
+}
+END_TEST
+
 START_TEST(forgotten_folder_is_readable_from_its_newest_record_on)
 {
     const struct sm_versions_scope scope = {.key = bytes_of(folders[_i]), .is_prefix = true};
@@ -87,5 +110,6 @@ TEST_SUITE(purge)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, shared_author_stays_until_its_last_record_is_forgotten, 0, FOLDERS);
+    tcase_add_test(tcase, large_scope_leaves_the_same_authors_as_its_parts);
     tcase_add_loop_test(tcase, forgotten_folder_is_readable_from_its_newest_record_on, 0, FOLDERS);
 }
