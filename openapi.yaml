@@ -990,6 +990,9 @@ paths:
         are not changed. Deleted and overwritten values stay readable until they are purged or the retention limits
         remove them. Within a minute of this request, every running member also removes them from its Raft log and its
         snapshots. Existing backups keep them.
+
+        A rename leaves versions under the old name. The header `X-Raftkv-Warning` names each earlier name of the
+        purged keys that still has versions, percent-encoded.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"

@@ -92,8 +92,14 @@ run kv revert big/one --to "$good" --yes --batches
 
 note "forget, and the settings"
 refuses "requires --from" kv diff app/a --to 1h
-run kv forget app --yes
-grep -q "add --recurse" "$WORK/err" || fail "forget did not warn that it erased nothing"
+refuses "add --recurse" kv forget app --yes
+refuses "add --recurse" kv forget app/ --yes
+refuses "omit --recurse" kv forget app/a --recurse --yes
+run kv forget unknown --yes
+run kv put leaked secret
+run kv rename leaked moved
+run kv forget moved --yes
+grep -q 'earlier name "leaked"' "$WORK/err" || fail "forget did not name the key's earlier name"
 refuses --yes kv forget app --recurse
 refuses "the key is empty" kv forget '' --recurse --yes
 run kv forget app --recurse --yes

@@ -9,12 +9,15 @@
 #include "api/propose.h"
 #include "api/record_json.h"
 #include "api/router.h"
+#include "api/warning.h"
 #include "base/clock.h"
 #include "base/text/parse.h"
+#include "statemachine/versions/renames.h"
 
 enum {
     NS_PER_MS = 1000000,
     DURATION_SIZE_MAX = 64,
+    SHOWN_NAME_SIZE_MAX = 128,
     EXCLUDES_SIZE_MAX = SM_VERSIONS_EXCLUDES_MAX * (2 + RK_KEY_SIZE_MAX),
 };
 
@@ -40,6 +43,27 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
 
 /* -- purging -- */
 
+static void warn_of_earlier_name(void *context, struct rk_bytes name)
+{
+    struct api_call *call = context;
+    const bool is_long = name.size > SHOWN_NAME_SIZE_MAX;
+    struct rk_buf text;
+
+    if (!access_shows(call->access, ACL_KEY, name)) {
+        warning_add(call, "versions remain under an earlier name that the token may not read");
+        return;
+    }
+    name.size = is_long ? SHOWN_NAME_SIZE_MAX : name.size;
+    rk_buf_init(&text, WARNINGS_SIZE_MAX);
+    rk_buf_append_text(&text, "versions remain under the earlier name \"");
+    rk_percent_encode(name, "/", &text);
+    rk_buf_append_text(&text, is_long ? "...\"" : "\"");
+    rk_buf_append_byte(&text, '\0');
+    RK_ASSERT(rk_buf_status(&text) == RK_OK);
+    warning_add(call, (const char *)text.data);
+    rk_buf_done(&text);
+}
+
 static enum api_action forget_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
@@ -51,10 +75,14 @@ static enum api_action forget_begin(struct api_call *call, const struct node_vie
     if (!history_scope_check(call, response)) {
         return API_RESPOND;
     }
-    if (!history_is_enabled(call->root)) {
-        /* This node may not know yet that history was enabled. */
-        return api_waits_for_refresh(call) ? API_READ : history_answer_disabled(response);
+    /* This node may not know yet that history was enabled, or that the key was renamed. */
+    if (api_waits_for_refresh(call)) {
+        return API_READ;
     }
+    if (!history_is_enabled(call->root)) {
+        return history_answer_disabled(response);
+    }
+    sm_versions_visit_earlier_names(call->root, scope, warn_of_earlier_name, call);
     return propose(call, &command, scope.key.size);
 }
 

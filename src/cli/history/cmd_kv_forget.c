@@ -1,7 +1,77 @@
 /* raftkv kv forget: erases the history of a key or folder. */
+#include <string.h>
+
 #include "cli/change.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
+#include "cli/kv/key_record.h"
+#include "cli/output.h"
+
+enum { STATUS_FORBIDDEN = 403 };
+
+/* Finds out whether a listing has an entry that the token may read. Returns false after it has reported an error. */
+static bool listing_has_entry(struct history_call *call, const char *listing, bool *ret)
+{
+    history_call_url(call, "/v1/kv/");
+    history_call_parameter(call, listing, "");
+    history_call_number(call, "limit", 1);
+    if (!history_call_send(call, "GET") && !history_call_is_empty(call) &&
+        call->response.status != STATUS_FORBIDDEN &&
+        call->response.readable.extent != CLIENT_READS_NONE) {
+        (void)history_call_refused(call);
+        return false;
+    }
+    *ret = json_array_size(call->body) > 0;
+    return true;
+}
+
+/* Likewise for the key or folder that the user would have named by adding or omitting --recurse. */
+static bool other_scope_exists(struct history_call *call, bool *ret)
+{
+    char given[sizeof(call->key)];
+    const size_t size = strlen(call->key);
+
+    *ret = false;
+    memcpy(given, call->key, size + 1);
+    if (call->is_recursive && size > 1) {
+        call->key[size - 1] = '\0';
+    } else if (call->is_recursive || !key_folder_prefix(given, call->key)) {
+        memcpy(call->key, given, size + 1);
+        return true;
+    }
+    call->is_recursive = !call->is_recursive;
+    const bool is_known = listing_has_entry(call, "history", ret) &&
+                          (*ret || !call->is_recursive || listing_has_entry(call, "keys", ret));
+    call->is_recursive = !call->is_recursive;
+    memcpy(call->key, given, size + 1);
+    return is_known;
+}
+
+/* With --recurse missing or misplaced, the user would otherwise believe that a secret is gone. A key without history
+ * is no error, because its values may still be in the members' files. */
+static bool scope_check(struct history_call *call)
+{
+    const bool is_folder_name = !call->is_recursive && call->key[strlen(call->key) - 1] == '/';
+    bool other_exists = false;
+
+    if (is_folder_name) {
+        fprintf(call->cli->err, "raftkv: %s: ", call->what);
+        output_escaped(call->cli->err, output_text(call->key));
+        fputs(" is a folder; add --recurse\n", call->cli->err);
+        return false;
+    }
+    if (!history_call_versions(call, NULL, 1)) {
+        return false;
+    }
+    if (json_array_size(call->body) > 0) {
+        return true;
+    }
+    if (!other_scope_exists(call, &other_exists)) {
+        return false;
+    }
+    history_call_miss_report(call, "no history");
+    return !other_exists;
+}
 
 static enum cli_exit forget_run(struct history_call *call, const struct args *args)
 {
@@ -9,14 +79,8 @@ static enum cli_exit forget_run(struct history_call *call, const struct args *ar
                                 ? "Permanently erase the history of all keys?"
                                 : "Permanently erase the history of every key in this folder?";
 
-    /* With --recurse missing or misplaced, the user would otherwise believe that a secret is gone. */
-    if (!history_call_versions(call, NULL, 1)) {
-        return CLI_REFUSED;
-    }
-    if (json_array_size(call->body) == 0) {
-        history_call_miss_report(call, "no history");
-    }
-    if (!confirm_ask(call->cli, args, call->what,
+    if (!scope_check(call) ||
+        !confirm_ask(call->cli, args, call->what,
                      call->is_recursive ? of_folder
                                         : "Permanently erase the history of this key?")) {
         return CLI_REFUSED;
