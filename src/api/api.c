@@ -38,6 +38,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->events = NULL;
     call->is_paused = false;
     call->survey = NULL;
+    call->lookaheads = NULL;
     call->is_backup = false;
     call->is_monitor = false;
     call->body_usage = NULL;

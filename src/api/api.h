@@ -66,6 +66,7 @@ struct rk_json_usage;
 enum { API_KEY_ROOM_SIZE = 128, API_QUERY_ROOM_SIZE = 64 };
 
 struct kv_survey;
+struct history_lookaheads; /* api/kv/history_lookahead.h */
 
 struct api_call {
     const struct api_options *options;
@@ -98,8 +99,9 @@ struct api_call {
                                     to render; made by api_finish_read() */
     void (*events_free)(struct api_events *events); /* set together with `events` */
 
-    bool is_paused;           /* see api_finish_read() */
-    struct kv_survey *survey; /* owned; the progress of a listing with ?at=, or NULL */
+    bool is_paused;                        /* see api_finish_read() */
+    struct kv_survey *survey;              /* owned; the progress of a listing with ?at=, or NULL */
+    struct history_lookaheads *lookaheads; /* borrowed; the server sets it for api_finish_read() */
 
     struct rk_buf frame;          /* API_PROPOSE: to be taken over by the proposer */
     struct rk_buf fallback_frame; /* see api_fall_back(); usually empty */

@@ -79,6 +79,7 @@ struct gateway_loop {
     uint64_t cache_hits; /* these two since the metrics were last updated */
     uint64_t cache_misses;
     size_t cache_size_published;
+    struct history_lookaheads *lookaheads; /* owned */
     struct gateway_turns renderings;
     struct gateway_turns streams;
     const struct api_route

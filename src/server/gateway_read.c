@@ -3,6 +3,7 @@
  * The cache does not affect consistency. A read arrives here after its read index or lease was confirmed, is
  * authorized at the current root, and only then uses an entry that is equivalent to that root. */
 #include "api/data_index.h"
+#include "api/kv/history_lookahead.h"
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/clock.h"
@@ -161,6 +162,7 @@ static void render(const struct reading *reading)
 
     http_response_init(&response, RK_REQUEST_SIZE_MAX);
     rk_buf_lend(&response.body, loop->body_room, sizeof(loop->body_room));
+    call->api.lookaheads = loop->lookaheads;
     api_finish_read(&call->api, reading->root, &loop->view, &response, &streams);
     if (streams || call->api.is_backup) {
         finish_large(reading, &response);
@@ -310,6 +312,7 @@ void gateway_reads_init(struct gateway_loop *loop)
 
     response_cache_init(
         &loop->cache, rk_min_u64(CACHE_SIZE_MAX, gateway->memory_share / 4 / gateway->loops_count));
+    loop->lookaheads = history_lookaheads_new();
     rk_buf_init(&loop->identity, 2 * RK_TARGET_SIZE_MAX);
     gateway_turns_init(&loop->renderings, RENDERINGS_MAX);
     gateway_turns_init(&loop->streams, STREAMS_MAX);
@@ -318,6 +321,7 @@ void gateway_reads_init(struct gateway_loop *loop)
 void gateway_reads_done(struct gateway_loop *loop)
 {
     response_cache_done(&loop->cache);
+    history_lookaheads_free(loop->lookaheads);
     rk_buf_done(&loop->identity);
 }
 

@@ -14,6 +14,7 @@
  * number of keys that did not exist yet, so the search is done in slices. This is its state between them. */
 struct kv_survey {
     raft_index at;
+    bool has_page; /* the search for the page has ended */
     bool has_keys;
     bool has_more; /* keys follow the page */
     bool is_done;

@@ -340,14 +340,20 @@ static bool survey_page(const struct api_call *call, const struct sm_root *root,
     return survey_save(survey, list);
 }
 
-/* Returns false if the survey has paused. */
+/* Returns false if the survey has paused. The page comes first, because the search for the first key of the prefix
+ * would repeat the work of the first page. That search is needed only to tell an empty page from an empty prefix. */
 static bool survey_run(const struct api_call *call, const struct sm_root *root,
                        struct kv_survey *survey)
 {
-    if (!survey->is_done) {
+    if (!survey->has_page) {
+        survey->has_page = call->parameters.limit == 0 || survey_page(call, root, survey);
+        survey->has_keys = survey->count > 0;
+    }
+    if (survey->has_page && !survey->is_done) {
+        const bool has_searched_all =
+            call->parameters.limit > 0 && call->parameters.start_after == NULL;
         survey->is_done =
-            (survey->has_keys || survey_first_key(call, root, survey)) &&
-            (!survey->has_keys || call->parameters.limit == 0 || survey_page(call, root, survey));
+            survey->has_keys || has_searched_all || survey_first_key(call, root, survey);
     }
     return survey->is_done;
 }

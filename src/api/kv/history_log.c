@@ -5,6 +5,7 @@
 #include "api/answer_list.h"
 #include "api/extra.h"
 #include "api/kv/api_kv.h"
+#include "api/kv/history_lookahead.h"
 #include "api/kv/history_point.h"
 #include "api/timestamp.h"
 #include "base/heap.h"
@@ -214,7 +215,7 @@ static void page_render(const struct api_call *call, const struct sm_root *root,
     const struct api_parameters *given = &call->parameters;
     const uint32_t limit = given->limit > 0 ? (uint32_t)given->limit : LIMIT_DEFAULT;
     struct page *page = rk_heap_alloc(sizeof(*page) + (limit + 1) * sizeof(page->versions[0]));
-    const uint32_t found = sm_versions_log(root, query, page->versions, limit + 1);
+    const uint32_t found = history_lookahead_log(call, root, query, page->versions, limit + 1);
 
     if (found == 0 && given->since == NULL && given->start_after == NULL) {
         response->status = 404;
