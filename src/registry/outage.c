@@ -102,19 +102,23 @@ static void instance_count(struct outage_service *service, const struct registry
                            struct verdict verdict)
 {
     const bool is_silent = verdict.health == HEALTH_SILENT;
+    const bool passes = verdict.health == HEALTH_PASSING;
 
     if (service->is_second_pass) {
-        const bool passes = verdict.health == HEALTH_PASSING;
-        const bool is_newer = instance->create_index > service->newest_silent;
         service->recent_count += is_silent && verdict.silent_index >= service->newest_silent;
-        service->replacements_count += passes && is_newer;
-        service->has_survivor = service->has_survivor || (passes && !is_newer);
+        service->replacements_count += passes && instance->create_index > service->newest_silent;
+        service->older_count += is_silent && instance->create_index < service->oldest_passing;
+        service->passing_count += passes;
         return;
     }
     service->tally.checked += verdict.health != HEALTH_UNKNOWN;
     service->tally.critical += is_silent;
     if (is_silent && instance->create_index > service->newest_silent) {
         service->newest_silent = instance->create_index;
+    }
+    if (passes &&
+        (service->oldest_passing == 0 || instance->create_index < service->oldest_passing)) {
+        service->oldest_passing = instance->create_index;
     }
 }
 
@@ -138,8 +142,28 @@ static bool service_step(struct outage_survey *survey, const struct registry_roo
 
 static bool is_replaced(const struct outage_service *service)
 {
+    const bool has_survivor = service->passing_count > service->replacements_count;
+
     return service->replacements_count > 0 &&
-           (service->has_survivor ? 1 : 2) * service->replacements_count >= service->recent_count;
+           (has_survivor ? 1 : 2) * service->replacements_count >= service->recent_count;
+}
+
+static void service_add(struct outage_survey *survey, const struct outage_service *service)
+{
+    const bool has_enough_passing =
+        service->passing_count > 0 && 2 * service->passing_count >= service->recent_count;
+    const bool are_older_replaced =
+        has_enough_passing && 2 * service->older_count > service->tally.critical;
+    const uint64_t left_out = are_older_replaced ? service->older_count : 0;
+
+    if (!is_replaced(service)) {
+        survey->tally.checked += service->tally.checked - left_out;
+        survey->tally.critical += service->tally.critical - left_out;
+    }
+    if (!has_enough_passing) {
+        survey->unordered_tally.checked += service->tally.checked;
+        survey->unordered_tally.critical += service->tally.critical;
+    }
 }
 
 /* Returns false after the last service. */
@@ -154,10 +178,7 @@ static bool pass_end(struct outage_survey *survey, const struct registry_root *r
         service->id.size = 0;
         return true;
     }
-    if (!is_replaced(service)) {
-        survey->tally.checked += service->tally.checked;
-        survey->tally.critical += service->tally.critical;
-    }
+    service_add(survey, service);
     *service = (struct outage_service){.is_second_pass = false};
     if (!registry_service_next(root, name_bytes(&survey->name), &next)) {
         return false;

@@ -4,10 +4,17 @@
  * expired on a host that is not known to be reachable, or its host is critical. A refused connection, an error
  * response and a failure that a client reported all show that the network works.
  *
- * A service whose silent instances have been replaced is left out of the survey: those were stopped by a
- * deployment. Replacements are passing instances that registered after every silent one. There must be one for
- * each instance that fell silent since the newest silent one registered. Half as many are enough if no older
- * instance passes, because that count can span two deployments.
+ * Instances that a deployment stopped are silent too, and are left out. The losses of a service are the instances
+ * that fell silent since its newest silent one registered. That count can span two deployments.
+ *
+ *   - A service is left out if it has a replacement for each loss. Replacements are passing instances that registered
+ *     after every silent one. Half as many are enough if no older instance passes.
+ *   - Otherwise, as when one of the new instances has died, the silent instances that are older than every passing
+ *     one are left out. They must be the majority, because a partition may include the oldest by chance, and the
+ *     service must have a passing instance for every two losses.
+ *
+ * Other deployments, such as a rollback to older instances, look like a partition. A second tally therefore leaves
+ * out every service that has a passing instance for every two losses, whatever the order of the registrations.
  *
  * The survey depends on replicated state alone, so a new leader reaches the same result. It can be continued at a
  * later root.
@@ -29,17 +36,20 @@ struct outage_service {
     struct outage_name node; /* of the last instance visited in this pass */
     struct outage_name id;
     struct registry_tally tally;
-    raft_index newest_silent; /* the highest create index among the silent instances */
-    uint64_t recent_count;    /* those that fell silent after that index */
+    raft_index newest_silent;  /* the highest create index among the silent instances */
+    uint64_t recent_count;     /* those that fell silent after that index */
+    raft_index oldest_passing; /* the lowest create index among the passing instances; 0: none */
+    uint64_t older_count;      /* the silent instances that registered before that index */
+    uint64_t passing_count;
     uint64_t replacements_count;
-    bool has_survivor; /* a passing instance that is no replacement */
 };
 
 /* Zeroed: at the beginning. */
 struct outage_survey {
     /* `checked`: instances whose health is known; `critical`: the silent ones among them. */
     struct registry_tally tally;
-    struct outage_name name; /* of the service in progress */
+    struct registry_tally unordered_tally; /* the second tally */
+    struct outage_name name;               /* of the service in progress */
     struct outage_service service;
 };
 

@@ -53,6 +53,7 @@
     X(SM_COMMAND_TXN_REGISTRY, 27, sm_kind_txn_registry)                     \
     X(SM_COMMAND_CHECK_REPORT, 28, sm_kind_check_report)                     \
     X(SM_COMMAND_TTL_CLOCK, 50, sm_kind_ttl_clock)                           \
+    X(SM_COMMAND_REMOVAL_CLOCK, 103, sm_kind_removal_clock)                  \
     X(SM_COMMAND_MAINTENANCE, 29, sm_kind_maintenance)                       \
     X(SM_COMMAND_SESSION_CREATE_TIED, 30, sm_kind_session_create_tied)       \
     X(SM_COMMAND_EVENT_FIRE, 32, sm_kind_event_fire)                         \
@@ -310,6 +311,14 @@ struct sm_command_check {
     struct rk_bytes output; /* at most REGISTRY_TEXT_SIZE_MAX bytes */
 };
 
+/* The leader's clocks: node/leader/check_clock.h. All but the last count from the beginning of its term. */
+struct sm_command_removal_clock {
+    uint64_t elapsed_ms;   /* as in SM_COMMAND_TTL_CLOCK */
+    uint64_t instances_ms; /* the time during which removals of instances were not halted */
+    uint64_t hosts_ms;     /* the same for hosts */
+    uint64_t outage_ms;    /* for how long a network fault has been suspected */
+};
+
 /* A row of registry/extra.h.
  * An event is never refused; the result's body is its record.
  * A coordinate is refused with SM_NODE_UNKNOWN, or SM_TOO_MANY_SERVICES if the table is full.
@@ -524,6 +533,7 @@ struct sm_command {
         struct sm_command_deregister deregister;
         struct sm_command_check check;
         uint64_t ttl_clock_ms;
+        struct sm_command_removal_clock removal_clock;
         /* Refused: SM_SERVICE_UNKNOWN, SM_TOO_MANY_SERVICES. */
         struct registry_maintenance maintenance;
         struct rk_bytes reports; /* 1 .. REGISTRY_REPORT_ITEMS_MAX items: registry/report.h */

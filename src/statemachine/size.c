@@ -213,6 +213,7 @@ static void decode(struct rk_bytes bytes, struct sm_command *ret)
     case SM_COMMAND_CHECK_SET:                 \
     case SM_COMMAND_CHECK_REPORT:              \
     case SM_COMMAND_TTL_CLOCK:                 \
+    case SM_COMMAND_REMOVAL_CLOCK:             \
     case SM_COMMAND_QUERY_DELETE:              \
     case SM_COMMAND_ACL_BOOTSTRAP:             \
     case SM_COMMAND_ACL_SET:                   \

@@ -13,9 +13,22 @@ void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
     clock->now_ms += passed_ms < CHECK_CLOCK_STALL_MS ? step_ms : 0;
     clock->of_instances.now_ms += clock->of_instances.is_halted ? 0 : step_ms;
     clock->of_hosts.now_ms += clock->of_hosts.is_halted ? 0 : step_ms;
+    clock->outage_ms += clock->is_outage ? step_ms : 0;
     if (passed_ms >= CHECK_CLOCK_STALL_MS) {
         clock->resumed_ms = clock->now_ms;
     }
+}
+
+void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms)
+{
+    clock->of_instances.term_began_ms = clock->of_instances.now_ms;
+    clock->of_hosts.term_began_ms = clock->of_hosts.now_ms;
+    clock->counted_index = UINT64_MAX;
+    clock->is_surveying = false;
+    clock->survey_due_ms = 0;
+    clock->is_network_cleared = false;
+    clock->is_outage = false;
+    clock->outage_ms = outage_ms;
 }
 
 static bool is_many(struct registry_tally tally)
@@ -36,29 +49,41 @@ static void update_halt(struct removal_clock *clock, const char *of, struct regi
     clock->is_halted = is_halted;
 }
 
+static void set_outage(struct check_clock *clock, bool is_outage)
+{
+    clock->is_outage = is_outage;
+    clock->outage_ms = is_outage ? clock->outage_ms : 0;
+}
+
 void check_clock_count(struct check_clock *clock, const struct registry_root *root)
 {
     const raft_index index = omap_total(root->rows).index_max;
+    const bool is_outage_long = clock->outage_ms >= CHECK_CLOCK_OUTAGE_MS;
+    const bool is_counted =
+        index == clock->counted_index && is_outage_long == clock->is_outage_long;
 
-    if ((index == clock->counted_index && !clock->is_surveying) ||
-        clock->now_ms < clock->survey_due_ms) {
+    if ((is_counted && !clock->is_surveying) || clock->now_ms < clock->survey_due_ms) {
         return;
     }
     const struct registry_tally instances = registry_tally(root, REGISTRY_SERVICE);
     const struct registry_tally hosts = registry_tally(root, REGISTRY_NODE);
     if (!clock->is_surveying) {
         clock->counted_index = index;
+        clock->is_outage_long = is_outage_long;
         clock->survey = (struct outage_survey){.tally = {.checked = 0}};
     }
     if (is_many(instances) || is_many(hosts)) {
         clock->survey_due_ms = clock->now_ms + CHECK_CLOCK_TICK_MS;
         clock->is_surveying = !outage_survey_continue(&clock->survey, root, SURVEY_SLICE);
         if (!clock->is_surveying) {
-            clock->is_network_cleared = !is_many(clock->survey.tally);
+            set_outage(clock, is_many(clock->survey.tally));
+            clock->is_network_cleared =
+                !clock->is_outage || (is_outage_long && !is_many(clock->survey.unordered_tally));
         }
     } else {
         clock->is_surveying = false;
         clock->is_network_cleared = false;
+        set_outage(clock, false);
     }
     update_halt(&clock->of_instances, "instances", instances, clock->is_network_cleared);
     update_halt(&clock->of_hosts, "hosts", hosts, clock->is_network_cleared);

@@ -16,10 +16,13 @@ enum {
         100, /* the interval of steps; a longer step counts as two ticks at most */
     CHECK_CLOCK_STALL_MS = 1000, /* after such a step clients have given up, so TTLs are extended */
     CHECK_CLOCK_MANY = 3,        /* halts removals if this many, and over a third, are critical */
+    /* After a halt this long, the order of registrations no longer matters (registry/outage.h). */
+    CHECK_CLOCK_OUTAGE_MS = 15 * 60 * 1000,
 };
 
 struct removal_clock {
     uint64_t now_ms;
+    uint64_t term_began_ms;
     bool is_halted;
 };
 
@@ -34,10 +37,16 @@ struct check_clock {
     struct outage_survey survey;
     bool is_surveying;
     uint64_t survey_due_ms;  /* when the survey continues */
-    bool is_network_cleared; /* the last survey found no evidence of a network fault */
+    bool is_network_cleared; /* the last survey found no reason to halt removals */
+    bool is_outage;          /* the last survey's first tally points to a network fault */
+    bool
+        is_outage_long; /* `outage_ms` had reached CHECK_CLOCK_OUTAGE_MS when the last survey began */
+    uint64_t outage_ms; /* for how long `is_outage` has held, also under earlier leaders */
 };
 
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms);
+/* Discards the surveys of earlier terms, and continues the predecessor's `outage_ms`. */
+void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms);
 /* Halts removals while many instances or hosts are critical, unless a survey (registry/outage.h) finds that few of
  * them are unreachable. Logs each change. Call it at least once per tick. */
 void check_clock_count(struct check_clock *clock, const struct registry_root *root);

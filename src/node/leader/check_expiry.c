@@ -12,6 +12,7 @@ enum {
      * at most a ninth of the term. */
     CLOCK_ENTRY_MS_MIN = 20,
     CLOCK_ENTRY_DIVISOR = 8,
+    REMOVAL_CLOCK_LEVEL = 9,
 };
 
 void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals)
@@ -29,6 +30,17 @@ void check_expiry_close(struct check_expiry *expiry)
 }
 
 /* --- one check --- */
+
+static void carry_failure(struct check_expiry *expiry, const struct timed_check *check)
+{
+    const bool is_carried = check_removal_after_ms(check) > 0 &&
+                            check_silence_failed_earlier(&expiry->silence, check->item);
+
+    check_timers_set_carried(&expiry->timers, check->timer, is_carried);
+    check->timer->carried_ms =
+        is_carried ? check_silence_failing_ms(&expiry->silence, check->item, check->timer->term)
+                   : 0;
+}
 
 /* Returns the check with its timer, which is created or brought up to date. */
 static struct timed_check get_timed_check(struct check_expiry *expiry,
@@ -51,6 +63,9 @@ static struct timed_check get_timed_check(struct check_expiry *expiry,
     }
     if (is_new_term && check.timer->is_awaited) {
         check.timer->inherited_ms = check_silence_ms(&expiry->silence, item, term);
+    }
+    if (is_new_term || is_changed) {
+        carry_failure(expiry, &check);
     }
     return check;
 }
@@ -134,11 +149,15 @@ static void restart_applied(struct check_expiry *expiry, struct rk_bytes node, s
     if (check_has_ttl(&item)) {
         check_silence_restarted(&expiry->silence, &root, &item);
     }
+    if (is_registration && check_is_failing(&item)) {
+        check_silence_failed(&expiry->silence, &root, &item, 0);
+    }
     if (context_leads_in(expiry->context, expiry->silence.applied.term)) {
         check_clock_advance(&expiry->clock, expiry->context->now_ms);
         const struct timed_check check = get_timed_check(expiry, &item); /* no longer awaited */
         if (is_registration) {
             check_registered(&check);
+            carry_failure(expiry, &check);
         } else {
             check_restart_ttl(&check);
         }
@@ -156,6 +175,22 @@ static void registration_applied(struct check_expiry *expiry,
     }
 }
 
+/* A new output must not restart the time to a removal, so successive failures are linked. */
+static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
+{
+    const struct registry_root root = sm_registry(expiry->context->sm);
+    struct registry_report report;
+    struct registry_item item;
+
+    while (registry_report_next(&items, &report)) {
+        if (report.verb == REGISTRY_REPORT_STATUS &&
+            registry_get(&root, REGISTRY_CHECK, report.node, report.id, &item) &&
+            item.modify_index == expiry->silence.applied.index && check_is_failing(&item)) {
+            check_silence_failed(&expiry->silence, &root, &item, report.modify_index);
+        }
+    }
+}
+
 /* Looks at the type first, so that other writes are not decoded a second time. */
 static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
 {
@@ -163,7 +198,8 @@ static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
 
     if ((type != SM_COMMAND_CHECK_SET && type != SM_COMMAND_REGISTER &&
          type != SM_COMMAND_REGISTER_DISPLACING && type != SM_COMMAND_CATALOG_REGISTER &&
-         type != SM_COMMAND_TTL_CLOCK && type != SM_COMMAND_RESTORE_END &&
+         type != SM_COMMAND_CHECK_REPORT && type != SM_COMMAND_TTL_CLOCK &&
+         type != SM_COMMAND_REMOVAL_CLOCK && type != SM_COMMAND_RESTORE_END &&
          type != SM_COMMAND_ONCE) ||
         sm_command_decode(bytes, ret) != RK_OK) {
         return false;
@@ -186,6 +222,10 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
                decoded.type == SM_COMMAND_REGISTER_DISPLACING ||
                decoded.type == SM_COMMAND_CATALOG_REGISTER) {
         registration_applied(expiry, &decoded.registration);
+    } else if (decoded.type == SM_COMMAND_CHECK_REPORT) {
+        reports_applied(expiry, decoded.reports);
+    } else if (decoded.type == SM_COMMAND_REMOVAL_CLOCK) {
+        check_silence_removal_clock(&expiry->silence, &decoded.removal_clock);
     } else if (decoded.type == SM_COMMAND_TTL_CLOCK) {
         check_silence_elapsed(&expiry->silence, decoded.ttl_clock_ms);
     } else {
@@ -329,18 +369,36 @@ static void schedule_clock_entry(struct check_expiry *expiry)
                              (interval_ms > CLOCK_ENTRY_MS_MIN ? interval_ms : CLOCK_ENTRY_MS_MIN);
 }
 
-/* Infinite when every running TTL has an entry in this term, which is the steady state. */
+/* An election is no reason to raise the feature level, which would prevent a downgrade. */
+static bool needs_removal_clock(const struct check_expiry *expiry)
+{
+    return (expiry->timers.carried_count > 0 || expiry->clock.outage_ms > 0 ||
+            expiry->silence.outage_ms > 0) &&
+           sm_feature_level(expiry->context->sm) >= REMOVAL_CLOCK_LEVEL;
+}
+
+/* Infinite in the steady state, when nothing is being timed that began in an earlier term. */
 static uint64_t clock_entry_due_ms(const struct check_expiry *expiry)
 {
-    return expiry->timers.awaited_count > 0 ? expiry->clock_entry_ms : UINT64_MAX;
+    return expiry->timers.awaited_count > 0 || needs_removal_clock(expiry) ? expiry->clock_entry_ms
+                                                                           : UINT64_MAX;
 }
 
 /* An entry that the log rejects is not retried: the next one includes its time. */
 static void propose_clock_entry(struct check_expiry *expiry)
 {
-    const struct sm_command command = {
-        .type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = expiry->clock.now_ms - expiry->term_began_ms};
+    const struct check_clock *clock = &expiry->clock;
+    const uint64_t elapsed_ms = clock->now_ms - expiry->term_began_ms;
+    struct sm_command command = {.type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = elapsed_ms};
 
+    if (needs_removal_clock(expiry)) {
+        command.type = SM_COMMAND_REMOVAL_CLOCK;
+        command.removal_clock = (struct sm_command_removal_clock){
+            .elapsed_ms = elapsed_ms,
+            .instances_ms = clock->of_instances.now_ms - clock->of_instances.term_began_ms,
+            .hosts_ms = clock->of_hosts.now_ms - clock->of_hosts.term_began_ms,
+            .outage_ms = clock->outage_ms};
+    }
     expiry->proposed = proposals_add_own(expiry->proposals, &command);
     schedule_clock_entry(expiry);
 }
@@ -360,9 +418,14 @@ void check_expiry_turn(struct check_expiry *expiry)
         expiry->term = context->view.hard_state.term;
         expiry->changes = (struct registry_changes){.seen = 0};
         expiry->term_began_ms = expiry->clock.now_ms;
+        check_clock_begin_term(&expiry->clock, expiry->silence.outage_ms);
         schedule_clock_entry(expiry);
     }
+    const bool had_outage = expiry->clock.outage_ms > 0;
     check_clock_count(&expiry->clock, &root);
+    if (had_outage && expiry->clock.outage_ms == 0) {
+        expiry->clock_entry_ms = expiry->clock.now_ms; /* the next leader must not continue it */
+    }
     expiry->has_more = follow_changes(expiry, &root);
     if (is_due(expiry) && context_may_propose(context, expiry->proposed) &&
         context->now_ms >= expiry->batch_until_ms) {

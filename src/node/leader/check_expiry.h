@@ -3,6 +3,7 @@
  *
  * The time of a check's last update is in the leader's memory alone, so an update costs no entry. A new leader
  * restarts each TTL, less the silence that the log proves (check_silence.h): a TTL may end late, but never early.
+ * It continues the time to an instance's removal in the same way.
  *
  * Thread: the node thread.
  */
@@ -34,7 +35,7 @@ struct check_expiry {
 
     struct check_silence silence;
     uint64_t term_began_ms;  /* on `clock` */
-    uint64_t clock_entry_ms; /* on `clock`: when the next SM_COMMAND_TTL_CLOCK is due */
+    uint64_t clock_entry_ms; /* on `clock`: when the next entry with the clocks is due */
 };
 
 void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals); /* zeroed */

@@ -1,5 +1,7 @@
 #include "node/leader/check_silence.h"
 
+#include "registry/check.h"
+
 enum { SWEEP_STEPS = 2 }; /* more than one per insertion, so removed checks do not accumulate */
 
 void check_silence_open(struct check_silence *silence)
@@ -19,6 +21,7 @@ void check_silence_close(struct check_silence *silence)
 void check_silence_forget(struct check_silence *silence)
 {
     silence->terms_count = 0;
+    silence->outage_ms = 0;
     silence->is_term_complete = false;
 }
 
@@ -52,21 +55,58 @@ static void sweep_step(struct check_silence *silence, const struct registry_root
     }
 }
 
-void check_silence_restarted(struct check_silence *silence, const struct registry_root *root,
-                             const struct registry_item *check)
+/* The indexes are 0 if nothing is logged for the check. */
+static struct omap_entry logged_get(const struct check_silence *silence,
+                                    const struct registry_item *check)
+{
+    struct omap_entry entry = {.modify_index = 0};
+    struct registry_key key;
+
+    registry_key_of(&key, REGISTRY_CHECK, check->node, check->id);
+    const struct omap_item *item = omap_find(silence->logged.root, registry_key_bytes(&key));
+    if (item != NULL) {
+        omap_item_read(item, &entry);
+    }
+    return entry;
+}
+
+static void logged_put(struct check_silence *silence, const struct registry_root *root,
+                       const struct registry_item *check, struct omap_entry entry)
 {
     struct registry_key key;
 
-    if (check->modify_index == silence->applied.index) {
-        return; /* the row itself records this entry */
-    }
     registry_key_of(&key, REGISTRY_CHECK, check->node, check->id);
     omap_put(&silence->logged, &(struct omap_entry){.key = registry_key_bytes(&key),
-                                                    .modify_index = silence->applied.index});
+                                                    .flags = entry.flags,
+                                                    .create_index = entry.create_index,
+                                                    .modify_index = entry.modify_index});
     for (uint32_t i = 0; i < SWEEP_STEPS; i++) {
         sweep_step(silence, root);
     }
     (void)omap_heap_reclaim(&silence->heap, silence->heap.version, UINT32_MAX);
+}
+
+void check_silence_restarted(struct check_silence *silence, const struct registry_root *root,
+                             const struct registry_item *check)
+{
+    if (check->modify_index == silence->applied.index) {
+        return; /* the row itself records this entry */
+    }
+    struct omap_entry entry = logged_get(silence, check);
+    entry.modify_index = silence->applied.index;
+    logged_put(silence, root, check, entry);
+}
+
+void check_silence_failed(struct check_silence *silence, const struct registry_root *root,
+                          const struct registry_item *check, raft_index seen_index)
+{
+    struct omap_entry entry = logged_get(silence, check);
+
+    if (seen_index == 0 || seen_index != entry.flags) {
+        entry.create_index = silence->applied.index;
+    }
+    entry.flags = check->modify_index;
+    logged_put(silence, root, check, entry);
 }
 
 /* The position in the ring of the term that has `age` newer ones. */
@@ -83,25 +123,54 @@ void check_silence_elapsed(struct check_silence *silence, uint64_t elapsed_ms)
     if (silence->terms_count == 0 ||
         silence->terms[slot_of(silence, 0)].first_index != silence->first_index) {
         silence->terms_count++;
+        silence->terms[slot_of(silence, 0)] =
+            (struct silence_term){.first_index = silence->first_index};
     }
-    silence->terms[slot_of(silence, 0)] =
-        (struct silence_term){.first_index = silence->first_index, .elapsed_ms = elapsed_ms};
+    silence->terms[slot_of(silence, 0)].elapsed_ms = elapsed_ms;
+}
+
+void check_silence_removal_clock(struct check_silence *silence,
+                                 const struct sm_command_removal_clock *clock)
+{
+    silence->outage_ms = clock->outage_ms;
+    check_silence_elapsed(silence, clock->elapsed_ms);
+    if (silence->is_term_complete) {
+        silence->terms[slot_of(silence, 0)].instances_ms = clock->instances_ms;
+        silence->terms[slot_of(silence, 0)].hosts_ms = clock->hosts_ms;
+    }
 }
 
 /* --- queries --- */
 
+/* Adds up the terms that began after the entry `index` and before `term`. */
+static struct silence_term sum_after(const struct check_silence *silence, raft_index index,
+                                     raft_term term)
+{
+    struct silence_term sum = {.elapsed_ms = 0};
+
+    if (silence->applied.term != term) {
+        return sum;
+    }
+    for (uint64_t age = 0; age < silence->terms_count && age < CHECK_SILENCE_TERMS_MAX; age++) {
+        const struct silence_term *past = &silence->terms[slot_of(silence, age)];
+        if (past->first_index <= index) {
+            break;
+        }
+        if (past->first_index < silence->first_index) {
+            sum.elapsed_ms += past->elapsed_ms;
+            sum.instances_ms += past->instances_ms;
+            sum.hosts_ms += past->hosts_ms;
+        }
+    }
+    return sum;
+}
+
 static raft_index last_entry_of(const struct check_silence *silence,
                                 const struct registry_item *check)
 {
-    struct omap_entry entry = {.modify_index = 0};
-    struct registry_key key;
+    const raft_index logged_index = logged_get(silence, check).modify_index;
 
-    registry_key_of(&key, REGISTRY_CHECK, check->node, check->id);
-    const struct omap_item *item = omap_find(silence->logged.root, registry_key_bytes(&key));
-    if (item != NULL) {
-        omap_item_read(item, &entry);
-    }
-    return entry.modify_index > check->modify_index ? entry.modify_index : check->modify_index;
+    return logged_index > check->modify_index ? logged_index : check->modify_index;
 }
 
 bool check_silence_is_logged(const struct check_silence *silence, const struct registry_item *check,
@@ -113,18 +182,27 @@ bool check_silence_is_logged(const struct check_silence *silence, const struct r
 uint64_t check_silence_ms(const struct check_silence *silence, const struct registry_item *check,
                           raft_term term)
 {
-    const raft_index restart_index = last_entry_of(silence, check);
-    uint64_t sum_ms = 0;
+    return sum_after(silence, last_entry_of(silence, check), term).elapsed_ms;
+}
 
-    if (silence->applied.term != term) {
-        return 0;
-    }
-    for (uint64_t age = 0; age < silence->terms_count && age < CHECK_SILENCE_TERMS_MAX; age++) {
-        const struct silence_term *past = &silence->terms[slot_of(silence, age)];
-        if (past->first_index <= restart_index) {
-            break;
-        }
-        sum_ms += past->first_index < silence->first_index ? past->elapsed_ms : 0;
-    }
-    return sum_ms;
+static raft_index failing_since(const struct check_silence *silence,
+                                const struct registry_item *check)
+{
+    const struct omap_entry entry = logged_get(silence, check);
+
+    return entry.flags == check->modify_index ? entry.create_index : check->modify_index;
+}
+
+bool check_silence_failed_earlier(const struct check_silence *silence,
+                                  const struct registry_item *check)
+{
+    return failing_since(silence, check) < silence->first_index;
+}
+
+uint64_t check_silence_failing_ms(const struct check_silence *silence,
+                                  const struct registry_item *check, raft_term term)
+{
+    const struct silence_term sum = sum_after(silence, failing_since(silence, check), term);
+
+    return registry_check_is_of_host(check) ? sum.hosts_ms : sum.instances_ms;
 }

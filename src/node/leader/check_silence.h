@@ -1,4 +1,4 @@
-/* check_silence.h -- how long a TTL check went without an update under earlier leaders.
+/* check_silence.h -- how long a check went without a TTL update, or was failing, under earlier leaders.
  *
  * Most TTL updates are not logged, so a new leader does not know when the last one arrived. Two rules let
  * every member derive a lower bound of a check's silence from the log:
@@ -10,8 +10,11 @@
  * So a check was silent for all the logged time of the terms that began after its last entry. Older versions
  * do not follow the first rule, but none of them can lead once the log has an SM_COMMAND_TTL_CLOCK.
  *
+ * The time to an instance's removal is continued in the same way. While a check has been failing since an earlier
+ * term, the leader logs SM_COMMAND_REMOVAL_CLOCK instead, which adds the time during which removals were not halted.
+ *
  * This is not replicated state. A member that skips entries by loading a snapshot starts counting again with
- * the next term, which can only delay an expiry.
+ * the next term, which can only delay an expiry or a removal.
  *
  * Thread: the node thread.
  */
@@ -19,12 +22,15 @@
 #define RK_NODE_LEADER_CHECK_SILENCE_H
 
 #include "registry/read.h"
+#include "statemachine/command.h"
 
 enum { CHECK_SILENCE_TERMS_MAX = 4096 }; /* older terms are forgotten */
 
 struct silence_term {
     raft_index first_index;
     uint64_t elapsed_ms;
+    uint64_t instances_ms; /* on the removal clocks */
+    uint64_t hosts_ms;
 };
 
 /* Points into itself and must not be copied. */
@@ -34,21 +40,31 @@ struct check_silence {
     bool is_term_complete;  /* no entry of applied.term was skipped */
 
     struct omap_heap heap;
-    struct omap logged;        /* by check key; modify_index is the check's last entry */
+    /* By check key. modify_index is the last entry that restarted the TTL. As long as the check's own modify_index
+     * equals `flags`, it has been failing since the entry create_index. */
+    struct omap logged;
     struct registry_key sweep; /* the key that was last examined for removal */
 
     struct silence_term terms[CHECK_SILENCE_TERMS_MAX]; /* a ring */
     uint64_t terms_count;                               /* ever added */
+    uint64_t outage_ms;                                 /* of the latest SM_COMMAND_REMOVAL_CLOCK */
 };
 
 void check_silence_open(struct check_silence *silence); /* zeroed */
 void check_silence_close(struct check_silence *silence);
 
-/* Must be called for every applied entry, before the three functions that describe what the entry did. */
+/* Must be called for every applied entry, before the functions that describe what the entry did. */
 void check_silence_applied(struct check_silence *silence, struct raft_entry_id id);
 /* The entry restarted the check's TTL. */
 void check_silence_restarted(struct check_silence *silence, const struct registry_root *root,
                              const struct registry_item *check);
+/* The entry leaves the check failing. If it is a report on the check's version `seen_index`, and that version was
+ * failing too, the failure continues. With 0, as for a registration, it begins anew. */
+void check_silence_failed(struct check_silence *silence, const struct registry_root *root,
+                          const struct registry_item *check, raft_index seen_index);
+/* The entry is an SM_COMMAND_REMOVAL_CLOCK. */
+void check_silence_removal_clock(struct check_silence *silence,
+                                 const struct sm_command_removal_clock *clock);
 /* The entry is an SM_COMMAND_TTL_CLOCK. */
 void check_silence_elapsed(struct check_silence *silence, uint64_t elapsed_ms);
 /* The entry replaced the state with a backup. */
@@ -61,5 +77,13 @@ bool check_silence_is_logged(const struct check_silence *silence, const struct r
  * the entries that are still to be applied may include an update. */
 uint64_t check_silence_ms(const struct check_silence *silence, const struct registry_item *check,
                           raft_term term);
+
+/* Whether a failing check has been failing since before the term of the last applied entry. */
+bool check_silence_failed_earlier(const struct check_silence *silence,
+                                  const struct registry_item *check);
+/* The time on its removal clock for which a failing check was failing in the terms before `term`. Like
+ * check_silence_ms(), it is 0 until an entry of `term` has been applied. */
+uint64_t check_silence_failing_ms(const struct check_silence *silence,
+                                  const struct registry_item *check, raft_term term);
 
 #endif

@@ -8,7 +8,7 @@
 
 #define EXPIRED REGISTRY_TTL_EXPIRED_TEXT
 
-enum { NS_PER_MS = 1000000, HALTED_RECHECK_MS = 10 * 1000 };
+enum { NS_PER_MS = 1000000, HALTED_RECHECK_MS = 10 * 1000, SURVEYING_RECHECK_MS = 1000 };
 
 /* --- the table --- */
 
@@ -98,11 +98,20 @@ void check_timers_set_awaited(struct check_timers *timers, struct check_timer *t
     timer->is_awaited = is_awaited;
 }
 
+void check_timers_set_carried(struct check_timers *timers, struct check_timer *timer,
+                              bool is_carried)
+{
+    timers->carried_count -= timer->is_carried;
+    timers->carried_count += is_carried;
+    timer->is_carried = is_carried;
+}
+
 /* The map has no other readers, so its retired nodes are freed at once. */
 void check_timers_remove(struct check_timers *timers, struct check_timer *timer)
 {
     deadlines_cancel(&timers->by_time, &timer->due);
     check_timers_set_awaited(timers, timer, false);
+    check_timers_set_carried(timers, timer, false);
     (void)omap_delete(&timers->by_key, key_of(timer));
     (void)omap_heap_reclaim(&timers->heap, timers->heap.version, UINT32_MAX);
     rk_heap_free(timer->note);
@@ -271,18 +280,31 @@ uint64_t check_ttl_left_ms(const struct timed_check *check)
     return silence_left_ms(check, duration_ms(check->item, REGISTRY_CHECK_TTL));
 }
 
+uint64_t check_removal_after_ms(const struct timed_check *check)
+{
+    const uint64_t own_ms = duration_ms(check->item, REGISTRY_CHECK_DEREGISTER_AFTER);
+
+    if (!check_is_failing(check->item)) {
+        return 0;
+    }
+    return own_ms > 0 ? max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
+}
+
 uint64_t check_removal_left_ms(const struct timed_check *check)
 {
     const struct removal_clock *clock = check_clock_of_removal(check->clock, check->item);
-    const uint64_t own_ms = duration_ms(check->item, REGISTRY_CHECK_DEREGISTER_AFTER);
-    const uint64_t after_ms =
-        own_ms > 0 ? max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
+    const struct check_timer *timer = check->timer;
+    const uint64_t after_ms = check_removal_after_ms(check);
+    /* A new leader halts removals until its first survey ends, and its term may be short. */
+    const uint64_t recheck_ms =
+        check->clock->is_surveying ? SURVEYING_RECHECK_MS : HALTED_RECHECK_MS;
 
-    if (check->timer->is_reported || !check_is_failing(check->item) || after_ms == 0) {
+    if (timer->is_reported || after_ms == 0) {
         return UINT64_MAX;
     }
-    return max_u64(left_ms(check->timer->critical_since_ms, after_ms, clock->now_ms),
-                   clock->is_halted ? HALTED_RECHECK_MS : 0);
+    const uint64_t rest_ms = after_ms - rk_min_u64(timer->carried_ms, after_ms);
+    return max_u64(left_ms(timer->critical_since_ms, rest_ms, clock->now_ms),
+                   clock->is_halted ? recheck_ms : 0);
 }
 
 /* --- reports --- */

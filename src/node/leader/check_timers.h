@@ -25,11 +25,13 @@ struct check_timer {
     bool is_failing;  /* see check_is_failing() */
     bool is_reported; /* its expiry or removal is in the log */
     bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
+    bool is_carried;  /* it has been failing since before `term`, and will cause a removal */
     bool is_revived;  /* of a critical serfHealth: a TTL update of its host has arrived */
 
     uint64_t restarted_ms;      /* when the TTL last restarted */
     uint64_t inherited_ms;      /* how much of that TTL had passed under earlier leaders */
     uint64_t critical_since_ms; /* on the removal clock */
+    uint64_t carried_ms;        /* for how long it had been failing under earlier leaders */
     uint64_t note_after_ms;     /* until then, a new note alone is not logged */
     uint8_t *note;              /* owned; the latest note if it is not logged, otherwise NULL */
     uint32_t note_size;
@@ -44,6 +46,7 @@ struct check_timers {
     struct omap by_key;
     struct deadlines by_time;
     uint32_t awaited_count;
+    uint32_t carried_count;
 };
 
 void check_timers_open(struct check_timers *timers);
@@ -60,6 +63,8 @@ struct check_timer *check_timers_first(const struct check_timers *timers);
 void check_timers_set(struct check_timers *timers, struct check_timer *timer, uint64_t due_ms);
 void check_timers_set_awaited(struct check_timers *timers, struct check_timer *timer,
                               bool is_awaited);
+void check_timers_set_carried(struct check_timers *timers, struct check_timer *timer,
+                              bool is_carried);
 void check_timers_remove(struct check_timers *timers, struct check_timer *timer);
 
 /* Reads the timer's check, which points into `root`. Returns false if the check was removed. */
@@ -81,13 +86,15 @@ bool check_is_failing(const struct registry_item *check);
 bool check_needs_timer(const struct registry_item *check);
 
 /* Brings the timer up to date. A TTL restarts with a change of the check, and with a new term; the caller
- * then sets timer->inherited_ms. */
+ * then sets timer->inherited_ms and timer->carried_ms. */
 void check_sync_timer(const struct timed_check *check, raft_term term);
 
 void check_restart_ttl(const struct timed_check *check);
 /* The check was registered again, perhaps unchanged. Restarts its TTL and the time to its removal. */
 void check_registered(const struct timed_check *check);
 
+/* How long the check must be failing until its instance is removed. 0: it is not failing, or removes nothing. */
+uint64_t check_removal_after_ms(const struct timed_check *check);
 /* Return 0 if the time has run out, and UINT64_MAX if it is not running. */
 uint64_t check_ttl_left_ms(const struct timed_check *check);
 uint64_t check_removal_left_ms(const struct timed_check *check);

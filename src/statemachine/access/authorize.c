@@ -176,6 +176,7 @@ static bool is_logout(const struct sm_authorizer *auth, const struct sm_command 
     case SM_COMMAND_NODE_SET:                  \
     case SM_COMMAND_NODE_CLEAR:                \
     case SM_COMMAND_TTL_CLOCK:                 \
+    case SM_COMMAND_REMOVAL_CLOCK:             \
     case SM_COMMAND_CHECK_REPORT:
 
 /* There is no default, so that a new command does not compile until it has an ACL rule here. */

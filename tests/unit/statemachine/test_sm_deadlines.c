@@ -57,6 +57,8 @@ static const struct {
      2, "\"count\":2"},
     {SM_COMMAND_KV_PUT_TTL, BYTES(PUT("\1") U64("\1") "kv"), 2, "\"ttl_ms\":1}"},
     {SM_COMMAND_TTL_CLOCK, BYTES(U64("\11")), 5, "\"elapsed_ms\":9"},
+    {SM_COMMAND_REMOVAL_CLOCK, BYTES(U64("\4") U64("\3") U64("\2") U64("\1")), 9,
+     "\"elapsed_ms\":4,\"instances_ms\":3,\"hosts_ms\":2,\"outage_ms\":1"},
 };
 /* clang-format on */
 

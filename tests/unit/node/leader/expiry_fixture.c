@@ -23,7 +23,7 @@ struct raft_entry_id __wrap_proposals_add_own(struct proposals *target,
     if (is_refusing) {
         return (struct raft_entry_id){.index = 0};
     }
-    *(command->type == SM_COMMAND_TTL_CLOCK ? &clock_entries : &entries) += 1;
+    *(command->type == SM_COMMAND_CHECK_REPORT ? &entries : &clock_entries) += 1;
     sm_command_encode(command, &entry);
     return (struct raft_entry_id){.term = context.view.hard_state.term, .index = harness.index + 1};
 }

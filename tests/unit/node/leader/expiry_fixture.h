@@ -18,7 +18,7 @@ extern struct options options;
 extern struct node_context context;
 extern struct check_expiry expiry;
 extern uint32_t entries;       /* proposed reports */
-extern uint32_t clock_entries; /* proposed SM_COMMAND_TTL_CLOCK entries */
+extern uint32_t clock_entries; /* proposed entries that record the leader's clocks */
 extern bool is_refusing;       /* the log rejects proposals */
 extern bool is_committing;     /* turn() commits proposals; the default */
 

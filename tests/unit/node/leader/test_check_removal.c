@@ -238,13 +238,56 @@ START_TEST(partition_that_spares_the_two_newest_of_six_halts_removals)
 }
 END_TEST
 
-static void host_report(enum registry_status status, const char *output)
+/* The digits are instances in the order of their registration. Those with 0 then fall silent. */
+static const struct {
+    const char *order;
+    bool is_prompt; /* the order shows that it was a deployment */
+} deployments[] = {
+    {"00001111", true},  {"000001111", true}, {"000010111", true},
+    {"000011011", true}, {"00001110", true},  {"01010101", false},
+    {"10000111", false}, {"11110000", false}, {"110000", false},
+};
+
+static uint32_t deploy(const char *order)
 {
-    const struct registry_root root = sm_registry(harness.sm);
-    struct registry_item check;
+    uint32_t passing_count = 0;
+
+    for (uint32_t i = 0; order[i] != '\0'; i++) {
+        instances_set("web", "i", i, 1, "");
+        passing_count += order[i] == '1';
+    }
+    for (uint32_t i = 0; order[i] != '\0'; i++) {
+        instances_set("web", "i", i, order[i] == '0', SILENT);
+    }
+    return passing_count;
+}
+
+START_TEST(dead_instances_leave_in_whatever_order_their_replacements_registered)
+{
+    const uint32_t passing_count = deploy(deployments[_i].order);
+
+    pass_ms((deployments[_i].is_prompt ? 0 : CHECK_CLOCK_OUTAGE_MS) + MINUTE_MS - 1000);
+    ck_assert_uint_eq(instances_count(), strlen(deployments[_i].order));
+    pass_ms(12000);
+    ck_assert_uint_eq(instances_count(), passing_count);
+}
+END_TEST
+
+START_TEST(loss_of_over_two_thirds_halts_removals_indefinitely)
+{
+    static const char *const orders[] = {"1100000", "0001100", "0000011", "000"};
+
+    (void)deploy(orders[_i]);
+    pass_ms(3 * CHECK_CLOCK_OUTAGE_MS);
+    ck_assert_uint_eq(instances_count(), strlen(orders[_i]));
+}
+END_TEST
+
+static void check_report(const char *id, enum registry_status status, const char *output)
+{
+    const struct registry_item check = check_of(id);
     struct rk_buf items;
 
-    ck_assert(registry_get(&root, REGISTRY_CHECK, bytes_of("h"), bytes_of("serfHealth"), &check));
     rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
     registry_report_put(&items, &(struct registry_report){.verb = REGISTRY_REPORT_STATUS,
                                                           .node = check.node,
@@ -252,9 +295,7 @@ static void host_report(enum registry_status status, const char *output)
                                                           .modify_index = check.modify_index,
                                                           .status = status,
                                                           .output = bytes_of(output)});
-    (void)sm_do(
-        harness.sm, ++harness.index,
-        &(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
+    apply(&(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
     rk_buf_done(&items);
 }
 
@@ -267,7 +308,8 @@ START_TEST(expired_ttls_halt_removals_until_their_host_answers)
     }
     pass_ms(10 * MINUTE_MS);
     ck_assert_uint_eq(instances_count(), 3);
-    host_report(REGISTRY_PASSING, "Agent alive and reachable: last answer on port 80");
+    check_report("serfHealth", REGISTRY_PASSING,
+                 "Agent alive and reachable: last answer on port 80");
     pass_ms(MINUTE_MS + 1000);
     ck_assert_uint_eq(instances_count(), 0);
 }
@@ -280,7 +322,7 @@ START_TEST(dead_host_loses_the_instances_that_have_no_check)
     options.reap_critical_after_ms = MINUTE_MS;
     ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
     expect("PUT", "/v1/agent/service/register?node=h", "{\"Name\":\"web\",\"ID\":\"a\"}", 200, "");
-    host_report(REGISTRY_CRITICAL, "");
+    check_report("serfHealth", REGISTRY_CRITICAL, "");
     enroll("b", PASSING);
     a_is_removed_after(MINUTE_MS);
     ck_assert(shows("\"ID\":\"b\""));
@@ -307,6 +349,135 @@ START_TEST(sidecar_is_removed_with_its_instance)
 }
 END_TEST
 
+/* --- elections --- */
+
+static void feature_level_set(uint32_t level)
+{
+    apply(&(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = level});
+}
+
+static void pass_terms(uint32_t count, uint32_t term_ms)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        begin_term();
+        pass_ms(term_ms);
+    }
+}
+
+/* The next leader may miss a ninth of each term. */
+static void a_is_removed_after_a_minute_of_terms(void)
+{
+    pass_terms(12, 5000);
+    ck_assert(shows("\"ID\":\"a\""));
+    pass_terms(2, 5000);
+    ck_assert(!shows("\"ID\":\"a\""));
+}
+
+START_TEST(new_leaders_continue_the_removal_time)
+{
+    feature_level_set(9);
+    if (_i == 0) {
+        enroll("a", REMOVED_AFTER("1m"));
+    } else {
+        options.reap_critical_after_ms = MINUTE_MS;
+        ck_assert(rk_ip_parse("192.0.2.1", 9, harness.peer));
+        expect("PUT", "/v1/agent/service/register?node=h", "{\"Name\":\"web\",\"ID\":\"a\"}", 200,
+               "");
+        check_report("serfHealth", REGISTRY_CRITICAL, "");
+    }
+    a_is_removed_after_a_minute_of_terms();
+    pass_ms(MINUTE_MS);
+    const uint32_t at_rest = clock_entries;
+    pass_ms(10 * MINUTE_MS);
+    ck_assert_uint_eq(clock_entries, at_rest);
+}
+END_TEST
+
+START_TEST(new_output_does_not_restart_the_removal_time_of_later_leaders)
+{
+    feature_level_set(9);
+    catalog_check_set("c", "\"TCP\":\"h:1\"", "");
+    for (uint32_t i = 0; i < 12; i++) {
+        check_report("c", REGISTRY_CRITICAL, i % 2 == 0 ? "timeout" : "no route to host");
+        pass_terms(1, 5000);
+    }
+    pass_terms(2, 5000);
+    ck_assert_uint_eq(instances_count(), 0);
+}
+END_TEST
+
+START_TEST(recovery_decline_and_registration_restart_the_removal_time_of_later_leaders)
+{
+    feature_level_set(9);
+    catalog_check_set("c", "\"TCP\":\"h:1\"", "");
+    check_report("c", REGISTRY_CRITICAL, "timeout");
+    pass_terms(10, 5000);
+    if (_i % 3 == 0) {
+        note_registration("c");
+    } else {
+        check_report("c", _i % 3 == 1 ? REGISTRY_PASSING : REGISTRY_CRITICAL,
+                     _i % 3 == 1 ? "" : REGISTRY_NOT_RUN_TEXT);
+        turn();
+        check_report("c", REGISTRY_CRITICAL, "timeout");
+    }
+    if (_i < 3) {
+        a_is_removed_after(MINUTE_MS);
+    } else {
+        a_is_removed_after_a_minute_of_terms();
+    }
+}
+END_TEST
+
+START_TEST(halted_time_does_not_count_for_later_leaders)
+{
+    feature_level_set(9);
+    instances_set("web", "cut", 0, 4, SILENT);
+    pass_terms(10, 20000);
+    instances_set("web", "cut", 0, 2, "");
+    pass_terms(11, 5000);
+    ck_assert_uint_eq(instances_count(), 4);
+    pass_terms(3, 5000);
+    ck_assert_uint_eq(instances_count(), 2);
+}
+END_TEST
+
+START_TEST(new_leaders_continue_a_halt_unless_it_has_ended)
+{
+    feature_level_set(9);
+    (void)deploy("11110000");
+    if (_i == 1) {
+        pass_ms(10 * MINUTE_MS);
+        instances_set("web", "i", 4, 4, "");
+        pass_ms(1000);
+        instances_set("web", "i", 4, 4, SILENT);
+    }
+    pass_terms(15, MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 8);
+    pass_terms(4, MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), 4);
+}
+END_TEST
+
+/* The survey of this service takes several slices, during which a new leader halts removals. */
+START_TEST(short_terms_remove_a_large_deployment)
+{
+    feature_level_set(9);
+    instances_set("web", "old", 0, 700, SILENT);
+    instances_set("web", "new", 0, 700, "");
+    pass_terms(16, 5000);
+    ck_assert_uint_eq(instances_count(), 700);
+}
+END_TEST
+
+START_TEST(removal_time_is_not_logged_below_feature_level_9)
+{
+    feature_level_set(8);
+    instances_set("web", "i", 0, 1, SILENT);
+    pass_terms(3, 5000);
+    ck_assert_uint_eq(clock_entries, 0);
+}
+END_TEST
+
 TEST_SUITE(check_removal)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -325,8 +496,19 @@ TEST_SUITE(check_removal)
     tcase_add_test(tcase, replacements_end_a_halt_however_many_generations_are_left);
     tcase_add_test(tcase, survivors_and_other_services_are_no_replacements);
     tcase_add_test(tcase, partition_that_spares_the_two_newest_of_six_halts_removals);
+    tcase_add_loop_test(tcase, dead_instances_leave_in_whatever_order_their_replacements_registered,
+                        0, sizeof(deployments) / sizeof(deployments[0]));
+    tcase_add_loop_test(tcase, loss_of_over_two_thirds_halts_removals_indefinitely, 0, 4);
     tcase_add_test(tcase, expired_ttls_halt_removals_until_their_host_answers);
     tcase_add_test(tcase, dead_host_loses_the_instances_that_have_no_check);
     tcase_add_test(tcase, same_registration_again_restarts_the_removal_time);
     tcase_add_test(tcase, sidecar_is_removed_with_its_instance);
+    tcase_add_loop_test(tcase, new_leaders_continue_the_removal_time, 0, 2);
+    tcase_add_test(tcase, new_output_does_not_restart_the_removal_time_of_later_leaders);
+    tcase_add_loop_test(
+        tcase, recovery_decline_and_registration_restart_the_removal_time_of_later_leaders, 0, 6);
+    tcase_add_test(tcase, halted_time_does_not_count_for_later_leaders);
+    tcase_add_loop_test(tcase, new_leaders_continue_a_halt_unless_it_has_ended, 0, 2);
+    tcase_add_test(tcase, short_terms_remove_a_large_deployment);
+    tcase_add_test(tcase, removal_time_is_not_logged_below_feature_level_9);
 }
