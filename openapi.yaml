@@ -37,7 +37,7 @@ info:
 
     ## Consistency and failed writes
 
-    Reads are linearizable on every node unless the request has the `stale` parameter.
+    Reads are linearizable on every node unless the request has the `stale`, `max_stale` or `cached` parameter.
     The [consistency reference](docs/reference/consistency.md) describes the guarantees in full.
 
     The response to a failed write has the header `X-Raftkv-Outcome`. The value `not-done` means that the write
@@ -253,6 +253,8 @@ paths:
               $ref: "#/components/headers/X-Consul-Lastcontact"
             X-Cache:
               $ref: "#/components/headers/X-Cache"
+            Age:
+              $ref: "#/components/headers/Age"
             X-Raftkv-Continue-After:
               $ref: "#/components/headers/X-Raftkv-Continue-After"
             X-Raftkv-At:
@@ -6354,8 +6356,8 @@ components:
       name: cached
       in: query
       description: |
-        RaftKV accepts this parameter for compatibility, but has no response cache. The `X-Cache` response header is
-        always `MISS`.
+        Allows a node that has lost its leader to respond from its own state. The request's `Cache-Control` header
+        can limit the age of that state. See [Cached reads](docs/reference/consistency.md#cached-reads).
       allowEmptyValue: true
       schema:
         type: boolean
@@ -6515,10 +6517,16 @@ components:
         type: string
         enum: [Accept-Encoding]
     X-Cache:
-      description: This header is sent only if the request has the `cached` parameter.
+      description: |
+        This header is sent only if the request has the `cached` parameter. `HIT` means that the node has lost its
+        leader and responds from its own state.
       schema:
         type: string
-        enum: [MISS]
+        enum: [HIT, MISS]
+    Age:
+      description: The seconds since the node last heard from a leader. This header is sent only with `X-Cache` `HIT`.
+      schema:
+        type: integer
     X-Content-Type-Options:
       description: Prevents browsers from guessing the content type of a value that is read with `raw`.
       schema:

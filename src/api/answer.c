@@ -101,11 +101,17 @@ void api_name_cluster(struct http_response *response, const struct node_view *no
 
 static const char known_leader[] = "X-Consul-Knownleader";
 static const char last_contact[] = "X-Consul-Lastcontact";
+static const char age[] = "Age";
 
 void answer_standing_headers(struct http_response *response, const struct node_view *node)
 {
     http_response_header_static(response, known_leader, node->has_leader ? "true" : "false");
     http_response_header_u64(response, last_contact, contact_clamp(node->leader_contact_age_ms));
+}
+
+void answer_age_header(struct http_response *response, const struct node_view *node)
+{
+    http_response_header_u64(response, age, contact_clamp(node->leader_contact_age_ms) / 1000);
 }
 
 void answer_copy_head(struct http_response *response, const struct http_response *from,
@@ -115,6 +121,8 @@ void answer_copy_head(struct http_response *response, const struct http_response
     for (uint32_t i = 0; i < from->headers_count; i++) {
         if (from->headers[i].name == known_leader) {
             answer_standing_headers(response, node);
+        } else if (from->headers[i].name == age) {
+            answer_age_header(response, node);
         } else if (from->headers[i].name != last_contact) {
             http_response_header_copy(response, from, i);
         }

@@ -38,6 +38,9 @@ void answer_read_headers(struct http_response *response, const struct node_view 
 /* The last two of them, for an answer without an index. */
 void answer_standing_headers(struct http_response *response, const struct node_view *node);
 
+/* Adds Age: the seconds since the node last heard from a leader. */
+void answer_age_header(struct http_response *response, const struct node_view *node);
+
 /* Copies the status and the headers of an earlier response, and brings those about the leader up to date. */
 void answer_copy_head(struct http_response *response, const struct http_response *from,
                       const struct node_view *node);

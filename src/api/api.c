@@ -6,6 +6,7 @@
 #include "api/answer.h"
 #include "api/attribution.h"
 #include "api/browser.h"
+#include "api/cached.h"
 #include "api/error.h"
 #include "api/read_options.h"
 #include "api/request.h"
@@ -27,6 +28,8 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->is_proposal = false;
     call->action = API_RESPOND;
     call->consistency = API_DEFAULT;
+    call->cached_age_max_ms = 0;
+    call->is_cache_hit = false;
     call->topic = (struct sm_topic){.kind = SM_TOPIC_NONE};
     call->topic_key = NULL;
     call->after = 0;
@@ -238,6 +241,9 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     warning_check_head(call);
     if (route->finish_read != NULL) {
         read_options_take(call, node);
+        if (!cached_begin(call, node, response)) {
+            return API_RESPOND;
+        }
         const struct rk_bytes nothing = {.data = NULL, .size = 0};
         const bool is_named =
             route->topic == SM_TOPIC_SERVICE || route->topic == SM_TOPIC_SERVICE_LOOKUP;
@@ -493,6 +499,9 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
 bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
                           const struct node_view *node)
 {
+    if (cached_is_too_old(call, node)) {
+        return false;
+    }
     return call->access == NULL ||
            (access_renew(call, root, node) &&
             !(call->consistency == API_STALE && access_is_too_stale(call, node)));
@@ -507,6 +516,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
     call->is_paused = false;
     if (api_is_still_allowed(call, root, node)) {
         call->route->finish_read(call, root, node, response, ret_streams);
+        cached_headers(call, node, response);
     } else {
         answer_text(response, error_http_status(RK_NO_LEADER), error_read_text(RK_NO_LEADER));
     }
@@ -594,6 +604,7 @@ void api_append_identity(const struct api_call *call, struct rk_buf *buf)
         call->route->parameters & ~(PARAMETER(index) | PARAMETER(wait_ns) | PARAMETER(token));
 
     rk_buf_append_byte(buf, (uint8_t)call->consistency);
+    rk_buf_append_byte(buf, call->is_cache_hit);
     rk_buf_append_byte(buf, call->access != NULL);
     if (call->access != NULL) {
         access_append_identity(call->access, buf);

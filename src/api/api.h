@@ -81,6 +81,8 @@ struct api_call {
     bool wants_refresh; /* API_READ: once the root is fresh, the request is to begin again */
     enum api_action action;
     enum api_consistency consistency;
+    uint64_t cached_age_max_ms; /* cached.h: how old a hit may be; 0: no hit is allowed */
+    bool is_cache_hit;
     struct sm_topic topic; /* API_READ: not before this has an index above `after` ... */
     raft_index after;      /* ... SM_TOPIC_NONE: at once */
     uint64_t wait_us;      /* ... or this much later */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/api.h"
+#include "api/cached.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -126,6 +127,14 @@ static void answer_admin(struct call *call, struct http_response *response)
     api_finish_admin(&call->api, &admin->outcome, &loop->judged, response);
 }
 
+/* The leader may be lost while a read with ?cached waits for it. */
+static bool may_read(struct call *call)
+{
+    return call->request.status == RK_OK ||
+           (call->request.status == RK_NO_LEADER && node_has_caught_up(call->loop->gateway->node) &&
+            cached_fall_back(&call->api, &call->loop->view));
+}
+
 static void answer(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
@@ -133,7 +142,7 @@ static void answer(struct call *call)
 
     gateway_note_answered(loop, &call->request);
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
-    if (call->request.kind == CLIENT_READ && call->request.status == RK_OK) {
+    if (call->request.kind == CLIENT_READ && may_read(call)) {
         gateway_read(call);
         return;
     }

@@ -43,7 +43,7 @@ voters_are 4 3 || fail "the learner votes"
 kill -STOP "$PROXY"
 wait_for 10 "the learner is not ready" eval '! node_is_ready 4'
 expect_get 4 colour blue stale
-http GET "$(url 4)/v1/health/service/web?stale"
+http GET "$(url 4)/v1/health/service/web?cached"
 expect_body 192.0.2.7
 if command -v dig >/dev/null; then
     [ "$(dig +short -p "$DNS_PORT" @127.0.0.1 web.service.consul)" = 192.0.2.7 ] || fail "no DNS answer"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A node without a leader: reads and writes get 500 `No cluster leader` after a moment and never
-# hang, the write says that it was not done, streams end, ?stale goes on, /readyz says why, /healthz is well.
+# hang, the write says that it was not done, streams end, ?stale and ?cached go on,
+# /readyz says why, /healthz is well.
 ELECTION_MS=600
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -16,6 +17,10 @@ for path in watch/kept watch-service/web 'watch/kept?stale'; do
     wait_for 10 "$path has begun" grep -q '^event: ' "$WORK/stream${#streams[@]}"
     streams+=($!)
 done
+http GET "$(url 1)/v1/kv/kept"
+curl -si --noproxy '*' "$(url 1)/v1/kv/kept?raw&cached&wait=5m&index=$(header X-Consul-Index)" >"$WORK/blocked" &
+CHILDREN+=($!)
+wait_for 10 "the cached read blocks" watchers_are 1 4
 nodes_kill 2 3
 
 # shellcheck disable=SC2317 # wait_for calls it
@@ -44,6 +49,17 @@ http POST "$(url 1)/v1/cluster/members" -d '{"name": 4}'
 expect_status 400
 expect_body '"name" must be'
 expect_get 1 kept yes stale
+wait_for 10 "the blocked read falls back" grep -q '^yes$' "$WORK/blocked"
+grep -qi '^X-Cache: HIT' "$WORK/blocked" || fail "the blocked read: $(cat "$WORK/blocked")"
+# The second response comes from the response cache, and must show its own age.
+# shellcheck disable=SC2317 # wait_for calls it
+is_older_than() {
+    http GET "$(url 1)/v1/catalog/services?cached" -H 'Cache-Control: max-age=1, stale-if-error=600'
+    expect_status 200
+    [ "$(header Age)" -gt "$1" ]
+}
+is_older_than 0 || fail "age: $HEADERS"
+wait_for 5 "the age grows" is_older_than "$(header Age)"
 for i in 0 1; do
     wait_for 5 "stream $i ends" grep -q '"Reason":"No cluster leader"' "$WORK/stream$i"
     wait "${streams[i]}" || fail "stream $i broke off"
@@ -66,7 +82,7 @@ grep -q '503 no leader' "$WORK/said" || fail "the check says: $(cat "$WORK/said"
 node_kill 1
 node_start 1
 wait_for 10 "node 1 is up again" answers_health 1
-http GET "$(url 1)/v1/kv/kept?stale"
+http GET "$(url 1)/v1/kv/kept?stale&cached"
 expect_status 500
 expect_body 'No cluster leader'
 

@@ -62,9 +62,6 @@ void catalog_headers(const struct api_call *call, const struct node_view *node, 
     answer_read_headers(response, node, index);
     http_response_header_static(response, "X-Consul-Effective-Consistency",
                                 modes[call->consistency]);
-    if (call->parameters.cached) {
-        http_response_header_static(response, "X-Cache", "MISS");
-    }
 }
 
 void catalog_list_finish(struct catalog_list *list, const struct api_call *call,

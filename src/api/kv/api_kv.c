@@ -354,9 +354,6 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
         api_name_cluster(response, node);
     }
     answer_read_headers(response, node, index);
-    if (call->parameters.cached) {
-        http_response_header_static(response, "X-Cache", "MISS");
-    }
 }
 
 const struct api_route kv_routes[] = {
