@@ -102,6 +102,11 @@ info:
     path does not contain `/v1/`, the text is
     `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`.
 
+    A path that is unknown only because of extra slashes or the segments `.` and `..`, such as `//v1/kv/a`, is
+    redirected to the correct path. The status is 301 for `GET` and `HEAD`. Other methods get 308, so that the client
+    repeats the method and the body. A key or name at the end of the path is never changed: `/v1/kv/a//b` names the key
+    `a//b`. If such a key has a `.` or `..` segment, the path gets status 400 instead of a redirect.
+
     For compatibility with old Consul clients, the following operations under `/v1/agent` also accept `GET`:
     `check/pass`, `check/warn`, `check/fail`, `check/deregister`, `service/deregister`, `join` and `force-leave`. To
     disable these `GET` requests, set `get-writes` to `refuse`. A `GET` request for one of these operations is

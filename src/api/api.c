@@ -9,6 +9,7 @@
 #include "api/cached.h"
 #include "api/error.h"
 #include "api/read_options.h"
+#include "api/redirect.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
@@ -75,14 +76,18 @@ static bool has_v1(struct rk_bytes path)
     return false;
 }
 
-static enum api_action unknown_route(const struct api_call *call, struct rk_bytes path,
+static enum api_action unknown_route(const struct api_call *call,
+                                     const struct request_target *target,
                                      struct http_response *response)
 {
-    if (!request_escapes_are_whole(path)) {
+    if (!request_escapes_are_whole(target->path)) {
         return answer_fault(call, REQUEST_MALFORMED, response);
     }
+    if (redirect_to_clean_path(call->request->method, target, response)) {
+        return API_RESPOND;
+    }
     return answer_text(response, 404,
-                       has_v1(path)
+                       has_v1(target->path)
                            ? "Invalid URL path: not a recognized HTTP API endpoint\n"
                            : "Invalid URL path: if attempting to use the HTTP API, ensure the "
                              "path starts with '/v1/'\n");
@@ -283,7 +288,7 @@ static enum api_action begin(struct api_call *call, const struct node_view *node
     }
     switch (route_find(target.path, call->request->method, &route, &rest)) {
     case ROUTE_UNKNOWN:
-        return unknown_route(call, target.path, response);
+        return unknown_route(call, &target, response);
     case ROUTE_OTHER_METHODS:
         return other_method(call, route, response);
     case ROUTE_FOUND:

@@ -182,8 +182,8 @@ START_TEST(case_33_unknown_routes)
            "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with "
            "'/v1/'\n");
     static const char *const near[] = {
-        "/v1/kvx",    "/v1/status/leader/", "/v1/status",          "//v1/kv/k",
-        "/x/v1/kv/k", "/v1/../v1/kv/k",     "/v1/status/leader%2F"};
+        "/v1/kvx",    "/v1/status/leader/",    "/v1/status",          "//v1/nope",
+        "/x/v1/kv/k", "//example.com/v1/kv/k", "/v1/status/leader%2F"};
     for (size_t i = 0; i < sizeof(near) / sizeof(near[0]); i++) {
         ck_assert_uint_eq(get(near[i])->status, 404);
     }
@@ -262,6 +262,53 @@ START_TEST(route_that_needs_the_state_asks_for_it)
 }
 END_TEST
 
+static const struct {
+    const char *target;
+    const char *location;
+} redirects[] = {
+    {"//v1/kv/a?raw", "/v1/kv/a?raw"},
+    {"/v1//kv/a", "/v1/kv/a"},
+    {"///v1///kv/a%20b?x=//", "/v1/kv/a%20b?x=//"},
+    {"/v1/health//service/web", "/v1/health/service/web"},
+    {"/./v1/x/../status/./leader", "/v1/status/leader"},
+    {"/../v1/kv/a", "/v1/kv/a"},
+    {"//v1/kv/a//b/", "/v1/kv/a//b/"},
+    {"//v1/kv/a..b/.c", "/v1/kv/a..b/.c"},
+    {"//v1/kv/a#b\\c\xc3\xa9", "/v1/kv/a%23b%5Cc%C3%A9"},
+    {"//example.com/../v1/kv/a", "/v1/kv/a"},
+    {"http://example.com//v1/kv/a", "/v1/kv/a"},
+};
+
+START_TEST(path_with_extra_slashes_is_redirected)
+{
+    ck_assert_uint_eq(get(redirects[_i].target)->status, 301);
+    ck_assert_str_eq(header("Location"), redirects[_i].location);
+    ck_assert_uint_eq(put(redirects[_i].target, "1")->status, 308);
+    ck_assert_str_eq(header("Location"), redirects[_i].location);
+    ck_assert_uint_eq(del(redirects[_i].target)->status, 308);
+    ck_assert_uint_eq(get("/v1/kv/?recurse")->status, 404);
+}
+END_TEST
+
+START_TEST(redirect_never_changes_a_key)
+{
+    expect("PUT", "/v1/kv/a//b/../c", "1", 200, "true");
+    expect("GET", "/v1/kv/?keys", "", 200, "[\"a//b/../c\"]");
+    ck_assert_uint_eq(del("//v1/kv/a//b/../c")->status, 400);
+    ck_assert_uint_eq(del("//v1/kv/./a")->status, 400);
+    ck_assert_uint_eq(del("//v1/kv/a/..?recurse")->status, 400);
+}
+END_TEST
+
+START_TEST(location_that_is_too_long_is_an_error)
+{
+    static char target[RK_TARGET_SIZE_MAX] = "//v1/kv/";
+
+    memset(target + strlen(target), '#', RK_TARGET_SIZE_MAX / 2);
+    ck_assert_uint_eq(get(target)->status, 400);
+}
+END_TEST
+
 TEST_SUITE(api_target)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -282,4 +329,8 @@ TEST_SUITE(api_target)
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, of_a_repeated_parameter_the_first_value_counts);
     tcase_add_test(tcase, limit_is_looked_at_where_something_is_listed);
+    tcase_add_loop_test(tcase, path_with_extra_slashes_is_redirected, 0,
+                        sizeof(redirects) / sizeof(redirects[0]));
+    tcase_add_test(tcase, redirect_never_changes_a_key);
+    tcase_add_test(tcase, location_that_is_too_long_is_an_error);
 }
