@@ -230,6 +230,7 @@ paths:
         - $ref: "#/components/parameters/history"
         - $ref: "#/components/parameters/since"
         - $ref: "#/components/parameters/at"
+        - $ref: "#/components/parameters/skip-erased"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -896,6 +897,8 @@ paths:
       parameters:
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/to"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/restores"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/start-after"
@@ -931,14 +934,19 @@ paths:
       description: |
         Atomically restores the values and flags that the keys had after `to`, and deletes the keys that were created
         since. The changes are new versions with the cause `revert`, so a revert can be reverted too. Keys that are
-        locked, or that were locked or had a TTL at `to`, are skipped.
+        locked, that were locked or had a TTL at `to`, or whose state at `to` was erased, are skipped.
 
         With `cas`, the request fails with status 409 if one of the keys was written after that index. Without `cas`,
         it overwrites all writes that were committed before the request arrived.
 
         A revert that exceeds the [limits](docs/reference/limits.md#key-history) fails with status 413. To revert in
-        batches instead, set `limit`, and repeat the request with the same `to` and `cas` and with the response's
-        `ContinueAfter` as `start-after` until that field is absent. Each batch is atomic on its own.
+        batches instead, read all pages of the plan with `restores`, and with the first page's `Index` as `cas`. Stop if
+        a page has `Conflict` set. Then send the changes in requests with `recurse` and `cas` but without `to`. Each
+        batch is atomic on its own, can be repeated safely, and skips the keys that were written after `cas`. Batches
+        need feature level 9.
+
+        With `to` and `limit`, a request reverts only the first keys, and the next one continues with the response's
+        `ContinueAfter` as `start-after`. Such a series stops with status 410 if it evicts the versions that it needs.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
@@ -951,6 +959,13 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
+      requestBody:
+        description: |
+          Only for a batch: `Restore` fields of the plan in key order, one on each line, and at most 1 MiB.
+        content:
+          text/plain:
+            schema:
+              type: string
       responses:
         "200":
           description: The revert was applied.
@@ -980,7 +995,7 @@ paths:
             text/plain; charset=utf-8:
               schema:
                 type: string
-              example: "The revert is too large to be atomic: the limits are 16,384 changes, 65,536 keys written since and 32 MiB. Revert a smaller prefix, or use batches"
+              example: "The revert is too large to be atomic: the limits are 16,384 changes, 65,536 keys written since and 8 MiB of old and current values. Revert a smaller prefix, or use batches"
         "422":
           $ref: "#/components/responses/Violation"
         "429":
@@ -6135,6 +6150,23 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+    skip-erased:
+      name: skip-erased
+      in: query
+      description: |
+        RaftKV extension. With `at`, omits the keys whose history was erased from a listing, instead of failing with
+        status 410. The plan of a revert to the same point names those keys.
+      allowEmptyValue: true
+      schema:
+        type: string
+    restores:
+      name: restores
+      in: query
+      description: |
+        Adds `Restore` and `Growth` to each change, and `Room` to the plan, for a revert in batches.
+      allowEmptyValue: true
+      schema:
+        type: string
     at:
       name: at
       in: query
@@ -7362,7 +7394,27 @@ components:
               Action:
                 type: string
                 description: |
-                  One of `create`, `update`, `delete` and `skip`. A revert skips locks and keys with a TTL.
+                  One of `create`, `update`, `delete` and `skip`. A revert skips locks, keys with a TTL and erased keys.
+              Erased:
+                type: string
+                description: |
+                  Present if the history was erased: `key`, or `prefix` if `Key` stands for all keys that start with it.
+              Restore:
+                type: string
+                description: |
+                  With `restores`: the encoded change, which includes the old value. A skipped key has none.
+              Growth:
+                type: integer
+                description: |
+                  With `restores`: the bytes that the change adds to the replicated state. It may be negative.
+        Room:
+          type: integer
+          description: |
+            With `restores`: the bytes that can be added before the data reaches `max-state-size`, if there is a limit.
+        Conflict:
+          type: boolean
+          description: |
+            With `cas`: whether a key of this page was written after that index.
         ContinueAfter:
           type: string
           description: |
@@ -7383,7 +7435,25 @@ components:
         Skipped:
           type: integer
           description: |
-            The number of locks and keys with a TTL that differ but were not changed.
+            The number of locks, keys with a TTL and erased keys that were not changed. In a batch, the number of keys
+            that were written after `cas`.
+        SkippedKeys:
+          type: array
+          description: |
+            The keys that a batch skipped, up to 16 KiB of names. This field is present only if there are any.
+          items:
+            type: object
+            required: [Key]
+            properties:
+              Key:
+                type: string
+                description: |
+                  The name of the key.
+              KeyBytes:
+                type: string
+                format: byte
+                description: |
+                  The exact key in base64, under the same conditions as in an entry.
         ContinueAfter:
           type: string
           description: |

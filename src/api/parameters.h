@@ -65,6 +65,8 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(history, "history", FLAG)                                   \
     ROW(at, "at", TEXT)                                             \
     ROW(to, "to", TEXT)                                             \
+    ROW(restores, "restores", FLAG)                                 \
+    ROW(skip_erased, "skip-erased", FLAG)                           \
     ROW(passing, "passing", SWITCH)                                 \
     ROW(filter, "filter", TEXT)                                     \
     ROW(node_meta, "node-meta", TEXT)                               \

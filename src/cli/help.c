@@ -73,7 +73,8 @@ static void all_print(FILE *file)
                   "unreadable `@FILE`.");
     rk_wrap_entry(file, "3",
                   "`raftkv kv sync --check` found differences, `raftkv kv sync --keep-rollbacks` "
-                  "or `raftkv kv export --dir` left keys out, `raftkv schema check` found "
+                  "or `raftkv kv export --dir` left keys out, `raftkv kv revert` skipped keys that "
+                  "were written after its plan, `raftkv schema check` found "
                   "violations, or `raftkv migrate consul` "
                   "reported conflicts or failures.");
     rk_wrap_entry(file, "75", "`raftkv lock` gave up because another client held the lock.");

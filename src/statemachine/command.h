@@ -86,6 +86,7 @@
     X(SM_COMMAND_VERSIONS_TRIM, 82, sm_kind_versions_trim)                   \
     X(SM_COMMAND_KV_FORGET, 83, sm_kind_kv_forget)                           \
     X(SM_COMMAND_KV_REVERT, 84, sm_kind_kv_revert)                           \
+    X(SM_COMMAND_KV_REVERT_BATCH, 91, sm_kind_kv_revert_batch)               \
     X(SM_COMMAND_RESTORE_BEGIN_7, 85, sm_kind_restore_begin_7)               \
     X(SM_COMMAND_RESTORE_BEGIN_7_KEEP, 86, sm_kind_restore_begin_7_keep)     \
     X(SM_COMMAND_RESTORE_BEGIN_N, 87, sm_kind_restore_begin_n)               \
@@ -448,14 +449,19 @@ struct sm_command_forget {
 
 /* Executes the plan of versions/revert.h atomically. Rejections: SM_HISTORY_DISABLED, SM_HISTORY_GONE (any other
  * failure of sm_versions_check()), SM_STALE_INDEX (the guard), SM_RESULT_TOO_LARGE (the plan exceeds a limit of
- * revert.h and `limit` is 0). */
+ * revert.h and `limit` is 0).
+ *
+ * SM_COMMAND_KV_REVERT_BATCH has `changes` instead of `to`, `after` and `limit`, and does not read the history. It skips
+ * the keys that were written after `guard`, and is rejected with SM_STALE_INDEX only after a restore. */
+enum { SM_REVERT_LEVEL = 9 }; /* of batches, erasure marks and the strict rules of revert.h */
 struct sm_command_revert {
     struct rk_bytes key; /* as for a forget */
     bool is_prefix;
     raft_index to;
-    raft_index guard;      /* the keys must have no recorded write after this index */
-    struct rk_bytes after; /* only keys after this one; sm_versions_key_is_legal() */
-    uint32_t limit;        /* makes this a batch of at most so many changes; 0: all or nothing */
+    raft_index guard;        /* the keys must not have been written after this index */
+    struct rk_bytes after;   /* only keys after this one; sm_versions_key_is_legal() */
+    uint32_t limit;          /* makes this a batch of at most so many changes; 0: all or nothing */
+    struct rk_bytes changes; /* sm_revert_batch_is_legal() */
 };
 
 /* Returns a valid command without its SM_COMMAND_ANNOTATED and SM_COMMAND_GUARDED wrappers. */

@@ -108,20 +108,29 @@ static bool txn_visit(const struct visitor *visitor, struct rk_bytes ops)
 static bool revert_visit(const struct visitor *visitor, const struct sm_root *root,
                          const struct sm_command_revert *revert)
 {
-    const struct sm_versions_scope scope = {revert->key, revert->is_prefix};
-    struct sm_versions_point oldest;
     struct sm_revert_plan plan;
     struct sm_revert_change change;
 
-    if (sm_versions_check(root, scope, revert->to, &oldest) != SM_VERSIONS_AVAILABLE) {
+    if (sm_revert_plan_init(&plan, root, revert) != SM_VERSIONS_AVAILABLE) {
         return true;
     }
-    sm_revert_plan_init(&plan, root, revert);
     while (sm_revert_plan_next(&plan, &change)) {
         const struct sm_schema_value value = {
             .key = change.key, .value = change.value, .written_index = change.index};
         const bool stores = change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE;
         if (stores && !visitor->visit(visitor->context, &value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool revert_batch_visit(const struct visitor *visitor, struct rk_bytes changes)
+{
+    struct sm_revert_change change;
+
+    while (sm_revert_change_next(&changes, &change)) {
+        if (change.action != SM_REVERT_DELETE && !value_visit(visitor, change.key, change.value)) {
             return false;
         }
     }
@@ -150,6 +159,8 @@ bool sm_command_visit_values(const struct sm_root *root, const struct sm_command
                value_visit(&visitor, command->rename.new_key, source.value);
     case SM_COMMAND_KV_REVERT:
         return revert_visit(&visitor, root, &command->revert);
+    case SM_COMMAND_KV_REVERT_BATCH:
+        return revert_batch_visit(&visitor, command->revert.changes);
     default:
         return true;
     }

@@ -94,26 +94,17 @@ static uint64_t put_growth(const struct sm_root *root, const struct sm_command_p
 
 static uint64_t revert_growth(const struct sm_root *root, const struct sm_command_revert *revert)
 {
-    const struct sm_versions_scope scope = {revert->key, revert->is_prefix};
-    struct sm_versions_point oldest;
     struct sm_revert_change change;
     struct sm_revert_plan plan;
-    uint64_t added = 0;
-    uint64_t removed = 0;
+    int64_t growth = 0;
 
-    if (sm_versions_check(root, scope, revert->to, &oldest) != SM_VERSIONS_AVAILABLE) {
+    if (sm_revert_plan_init(&plan, root, revert) != SM_VERSIONS_AVAILABLE) {
         return 0;
     }
-    sm_revert_plan_init(&plan, root, revert);
     while (sm_revert_plan_next(&plan, &change)) {
-        if (change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE) {
-            added += omap_size_of(change.key.size, change.value.size);
-        }
-        if (change.action == SM_REVERT_DELETE || change.action == SM_REVERT_UPDATE) {
-            removed += row_size(root->kv, change.key);
-        }
+        growth += sm_revert_change_growth(root, &change);
     }
-    return excess(added, removed);
+    return growth > 0 ? (uint64_t)growth : 0;
 }
 
 static uint64_t op_growth(const struct sm_root *root, const struct sm_kv_op *op)
@@ -258,6 +249,7 @@ static uint64_t command_growth(const struct sm_root *root, const struct sm_comma
     case SM_COMMAND_KV_PUT_TTL:
         return put_growth(root, &command->put);
     case SM_COMMAND_KV_REVERT:
+    case SM_COMMAND_KV_REVERT_BATCH:
         return revert_growth(root, &command->revert);
     case SM_COMMAND_KV_OP:
         return op_growth(root, &command->op);

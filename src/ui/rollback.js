@@ -8,7 +8,7 @@ import { messageField } from './history.js';
 import { pathOf, readEntry } from './kv.js';
 
 const LISTED_KEYS_MAX = 200;
-const SKIPPED = 'Locks and keys with a TTL are skipped.';
+const SKIPPED = 'Locks, keys with a TTL and keys whose history was erased are skipped.';
 
 /** @type {Record<string, Tone>} */
 const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'plain' };
@@ -20,7 +20,8 @@ function planView(changes, label) {
     return total > 0 && state(TONES[action], `${count(total, 'key')} to ${action}`);
   });
   return [div('counts', ...totals), h('div', { class: 'plan', tabindex: '0', role: 'group', 'aria-label': label },
-    ...changes.slice(0, LISTED_KEYS_MAX).map(({ Key, Action }) => div('', state(TONES[Action], Action), span('mono', visible(Key)))),
+    ...changes.slice(0, LISTED_KEYS_MAX).map(({ Key, Action, Erased }) => div('', state(TONES[Action], Action),
+      div('', span('mono', visible(Key)), Boolean(Erased) && span('muted', ' (history erased)')))),
     changes.length > LISTED_KEYS_MAX && h('p', { class: 'muted' }, `and ${number(changes.length - LISTED_KEYS_MAX)} more`))];
 }
 
@@ -60,14 +61,21 @@ async function confirmAndApply(key, index, selected) {
   }
   const preview = selected ? prefixView(plan, selected) : await valueView(key, index);
   const message = messageField();
-  const submit = () => send('PUT', `${path}&cas=${plan.Index}`, undefined, message.value).catch((error) => {
+  let applied = 0;
+  const submit = () => send('PUT', `${path}&cas=${plan.Index}`, undefined, message.value).then(async (response) => {
+    applied = (await response.json()).Changed;
+  }, (error) => {
     throw hasStatus(error, 409) ? new Error(`${messageOf(error)}. Nothing was rolled back. Close this dialog and try again.`) : error;
   });
   const text = `${selected ? 'Every key under this prefix' : 'The key'} returns to its state at index ${number(index)}, ` +
     'which undoes all later changes. The rollback is recorded as a new change.';
   if (await openDialog({ title: `Roll back ${name}?`, verb: 'Roll back', isDanger: true, size: selected ? 'medium' : 'wide', submit },
     h('p', {}, text), ...preview, changed < plan.Changes.length && h('p', { class: 'muted' }, SKIPPED), message)) {
-    toast(`Rolled back ${count(changed, 'key')}`);
+    if (applied < changed) {
+      toast(`Rolled back ${number(applied)} of ${count(changed, 'key')}. The others were locked or erased in the meantime.`, 'warn');
+    } else {
+      toast(`Rolled back ${count(applied, 'key')}`);
+    }
   }
 }
 

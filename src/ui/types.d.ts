@@ -35,7 +35,7 @@ interface Version {
   Author: { AccessorID: string; Description: string; Address: string } | null; Message: string;
   Prefix?: boolean; ValueMissing?: boolean;
 }
-interface RevertPlan { Index: number; Changes: { Key: string; Action: string }[]; ContinueAfter?: string }
+interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string }[]; ContinueAfter?: string }
 interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string }
 
 interface AclLink { ID: string; Name: string }

@@ -65,6 +65,28 @@ prints_json '[.Applied, .Changed]' '[true,3]' kv revert app --recurse --to "$goo
 prints $'app/a\t1\napp/b\t1\napp/heartbeat\tx\napp2/a\t2' kv get app --recurse
 prints_json '.[0] | [.Cause, .Message]' '["revert","undo"]' kv log app/a
 
+note "a revert of a folder needs --recurse, and a name that exists"
+refuses "add --recurse" kv revert app --to "$good" --yes
+run kv put app/ ''
+refuses "is a folder; add --recurse" kv revert app/ --to "$good" --yes
+run kv delete app/
+refuses "omit --recurse" kv revert app/a --recurse --to "$good" --yes
+run kv revert app/a --to "$good" --yes
+run kv revert app --recurse --to "$good" --yes
+
+note "an erased key does not block the revert or the comparison of its folder"
+for key in a password z; do run kv put "shop/$key" good; done
+opened=$(last_index)
+for key in a password z; do run kv put "shop/$key" bad; done
+run kv forget shop/password --yes
+run kv put shop/password rotated
+refuses "was erased" kv get shop/ --recurse --at "$opened"
+prints_json 'map(.Key)' '["shop/a","shop/z"]' kv diff shop --recurse --from "$opened"
+grep -q "erased: shop/password" "$WORK/err" || fail "kv diff did not name the erased key"
+run kv revert shop --recurse --to "$opened" --yes
+grep -qx "skip   shop/password (history erased)" "$WORK/out" || fail "the plan did not list the erased key"
+prints $'shop/a good\nshop/password rotated\nshop/z good' kv get shop/ --recurse
+
 note "a write between the plan and the confirmation fails the revert"
 python3 - "$good" <<'END' || fail "the revert overwrote a concurrent write"
 import pty, subprocess, sys
@@ -84,7 +106,13 @@ good=$(last_index)
 jq -n '[range(16500) | {key: "big/\(.)", value: "eA=="}]' >"$WORK/big.json"
 run kv import "$WORK/big.json"
 refuses --batches kv revert big --recurse --to "$good" --yes
+# The history has room for the creations, but not for the deletions too. Each batch therefore evicts versions.
+run history configure --max-size 4MiB --yes
 prints_json .Changed 16500 kv revert big --recurse --to "$good" --yes --batches
+refuses 410 kv revert big --recurse --to "$good" --dry-run
+prints_json '.[0].Cause' '"revert"' kv log big --recurse --limit 1
+run history configure --max-size 32MiB --yes
+good=$(last_index)
 prints '' kv list big/
 run kv put big/one 1
 run kv revert big/one --to "$good" --yes --batches

@@ -364,7 +364,8 @@ const struct api_route kv_routes[] = {
      .rest_is_key = true,
      .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
                    PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
-                   PARAMETER(start_after) | PARAMETER(history) | PARAMETER(since) | PARAMETER(at),
+                   PARAMETER(start_after) | PARAMETER(history) | PARAMETER(since) | PARAMETER(at) |
+                   PARAMETER(skip_erased),
      .data = API_DATA_KEYS,
      .begin = get_begin,
      .finish_read = get_finish},

@@ -9,6 +9,9 @@
 #include "api/router.h"
 #include "api/schema/validator.h"
 #include "base/heap.h"
+#include "base/min.h"
+#include "base/text/parse.h"
+#include "statemachine/size.h"
 #include "statemachine/versions/revert.h"
 
 _Static_assert((int)KV_LIST_LIMIT_MAX <= (int)SM_REVERT_CHANGES_MAX, "any ?limit is a valid batch");
@@ -24,6 +27,24 @@ static struct sm_command_revert revert_of(const struct api_call *call)
         revert.limit = (uint32_t)call->parameters.limit;
     }
     return revert;
+}
+
+/* A later index would let through writes that the request has not checked. */
+static raft_index guard_of(const struct api_call *call, const struct sm_root *root)
+{
+    const bool has_cas = (call->parameters.given & PARAMETER(revert_cas)) != 0;
+
+    return has_cas ? rk_min_u64(call->parameters.revert_cas, root->last_applied)
+                   : root->last_applied;
+}
+
+/* history_point_resolve() has accepted revert->to. The strict rules are used even if the cluster's feature level is too
+ * low for the state machine to enforce them. */
+static void plan_init(struct sm_revert_plan *plan, const struct sm_root *root,
+                      const struct sm_command_revert *revert)
+{
+    (void)sm_revert_plan_init(plan, root, revert);
+    plan->is_strict = true;
 }
 
 static bool request_check(const struct api_call *call, struct http_response *response)
@@ -48,36 +69,68 @@ struct plan_list {
     struct answer_list list; /* first */
     struct sm_root root;
     struct sm_revert_plan plan; /* borrows `root` and the two keys */
+    bool has_guard;
+    bool has_restores;
     uint8_t key[RK_KEY_SIZE_MAX];
     uint8_t after[RK_KEY_SIZE_MAX];
 };
 
-static bool plan_step(struct answer_list *list)
+static void restore_render(struct plan_list *it, const struct sm_revert_change *change)
+{
+    struct rk_json *json = &it->list.json;
+    struct rk_buf encoded;
+
+    rk_buf_init(&encoded, SM_REVERT_BATCH_SIZE_MAX);
+    sm_revert_change_encode(change, &encoded);
+    rk_json_name(json, "Restore");
+    rk_json_base64(json, rk_buf_bytes(&encoded));
+    rk_buf_done(&encoded);
+    rk_json_name(json, "Growth");
+    rk_json_i64(json, sm_revert_change_growth(&it->root, change));
+}
+
+static void change_render(struct plan_list *it, const struct sm_revert_change *change)
 {
     static const char *const actions[] = {[SM_REVERT_CREATE] = "create",
                                           [SM_REVERT_UPDATE] = "update",
                                           [SM_REVERT_DELETE] = "delete",
                                           [SM_REVERT_SKIP] = "skip"};
-    struct sm_revert_plan *plan = &((struct plan_list *)list)->plan;
+    struct rk_json *json = &it->list.json;
+
+    rk_json_object_begin(json);
+    kv_key_render(json, change->key);
+    rk_json_member_text(json, "Action", actions[change->action]);
+    if (change->is_erased) {
+        rk_json_member_text(json, "Erased", change->is_prefix ? "prefix" : "key");
+    }
+    if (it->has_restores && change->action != SM_REVERT_SKIP) {
+        restore_render(it, change);
+    }
+    rk_json_object_end(json);
+}
+
+static bool plan_step(struct answer_list *list)
+{
+    struct plan_list *it = (struct plan_list *)list;
     struct rk_json *json = &list->json;
     struct sm_revert_change change;
     bool differs = false;
 
-    if (!sm_revert_plan_step(plan, &change, &differs)) {
-        rk_json_array_end(json);
-        if (plan->has_more) {
-            answer_continuation_render(json, plan->last_key);
+    if (sm_revert_plan_step(&it->plan, &change, &differs)) {
+        if (differs) {
+            change_render(it, &change);
         }
-        rk_json_object_end(json);
-        return false;
+        return true;
     }
-    if (differs) {
-        rk_json_object_begin(json);
-        kv_key_render(json, change.key);
-        rk_json_member_text(json, "Action", actions[change.action]);
-        rk_json_object_end(json);
+    rk_json_array_end(json);
+    if (it->has_guard) {
+        rk_json_member_bool(json, "Conflict", it->plan.is_conflict);
     }
-    return true;
+    if (it->plan.has_more) {
+        answer_continuation_render(json, it->plan.last_key);
+    }
+    rk_json_object_end(json);
+    return false;
 }
 
 static void plan_free(struct answer_list *list)
@@ -110,20 +163,124 @@ static void plan_finish(struct api_call *call, const struct sm_root *root,
     rk_bytes_copy(it->after, revert.after);
     revert.key.data = it->key;
     revert.after.data = it->after;
-    revert.guard = root->last_applied;
-    sm_revert_plan_init(&it->plan, &it->root, &revert);
+    revert.guard = guard_of(call, root);
+    it->has_guard = (call->parameters.given & PARAMETER(revert_cas)) != 0;
+    it->has_restores = call->parameters.restores;
+    plan_init(&it->plan, &it->root, &revert);
 
     answer_standing_headers(response, node);
     answer_list_begin(&it->list, call, response);
     rk_json_object_begin(&it->list.json);
     rk_json_member_u64(&it->list.json, "To", revert.to);
-    rk_json_member_u64(&it->list.json, "Index", revert.guard);
+    rk_json_member_u64(&it->list.json, "Index", root->last_applied);
+    if (it->has_restores && node->state_limit > 0) {
+        rk_json_name(&it->list.json, "Room");
+        rk_json_i64(&it->list.json,
+                    (int64_t)rk_min_u64(node->state_limit, INT64_MAX) - (int64_t)sm_size(root));
+    }
     rk_json_name(&it->list.json, "Changes");
     rk_json_array_begin(&it->list.json);
     answer_list_finish(&it->list, response, ret_streams);
 }
 
 /* -- the revert -- */
+
+static void answer_too_large(struct http_response *response)
+{
+    struct rk_buf *text = &response->body;
+
+    answer_text_begin(response, 413);
+    rk_buf_append_text(text, "The revert is too large to be atomic: the limits are ");
+    answer_append_grouped(text, SM_REVERT_CHANGES_MAX);
+    rk_buf_append_text(text, " changes, ");
+    answer_append_grouped(text, SM_REVERT_KEYS_MAX);
+    rk_buf_append_text(text, " keys written since and ");
+    rk_buf_append_u64(text, SM_REVERT_DATA_MAX >> 20);
+    rk_buf_append_text(text,
+                       " MiB of old and current values. Revert a smaller prefix, or use batches");
+}
+
+static void answer_rejected(enum sm_reason reason, struct http_response *response)
+{
+    if (reason == SM_RESULT_TOO_LARGE) {
+        answer_too_large(response);
+    } else if (reason == SM_HISTORY_DISABLED) {
+        (void)history_answer_disabled(response);
+    } else if (reason == SM_HISTORY_GONE) {
+        answer_text(response, 410, "A version that the revert needs has just left the history");
+    } else {
+        answer_text(response, 409, "A key was written after the revert was planned");
+    }
+}
+
+/* Below SM_REVERT_LEVEL, the state machine would overwrite a new lock or TTL key, and accept a revert that takes long
+ * enough to cause an election. Returns false after it has rejected the revert. */
+static bool strict_rules_apply(const struct sm_root *root, struct sm_command_revert *revert,
+                               struct http_response *response)
+{
+    struct sm_revert_change change;
+    struct sm_revert_plan plan;
+
+    plan_init(&plan, root, revert);
+    while (sm_revert_plan_next(&plan, &change)) {
+    }
+    if (plan.has_more && revert->limit > 0) {
+        revert->limit = plan.changes_count > 0 ? plan.changes_count : 1;
+    } else if (plan.has_more) {
+        answer_rejected(SM_RESULT_TOO_LARGE, response);
+        return false;
+    }
+    if (plan.is_conflict) {
+        answer_rejected(SM_STALE_INDEX, response);
+    }
+    return !plan.is_conflict;
+}
+
+/* Decodes a body with one Restore field of a plan on each line. */
+static enum rk_status changes_decode(struct rk_bytes body, struct rk_buf *changes)
+{
+    enum rk_status status = RK_OK;
+
+    for (uint32_t start = 0, end = 0; start < body.size && status == RK_OK; start = end + 1) {
+        const uint8_t *newline = memchr(body.data + start, '\n', body.size - start);
+        end = newline != NULL ? (uint32_t)(newline - body.data) : body.size;
+        status = rk_base64_decode((struct rk_bytes){.data = body.data + start, .size = end - start},
+                                  changes);
+    }
+    return status;
+}
+
+static enum api_action batch_begin(struct api_call *call, struct http_response *response)
+{
+    struct sm_command command = {.type = SM_COMMAND_KV_REVERT_BATCH,
+                                 .revert = {.key = request_key(call), .is_prefix = true}};
+    struct sm_command_revert *revert = &command.revert;
+    enum api_action action = API_RESPOND;
+    struct rk_buf changes;
+
+    if (!call->parameters.recurse || (call->parameters.given & PARAMETER(revert_cas)) == 0) {
+        return answer_text(response, 400, "Missing ?to, or for a batch ?recurse and ?cas");
+    }
+    if (!history_scope_check(call, response) ||
+        !access_may_do(call->access, call->root, &command)) {
+        return API_RESPOND;
+    }
+    revert->guard = call->parameters.revert_cas;
+    rk_buf_init(&changes, SM_REVERT_BATCH_SIZE_MAX);
+    const enum rk_status status = changes_decode(call->request->body, &changes);
+    revert->changes = rk_buf_bytes(&changes);
+    if (changes.overflowed) {
+        answer_text(response, 413, "The batch is too large: send at most 1 MiB");
+    } else if (status != RK_OK || !sm_revert_batch_is_legal(revert)) {
+        answer_text(response, 400,
+                    "Invalid batch: each line must be a Restore field from the plan of this "
+                    "prefix, in key order");
+    } else {
+        action = validator_propose(call, &command, revert->key.size + changes.size, response);
+    }
+    rk_buf_done(&changes);
+    return action;
+}
 
 static enum api_action revert_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
@@ -133,6 +290,9 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
     const size_t bytes_size = (size_t)revert->key.size + revert->after.size;
 
     (void)node;
+    if (call->parameters.to == NULL && call->request->body.size > 0) {
+        return batch_begin(call, response);
+    }
     if (!request_check(call, response) || !access_may_do(call->access, call->root, &command)) {
         return API_RESPOND;
     }
@@ -149,36 +309,26 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
     if (!history_point_resolve(call, call->root, API_PARAMETER_to, &revert->to, response)) {
         return API_RESPOND;
     }
-    const bool has_cas = (call->parameters.given & PARAMETER(revert_cas)) != 0;
-    revert->guard = has_cas ? call->parameters.revert_cas : call->root->last_applied;
+    revert->guard = guard_of(call, call->root);
+    if (call->root->feature_level < SM_REVERT_LEVEL &&
+        !strict_rules_apply(call->root, revert, response)) {
+        return API_RESPOND;
+    }
     return validator_propose(call, &command, bytes_size, response);
 }
 
-static void answer_too_large(struct http_response *response)
+static void skipped_keys_render(struct rk_json *json, struct rk_bytes keys)
 {
-    struct rk_buf *text = &response->body;
-
-    answer_text_begin(response, 413);
-    rk_buf_append_text(text, "The revert is too large to be atomic: the limits are ");
-    answer_append_grouped(text, SM_REVERT_CHANGES_MAX);
-    rk_buf_append_text(text, " changes, ");
-    answer_append_grouped(text, SM_REVERT_KEYS_MAX);
-    rk_buf_append_text(text, " keys written since and ");
-    rk_buf_append_u64(text, SM_REVERT_BYTES_MAX >> 20);
-    rk_buf_append_text(text, " MiB. Revert a smaller prefix, or use batches");
-}
-
-static void answer_rejected(enum sm_reason reason, struct http_response *response)
-{
-    if (reason == SM_RESULT_TOO_LARGE) {
-        answer_too_large(response);
-    } else if (reason == SM_HISTORY_DISABLED) {
-        (void)history_answer_disabled(response);
-    } else if (reason == SM_HISTORY_GONE) {
-        answer_text(response, 410, "A version that the revert needs has just left the history");
-    } else {
-        answer_text(response, 409, "A key was written after the revert was planned");
+    rk_json_name(json, "SkippedKeys");
+    rk_json_array_begin(json);
+    for (uint32_t start = 1, end = 0; start < keys.size; start = end + 1) {
+        const uint8_t *nul = memchr(keys.data + start, 0, keys.size - start);
+        end = nul != NULL ? (uint32_t)(nul - keys.data) : keys.size;
+        rk_json_object_begin(json);
+        kv_key_render(json, (struct rk_bytes){.data = keys.data + start, .size = end - start});
+        rk_json_object_end(json);
     }
+    rk_json_array_end(json);
 }
 
 static void revert_finish(struct api_call *call, const struct sm_result *result,
@@ -202,6 +352,9 @@ static void revert_finish(struct api_call *call, const struct sm_result *result,
     rk_json_member_u64(&json, "Index", result->index);
     rk_json_member_u64(&json, "Changed", outcome.changes_count);
     rk_json_member_u64(&json, "Skipped", outcome.skipped_count);
+    if (outcome.skipped_keys.size > 0) {
+        skipped_keys_render(&json, outcome.skipped_keys);
+    }
     if (outcome.continue_after.size > 0) {
         answer_continuation_render(&json, outcome.continue_after);
     }
@@ -210,7 +363,7 @@ static void revert_finish(struct api_call *call, const struct sm_result *result,
 
 #define PARAMETERS_REVERT                                                        \
     (PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(to) | PARAMETER(recurse) | \
-     PARAMETER(limit) | PARAMETER(start_after))
+     PARAMETER(limit) | PARAMETER(start_after) | PARAMETER(revert_cas))
 
 const struct api_route revert_routes[] = {
     {.method = HTTP_GET,
@@ -218,7 +371,8 @@ const struct api_route revert_routes[] = {
      .needs = NEEDS_TO_READ(KEY),
      .rest = "key",
      .rest_is_key = true,
-     .parameters = PARAMETERS_REVERT | PARAMETER(stale) | PARAMETER(consistent),
+     .parameters =
+         PARAMETERS_REVERT | PARAMETER(restores) | PARAMETER(stale) | PARAMETER(consistent),
      .begin = plan_begin,
      .finish_read = plan_finish},
     {.method = HTTP_PUT,
@@ -226,7 +380,8 @@ const struct api_route revert_routes[] = {
      .needs = NEEDS_TO_WRITE(KEY),
      .rest = "key",
      .rest_is_key = true,
-     .parameters = PARAMETERS_REVERT | PARAMETER(revert_cas),
+     .parameters = PARAMETERS_REVERT,
+     .has_raw_body = true,
      .takes_message = true,
      .begin = revert_begin,
      .finish_write = revert_finish},

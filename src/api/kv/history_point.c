@@ -129,13 +129,14 @@ static bool history_clock_is_plausible(const struct api_call *call, const struct
 }
 
 /* The text names no key, because the missing version may belong to a key that the caller cannot read. */
-static void answer_gone(struct sm_versions_point oldest, struct http_response *response)
+static void answer_gone(const char *cause, struct sm_versions_point oldest,
+                        struct http_response *response)
 {
     char time[TIMESTAMP_SIZE];
 
     answer_text_begin(response, 410);
-    rk_buf_append_text(&response->body, "The history does not reach back that far: the oldest "
-                                        "available point is index ");
+    rk_buf_append_text(&response->body, cause);
+    rk_buf_append_text(&response->body, ": the oldest available point is index ");
     rk_buf_append_u64(&response->body, oldest.index);
     http_response_header_u64(response, "X-Raftkv-Oldest-Index", oldest.index);
     if (oldest.wall_ms != 0) {
@@ -144,6 +145,21 @@ static void answer_gone(struct sm_versions_point oldest, struct http_response *r
         rk_buf_append_text(&response->body, time);
         http_response_header(response, "X-Raftkv-Oldest-Time", time);
     }
+}
+
+/* A revert lists the erased keys that it skips. A listing cannot, so it omits them only on request. */
+static bool erasures_check(const struct api_call *call, const struct sm_root *root,
+                           enum api_parameter parameter, raft_index index,
+                           struct http_response *response)
+{
+    struct sm_versions_point oldest;
+
+    if (parameter == API_PARAMETER_to || call->parameters.skip_erased ||
+        !sm_versions_erased_since(root, history_scope(call), index, &oldest)) {
+        return true;
+    }
+    answer_gone("The history of some keys with this prefix was erased", oldest, response);
+    return false;
 }
 
 bool history_point_resolve(const struct api_call *call, const struct sm_root *root,
@@ -188,8 +204,8 @@ bool history_point_resolve(const struct api_call *call, const struct sm_root *ro
                       "jumped; use an index from `raftkv kv log`",
                       response);
     } else if (status != SM_VERSIONS_AVAILABLE) {
-        answer_gone(found, response);
+        answer_gone("The history does not reach back that far", found, response);
     }
     *ret = asked.wall_ms == 0 ? asked.index : found.index > 0 ? found.index : 1;
-    return status == SM_VERSIONS_AVAILABLE;
+    return status == SM_VERSIONS_AVAILABLE && erasures_check(call, root, parameter, *ret, response);
 }

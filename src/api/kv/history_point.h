@@ -24,7 +24,8 @@ enum api_action history_answer_disabled(struct http_response *response);
 bool history_point_parse(const struct api_call *call, enum api_parameter parameter,
                          struct sm_versions_point *ret, struct http_response *response);
 
-/* Converts the parameter to an index, never 0, at which the request's scope can be read completely. */
+/* Converts the parameter to an index, never 0, at which the request's scope can be read completely. For
+ * ?to, and with ?skip-erased, a prefix may lack the keys whose history was erased. */
 bool history_point_resolve(const struct api_call *call, const struct sm_root *root,
                            enum api_parameter parameter, raft_index *ret,
                            struct http_response *response);

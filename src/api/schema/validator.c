@@ -129,7 +129,7 @@ static bool value_visit(void *context, const struct sm_schema_value *value)
 static void too_large_respond(const struct sm_command *command, struct http_response *response)
 {
     answer_text(response, 413,
-                command->type == SM_COMMAND_KV_REVERT
+                command->type == SM_COMMAND_KV_REVERT || command->type == SM_COMMAND_KV_REVERT_BATCH
                     ? "The revert is too large to validate. Revert a smaller prefix"
                     : "Transaction is too large to validate. Use smaller transactions");
 }

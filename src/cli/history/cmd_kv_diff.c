@@ -7,10 +7,11 @@
 #include "cli/diff.h"
 #include "cli/history/history_call.h"
 #include "cli/history/history_support.h"
+#include "cli/history/revert_batches.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum { PAGE_SIZE_MAX = 1000 };
+enum { PAGE_SIZE_MAX = 1000, STATUS_GONE = 410 };
 
 /* The keys at one point. */
 struct side {
@@ -24,18 +25,69 @@ struct comparison {
     struct side before;
     struct side after;
     json_t *changed_keys; /* an object whose names are the keys with a version after before.index */
+    json_t *
+        erased; /* an object from the keys and prefixes whose history was erased to "key" or "prefix" */
     bool as_json;
     uint64_t count; /* of the differences printed */
 };
 
-/* Reads the current keys if `point` is NULL. */
-static bool side_read(struct history_call *call, const struct point *point, struct side *ret)
+static void erased_take(struct comparison *comparison, const json_t *change)
+{
+    const char *key = json_string_value(json_object_get(change, "Key"));
+    json_t *kind = json_object_get(change, "Erased");
+    FILE *err = comparison->call.cli->err;
+
+    if (key != NULL && kind != NULL && json_object_get(comparison->erased, key) == NULL) {
+        (void)json_object_set(comparison->erased, key, kind);
+        fputs("raftkv: kv diff: skipped, because its history was erased: ", err);
+        output_escaped(err, output_text(key));
+        fputc('\n', err);
+    }
+}
+
+/* The plan of a revert to `point` names the keys whose state at that point was erased. */
+static bool erased_read(struct comparison *comparison, const struct point *point)
+{
+    struct history_call *call = &comparison->call;
+
+    do {
+        history_call_url(call, REVERT_PATH);
+        history_call_parameter(call, "to", point->text);
+        history_call_continue(call);
+        if (!history_call_send(call, "GET")) {
+            return false;
+        }
+        const json_t *changes = json_object_get(call->body, "Changes");
+        for (size_t i = 0; i < json_array_size(changes); i++) {
+            erased_take(comparison, json_array_get(changes, i));
+        }
+        history_call_take_continuation(call);
+    } while (call->cursor.size > 0);
+    return true;
+}
+
+static bool side_request(struct history_call *call, const struct point *point, bool skips_erased)
 {
     history_call_url(call, "/v1/kv/");
     if (point != NULL) {
         history_call_parameter(call, "at", point->text);
     }
-    if (!history_call_send(call, "GET") && !history_call_is_empty(call)) {
+    if (skips_erased) {
+        history_call_parameter(call, "skip-erased", "");
+    }
+    return history_call_send(call, "GET") || history_call_is_empty(call);
+}
+
+/* Reads the current keys if `point` is NULL. */
+static bool side_read(struct comparison *comparison, const struct point *point, struct side *ret)
+{
+    struct history_call *call = &comparison->call;
+    bool is_read = side_request(call, point, false);
+
+    if (!is_read && call->response.status == STATUS_GONE && call->is_recursive && point != NULL) {
+        is_read = erased_read(comparison, point) && side_request(call, point, true);
+    }
+    if (!is_read) {
         (void)history_call_refused(call);
         return false;
     }
@@ -103,15 +155,15 @@ static bool sides_read(struct comparison *comparison, const struct point *from,
     struct point found;
 
     if (from != NULL) {
-        return side_read(call, from, &comparison->before) &&
-               side_read(call, to, &comparison->after);
+        return side_read(comparison, from, &comparison->before) &&
+               side_read(comparison, to, &comparison->after);
     }
     if ((to == NULL && !last_change_find(call, &found)) ||
-        !side_read(call, to != NULL ? to : &found, &comparison->after)) {
+        !side_read(comparison, to != NULL ? to : &found, &comparison->after)) {
         return false;
     }
     found = point_of_index(comparison->after.index > 0 ? comparison->after.index - 1 : 0);
-    return side_read(call, &found, &comparison->before);
+    return side_read(comparison, &found, &comparison->before);
 }
 
 static void label_make(const struct side *side, const json_t *entry, struct rk_buf *label)
@@ -195,14 +247,37 @@ static void json_print(const struct comparison *comparison, const json_t *before
     rk_buf_done(&text);
 }
 
+static bool is_erased(const struct comparison *comparison, const char *key)
+{
+    const char *name = NULL;
+    const json_t *kind = NULL;
+
+    if (key == NULL || json_object_get(comparison->erased, key) != NULL) {
+        return key != NULL;
+    }
+    json_object_foreach(comparison->erased, name, kind)
+    {
+        if (json_is_string(kind) && strcmp(json_string_value(kind), "prefix") == 0 &&
+            strncmp(key, name, strlen(name)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* One of the entries may be NULL. */
 static void pair_compare(struct comparison *comparison, const json_t *before, const json_t *after)
 {
     const char *key = json_string_value(json_object_get(after, "Key"));
     const bool is_unrecorded = before == NULL && comparison->changed_keys != NULL &&
                                json_object_get(comparison->changed_keys, key) == NULL;
+    /* The past may lack an erased key that existed. */
+    const bool is_unknown =
+        (before == NULL && is_erased(comparison, key)) ||
+        (after == NULL && !comparison->after.is_current &&
+         is_erased(comparison, json_string_value(json_object_get(before, "Key"))));
 
-    if (!is_unrecorded &&
+    if (!is_unrecorded && !is_unknown &&
         (member_differs(before, after, "Value") || member_differs(before, after, "Flags"))) {
         (comparison->as_json ? json_print : unified_print)(comparison, before, after);
         comparison->count++;
@@ -266,6 +341,7 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
     if (!history_call_init(call, cli, args, "kv diff")) {
         return CLI_USAGE;
     }
+    comparison.erased = json_object();
     const bool is_read =
         sides_read(&comparison, args_has(args, ARGS_FROM, ARGS_SINCE) ? &from : NULL,
                    args_has(args, ARGS_TO) ? &args->to : NULL);
@@ -279,6 +355,7 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
     json_decref(comparison.before.entries);
     json_decref(comparison.after.entries);
     json_decref(comparison.changed_keys);
+    json_decref(comparison.erased);
     history_call_done(call);
     return is_complete ? CLI_DONE : CLI_REFUSED;
 }

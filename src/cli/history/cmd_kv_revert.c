@@ -1,17 +1,15 @@
 /* raftkv kv revert: shows the plan of a rollback, asks for confirmation, and applies it. */
 #include <string.h>
 
-#include "base/min.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
+#include "cli/history/revert_batches.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/schema/precheck.h"
 
 enum {
-    STATUS_OK = 200,
     STATUS_TOO_LARGE = 413,
-    BATCH_SIZE = 10000,
     SHOWN_MAX = 100, /* changes listed before the question */
 };
 
@@ -21,35 +19,27 @@ static const char *const action_names[ACTIONS_COUNT] = {"create", "update", "del
 struct revert {
     struct history_call call;
     const struct args *args;
-    struct point to; /* resolved to an index by the first response */
-    uint64_t guard;
-    uint64_t batch_size; /* changes per request, with --batches */
+    struct revert_progress progress; /* `to` is resolved to an index by the first response */
     json_t *changes;
     uint64_t counts[ACTIONS_COUNT];
-    uint64_t changed; /* keys written so far */
-    uint64_t index;   /* of the last write */
+    uint64_t erased_count; /* of the skipped keys and prefixes */
+    bool has_pages;        /* the plan is too large for one atomic revert */
 };
 
-/* Returns whether the status is 200, and reports nothing. */
-static bool request_send(struct revert *revert, bool is_write)
+static bool allows_batches(const struct revert *revert)
 {
-    struct history_call *call = &revert->call;
+    return args_has(revert->args, ARGS_BATCHES) && revert->call.is_recursive;
+}
 
-    history_call_url(call, "/v1/history/revert/");
-    history_call_parameter(call, "to", revert->to.text);
-    if (is_write) {
-        history_call_number(call, "cas", revert->guard);
-    }
-    if (args_has(revert->args, ARGS_BATCHES) && args_has(revert->args, ARGS_RECURSE)) {
-        history_call_number(call, "limit", revert->batch_size);
-        history_call_continue(call);
-    }
-    if (!history_call_send(call, is_write ? "PUT" : "GET")) {
-        return false;
-    }
-    const char *cursor = json_string_value(json_object_get(call->body, "ContinueAfter"));
-    rk_buf_append_text(&call->cursor, cursor != NULL ? cursor : "");
-    return true;
+static void url_begin(struct revert *revert)
+{
+    history_call_url(&revert->call, REVERT_PATH);
+    history_call_parameter(&revert->call, "to", revert->progress.to.text);
+}
+
+static bool is_erased(const json_t *change)
+{
+    return json_object_get(change, "Erased") != NULL;
 }
 
 /* Returns ACTIONS_COUNT for an unknown action. */
@@ -74,6 +64,8 @@ static bool page_take(struct revert *revert)
             return false;
         }
         revert->counts[action]++;
+        revert->progress.planned += action != ACTION_SKIP;
+        revert->erased_count += is_erased(json_array_get(changes, i));
         (void)json_array_append(revert->changes, json_array_get(changes, i));
     }
     return json_is_array(changes) && json_is_number(json_object_get(revert->call.body, "To"));
@@ -85,7 +77,9 @@ static bool plan_read(struct revert *revert)
     struct history_call *call = &revert->call;
 
     for (bool is_first = true; is_first || call->cursor.size > 0; is_first = false) {
-        if (!request_send(revert, false)) {
+        url_begin(revert);
+        history_call_continue(call);
+        if (!history_call_send(call, "GET")) {
             (void)history_call_refused(call);
             return false;
         }
@@ -93,47 +87,127 @@ static bool plan_read(struct revert *revert)
             fputs("raftkv: kv revert: the response is not a plan\n", call->cli->err);
             return false;
         }
-        if (call->cursor.size > 0 && !args_has(revert->args, ARGS_BATCHES)) {
-            fputs(
-                "raftkv: kv revert: too large for one atomic revert, which can examine 65,536 "
-                "keys, change 16,384 and write 32 MiB; pass --batches to revert in several steps\n",
-                call->cli->err);
+        history_call_take_continuation(call);
+        revert->has_pages = revert->has_pages || call->cursor.size > 0;
+        if (revert->has_pages && !allows_batches(revert)) {
+            fputs("raftkv: kv revert: too large for one atomic revert, which can examine 65,536 "
+                  "keys with 8 MiB of old and current values and change 16,384; pass --batches to "
+                  "revert in several steps\n",
+                  call->cli->err);
             return false;
         }
         if (is_first) {
-            revert->to = point_of_index(reply_take_number(call->body, "To"));
-            revert->guard = reply_take_number(call->body, "Index");
+            revert->progress.to = point_of_index(reply_take_number(call->body, "To"));
+            revert->progress.guard = reply_take_number(call->body, "Index");
         }
     }
     return true;
 }
 
+static void change_print(const json_t *change, FILE *file)
+{
+    struct rk_buf key;
+
+    history_key_take(change, &key);
+    fprintf(file, "%-6s ", action_names[action_of(change)]);
+    output_escaped(file, rk_buf_bytes(&key));
+    fputs(is_erased(change) ? " (history erased)\n" : "\n", file);
+    rk_buf_done(&key);
+}
+
+/* Skipped keys are always listed, because the user may have to repair them by hand. */
 static void plan_print(const struct revert *revert, FILE *file)
 {
-    const size_t count = json_array_size(revert->changes);
-    const size_t shown =
-        count > SHOWN_MAX && !args_has(revert->args, ARGS_DRY_RUN) ? SHOWN_MAX : count;
+    size_t omitted = 0;
 
-    for (size_t i = 0; i < shown; i++) {
+    for (size_t i = 0; i < json_array_size(revert->changes); i++) {
         const json_t *change = json_array_get(revert->changes, i);
-        struct rk_buf key;
-        history_key_take(change, &key);
-        fprintf(file, "%-6s ", action_names[action_of(change)]);
-        output_escaped(file, rk_buf_bytes(&key));
-        fputc('\n', file);
-        rk_buf_done(&key);
+        if (i < SHOWN_MAX || args_has(revert->args, ARGS_DRY_RUN) ||
+            action_of(change) == ACTION_SKIP) {
+            change_print(change, file);
+        } else {
+            omitted++;
+        }
     }
-    if (shown < count) {
-        fprintf(file, "... and %zu more (--dry-run lists all)\n", count - shown);
+    if (omitted > 0) {
+        fprintf(file, "... and %zu more (--dry-run lists all)\n", omitted);
     }
     fprintf(file, "Revert to index %s: %llu to create, %llu to update, %llu to delete.\n",
-            revert->to.text, (unsigned long long)revert->counts[ACTION_CREATE],
+            revert->progress.to.text, (unsigned long long)revert->counts[ACTION_CREATE],
             (unsigned long long)revert->counts[ACTION_UPDATE],
             (unsigned long long)revert->counts[ACTION_DELETE]);
-    if (revert->counts[ACTION_SKIP] > 0) {
+    if (revert->counts[ACTION_SKIP] > revert->erased_count) {
         fprintf(file, "Skipped because of a lock or a TTL: %llu.\n",
-                (unsigned long long)revert->counts[ACTION_SKIP]);
+                (unsigned long long)(revert->counts[ACTION_SKIP] - revert->erased_count));
     }
+    if (revert->erased_count > 0) {
+        fprintf(file, "Skipped because the history was erased: %llu.\n",
+                (unsigned long long)revert->erased_count);
+    }
+}
+
+/* Sets *ret to whether the folder has a live key or a recent version whose name is longer than `size_min`. */
+static bool folder_has_keys(struct history_call *call, size_t size_min, bool *ret)
+{
+    enum { VERSIONS_COUNT = 16 };
+
+    history_call_url(call, "/v1/kv/");
+    history_call_parameter(call, "keys", "");
+    history_call_number(call, "limit", 2);
+    if (!history_call_send(call, "GET") && !history_call_is_empty(call)) {
+        (void)history_call_refused(call);
+        return false;
+    }
+    *ret = false;
+    for (size_t i = 0; i < json_array_size(call->body); i++) {
+        *ret = *ret || json_string_length(json_array_get(call->body, i)) > size_min;
+    }
+    rk_buf_reset(&call->cursor);
+    if (!*ret && !history_call_versions(call, NULL, VERSIONS_COUNT)) {
+        return false;
+    }
+    for (size_t i = 0; i < json_array_size(call->body); i++) {
+        *ret = *ret ||
+               json_string_length(json_object_get(json_array_get(call->body, i), "Key")) > size_min;
+    }
+    rk_buf_reset(&call->cursor);
+    return true;
+}
+
+/* A folder may have a key with its own name, such as `app/`. Reverting only that key is not what the user meant. */
+static bool names_no_folder(struct history_call *call)
+{
+    const size_t size = strlen(call->key);
+    bool has_keys = false;
+
+    if (call->is_recursive || call->key[size - 1] != '/') {
+        return true;
+    }
+    call->is_recursive = true;
+    const bool is_read = folder_has_keys(call, size, &has_keys);
+    call->is_recursive = false;
+    if (has_keys) {
+        fputs("raftkv: kv revert: ", call->cli->err);
+        output_escaped(call->cli->err, output_text(call->key));
+        fputs(" is a folder; add --recurse\n", call->cli->err);
+    }
+    return is_read && !has_keys;
+}
+
+/* An empty plan is a success only if the name exists. Otherwise it is misspelled, or --recurse is missing or wrong. */
+static bool empty_plan_is_valid(struct history_call *call)
+{
+    bool exists = false;
+
+    if (call->is_recursive ? !folder_has_keys(call, 0, &exists)
+                           : !history_call_versions(call, NULL, 1)) {
+        return false;
+    }
+    exists = call->is_recursive ? exists : json_array_size(call->body) > 0;
+    if (!exists) {
+        history_call_miss_report(call, "no value and no history");
+    }
+    return exists;
 }
 
 static bool plan_is_valid(const struct revert *revert)
@@ -148,77 +222,37 @@ static bool plan_is_valid(const struct revert *revert)
         history_key_take(change, &key);
         if ((action == ACTION_CREATE || action == ACTION_UPDATE) && key.size <= RK_KEY_SIZE_MAX &&
             precheck_wants(&check, rk_buf_bytes(&key))) {
-            precheck_old_value(&check, rk_buf_bytes(&key), &revert->to);
+            precheck_old_value(&check, rk_buf_bytes(&key), &revert->progress.to);
         }
         rk_buf_done(&key);
     }
     return precheck_end(&check);
 }
 
-/* Halves the batch size after a 413, which means that validating the batch takes too much work. Returns false if a
- * smaller batch is not allowed or cannot help. */
-static bool batch_shrink(struct revert *revert)
-{
-    const uint64_t planned = json_array_size(revert->changes) - revert->counts[ACTION_SKIP];
-    const uint64_t remaining = planned > revert->changed ? planned - revert->changed : 0;
-    const uint64_t size = rk_min_u64(revert->batch_size, remaining);
-
-    if (revert->call.response.status != STATUS_TOO_LARGE || !args_has(revert->args, ARGS_BATCHES) ||
-        size < 2) {
-        return false;
-    }
-    revert->batch_size = size / 2;
-    return true;
-}
-
-/* A request clears the cursor, so a copy is needed to repeat a rejected batch. */
-static bool batch_apply(struct revert *revert)
-{
-    struct rk_buf *cursor = &revert->call.cursor;
-    struct rk_buf start;
-
-    rk_buf_init(&start, CLIENT_URL_SIZE_MAX);
-    rk_buf_append(&start, cursor->data, cursor->size);
-    bool is_applied = request_send(revert, true);
-    while (!is_applied && batch_shrink(revert)) {
-        rk_buf_append(cursor, start.data, start.size);
-        is_applied = request_send(revert, true);
-    }
-    rk_buf_done(&start);
-    return is_applied;
-}
-
-static void failure_report(const struct revert *revert)
-{
-    const struct history_call *call = &revert->call;
-
-    (void)history_call_refused(call);
-    if (call->response.status == STATUS_TOO_LARGE && !args_has(revert->args, ARGS_BATCHES)) {
-        fputs("raftkv: pass --batches to revert in several steps, which are not atomic together\n",
-              call->cli->err);
-    }
-    if (revert->changed > 0) {
-        fprintf(call->cli->err,
-                "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu "
-                "%s; run the command again with --to %s to plan the rest\n",
-                (unsigned long long)revert->changed, revert->changed == 1 ? "key" : "keys",
-                revert->to.text);
-    }
-}
-
 static bool plan_apply(struct revert *revert)
 {
     struct history_call *call = &revert->call;
 
-    do {
-        if (!batch_apply(revert)) {
-            failure_report(revert);
-            return false;
-        }
-        revert->changed += reply_take_number(call->body, "Changed");
-        revert->index = reply_take_number(call->body, "Index");
-    } while (call->cursor.size > 0);
-    return true;
+    if (revert->has_pages) {
+        return revert_batches_apply(call, &revert->progress);
+    }
+    url_begin(revert);
+    history_call_number(call, "cas", revert->progress.guard);
+    if (history_call_send(call, "PUT")) {
+        revert->progress.changed = reply_take_number(call->body, "Changed");
+        revert->progress.index = reply_take_number(call->body, "Index");
+        return true;
+    }
+    const bool is_too_large = call->response.status == STATUS_TOO_LARGE;
+    if (is_too_large && allows_batches(revert)) {
+        return revert_batches_apply(call, &revert->progress);
+    }
+    (void)history_call_refused(call);
+    if (is_too_large && call->is_recursive) {
+        fputs("raftkv: pass --batches to revert in several steps, which are not atomic together\n",
+              call->cli->err);
+    }
+    return false;
 }
 
 static void result_print(const struct revert *revert, bool is_applied)
@@ -226,14 +260,16 @@ static void result_print(const struct revert *revert, bool is_applied)
     FILE *out = revert->call.cli->out;
 
     if (revert->args->json) {
-        fprintf(out, "{\"To\":%s,\"Changes\":", revert->to.text);
+        fprintf(out, "{\"To\":%s,\"Changes\":", revert->progress.to.text);
         (void)json_dumpf(revert->changes, out, JSON_COMPACT);
         fprintf(out, ",\"Applied\":%s,\"Changed\":%llu,\"Index\":%llu}\n",
-                is_applied ? "true" : "false", (unsigned long long)revert->changed,
-                (unsigned long long)(is_applied ? revert->index : revert->guard));
+                is_applied ? "true" : "false", (unsigned long long)revert->progress.changed,
+                (unsigned long long)(is_applied ? revert->progress.index : revert->progress.guard));
     } else if (is_applied) {
-        fprintf(out, "Reverted %llu %s at index %llu.\n", (unsigned long long)revert->changed,
-                revert->changed == 1 ? "key" : "keys", (unsigned long long)revert->index);
+        fprintf(out, "Reverted %llu %s at index %llu.\n",
+                (unsigned long long)revert->progress.changed,
+                revert->progress.changed == 1 ? "key" : "keys",
+                (unsigned long long)revert->progress.index);
     }
 }
 
@@ -242,11 +278,11 @@ static enum cli_exit revert_run(struct revert *revert)
     const struct args *args = revert->args;
     const struct cli *cli = revert->call.cli;
 
-    if (!plan_read(revert)) {
+    if (!names_no_folder(&revert->call) || !plan_read(revert) ||
+        (json_array_size(revert->changes) == 0 && !empty_plan_is_valid(&revert->call))) {
         return CLI_REFUSED;
     }
-    const bool applies = json_array_size(revert->changes) > revert->counts[ACTION_SKIP] &&
-                         !args_has(args, ARGS_DRY_RUN);
+    const bool applies = revert->progress.planned > 0 && !args_has(args, ARGS_DRY_RUN);
     if (!args->json) {
         plan_print(revert, cli->out);
     } else if (applies && !args_has(args, ARGS_YES)) {
@@ -268,12 +304,19 @@ static enum cli_exit revert_run(struct revert *revert)
                             confirm_ask(cli, args, "kv revert", "Apply these changes?") &&
                             plan_apply(revert);
     result_print(revert, is_applied);
+    if (is_applied && revert->progress.changed < revert->progress.planned) {
+        fprintf(cli->err,
+                "raftkv: kv revert: skipped %llu of the planned keys, which were written or erased "
+                "after the plan was made\n",
+                (unsigned long long)(revert->progress.planned - revert->progress.changed));
+        return CLI_INCOMPLETE;
+    }
     return is_applied || !applies ? CLI_DONE : CLI_REFUSED;
 }
 
 enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
 {
-    struct revert revert = {.args = args, .to = args->to, .batch_size = BATCH_SIZE};
+    struct revert revert = {.args = args, .progress.to = args->to};
 
     if (!args_has(args, ARGS_TO)) {
         return cli_usage(cli, args);

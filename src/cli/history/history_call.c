@@ -83,7 +83,19 @@ void history_call_continue(struct history_call *call)
     }
 }
 
+void history_call_take_continuation(struct history_call *call)
+{
+    const char *cursor = json_string_value(json_object_get(call->body, "ContinueAfter"));
+
+    rk_buf_append_text(&call->cursor, cursor != NULL ? cursor : "");
+}
+
 bool history_call_send(struct history_call *call, const char *method)
+{
+    return history_call_send_body(call, method, (struct rk_bytes){.size = 0});
+}
+
+bool history_call_send_body(struct history_call *call, const char *method, struct rk_bytes body)
 {
     struct client_response *response = &call->response;
 
@@ -98,6 +110,7 @@ bool history_call_send(struct history_call *call, const char *method)
     }
     client_call_paced(&(struct client_request){.method = method,
                                                .url = (const char *)call->url.data,
+                                               .body = body,
                                                .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
                       response);
     if (!readable_require(call->cli, call->key, response) || response->status != STATUS_OK) {

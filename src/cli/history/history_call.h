@@ -37,9 +37,12 @@ void history_call_parameter(struct history_call *call, const char *name, const c
 void history_call_number(struct history_call *call, const char *name, uint64_t value);
 /* Adds ?start-after if the previous response has a further page. */
 void history_call_continue(struct history_call *call);
+/* Takes the cursor from a response that has it in the body, as those of a revert do. */
+void history_call_take_continuation(struct history_call *call);
 
 /* Sends the request. Returns whether the status is 200, and reports nothing. */
 bool history_call_send(struct history_call *call, const char *method);
+bool history_call_send_body(struct history_call *call, const char *method, struct rk_bytes body);
 /* Whether the response is the node's 404 for a key or prefix without entries. */
 bool history_call_is_empty(const struct history_call *call);
 /* Reports why the request failed. Returns CLI_REFUSED. */

@@ -196,6 +196,7 @@ bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_comm
     case SM_COMMAND_KV_FORGET:
         return may_write_keys(auth, command->forget.key, command->forget.is_prefix);
     case SM_COMMAND_KV_REVERT:
+    case SM_COMMAND_KV_REVERT_BATCH:
         return may_write_keys(auth, command->revert.key, command->revert.is_prefix);
     case SM_COMMAND_VERSIONS_CONFIG:
     case SM_COMMAND_SCHEMA:

@@ -128,6 +128,7 @@ static bool key_command_add(struct rk_buf *texts, const struct sm_command *it)
         add(texts, it->forget.is_prefix ? "forget-prefix" : "forget", it->forget.key, nothing);
         break;
     case SM_COMMAND_KV_REVERT:
+    case SM_COMMAND_KV_REVERT_BATCH:
         add(texts, it->revert.is_prefix ? "revert-prefix" : "revert", it->revert.key, nothing);
         break;
     case SM_COMMAND_KV_OP:

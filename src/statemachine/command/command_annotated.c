@@ -122,6 +122,7 @@ bool sm_command_may_be_annotated(enum sm_command_type type)
     case SM_COMMAND_KV_OP:
     case SM_COMMAND_KV_RENAME:
     case SM_COMMAND_KV_REVERT:
+    case SM_COMMAND_KV_REVERT_BATCH:
     case SM_COMMAND_TXN:
     case SM_COMMAND_TXN_REGISTRY:
     case SM_COMMAND_TXN_NODES:

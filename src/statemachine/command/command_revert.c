@@ -4,14 +4,30 @@
  *    4 u32 key_size                      16 u64 to         32 key, after
  *    8 u32 after_size
  *
- * The result's body: u32 changes_count, u32 skipped_count, continue_after.
+ * A batch, and each of its changes:
+ *
+ *    4 u32 key_size                       0 u16 action        8 u64 flags
+ *    8 u64 guard                          2 u16 key_size     16 key, value
+ *   16 key, changes                       4 u32 value_size
+ *
+ * The result's body: u32 changes_count, u32 skipped_count, continue_after, skipped_keys.
  */
 #include "base/heap.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/revert.h"
 
-enum { FIXED_SIZE = 32, OUTCOME_FIXED_SIZE = 8, OPTION_IS_PREFIX = 1 };
+enum {
+    FIXED_SIZE = 32,
+    BATCH_FIXED_SIZE = 16,
+    OUTCOME_FIXED_SIZE = 8,
+    OPTION_IS_PREFIX = 1,
+    SKIPPED_KEYS_SIZE_MAX = 16 << 10,
+};
+
+_Static_assert(SM_REVERT_CHANGE_FIXED_SIZE + RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX <=
+                   SM_REVERT_BATCH_SIZE_MAX,
+               "the largest change fits a batch");
 
 static bool is_legal(const struct sm_command_revert *revert)
 {
@@ -61,7 +77,104 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
-void sm_revert_outcome_encode(const struct sm_revert_outcome *outcome, struct rk_buf *buf)
+/* -- batches -- */
+
+void sm_revert_change_encode(const struct sm_revert_change *change, struct rk_buf *buf)
+{
+    uint8_t fixed[SM_REVERT_CHANGE_FIXED_SIZE];
+
+    RK_ASSERT(change->action != SM_REVERT_SKIP);
+    rk_le_put_u16(fixed, (uint16_t)change->action);
+    rk_le_put_u16(&fixed[2], (uint16_t)change->key.size);
+    rk_le_put_u32(&fixed[4], change->value.size);
+    rk_le_put_u64(&fixed[8], change->flags);
+    rk_buf_append(buf, fixed, sizeof(fixed));
+    rk_buf_append(buf, change->key.data, change->key.size);
+    rk_buf_append(buf, change->value.data, change->value.size);
+}
+
+bool sm_revert_change_next(struct rk_bytes *rest, struct sm_revert_change *ret)
+{
+    if (rest->size < SM_REVERT_CHANGE_FIXED_SIZE) {
+        return false;
+    }
+    const uint16_t action = rk_le_u16(rest->data);
+    const uint32_t key_size = rk_le_u16(&rest->data[2]);
+    const uint32_t value_size = rk_le_u32(&rest->data[4]);
+    const uint32_t value_at = SM_REVERT_CHANGE_FIXED_SIZE + key_size;
+    if (action >= SM_REVERT_SKIP || value_size > RK_VALUE_SIZE_MAX ||
+        rest->size < value_at + value_size) {
+        return false;
+    }
+    *ret = (struct sm_revert_change){
+        .action = (enum sm_revert_action)action,
+        .key = sm_command_part(*rest, SM_REVERT_CHANGE_FIXED_SIZE, key_size),
+        .value = sm_command_part(*rest, value_at, value_size),
+        .flags = rk_le_u64(&rest->data[8]),
+    };
+    *rest = sm_command_part(*rest, value_at + value_size, rest->size - value_at - value_size);
+    return true;
+}
+
+bool sm_revert_batch_is_legal(const struct sm_command_revert *revert)
+{
+    struct rk_bytes rest = revert->changes;
+    struct rk_bytes previous = {.size = 0};
+    struct sm_revert_change change;
+
+    if (!sm_versions_key_is_legal(revert->key) || rest.size == 0 ||
+        rest.size > SM_REVERT_BATCH_SIZE_MAX) {
+        return false;
+    }
+    while (sm_revert_change_next(&rest, &change)) {
+        if (!sm_versions_key_is_legal(change.key) ||
+            !rk_bytes_has_prefix(change.key, revert->key) ||
+            omap_bytes_compare(previous, change.key) >= 0) {
+            return false;
+        }
+        previous = change.key;
+    }
+    return rest.size == 0;
+}
+
+static void batch_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    const struct sm_command_revert *revert = &command->revert;
+    uint8_t fixed[BATCH_FIXED_SIZE];
+
+    RK_ASSERT(sm_revert_batch_is_legal(revert));
+    sm_command_head(fixed, command->type, 0);
+    rk_le_put_u32(&fixed[4], revert->key.size);
+    rk_le_put_u64(&fixed[8], revert->guard);
+    rk_buf_append(buf, fixed, sizeof(fixed));
+    rk_buf_append(buf, revert->key.data, revert->key.size);
+    rk_buf_append(buf, revert->changes.data, revert->changes.size);
+}
+
+static enum rk_status batch_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    if (bytes.size < BATCH_FIXED_SIZE ||
+        rk_le_u32(&bytes.data[4]) > bytes.size - BATCH_FIXED_SIZE) {
+        return RK_CORRUPT;
+    }
+    const uint32_t key_size = rk_le_u32(&bytes.data[4]);
+    const uint32_t changes_at = BATCH_FIXED_SIZE + key_size;
+    const struct sm_command_revert revert = {
+        .key = sm_command_part(bytes, BATCH_FIXED_SIZE, key_size),
+        .is_prefix = true,
+        .guard = rk_le_u64(&bytes.data[8]),
+        .changes = sm_command_part(bytes, changes_at, bytes.size - changes_at),
+    };
+    if (!sm_revert_batch_is_legal(&revert)) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_KV_REVERT_BATCH, .revert = revert};
+    return RK_OK;
+}
+
+/* -- results -- */
+
+static void outcome_encode(const struct sm_revert_outcome *outcome, struct rk_buf *buf)
 {
     uint8_t fixed[OUTCOME_FIXED_SIZE];
 
@@ -69,6 +182,7 @@ void sm_revert_outcome_encode(const struct sm_revert_outcome *outcome, struct rk
     rk_le_put_u32(&fixed[4], outcome->skipped_count);
     rk_buf_append(buf, fixed, sizeof(fixed));
     rk_buf_append(buf, outcome->continue_after.data, outcome->continue_after.size);
+    rk_buf_append(buf, outcome->skipped_keys.data, outcome->skipped_keys.size);
 }
 
 enum rk_status sm_revert_outcome_decode(struct rk_bytes body, struct sm_revert_outcome *ret)
@@ -76,12 +190,27 @@ enum rk_status sm_revert_outcome_decode(struct rk_bytes body, struct sm_revert_o
     if (body.size < OUTCOME_FIXED_SIZE) {
         return RK_CORRUPT;
     }
+    uint32_t keys_at = OUTCOME_FIXED_SIZE;
+    while (keys_at < body.size && body.data[keys_at] != 0) {
+        keys_at++;
+    }
     *ret = (struct sm_revert_outcome){
         .changes_count = rk_le_u32(body.data),
         .skipped_count = rk_le_u32(&body.data[4]),
-        .continue_after = sm_command_part(body, OUTCOME_FIXED_SIZE, body.size - OUTCOME_FIXED_SIZE),
+        .continue_after = sm_command_part(body, OUTCOME_FIXED_SIZE, keys_at - OUTCOME_FIXED_SIZE),
+        .skipped_keys = sm_command_part(body, keys_at, body.size - keys_at),
     };
     return RK_OK;
+}
+
+/* -- applying -- */
+
+static void skipped_key_add(struct rk_buf *keys, struct rk_bytes key)
+{
+    if (keys->size + 1 + key.size <= SKIPPED_KEYS_SIZE_MAX) {
+        rk_buf_append_byte(keys, 0);
+        rk_buf_append(keys, key.data, key.size);
+    }
 }
 
 static void apply_change(struct sm *sm, const struct sm_place *place,
@@ -103,12 +232,11 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
 {
     const struct sm_command_revert *revert = &command->revert;
     const struct sm_root root = sm_view(sm);
-    struct sm_versions_point oldest;
+    struct rk_buf skipped;
     struct sm_revert_plan plan;
     struct sm_revert_change change;
     struct sm_revert_outcome outcome = {.changes_count = 0};
-    const enum sm_versions_status status = sm_versions_check(
-        &root, (struct sm_versions_scope){revert->key, revert->is_prefix}, revert->to, &oldest);
+    const enum sm_versions_status status = sm_revert_plan_init(&plan, &root, revert);
 
     if (status != SM_VERSIONS_AVAILABLE) {
         ret->reason = status == SM_VERSIONS_DISABLED ? SM_HISTORY_DISABLED : SM_HISTORY_GONE;
@@ -116,10 +244,13 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     }
     /* A write invalidates `root`, but not the keys and values that were read from it. */
     struct sm_revert_change *changes = rk_heap_alloc(SM_REVERT_CHANGES_MAX * sizeof(*changes));
-    sm_revert_plan_init(&plan, &root, revert);
+    rk_buf_init(&skipped, SKIPPED_KEYS_SIZE_MAX);
     while (sm_revert_plan_next(&plan, &change)) {
         if (change.action == SM_REVERT_SKIP) {
             outcome.skipped_count++;
+            if (command->type == SM_COMMAND_KV_REVERT_BATCH) {
+                skipped_key_add(&skipped, change.key);
+            }
         } else {
             changes[outcome.changes_count++] = change;
         }
@@ -135,8 +266,10 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         if (plan.has_more) {
             outcome.continue_after = plan.last_key;
         }
-        sm_revert_outcome_encode(&outcome, &ret->body);
+        outcome.skipped_keys = rk_buf_bytes(&skipped);
+        outcome_encode(&outcome, &ret->body);
     }
+    rk_buf_done(&skipped);
     rk_heap_free(changes);
 }
 
@@ -156,6 +289,13 @@ static void show(const struct sm_command *command, struct rk_json *json)
     }
 }
 
+static void batch_show(const struct sm_command *command, struct rk_json *json)
+{
+    sm_show_key(json, command->revert.key);
+    rk_json_member_u64(json, "guard", command->revert.guard);
+    rk_json_member_u64(json, "changes_size", command->revert.changes.size);
+}
+
 const struct sm_command_kind sm_kind_kv_revert = {
     .name = "revert",
     .feature_level = SM_VERSIONS_LEVEL,
@@ -166,4 +306,15 @@ const struct sm_command_kind sm_kind_kv_revert = {
     .decode = decode,
     .apply = apply,
     .show = show,
+};
+
+const struct sm_command_kind sm_kind_kv_revert_batch = {
+    .name = "revert-batch",
+    .feature_level = SM_REVERT_LEVEL,
+    .may_be_once = true,
+    .cause = SM_CAUSE_REVERT,
+    .encode = batch_encode,
+    .decode = batch_decode,
+    .apply = apply,
+    .show = batch_show,
 };

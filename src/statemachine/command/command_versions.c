@@ -11,6 +11,7 @@
  */
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
+#include "statemachine/versions/erased.h"
 #include "statemachine/versions/evict.h"
 #include "statemachine/versions/purge.h"
 
@@ -244,7 +245,7 @@ static void forget_apply(struct sm *sm, const struct sm_place *place,
     }
     const struct gap_mark newest = versions_purge(&sm->versions, scope);
     if (newest.position > 0) {
-        gaps_add(&sm->versions, scope.key, scope, newest);
+        erased_add(&sm->versions, scope, newest);
         evict_to_limit(&sm->versions); /* the gap can be larger than the records were */
     }
     sm_history_forget(&sm->history, scope.key, scope.is_prefix);

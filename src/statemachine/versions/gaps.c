@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "statemachine/versions/erased.h"
 #include "statemachine/versions/rows.h"
 
 enum {
@@ -111,7 +112,8 @@ struct gap_mark gaps_newest(const struct sm_versions_root *versions, struct sm_v
                                    .wall_ms = versions->state.floor_ms};
 
     return newer(newer(floor, newest_gap(versions->notes, &range)),
-                 newest_within(versions->notes, NOTE_FLOOR, &range));
+                 newer(newest_within(versions->notes, NOTE_FLOOR, &range),
+                       erased_covering(versions, scope)));
 }
 
 /* -- changes -- */

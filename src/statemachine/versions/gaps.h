@@ -18,7 +18,7 @@ struct gap_mark {
     uint64_t wall_ms;
 };
 
-/* Returns the newest missing write that may belong to the scope. */
+/* Returns the newest missing write that may belong to the scope. Ignores the erasure of a part of a prefix. */
 struct gap_mark gaps_newest(const struct sm_versions_root *versions,
                             struct sm_versions_scope scope);
 

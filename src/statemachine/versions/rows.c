@@ -295,6 +295,14 @@ bool versions_list_covers(struct rk_bytes excludes, struct rk_bytes key)
     return false;
 }
 
+static bool erased_name_is_legal(struct rk_bytes name)
+{
+    if (name.size > 1 && name.data[name.size - 1] == 0) {
+        name.size--;
+    }
+    return sm_versions_key_is_legal(name);
+}
+
 bool note_row_is_legal(const struct omap_entry *entry)
 {
     const struct sm_command_versions_config config = {.excludes = entry->value};
@@ -307,6 +315,9 @@ bool note_row_is_legal(const struct omap_entry *entry)
     case NOTE_AUTHOR:
         return omap_bytes_compare(note_author_key(&row, entry->modify_index), entry->key) == 0 &&
                author_is_legal(entry->value);
+    case NOTE_ERASED:
+        return entry->value.size == 0 &&
+               erased_name_is_legal(sm_command_part(entry->key, 1, entry->key.size - 1));
     case NOTE_FLOOR:
         return entry->key.size <= 1 + RK_KEY_SIZE_MAX && entry->value.size == 0;
     case NOTE_GAP:

@@ -68,6 +68,7 @@ bool undo_wrote(const struct sm_versions_state *state, const struct undo_record 
 
 enum note_kind {
     NOTE_AUTHOR = 'a',   /* a position: an author, and how many records share it */
+    NOTE_ERASED = 'e',   /* a prefix, or a key and a NUL: its newest erased record */
     NOTE_FLOOR = 'f',    /* a key that still has records: its newest evicted record */
     NOTE_GAP = 'g',      /* the start of a key range: its end, and its newest missing write */
     NOTE_SWEEP = 's',    /* no name: the key at which the current sweep continues */

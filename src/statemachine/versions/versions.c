@@ -1,5 +1,6 @@
 #include "statemachine/versions/versions.h"
 
+#include "statemachine/versions/erased.h"
 #include "statemachine/versions/gaps.h"
 #include "statemachine/versions/rows.h"
 #include "statemachine/versions/timeline.h"
@@ -173,6 +174,9 @@ static enum sm_versions_status find_last_change(const struct sm_root *root,
 
     if (!timeline_cut_includes(cut, oldest.position, oldest.wall_ms)) {
         return SM_VERSIONS_GONE;
+    }
+    if (scope.is_prefix) {
+        search.walk.after = erased_last_before(&root->versions, scope.key, oldest.position, cut);
     }
     omap_visit_newest(root->versions.records, undo_row_prefix(&row, scope), &search.walk);
     *ret = search.walk.after;

@@ -82,6 +82,11 @@ enum sm_versions_status sm_versions_resolve_time(const struct sm_root *root,
                                                  struct sm_versions_scope scope, uint64_t wall_ms,
                                                  struct sm_versions_point *ret);
 
+/* The two functions above accept a prefix in which some keys were erased, and reads omit those keys. Returns whether
+ * that is the case after `index`. *ret is then the oldest point at which the prefix is complete. */
+bool sm_versions_erased_since(const struct sm_root *root, struct sm_versions_scope scope,
+                              raft_index index, struct sm_versions_point *ret);
+
 /* -- keys at an index; sm_versions_check() must have returned SM_VERSIONS_AVAILABLE -- */
 
 /* Returns false if the key did not exist after `index`. */

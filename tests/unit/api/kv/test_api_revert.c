@@ -22,6 +22,21 @@ static void changed_open(void)
     put("/v1/kv/app2/other", "stays");
 }
 
+static void level_raise(void)
+{
+    const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
+                                       .feature_level.level = SM_REVERT_LEVEL};
+    struct sm_result result;
+    struct rk_buf encoded;
+
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&command, &encoded);
+    const struct sm_place place = {.term = 1, .index = ++harness.index, .time_ms = harness.time_ms};
+    ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&encoded), &result), RK_OK);
+    sm_result_done(&result);
+    rk_buf_done(&encoded);
+}
+
 static void expect_good_state(void)
 {
     expect("GET", "/v1/kv/?keys", "", 200,
@@ -52,7 +67,12 @@ END_TEST
 
 START_TEST(write_after_the_plan_fails_the_revert)
 {
-    put("/v1/kv/app/same", "theirs");
+    static const char *const targets[] = {"/v1/kv/app/a", "/v1/kv/app/deleted", "/v1/kv/app/same",
+                                          "/v1/kv/app/deleted?ttl=1h"};
+
+    put(targets[_i], "theirs");
+    expect_containing("GET", "/v1/history/revert/app/?recurse&to=5&cas=9", "", 200,
+                      "\"Conflict\":true");
     expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&cas=9", "", 409,
                       "was written after");
     ck_assert_str_eq(header("X-Raftkv-Outcome"), "not-done");
@@ -85,6 +105,81 @@ START_TEST(oversized_revert_is_rejected_with_the_limit)
     ck_assert(harness.answer.streamed);
     expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5", "", 413, "16,384 changes");
     expect("GET", "/v1/kv/app/changed?raw", "", 200, "bad");
+}
+END_TEST
+
+START_TEST(large_current_values_need_batches_at_any_feature_level)
+{
+    static const uint8_t zeros[RK_VALUE_SIZE_MAX];
+    char target[64];
+
+    for (uint32_t i = 0; i < SM_REVERT_DATA_MAX / sizeof(zeros); i++) {
+        snprintf(target, sizeof(target), "/v1/kv/app/large/%02u", i);
+        send_bytes("PUT", target, (struct rk_bytes){zeros, sizeof(zeros)});
+    }
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5", "", 413, "8 MiB");
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&limit=100", "", 200,
+                      "\"ContinueAfter\":\"app%2Flarge%2F14\"");
+}
+END_TEST
+
+/* The Restore fields of the plan for index 5. */
+#define CHANGED "AQALAAQAAAAEAAAAAAAAAGFwcC9jaGFuZ2VkZ29vZA=="
+#define DELETED "AAALAAQAAAAAAAAAAAAAAGFwcC9kZWxldGVkZ29vZA=="
+#define NEW     "AgAHAAAAAAAAAAAAAAAAAGFwcC9uZXc="
+
+START_TEST(batch_restores_the_values_of_its_plan)
+{
+    harness.node.state_limit = 1;
+    expect_containing("GET", "/v1/history/revert/app/?recurse&to=5&cas=9&restores", "", 200,
+                      "\"update\",\"Restore\":\"" CHANGED "\",\"Growth\":1}");
+    ck_assert_ptr_nonnull(strstr(harness.answer.body, "\"Room\":-"));
+    ck_assert_ptr_nonnull(strstr(harness.answer.body, "\"Conflict\":false"));
+    del("/v1/history/kv/app/?recurse");
+    put("/v1/kv/app/deleted?ttl=1h", "theirs");
+    expect(
+        "PUT", "/v1/history/revert/app/?recurse&cas=9", CHANGED "\n" DELETED "\n" NEW, 200,
+        "{\"Index\":12,\"Changed\":2,\"Skipped\":1,\"SkippedKeys\":[{\"Key\":\"app/deleted\"}]}");
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
+    expect_good_state();
+    expect("GET", "/v1/kv/app/deleted?raw", "", 200, "theirs");
+}
+END_TEST
+
+static const struct {
+    const char *target;
+    const char *body;
+    const char *reason;
+} bad_batches[] = {
+    {"/v1/history/revert/app/?recurse", NEW, "?cas"},
+    {"/v1/history/revert/app/new?cas=9", NEW, "?recurse"},
+    {"/v1/history/revert/app2/?recurse&cas=9", NEW, "Invalid batch"},
+    {"/v1/history/revert/app/?recurse&cas=9", NEW "\n" CHANGED, "Invalid batch"},
+    {"/v1/history/revert/app/?recurse&cas=9", CHANGED "\nAgAH", "Invalid batch"},
+    {"/v1/history/revert/app/?recurse&cas=9", "{}", "Invalid batch"},
+    {"/v1/history/revert/app/?recurse&cas=9", "\n", "Invalid batch"},
+};
+
+START_TEST(bad_batch_is_rejected_with_the_cause)
+{
+    expect_containing("PUT", bad_batches[_i].target, bad_batches[_i].body, 400,
+                      bad_batches[_i].reason);
+}
+END_TEST
+
+START_TEST(erased_key_is_skipped_by_a_revert_and_on_request_by_a_listing)
+{
+    level_raise();
+    del("/v1/history/kv/app/deleted");
+    expect_containing("GET", "/v1/kv/app/?keys&at=5", "", 410,
+                      "was erased: the oldest available point is index 7");
+    expect("GET", "/v1/kv/app/?keys&at=5&skip-erased", "", 200, "[\"app/changed\",\"app/same\"]");
+    expect("GET", "/v1/kv/app/?keys&at=7", "", 200, "[\"app/changed\",\"app/same\"]");
+    ck_assert_uint_eq(get("/v1/kv/app/deleted?at=5&skip-erased")->status, 410);
+    expect_containing("GET", "/v1/history/revert/app/?recurse&to=5", "", 200,
+                      "{\"Key\":\"app/deleted\",\"Action\":\"skip\",\"Erased\":\"key\"}");
+    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5", "", 200,
+                      "\"Changed\":2,\"Skipped\":1}");
 }
 END_TEST
 
@@ -128,7 +223,11 @@ TEST_SUITE(api_revert)
     tcase_add_checked_fixture(tcase, changed_open, harness_close);
     tcase_add_test(tcase, revert_does_what_its_plan_shows);
     tcase_add_test(tcase, revert_without_recurse_changes_one_key);
-    tcase_add_test(tcase, write_after_the_plan_fails_the_revert);
+    tcase_add_loop_test(tcase, write_after_the_plan_fails_the_revert, 0, 4);
+    tcase_add_test(tcase, large_current_values_need_batches_at_any_feature_level);
+    tcase_add_test(tcase, batch_restores_the_values_of_its_plan);
+    tcase_add_loop_test(tcase, bad_batch_is_rejected_with_the_cause, 0, COUNT(bad_batches));
+    tcase_add_test(tcase, erased_key_is_skipped_by_a_revert_and_on_request_by_a_listing);
     tcase_add_test(tcase, batches_share_one_guard);
     tcase_add_test(tcase, oversized_revert_is_rejected_with_the_limit);
     tcase_add_test(tcase, retry_gets_its_response_after_the_history_is_gone);

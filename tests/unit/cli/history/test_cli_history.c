@@ -102,43 +102,140 @@ END_TEST
 
 #define REVERT "/v1/history/revert/app/?recurse&to="
 
-START_TEST(revert_guards_every_batch_with_the_first_plan)
+#define UPDATE(key) "{\"Key\":\"app/" key "\",\"Action\":\"update\"}"
+#define RESTORE(key, growth) \
+    "{\"Key\":\"app/" key "\",\"Action\":\"update\",\"Restore\":\"" key "\",\"Growth\":" #growth "}"
+#define VALUES(changes, rest) OK_WITH("") "{\"To\":5,\"Index\":9,\"Changes\":[" changes "]" rest "}"
+#define NO_CONFLICT           ",\"Conflict\":false"
+#define BATCH                 "PUT /v1/history/revert/app/?recurse&cas=8 "
+#define DONE                  OK_WITH("") "{\"Index\":10}"
+#define PRINTED_PLAN                                                                               \
+    "update app/a\nupdate app/b\nupdate app/c\nRevert to index 5: 0 to create, 3 to update, 0 to " \
+    "delete.\n"
+
+/* Serves a plan of three keys in two pages. The index of the first page guards all batches. */
+static void batches_start(void)
 {
     START("kv", "revert", "app", "--recurse", "--to=1h", "--batches", "--yes");
     node_serve("GET " REVERT "2", PLAN(8, "app/a", CONTINUE));
-    node_serve("GET " REVERT "5&limit=10000&start-after=app%2Fa ", PLAN(9, "app/b", ""));
+    node_serve("GET " REVERT "5&start-after=app%2Fa ", VALUES(UPDATE("b") "," UPDATE("c"), ""));
     node_serve("GET /v1/schemas ", ANSWER("404"));
-    node_serve("PUT " REVERT "5&cas=8&limit=10000 ", ANSWER("429"));
-    node_serve("PUT " REVERT "5&cas=8&limit=10000 ",
-               OK_WITH("") "{\"Index\":10,\"Changed\":1" CONTINUE "}");
-    node_serve("PUT " REVERT "5&cas=8&limit=10000&start-after=app%2Fa ",
-               ANSWER("409") "written since");
-    process_prints(
-        "update app/a\nupdate app/b\nRevert to index 5: 0 to create, 2 to update, 0 to delete.\n");
-    ck_assert_int_eq(process_end(), CLI_REFUSED);
-    ck_assert_contains(err_text,
-                       "earlier batches changed 1 key; run the command again with --to 5");
+    process_prints(PRINTED_PLAN);
+    (void)node_expect("GET " REVERT "5&cas=8&limit=10000&restores");
+}
+
+/* Key a grows, so it is written last. */
+static void batches_start_with_values(void)
+{
+    batches_start();
+    node_answer(VALUES(RESTORE("a", 5), NO_CONFLICT CONTINUE));
+    node_serve("GET " REVERT "5&cas=8&limit=10000&start-after=app%2Fa&restores",
+               VALUES(RESTORE("b", -5) "," RESTORE("c", 0), NO_CONFLICT ",\"Room\":0"));
+}
+
+static void batch_serve(const char *body, const char *answer)
+{
+    ck_assert_str_eq(strstr(node_expect(BATCH), "\r\n\r\n") + 4, body);
+    node_answer(answer);
+}
+
+START_TEST(batches_continue_after_a_signal_and_an_outage)
+{
+    batches_start_with_values();
+    (void)node_expect(BATCH);
+    process_signal(SIGINT);
+    node_answer("");
+    batch_serve("b\nc\n", DONE);
+    batch_serve("a\n", ANSWER("503"));
+    batch_serve("a\n", DONE);
+    process_prints("Reverted 3 keys at index 10.\n");
+    ck_assert_int_eq(process_end(), CLI_DONE);
+    ck_assert_contains(err_text, "finishing the revert");
 }
 END_TEST
 
-#define UPDATE(key) "{\"Key\":\"app/" key "\",\"Action\":\"update\"}"
-
-START_TEST(revert_halves_a_batch_that_is_too_large_down_to_one_key)
+START_TEST(second_signal_stops_the_batches_with_a_report)
 {
-    START("kv", "revert", "app", "--recurse", "--to=5", "--batches", "--yes");
-    node_serve("GET " REVERT "5", OK_WITH("") "{\"To\":5,\"Index\":8,\"Changes\":[" UPDATE(
-                                      "0") "," UPDATE("a") "," UPDATE("b") "," UPDATE("c") "]}");
-    node_serve("GET /v1/schemas ", ANSWER("200") "[]");
-    node_serve("PUT " REVERT "5&cas=8&limit=10000 ", ANSWER("413"));
-    node_serve("PUT " REVERT "5&cas=8&limit=2 ",
-               OK_WITH("") "{\"Index\":10,\"Changed\":2" CONTINUE "}");
-    node_serve("PUT " REVERT "5&cas=8&limit=2&start-after=app%2Fa ", ANSWER("413"));
-    node_serve("PUT " REVERT "5&cas=8&limit=1&start-after=app%2Fa ", ANSWER("413") "too large");
-    process_prints("update app/0\nupdate app/a\nupdate app/b\nupdate app/c\n"
-                   "Revert to index 5: 0 to create, 4 to update, 0 to delete.\n");
+    batches_start_with_values();
+    (void)node_expect(BATCH);
+    process_signal(SIGINT);
+    process_signal(SIGTERM);
+    node_answer(DONE);
+    node_serve("GET " REVERT "5&limit=1 ", _i == 0 ? ANSWER("410") : PLAN(10, "app/a", ""));
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, "earlier batches changed 2 of 3 keys\n");
+    ck_assert_contains(err_text, _i == 0 ? "no longer reaches back to index 5"
+                                         : "again with --to 5 to plan the rest");
+}
+END_TEST
+
+START_TEST(batches_name_the_keys_that_others_wrote)
+{
+    batches_start_with_values();
+    batch_serve("b\nc\n",
+                OK_WITH("") "{\"Index\":10,\"Skipped\":1,\"SkippedKeys\":[{\"Key\":\"app/b\"}]}");
+    batch_serve("a\n", DONE);
+    process_prints("Reverted 2 keys at index 10.\n");
+    ck_assert_int_eq(process_end(), CLI_INCOMPLETE);
+    ck_assert_contains(err_text, "written during the revert: app/b\n");
+}
+END_TEST
+
+#define ALL_THREE RESTORE("a", 5) "," RESTORE("b", 0) "," RESTORE("c", 0)
+
+static const struct {
+    const char *answer;
+    const char *cause;
+} refusals[] = {
+    {VALUES(ALL_THREE, ",\"Conflict\":true" CONTINUE), "a key was written"},
+    {VALUES(RESTORE("a", 0), NO_CONFLICT), "a key was written or erased"},
+    {VALUES(ALL_THREE, NO_CONFLICT ",\"Room\":4"), "max-state-size"},
+    {ANSWER("410") "gone", "410 gone"},
+};
+
+START_TEST(batches_are_refused_before_the_first_write)
+{
+    batches_start();
+    node_answer(refusals[_i].answer);
+    ck_assert_int_eq(process_end(), CLI_REFUSED);
+    ck_assert_contains(err_text, refusals[_i].cause);
+    ck_assert_contains(err_text, "nothing was written");
+}
+END_TEST
+
+START_TEST(batch_that_is_too_large_is_halved_down_to_one_key)
+{
+    batches_start_with_values();
+    batch_serve("b\nc\n", ANSWER("413"));
+    batch_serve("b\n", DONE);
+    batch_serve("c\n", ANSWER("413") "too large");
+    node_serve("GET " REVERT "5&limit=1 ", PLAN(10, "app/a", ""));
     ck_assert_int_eq(process_end(), CLI_REFUSED);
     ck_assert_contains(err_text, "413 too large");
-    ck_assert_contains(err_text, "earlier batches changed 2 keys");
+    ck_assert_contains(err_text, "earlier batches changed 1 of 3 keys");
+}
+END_TEST
+
+/* Either the node or another member is old. */
+START_TEST(batches_come_from_the_history_in_an_old_cluster)
+{
+    if (_i == 0) {
+        batches_start();
+        node_answer(PLAN(9, "app/a", CONTINUE));
+    } else {
+        batches_start_with_values();
+        batch_serve(
+            "b\nc\n",
+            "HTTP/1.1 500 X\r\nX-Raftkv-Outcome: not-done\r\n\r\nfeature level 9 is needed");
+    }
+    node_serve("PUT " REVERT "5&cas=8&limit=10000 ",
+               OK_WITH("") "{\"Index\":10,\"Changed\":1" CONTINUE "}");
+    node_serve("PUT " REVERT "5&cas=8&limit=10000&start-after=app%2Fa ", ANSWER("413"));
+    node_serve("PUT " REVERT "5&cas=8&limit=1&start-after=app%2Fa ",
+               OK_WITH("") "{\"Index\":11,\"Changed\":2}");
+    process_prints("Reverted 3 keys at index 11.\n");
+    ck_assert_int_eq(process_end(), CLI_DONE);
+    ck_assert_contains(err_text, "until all members are upgraded");
 }
 END_TEST
 
@@ -162,7 +259,7 @@ static const struct {
 
 START_TEST(revert_asks_on_a_terminal)
 {
-    struct http_stub *node = node_start(PLAN(8, "a", ""));
+    struct http_stub *node = node_start(PLAN(8, "a", ",\"Changed\":1"));
     const char *words[] = {"raftkv", "kv", "revert", "a", "--to=5", NULL};
     const size_t size = strlen(replies[_i].typed);
     int ends[2];
@@ -186,8 +283,13 @@ void history_tests_add(TCase *tcase)
                         sizeof(for_old_node) / sizeof(for_old_node[0]));
     tcase_add_test(tcase, log_escapes_what_users_wrote);
     tcase_add_test(tcase, log_joins_pages_into_one_array);
-    tcase_add_test(tcase, revert_guards_every_batch_with_the_first_plan);
+    tcase_add_test(tcase, batches_continue_after_a_signal_and_an_outage);
+    tcase_add_loop_test(tcase, second_signal_stops_the_batches_with_a_report, 0, 2);
+    tcase_add_test(tcase, batches_name_the_keys_that_others_wrote);
+    tcase_add_loop_test(tcase, batches_are_refused_before_the_first_write, 0,
+                        sizeof(refusals) / sizeof(refusals[0]));
+    tcase_add_loop_test(tcase, batches_come_from_the_history_in_an_old_cluster, 0, 2);
     tcase_add_test(tcase, revert_in_batches_writes_nothing_if_the_schemas_cannot_be_read);
-    tcase_add_test(tcase, revert_halves_a_batch_that_is_too_large_down_to_one_key);
+    tcase_add_test(tcase, batch_that_is_too_large_is_halved_down_to_one_key);
     tcase_add_loop_test(tcase, revert_asks_on_a_terminal, 0, sizeof(replies) / sizeof(replies[0]));
 }

@@ -1,0 +1,347 @@
+#include "cli/history/revert_batches.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/min.h"
+#include "base/text/typed.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+#include "cli/signals.h"
+
+enum {
+    STATUS_OK = 200,
+    STATUS_GONE = 410,
+    STATUS_TOO_LARGE = 413,
+    BODY_SIZE_MAX = 1 << 20, /* in base64, the largest batch that the server accepts */
+    RETRY_MS = 60 * 1000,
+    RETRY_PAUSE_MS = 200,
+};
+
+struct batches {
+    struct history_call *call;
+    struct revert_progress *progress;
+    /* The Restore fields of the changes that add no data, and of those that do. Writing them in this order keeps the
+     * state below max-state-size if the result is below it. */
+    json_t *shrinking;
+    json_t *growing;
+    double growth;    /* bytes */
+    uint64_t size;    /* changes per request */
+    bool is_in_doubt; /* the last request may have been applied although it failed */
+    struct signals signals;
+    uint32_t signals_count;
+};
+
+/* -- reading the values -- */
+
+static void page_url(const struct batches *batches)
+{
+    history_call_url(batches->call, REVERT_PATH);
+    history_call_parameter(batches->call, "to", batches->progress->to.text);
+    history_call_number(batches->call, "cas", batches->progress->guard);
+    history_call_number(batches->call, "limit", batches->size);
+    history_call_continue(batches->call);
+}
+
+static void page_take(struct batches *batches)
+{
+    const json_t *changes = json_object_get(batches->call->body, "Changes");
+
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *change = json_array_get(changes, i);
+        json_t *restore = json_object_get(change, "Restore");
+        const double growth = json_number_value(json_object_get(change, "Growth"));
+        if (json_is_string(restore)) {
+            (void)json_array_append(growth > 0 ? batches->growing : batches->shrinking, restore);
+            batches->growth += growth;
+        }
+    }
+}
+
+static bool has_room(const struct batches *batches)
+{
+    const json_t *room = json_object_get(batches->call->body, "Room");
+    char missing[RK_SIZE_TEXT_SIZE];
+
+    if (room == NULL || json_array_size(batches->growing) == 0 ||
+        batches->growth <= json_number_value(room)) {
+        return true;
+    }
+    fprintf(batches->call->cli->err,
+            "raftkv: kv revert: the old values would exceed max-state-size by %s; delete data, or "
+            "raise the limit on every voter\n",
+            rk_size_text((uint64_t)(batches->growth - json_number_value(room)), missing));
+    return false;
+}
+
+/* Reads the plan again, with its values. *ret_is_supported is false if the node is too old to send them. */
+static bool values_read(struct batches *batches, bool *ret_is_supported)
+{
+    struct history_call *call = batches->call;
+    bool is_conflict = false;
+
+    do {
+        page_url(batches);
+        history_call_parameter(call, "restores", "");
+        if (!history_call_send(call, "GET")) {
+            (void)history_call_refused(call);
+            return false;
+        }
+        const json_t *conflict = json_object_get(call->body, "Conflict");
+        *ret_is_supported = conflict != NULL;
+        if (conflict == NULL) {
+            return true;
+        }
+        is_conflict = json_is_true(conflict);
+        page_take(batches);
+        history_call_take_continuation(call);
+    } while (call->cursor.size > 0 && !is_conflict);
+    if (is_conflict || json_array_size(batches->shrinking) + json_array_size(batches->growing) !=
+                           batches->progress->planned) {
+        fputs("raftkv: kv revert: a key was written or erased after the revert was planned\n",
+              call->cli->err);
+        return false;
+    }
+    return has_room(batches);
+}
+
+/* -- writing -- */
+
+/* A revert that stops half way may be impossible to repeat, so only a second signal stops it. */
+static bool is_stopped(struct batches *batches)
+{
+    bool is_typed = false;
+
+    while (signals_next(&batches->signals, &is_typed) != 0) {
+        if (++batches->signals_count == 1) {
+            fputs(
+                "raftkv: kv revert: finishing the revert; interrupt again to leave it incomplete\n",
+                batches->call->cli->err);
+        }
+    }
+    return batches->signals_count > 1;
+}
+
+/* Whether the request was refused because a member is too old for it, or has not confirmed its version. */
+static bool lacks_feature_level(const struct client_response *response)
+{
+    static const char text[] = "feature level";
+
+    return response->outcome == CLIENT_OUTCOME_NOT_DONE && response->body.size > 0 &&
+           memmem(response->body.data, response->body.size, text, sizeof(text) - 1) != NULL;
+}
+
+static bool may_have_written(const struct client_response *response)
+{
+    return response->outcome == CLIENT_OUTCOME_UNKNOWN;
+}
+
+/* Repeats the request during an election or an outage. That is safe, because a key that has its old value already is
+ * left as it is. */
+static bool batch_send(struct batches *batches, struct rk_bytes body)
+{
+    struct history_call *call = batches->call;
+    const uint64_t deadline_ms = rk_monotonic_ms() + RETRY_MS;
+
+    for (;;) {
+        history_call_url(call, REVERT_PATH);
+        history_call_number(call, "cas", batches->progress->guard);
+        if (history_call_send_body(call, "PUT", body)) {
+            batches->is_in_doubt = false;
+            return true;
+        }
+        batches->is_in_doubt = batches->is_in_doubt || may_have_written(&call->response);
+        if (!client_may_pass(&call->response) || lacks_feature_level(&call->response) ||
+            rk_monotonic_ms() >= deadline_ms || is_stopped(batches)) {
+            return false;
+        }
+        client_pause(RETRY_PAUSE_MS);
+    }
+}
+
+static void skipped_report(const struct history_call *call)
+{
+    const json_t *keys = json_object_get(call->body, "SkippedKeys");
+
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        struct rk_buf key;
+        history_key_take(json_array_get(keys, i), &key);
+        fputs("raftkv: kv revert: skipped, because it was written during the revert: ",
+              call->cli->err);
+        output_escaped(call->cli->err, rk_buf_bytes(&key));
+        fputc('\n', call->cli->err);
+        rk_buf_done(&key);
+    }
+}
+
+/* Fills `body` with the changes from `first` on, one per line. Returns their number, which is at least 1. */
+static size_t body_make(const struct batches *batches, const json_t *restores, size_t first,
+                        struct rk_buf *body)
+{
+    size_t count = 0;
+
+    rk_buf_reset(body);
+    for (; count < batches->size && first + count < json_array_size(restores); count++) {
+        const json_t *restore = json_array_get(restores, first + count);
+        if (count > 0 && body->size + json_string_length(restore) + 1 > BODY_SIZE_MAX) {
+            break;
+        }
+        rk_buf_append_text(body, json_string_value(restore));
+        rk_buf_append_byte(body, '\n');
+    }
+    return count;
+}
+
+/* Halves the batch size after a 413, which means that the batch takes too much work to validate or apply. */
+static bool batch_shrink(struct batches *batches, uint64_t rejected_count)
+{
+    if (batches->call->response.status != STATUS_TOO_LARGE || rejected_count < 2) {
+        return false;
+    }
+    batches->size = rejected_count / 2;
+    return true;
+}
+
+static bool values_write(struct batches *batches, const json_t *restores)
+{
+    struct history_call *call = batches->call;
+    struct rk_buf body;
+    size_t done = 0;
+
+    rk_buf_init(&body, BODY_SIZE_MAX);
+    while (done < json_array_size(restores) && !is_stopped(batches)) {
+        const size_t count = body_make(batches, restores, done, &body);
+        if (batch_send(batches, rk_buf_bytes(&body))) {
+            /* The response to a repeated request does not count the keys that the first one changed. */
+            batches->progress->changed +=
+                count - rk_min_u64(count, reply_take_number(call->body, "Skipped"));
+            batches->progress->index = reply_take_number(call->body, "Index");
+            skipped_report(call);
+            done += count;
+        } else if (!batch_shrink(batches, count)) {
+            break;
+        }
+    }
+    rk_buf_done(&body);
+    return done == json_array_size(restores);
+}
+
+/* Older versions take the values of each batch from the history. A request clears the cursor, so a copy is needed to
+ * repeat a rejected batch. */
+static bool history_write(struct batches *batches)
+{
+    struct history_call *call = batches->call;
+    struct revert_progress *progress = batches->progress;
+    struct rk_buf start;
+    bool is_done = false;
+
+    fputs("raftkv: kv revert: warning: until all members are upgraded, a revert in batches can "
+          "stop half way if the history is full\n",
+          call->cli->err);
+    rk_buf_init(&start, CLIENT_URL_SIZE_MAX);
+    while (!is_done && !is_stopped(batches)) {
+        rk_buf_reset(&call->cursor);
+        rk_buf_append(&call->cursor, start.data, start.size);
+        page_url(batches);
+        if (history_call_send(call, "PUT")) {
+            progress->changed += reply_take_number(call->body, "Changed");
+            progress->index = reply_take_number(call->body, "Index");
+            history_call_take_continuation(call);
+            rk_buf_reset(&start);
+            rk_buf_append(&start, call->cursor.data, call->cursor.size);
+            is_done = start.size == 0;
+        } else if (!batch_shrink(
+                       batches, rk_min_u64(batches->size, progress->planned - progress->changed))) {
+            batches->is_in_doubt = may_have_written(&call->response);
+            break;
+        }
+    }
+    rk_buf_done(&start);
+    return is_done;
+}
+
+static bool batches_write(struct batches *batches, bool has_values)
+{
+    if (!has_values) {
+        return history_write(batches);
+    }
+    if (values_write(batches, batches->shrinking) && values_write(batches, batches->growing)) {
+        return true;
+    }
+    return batches->progress->index == 0 && !batches->is_in_doubt &&
+           lacks_feature_level(&batches->call->response) && history_write(batches);
+}
+
+/* Asks whether the history still has the versions that a second run would need. */
+static void remedy_report(struct batches *batches)
+{
+    struct history_call *call = batches->call;
+    const char *to = batches->progress->to.text;
+
+    history_call_url(call, REVERT_PATH);
+    history_call_parameter(call, "to", to);
+    history_call_number(call, "limit", 1);
+    if (history_call_send(call, "GET")) {
+        fprintf(call->cli->err, "raftkv: run the command again with --to %s to plan the rest\n",
+                to);
+    } else if (call->response.status == STATUS_GONE) {
+        fprintf(call->cli->err,
+                "raftkv: the history no longer reaches back to index %s; recover the remaining "
+                "keys from a backup\n",
+                to);
+    } else {
+        fprintf(call->cli->err,
+                "raftkv: run the command again with --to %s; if the history no longer reaches back "
+                "that far, recover the remaining keys from a backup\n",
+                to);
+    }
+}
+
+static void failure_report(struct batches *batches)
+{
+    const struct revert_progress *progress = batches->progress;
+    FILE *err = batches->call->cli->err;
+
+    if (batches->call->response.status != STATUS_OK) {
+        (void)history_call_refused(batches->call);
+    }
+    if (progress->changed == 0 && !batches->is_in_doubt) {
+        fputs("raftkv: kv revert: nothing was written\n", err);
+        return;
+    }
+    fprintf(err,
+            "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu of %llu "
+            "keys%s\n",
+            (unsigned long long)progress->changed, (unsigned long long)progress->planned,
+            batches->is_in_doubt ? ", and the outcome of the last batch is unknown" : "");
+    remedy_report(batches);
+}
+
+bool revert_batches_apply(struct history_call *call, struct revert_progress *progress)
+{
+    struct batches batches = {.call = call,
+                              .progress = progress,
+                              .shrinking = json_array(),
+                              .growing = json_array(),
+                              .size = REVERT_BATCH_SIZE};
+    bool has_values = false;
+    bool is_done = false;
+
+    if (!values_read(&batches, &has_values)) {
+        fputs("raftkv: kv revert: nothing was written\n", call->cli->err);
+    } else if (signals_take(&batches.signals) != RK_OK) {
+        fputs("raftkv: kv revert: cannot handle signals; nothing was written\n", call->cli->err);
+    } else {
+        is_done = batches_write(&batches, has_values);
+        if (!is_done) {
+            failure_report(&batches);
+        }
+        /* A pending signal would end the process before it prints the result. */
+        for (bool is_typed = false; signals_next(&batches.signals, &is_typed) != 0;) {
+        }
+        signals_give_back(&batches.signals);
+    }
+    json_decref(batches.shrinking);
+    json_decref(batches.growing);
+    return is_done;
+}
