@@ -6158,7 +6158,7 @@ components:
         status 410. The plan of a revert to the same point names those keys.
       allowEmptyValue: true
       schema:
-        type: string
+        type: boolean
     restores:
       name: restores
       in: query
@@ -6166,7 +6166,7 @@ components:
         Adds `Restore` and `Growth` to each change, and `Room` to the plan, for a revert in batches.
       allowEmptyValue: true
       schema:
-        type: string
+        type: boolean
     at:
       name: at
       in: query
