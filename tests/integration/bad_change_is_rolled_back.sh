@@ -85,7 +85,7 @@ prints_json 'map(.Key)' '["shop/a","shop/z"]' kv diff shop --recurse --from "$op
 grep -q "erased: shop/password" "$WORK/err" || fail "kv diff did not name the erased key"
 run kv revert shop --recurse --to "$opened" --yes
 grep -qx "skip   shop/password (history erased)" "$WORK/out" || fail "the plan did not list the erased key"
-prints $'shop/a good\nshop/password rotated\nshop/z good' kv get shop/ --recurse
+prints $'shop/a\tgood\nshop/password\trotated\nshop/z\tgood' kv get shop/ --recurse
 
 note "a write between the plan and the confirmation fails the revert"
 python3 - "$good" <<'END' || fail "the revert overwrote a concurrent write"

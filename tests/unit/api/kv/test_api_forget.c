@@ -50,10 +50,10 @@ END_TEST
 
 START_TEST(name_is_reported_until_it_is_forgotten)
 {
-    create_and_rename("old%3B%0A", "new");
-    ck_assert_str_eq(forget("new"), REMAIN("old%3B%0A"));
-    ck_assert_str_eq(forget("new"), REMAIN("old%3B%0A"));
-    ck_assert_str_eq(forget("old%3B%0A"), "");
+    create_and_rename("old%3B%25", "new");
+    ck_assert_str_eq(forget("new"), REMAIN("old%3B%25"));
+    ck_assert_str_eq(forget("new"), REMAIN("old%3B%25"));
+    ck_assert_str_eq(forget("old%3B%25"), "");
     ck_assert_str_eq(forget("new"), "");
 }
 END_TEST

@@ -346,7 +346,7 @@ START_TEST(keys_created_later_are_skipped_in_slices)
     expect_sliced("/v1/kv/?keys&at=5&limit=2", "[\"b/1\",\"b/2\"]", "b%2F2");
     expect_sliced("/v1/kv/?keys&at=5&limit=1&separator=/", "[\"b/\"]", "b%2F");
     expect_sliced("/v1/kv/?keys&at=5&limit=2&start-after=b/1", "[\"b/2\",\"d\"]", NULL);
-    ck_assert_uint_ge(harness.answer.pauses, 9);
+    ck_assert_uint_ge(harness.answer.pauses, 6); /* for c/ and e/; a/ precedes the cursor */
 
     del("/v1/kv/a/?recurse");
     expect_sliced("/v1/history/revert/a/?recurse&to=5", "{\"To\":5,\"Index\":21006,\"Changes\":[]}",

@@ -12,15 +12,18 @@ static struct api_call call;
 static struct sm_versions_query query;
 static char after_key[32];
 
+/* Each call stores other flags, because a write that changes nothing creates no version. */
 static void keys_put(const char *prefix, int count)
 {
+    static int calls;
     struct rk_buf body;
 
+    calls++;
     rk_buf_init(&body, 1 << 20);
     for (int i = 0; i < count; i++) {
-        rk_buf_append_text(&body,
-                           formatted("%c{\"KV\":{\"Verb\":\"set\",\"Key\":\"%s%d/%d\"}}",
-                                     i % 50 == 0 ? '[' : ',', prefix, i % 3, i * 7919 % count));
+        rk_buf_append_text(
+            &body, formatted("%c{\"KV\":{\"Verb\":\"set\",\"Key\":\"%s%d/%d\",\"Flags\":%d}}",
+                             i % 50 == 0 ? '[' : ',', prefix, i % 3, i * 7919 % count, calls));
         if (i % 50 == 49) {
             rk_buf_append_byte(&body, ']');
             ck_assert_uint_eq(send_bytes("PUT", "/v1/txn", rk_buf_bytes(&body))->status, 200);
