@@ -30,8 +30,8 @@ static const char *const statement_sql[LOG_ROWS_STATEMENTS_COUNT] = {
                              " SELECT ?1, substr(CAST(frame AS BLOB), 1, ?2) FROM log"
                              " WHERE idx > ?1 ORDER BY idx LIMIT 1",
     [STATEMENT_DELETE] = "DELETE FROM log WHERE idx >= ?1",
-    [STATEMENT_CUT_START] = "UPDATE log SET frame = substr(CAST(frame AS BLOB), ?2 + 1)"
-                            " WHERE idx = (SELECT min(idx) FROM log WHERE idx > ?1)",
+    [STATEMENT_CUT_START] = ("UPDATE log SET frame = substr(CAST(frame AS BLOB), ?2 + 1)"
+                             " WHERE idx = (SELECT min(idx) FROM log WHERE idx > ?1)"),
 };
 
 int log_rows_open(struct log_rows *rows, sqlite3 *db)
