@@ -78,12 +78,29 @@ START_TEST(nodes_that_hang_leave_time_for_the_others)
 }
 END_TEST
 
+struct adding_node {
+    bool has_added;
+    bool was_polled;
+};
+
+static const char *add_and_then_drop(void *context, const char *request)
+{
+    static const char poll_line[] = "GET /v1/cluster/members?consistent HTTP/1.1\r\n";
+    struct adding_node *state = context;
+
+    if (state->has_added) {
+        state->was_polled |= strncmp(request, poll_line, strlen(poll_line)) == 0;
+        return "";
+    }
+    state->has_added = true;
+    return ANSWER("200") "{\"members\":[{\"id\":4,\"name\":\"n4\"}]}";
+}
+
 /* The first node adds the member and then drops every request, so the command turns to the silent nodes. */
 START_TEST(member_add_stops_waiting_when_the_other_nodes_hang)
 {
-    static const struct http_stub_answer answers[] = {
-        {NULL, ANSWER("200") "{\"members\":[{\"id\":4,\"name\":\"n4\"}]}"}, {NULL, ""}};
-    struct http_stub *node = http_stub_start_sequence(answers, 2);
+    struct adding_node state = {.has_added = false};
+    struct http_stub *node = http_stub_start_with(add_and_then_drop, &state);
     const uint64_t start_ms = rk_monotonic_ms();
 
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u,", http_stub_port(node));
@@ -91,8 +108,8 @@ START_TEST(member_add_stops_waiting_when_the_other_nodes_hang)
     ck_assert_int_eq(RUN("member", "add", "n4", "n4:8300", "--timeout=1s"), CLI_REFUSED);
     ck_assert_uint_lt(rk_monotonic_ms() - start_ms, LATE_MS);
     ck_assert_contains(err_text, "n4 is not yet a voter");
-    ck_assert_begins(http_stub_request(node), "GET /v1/cluster/members?consistent HTTP/1.1\r\n");
     http_stub_stop(node);
+    ck_assert(state.was_polled);
 }
 END_TEST
 
