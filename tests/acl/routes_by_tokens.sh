@@ -3,12 +3,11 @@
 # shellcheck source-path=SCRIPTDIR source=../integration/lib.sh
 . "$(dirname "$0")/../integration/lib.sh"
 
-here=$(dirname "$0")
 cluster_new 1 --acl on --acl-default-policy deny --audit-log "$WORK/audit"
 cluster_start
-"$RK_BUILD/tests/acl/list_routes" | python3 -B "$here/table.py" "${CLIENT[1]}" || fail "the table of routes"
-AUDIT=$WORK/audit python3 -B "$here/cases.py" "${CLIENT[1]}" || fail "the cases"
-AUDIT=$WORK/audit python3 -B "$here/roles.py" "${CLIENT[1]}" || fail "the cases for roles"
-AUDIT=$WORK/audit python3 -B "$here/history.py" "${CLIENT[1]}" || fail "the cases for key history"
+"$RK_BUILD/tests/acl/list_routes" | python3 -B "$HERE/table.py" "${CLIENT[1]}" || fail "the table of routes"
+AUDIT=$WORK/audit python3 -B "$HERE/cases.py" "${CLIENT[1]}" || fail "the cases"
+AUDIT=$WORK/audit python3 -B "$HERE/roles.py" "${CLIENT[1]}" || fail "the cases for roles"
+AUDIT=$WORK/audit python3 -B "$HERE/history.py" "${CLIENT[1]}" || fail "the cases for key history"
 node_stop 1
 finish

@@ -15,6 +15,9 @@ set -u -o pipefail
 
 RK_BUILD=${RK_BUILD:-$(pwd)}
 RAFTKVD=${RAFTKVD:-$RK_BUILD/raftkvd}
+TESTS_DIR=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
+# shellcheck disable=SC2034 # the folder of the test
+HERE=$(realpath -m "$(dirname "$0")")
 KVLOAD=$RK_BUILD/tests/integration/kvload
 WORK=$(mktemp -d "${TMPDIR:-/tmp}/raftkv-it-XXXXXX") || exit 1
 MAIN_PID=$BASHPID
@@ -213,7 +216,7 @@ cluster_use_tls() {
 # tls_run NAME [WORD...]: tests/tls/NAME.py, which starts up to four nodes itself; they end with it.
 tls_run() {
     ports_choose 8
-    env -C "$WORK" python3 -B "$(realpath "$(dirname "${BASH_SOURCE[0]}")/../tls/$1.py")" \
+    env -C "$WORK" python3 -B "$TESTS_DIR/tls/$1.py" \
         "$(realpath "$RAFTKVD")" "$(realpath "$RK_BUILD/raftkv")" "$PORT" "$DEADLINE_FACTOR" "${@:2}" &
     CHILDREN+=($!)
     wait $! || fail "$1.py"

@@ -6,7 +6,7 @@ from operators import Mutant, mutants_of
 
 WHOLE_FILE = ""
 AUTHORIZATION = r"access|ACL_|acl_|rights|is_guarded|judge|authoriz"
-ACL_SCRIPTS = "acl/routes_by_tokens.sh integration/acls_*.sh integration/tokens_*.sh"
+ACL_SCRIPTS = "acl/routes_by_tokens.sh integration/acl/acls_*.sh integration/acl/tokens_*.sh"
 TTL = r"(?<![a-z])ttl|TTL|deadline|renew|expir"
 
 
@@ -20,8 +20,8 @@ class Area:
 # A file belongs to the first glob that matches it.
 AREAS = [
     Area("acl", {"acl/*.c": WHOLE_FILE}, ACL_SCRIPTS),
-    Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/*dns_token*.sh integration/*_by_dns.sh"),
-    Area("tls", {"tls/*.c": WHOLE_FILE}, "integration/tls_*.sh"),
+    Area("dns", {"dns/*.c": WHOLE_FILE}, "integration/dns/*dns_token*.sh integration/dns/*_by_dns.sh"),
+    Area("tls", {"tls/*.c": WHOLE_FILE}, "integration/tls/*.sh"),
     Area("ttl", {
         "statemachine/**/*_ttl*.c statemachine/sm_deadline.c": WHOLE_FILE,
         "statemachine/**/command_expire.c node/**/check_*.c": WHOLE_FILE,
@@ -30,7 +30,7 @@ AREAS = [
         "statemachine/**/command_put.c statemachine/**/command_rename.c": TTL,
         "statemachine/**/command_check.c statemachine/**/txn_check.c": TTL,
         "statemachine/kv.c statemachine/session.c statemachine/sm_session.c statemachine/sm_lock.c": TTL,
-    }, "integration/keys_end_by_themselves.sh integration/heartbeats_*.sh"),
+    }, "integration/kv/keys_end_by_themselves.sh integration/services/heartbeats_*.sh"),
     Area("authorization", {
         "api/access*.c api/acl/*.c server/gateway_acl.c": WHOLE_FILE,
         "api/browser.c api/readable.c statemachine/readable.c node/**/acl_bootstrap.c": WHOLE_FILE,

@@ -1,5 +1,5 @@
 /* The history commands against canned responses. Part of test_cli.
- * tests/integration/bad_change_is_rolled_back.sh runs them against a real node. */
+ * tests/integration/history/bad_change_is_rolled_back.sh runs them against a real node. */
 #include <pty.h>
 #include <stdlib.h>
 #include <string.h>

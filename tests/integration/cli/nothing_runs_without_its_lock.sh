@@ -1,0 +1,105 @@
+#!/bin/bash
+# `raftkv lock` on three nodes: whoever waits goes on while leaders are killed and while one of its addresses
+# is a dead node's, no two commands ever run at once, and a lock is free at once when its holder is told to
+# end, a moment after its session was destroyed, and by itself when raftkv was killed.
+ELECTION_MS=1000
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+raftkv=$RK_BUILD/raftkv
+ROUNDS=3 WORKERS=4
+
+cluster_new 3 --session-ttl-min 1s
+cluster_start
+RAFTKV_ADDR=$(urls)
+export RAFTKV_ADDR
+
+# holds NAME: whether somebody holds that lock.
+holds() {
+    http GET "$(url "$1")/v1/kv/$2"
+    case $BODY in
+    *'"Session":'*) return 0 ;;
+    esac
+    return 1
+}
+
+# Each worker makes a directory while it works: who finds one has company.
+worker() {
+    local i
+    for ((i = 0; i < 15; i++)); do
+        # shellcheck disable=SC2016 # the command's shell expands it
+        "$raftkv" lock shared -- sh -c 'mkdir "$0" && echo "$RAFTKV_FENCE" >>"$0.fences" && rmdir "$0"' \
+            "$WORK/busy" || { echo "status $? in turn $i" >>"$WORK/worker.errors" && return 1; }
+    done
+}
+
+workers=()
+for ((i = 0; i < WORKERS; i++)); do
+    worker 2>>"$WORK/worker.errors" &
+    workers+=($!)
+    CHILDREN+=($!)
+done
+for ((i = 0; i < ROUNDS; i++)); do
+    leader_wait
+    killed=$LEADER
+    node_kill "$killed"
+    leader_wait
+    node_start "$killed"
+    cluster_wait
+done
+for pid in "${workers[@]}"; do
+    wait "$pid" || fail "a worker gave up: $(cat "$WORK/worker.errors")"
+done
+[ "$(wc -l <"$WORK/busy.fences")" = $((15 * WORKERS)) ] || fail "not all had their turn"
+sort -nc "$WORK/busy.fences" || fail "a fencing token that does not rise"
+note "$((15 * WORKERS)) turns of $WORKERS workers, $ROUNDS leaders killed meanwhile"
+
+# lock_start NAME [TTL]: in the background, until it is held by a shell whose worker is in PID_OF_WORKER.
+lock_start() {
+    rm -f "$WORK/worker.pid"
+    # shellcheck disable=SC2016
+    "$raftkv" lock "$1" --ttl "${2:-15s}" -- sh -c 'tail -f /dev/null & echo $! >"$0"; wait' "$WORK/worker.pid" &
+    LOCK_PID=$!
+    CHILDREN+=($!)
+    wait_for 10 "the worker" test -s "$WORK/worker.pid"
+    PID_OF_WORKER=$(cat "$WORK/worker.pid")
+}
+# shellcheck disable=SC2317 # wait_for calls it
+worker_ended() {
+    ! kill -0 "$PID_OF_WORKER" 2>/dev/null
+}
+
+lock_start told
+kill -TERM "$LOCK_PID"
+wait "$LOCK_PID"
+[ $? = 143 ] || fail "after SIGTERM another status than 143"
+worker_ended || fail "the worker goes on after SIGTERM"
+"$raftkv" lock told --try -- true || fail "the lock is not free after SIGTERM"
+
+# The node that it talks to hangs for longer than a session lives without renewals.
+follower_find
+other=$((FOLLOWER % 3 + 1))
+RAFTKV_ADDR=$(url "$FOLLOWER"),$(url $other) lock_start kept 6s
+node_pause "$FOLLOWER"
+"$raftkv" lock kept --addr "$(url $other)" --wait 14s -- true
+[ $? = 75 ] || fail "a node that hangs cost the lock"
+node_resume "$FOLLOWER"
+kill -TERM "$LOCK_PID"
+wait "$LOCK_PID"
+cluster_wait
+
+lock_start taken
+"$raftkv" lock taken --try -- true
+[ $? = 75 ] || fail "--try of a lock that is held: another status than 75"
+"$raftkv" session destroy "$(curl -s "$(url 1)/v1/kv/taken" | jq -r '.[0].Session')"
+wait "$LOCK_PID"
+[ $? = 1 ] || fail "a lost lock: another status than 1"
+worker_ended || fail "the worker goes on without the lock"
+
+lock_start killed 6s
+kill -KILL "$LOCK_PID"
+wait "$LOCK_PID"
+holds 1 killed || fail "the lock ended before what it guards"
+wait_for 10 "the worker's end after SIGKILL of raftkv" worker_ended
+"$raftkv" lock killed --wait 120s -- true || fail "the lock of who was killed does not end"
+finish

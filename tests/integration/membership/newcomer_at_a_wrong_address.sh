@@ -1,0 +1,26 @@
+#!/bin/bash
+# A newcomer is added at an address that is not its own, removed, and added as it should be: it takes the new
+# id and votes, without being started again.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+cluster_new 4
+INITIAL=n1=${PEER[1]},n2=${PEER[2]},n3=${PEER[3]}
+for i in 1 2 3; do
+    node_start $i
+done
+cluster_wait
+JOIN[4]=${PEER[1]}
+node_start 4
+wait_for 10 "node 4 waits to be added" readyz_says 4 "not a member yet"
+
+right=${PEER[4]}
+PEER[4]=127.0.0.1:1
+member_add 4 1
+wait_for 10 "node 4 is told its first id" readyz_says 4 "waiting for the leader to write this member down"
+member_remove 4 1
+PEER[4]=$right
+member_add 4 1
+wait_for 20 "four voters" voters_are 1 4
+wait_for 10 "node 4 ready" node_is_ready 4
+finish

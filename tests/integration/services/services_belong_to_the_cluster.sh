@@ -1,0 +1,105 @@
+#!/bin/bash
+# What is registered at one node is listed at all, wakes who waits for that service alone, and outlives restarts
+# from a snapshot and a restore of a backup.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+# registers I SERVICE NODE STATUS
+registers() {
+    http PUT "$(url "$1")/v1/catalog/register" -d "{\"Node\": \"$3\", \"Address\": \"10.0.0.1\",
+        \"Service\": {\"Service\": \"$2\"},
+        \"Check\": {\"Name\": \"$2\", \"ServiceID\": \"$2\", \"Status\": \"$4\"}}"
+    expect_status 200
+    expect_body true
+}
+
+# lists I SERVICE NODES: those on which an instance passes, in order.
+lists() {
+    local nodes
+    nodes=$(curl -s --noproxy '*' "$(url "$1")/v1/health/service/$2?passing" | jq -r '[.[].Node.Node] | join(" ")')
+    [ "$nodes" = "$3" ] || fail "node $1 lists $2 on '$nodes', not '$3'"
+}
+
+cluster_new 3 --snapshot-entries 16
+cluster_start
+catalog_wait
+registers 1 web h2 passing
+registers 2 web h1 passing
+registers 3 api h1 critical
+for i in 1 2 3; do
+    lists "$i" web "h1 h2"
+    lists "$i" api ""
+done
+
+# One waits for each service, at a node that is not asked.
+declare -A WAITS=()
+for service in web api; do
+    http GET "$(url 2)/v1/health/service/$service"
+    curl -s --noproxy '*' -m 120 -o "$WORK/$service" \
+        "$(url 2)/v1/health/service/$service?passing&wait=10m&index=$(header X-Consul-Index)" &
+    WAITS[$service]=$!
+    CHILDREN+=($!)
+done
+wait_for 10 "both blocking reads" watchers_are 2 2
+registers 1 api h1 passing
+wait "${WAITS[api]}" || fail "who waits for api is not answered"
+[ "$(jq length "$WORK/api")" = 1 ] || fail "woken without the change: $(cat "$WORK/api")"
+kill -0 "${WAITS[web]}" || fail "a change of api woke who waits for web"
+registers 3 web h3 passing
+wait "${WAITS[web]}" || fail "who waits for web is not answered"
+
+# A host is the same to every member: what it registered at one it lists, and takes out, at another.
+http PUT "$(url 1)/v1/agent/service/register" -d '{"Name": "job", "Check": {"TTL": "1h"}}'
+expect_status 200
+http PUT "$(url 2)/v1/agent/check/pass/service:job"
+expect_status 200
+lists 3 job n1
+http GET "$(url 3)/v1/agent/services"
+[ "$(jq -r keys[] <<<"$BODY")" = job ] || fail "node 3: $BODY"
+http PUT "$(url 3)/v1/agent/service/deregister/job"
+expect_status 200
+lists 1 job ""
+
+curl -sf --noproxy '*' -o "$WORK/backup" "$(url 1)/v1/snapshot" || fail "no backup"
+"$RK_BUILD/raftkv" snapshot inspect "$WORK/backup" | grep -qx 'services        4' || fail "not 4 services in it"
+for i in 1 2 3; do
+    node_stop "$i"
+done
+for i in 1 2 3; do
+    node_start "$i"
+done
+cluster_wait
+lists 3 web "h1 h2 h3"
+
+http PUT "$(url 2)/v1/catalog/deregister" -d '{"Node": "h1"}'
+expect_status 200
+lists 1 web "h2 h3"
+http PUT "$(url 2)/v1/snapshot" -T "$WORK/backup"
+expect_status 200
+for i in 1 2 3; do
+    lists "$i" web "h1 h2 h3"
+    lists "$i" api h1
+done
+
+# What was registered on a member outlives it, at its address; so it does in a backup.
+left_is_where_n3_was() {
+    lists 1 left n3
+    http GET "$(url 1)/v1/catalog/service/left"
+    [ "$(jq -r .[].Address <<<"$BODY")" = 127.0.0.1 ] || fail "where n3 was: $BODY"
+}
+http PUT "$(url 1)/v1/agent/service/register?node=n3" -d '{"Name": "left"}'
+expect_status 200
+curl -sf --noproxy '*' -o "$WORK/backup" "$(url 1)/v1/snapshot" || fail "no backup with n3"
+member_remove 3 1
+# shellcheck disable=SC2317 # called by wait_for
+left_alone() {
+    curl -s --noproxy '*' "$(url 1)/v1/catalog/node/n3" | jq -e '.Services | keys == ["left"]' >"$WORK/null"
+}
+wait_for 10 "n3 to be no member in the catalog" left_alone
+left_is_where_n3_was
+http PUT "$(url 1)/v1/agent/service/deregister/left?node=n3"
+expect_status 200
+http PUT "$(url 1)/v1/snapshot" -T "$WORK/backup"
+expect_status 200
+left_is_where_n3_was
+finish

@@ -1,0 +1,47 @@
+#!/bin/bash
+# The log behind a snapshot is gone, so that without the file no start finds what stood before. Somebody who
+# makes room removes it, or its directory, under a running node: the state is in memory, and the node takes
+# another one at once.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+cluster_new 1 --trailing-entries 0
+cluster_start
+put 1 first kept
+at=$WORK/d1/snapshots
+
+# What a start would find now, as a copy tells.
+# shellcheck disable=SC2317 # wait_for calls it
+start_finds_snapshot() {
+    rm -rf "$WORK/copy"
+    cp -r "$WORK/d1" "$WORK/copy" 2>/dev/null && rm "$WORK/copy/LOCK" &&
+        [ "$("$RK_BUILD/raftkv" inspect --data-dir "$WORK/copy" 2>/dev/null |
+            jq '(.snapshots | length > 0 and all(.whole)) and .log.base_index > 0')" = true ]
+}
+# made_again COMMAND...: after that has taken the newest away.
+made_again() {
+    : >"$WORK/n1.log"
+    "$@" || fail "cannot do: $*"
+    wait_for 5 "the node misses it after: $*" log_says 1 'event=missing'
+    wait_for 5 "another snapshot after: $*" start_finds_snapshot
+    node_kill 1
+    node_start 1
+    wait_for 10 "node 1 ready after: $*" node_is_ready 1
+    expect_get 1 first kept
+}
+# shellcheck disable=SC2317 # made_again calls them
+removed_after_a_write() {
+    put 1 second "$RANDOM" && rm "$at"/snap-*
+}
+# shellcheck disable=SC2317
+cut_short() {
+    truncate -s 100 "$at"/snap-*
+}
+
+kill -USR1 "${PID[1]}"
+wait_for 10 "a snapshot in the place of the log" start_finds_snapshot
+made_again rm -r "$at" # the same is made again: nothing was written since
+made_again removed_after_a_write
+made_again mv "$at" "$WORK/elsewhere"
+made_again cut_short
+finish

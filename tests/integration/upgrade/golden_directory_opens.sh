@@ -1,0 +1,78 @@
+#!/bin/bash
+# Data directories whose logs have every command of feature levels 5 to 7 still open, and replay to the same state.
+# So does one in database format 3.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+# The management token that was bootstrapped in those directories.
+TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
+
+# expect_field PATH FILTER VALUE
+expect_field() {
+    http GET "$(url 1)/v1/$1" -H "X-Consul-Token: $TOKEN"
+    expect_status 200
+    [ "$(jq -c "$2" <<<"$BODY")" = "$3" ] || fail "$1: $2 is not $3 in $BODY"
+}
+
+directory_open() { # NAME
+    rm -rf "$WORK/d1"
+    cluster_new 1
+    mkdir -m 700 "$WORK/d1"
+    tar -xzf "$TESTS_DIR/data/directories/$1.tar.gz" --no-same-owner -C "$WORK/d1" || fail "cannot unpack $1"
+    node_start 1
+    wait_for 20 "the node to be ready" node_is_ready 1
+}
+
+directory_open level-5
+# A restore with --keep-tokens dropped the key "lost" and kept the later policy.
+expect_field 'kv/?keys' . '["lock","restored"]'
+expect_field acl/policy/name/kept .Name '"kept"'
+# "billing" displaced "orders". A conditional deregistration removed "mine" and left "theirs".
+expect_field catalog/node/192.0.2.1 '.Services | keys' '["billing","theirs"]'
+expect_field session/list 'map([.Name, .NodeChecks, .ServiceChecks[0].ID])' '[["remote",[],"service:billing"]]'
+expect_field kv/lock '.[0].Session' '"8234a4a7-c57a-ebad-97c8-b6d9ac8cd4c6"'
+node_stop 1
+
+directory_open level-6
+# Two restores dropped the key "lost". The second one kept the later role.
+expect_field 'kv/?keys' . '["app/restored","lock"]'
+expect_field acl/roles 'map([.Name, .ServiceIdentities[0].ServiceName, .NodeIdentities[0].NodeName]) | sort' \
+    '[["dev","web",null],["kept",null,"h"]]'
+# The auth method "deleted" took its binding rule and its token along.
+expect_field acl/binding-rules 'map(.AuthMethod)' '["jobs"]'
+expect_field acl/tokens 'map(select(.AuthMethod) | [.AuthMethod, .ServiceIdentities[0].ServiceName])' '[["jobs","billing"]]'
+# A node ID renamed "old" to "renamed". Deregistering "gone" released its lock.
+expect_field catalog/nodes 'map(.Node)' '["by-txn","n1","renamed"]'
+expect_field kv/lock '.[0] | [.LockIndex, .Session]' '[1,null]'
+# The query template and the token with a chosen secret still work.
+expect_field query/find-web/explain '.Query | [.Service.Service, .Service.Failover.NearestN, .Token]' '["web",2,"<hidden>"]'
+TOKEN=not-a-uuid expect_field kv/app/restored '.[0].Value' '"MQ=="'
+node_stop 1
+
+for name in level-7 level-7-snapshot; do
+    directory_open $name
+    # A revert undid a put and a delete. The two oldest versions came through two restores.
+    expect_field 'kv/app/a?history' 'map([.Cause, .Value, .Message] | join(" "))' \
+        '["revert Mg== undo","delete  oops","put Mw== ","put Mg== second","put MQ== first"]'
+    expect_field 'kv/app/a?history' '.[0].Author.Address' '"127.0.0.1"'
+    expect_field kv/app/b '.[0].Value' '"Nw=="'
+    # One old version was forgotten, and another one was too old.
+    expect_field 'kv/secret?history' 'map(.Value)' '["bmV3"]'
+    expect_field 'kv/aged?history' 'map(.Value)' '["Mg=="]'
+    expect_field history/config '[.MaxSize, .MaxVersions, .Exclude]' '[1048576,50,["cache/"]]'
+    expect_field schemas 'map([.Prefix, .Format])' '[["app/","yaml"]]'
+    as "$TOKEN" 422 PUT 1 kv/app/a -d text
+    node_stop 1
+done
+
+# Replaying this log must evict the same versions of twenty busy keys, and none of the quiet key.
+directory_open level-8
+expect_field history/config '[.Size, .Versions, .Evictions]' '[16322,79,223]'
+expect_field 'kv/config/quiet?history' 'map(.Value)' '["Mg==","MQ=="]'
+node_stop 1
+
+# Each row of this log has several entries, and the base of the log is in the middle of a row.
+directory_open database-3
+expect_field 'kv/key-?recurse' 'map(.Value | @base64d | tonumber) | sort == [range(1; 501)]' true
+node_stop 1
+finish
