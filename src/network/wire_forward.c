@@ -3,26 +3,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/codec.h"
 #include "base/frame.h"
-#include "base/le.h"
 #include "network/wire_line.h"
-
-enum { ITEM_HEAD_SIZE = 5 }; /* u8 status, u32 size */
-
-static void put_u32(struct rk_buf *buf, uint32_t value)
-{
-    uint8_t bytes[4];
-
-    rk_le_put_u32(bytes, value);
-    rk_buf_append(buf, bytes, sizeof bytes);
-}
-
-static void skip(struct wire_line *line, uint32_t size)
-{
-    RK_ASSERT(size <= line->rest.size);
-    line->rest.data += size;
-    line->rest.size -= size;
-}
 
 void wire_encode_forward(const struct wire_forward *forward, struct rk_buf *buf)
 {
@@ -34,7 +17,7 @@ void wire_encode_forward(const struct wire_forward *forward, struct rk_buf *buf)
     wire_put_number(&json, "count", forward->count);
     wire_line_end(&json);
     for (uint32_t i = 0; i < forward->count; i++) {
-        put_u32(buf, forward->payloads[i].size);
+        rk_write_u32(buf, forward->payloads[i].size);
         rk_buf_append(buf, forward->payloads[i].data, forward->payloads[i].size);
     }
 }
@@ -52,12 +35,13 @@ static uint32_t get_count(struct wire_line *line)
 static enum rk_status get_payload(struct wire_line *line, struct rk_bytes *ret)
 {
     struct rk_frame frame;
+    struct rk_reader in = {.rest = line->rest};
 
-    if (line->rest.size < 4 || rk_le_u32(line->rest.data) > line->rest.size - 4) {
+    *ret = rk_read_bytes(&in, rk_read_u32(&in, 0, UINT32_MAX));
+    if (in.has_failed) {
         wire_line_refuse(line, "a payload is truncated");
         return RK_INVALID;
     }
-    *ret = (struct rk_bytes){.data = line->rest.data + 4, .size = rk_le_u32(line->rest.data)};
     if (rk_frame_read_payload(*ret, &frame) != RK_OK) {
         wire_line_refuse(line, "a payload has a checksum mismatch");
         return RK_CORRUPT;
@@ -67,7 +51,7 @@ static enum rk_status get_payload(struct wire_line *line, struct rk_bytes *ret)
         wire_line_refuse(line, "a payload is not a command");
         return RK_INVALID;
     }
-    skip(line, 4 + ret->size);
+    line->rest = in.rest;
     return RK_OK;
 }
 
@@ -111,29 +95,30 @@ void wire_encode_forward_answer(const struct wire_forward_answer *answer, struct
         const struct wire_forward_item *item = &answer->items[i];
         RK_ASSERT(item->result.size <= WIRE_RESULT_SIZE_MAX);
         rk_buf_append_byte(buf, wire_status_code(item->status));
-        put_u32(buf, item->result.size);
+        rk_write_u32(buf, item->result.size);
         rk_buf_append(buf, item->result.data, item->result.size);
     }
 }
 
 static void get_item(struct wire_line *line, struct wire_forward_item *ret)
 {
-    if (line->rest.size < ITEM_HEAD_SIZE ||
-        rk_le_u32(line->rest.data + 1) > line->rest.size - ITEM_HEAD_SIZE) {
+    struct rk_reader in = {.rest = line->rest};
+    const uint8_t status_code = rk_read_u8(&in, 0, UINT8_MAX);
+
+    ret->result = rk_read_bytes(&in, rk_read_u32(&in, 0, UINT32_MAX));
+    if (in.has_failed) {
         wire_line_refuse(line, "a result is truncated");
         return;
     }
-    ret->result = (struct rk_bytes){.data = line->rest.data + ITEM_HEAD_SIZE,
-                                    .size = rk_le_u32(line->rest.data + 1)};
     if (ret->result.size > WIRE_RESULT_SIZE_MAX) {
         wire_line_refuse(line, "a result is too large");
         return;
     }
-    if (!wire_status_of(line->rest.data[0], &ret->status)) {
+    if (!wire_status_of(status_code, &ret->status)) {
         wire_line_refuse(line, "unknown status");
         return;
     }
-    skip(line, ITEM_HEAD_SIZE + ret->result.size);
+    line->rest = in.rest;
 }
 
 enum rk_status wire_decode_forward_answer(struct rk_bytes body, struct wire_forward_answer *ret,

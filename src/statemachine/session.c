@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/le.h"
+#include "base/codec.h"
 
 enum {
     RECORD_VERSION = 1,
@@ -33,37 +33,22 @@ _Static_assert(FIXED_SIZE + SETS_SIZE + SESSION_HOST_SIZE_MAX + 2 * (4 + SESSION
 
 static void append_text(struct rk_buf *buf, struct rk_bytes text, uint32_t size_max)
 {
-    uint8_t size[2];
-
     RK_ASSERT(text.size <= size_max);
-    rk_le_put_u16(size, (uint16_t)text.size);
-    rk_buf_append(buf, size, sizeof(size));
+    rk_write_u16(buf, (uint16_t)text.size);
     rk_buf_append(buf, text.data, text.size);
-}
-
-static void append_host(const struct session_record *record, struct rk_buf *buf)
-{
-    uint8_t sets[SETS_SIZE];
-
-    rk_le_put_u16(&sets[0], record->of_services);
-    rk_le_put_u16(&sets[2], record->in_registry);
-    rk_le_put_u16(&sets[4], record->on_host);
-    append_text(buf, record->host, SESSION_HOST_SIZE_MAX);
-    rk_buf_append(buf, sets, sizeof(sets));
 }
 
 void session_record_encode(const struct session_record *record, struct rk_buf *buf)
 {
-    uint8_t fixed[FIXED_SIZE] = {record->host.size > 0 ? RECORD_VERSION_HOST : RECORD_VERSION,
-                                 (uint8_t)record->behavior, record->is_exact ? OPTION_EXACT : 0,
-                                 (uint8_t)record->checks_count};
-
     RK_ASSERT(record->checks_count <= SESSION_CHECKS_MAX && record->node.size > 0);
     RK_ASSERT(record->lock_delay_ns <= SESSION_LOCK_DELAY_NS_MAX);
     RK_ASSERT(record->ttl_ms <= SESSION_TTL_MS_MAX);
-    rk_le_put_u64(&fixed[4], record->lock_delay_ns);
-    rk_le_put_u64(&fixed[12], record->ttl_ms);
-    rk_buf_append(buf, fixed, sizeof(fixed));
+    rk_buf_append_byte(buf, record->host.size > 0 ? RECORD_VERSION_HOST : RECORD_VERSION);
+    rk_buf_append_byte(buf, (uint8_t)record->behavior);
+    rk_buf_append_byte(buf, record->is_exact ? OPTION_EXACT : 0);
+    rk_buf_append_byte(buf, (uint8_t)record->checks_count);
+    rk_write_u64(buf, record->lock_delay_ns);
+    rk_write_u64(buf, record->ttl_ms);
     append_text(buf, record->ttl, SESSION_TTL_TEXT_SIZE_MAX);
     append_text(buf, record->name, SESSION_NAME_SIZE_MAX);
     append_text(buf, record->node, RK_NODE_NAME_SIZE_MAX);
@@ -71,72 +56,45 @@ void session_record_encode(const struct session_record *record, struct rk_buf *b
         append_text(buf, record->checks[i], SESSION_CHECK_SIZE_MAX);
     }
     if (record->host.size > 0) {
-        append_host(record, buf);
+        append_text(buf, record->host, SESSION_HOST_SIZE_MAX);
+        rk_write_u16(buf, record->of_services);
+        rk_write_u16(buf, record->in_registry);
+        rk_write_u16(buf, record->on_host);
     }
 }
 
-static bool take_text(struct rk_bytes *rest, uint32_t size_max, struct rk_bytes *ret)
+static struct rk_bytes take_text(struct rk_reader *in, uint16_t size_min, uint16_t size_max)
 {
-    if (rest->size < 2) {
-        return false;
-    }
-    const uint32_t size = rk_le_u16(rest->data);
-    if (size > size_max || size > rest->size - 2) {
-        return false;
-    }
-    *ret = (struct rk_bytes){.data = rest->data + 2, .size = size};
-    rest->data += 2 + size;
-    rest->size -= 2 + size;
-    return true;
-}
-
-static bool take_host(struct rk_bytes rest, struct session_record *record)
-{
-    if (!take_text(&rest, SESSION_HOST_SIZE_MAX, &record->host) || rest.size != SETS_SIZE) {
-        return false;
-    }
-    record->of_services = rk_le_u16(&rest.data[0]);
-    record->in_registry = rk_le_u16(&rest.data[2]);
-    record->on_host = rk_le_u16(&rest.data[4]);
-    return record->host.size > 0 &&
-           (record->of_services | record->in_registry | record->on_host) >> record->checks_count ==
-               0;
-}
-
-static bool take_texts(struct rk_bytes rest, uint8_t version, struct session_record *record)
-{
-    if (!take_text(&rest, SESSION_TTL_TEXT_SIZE_MAX, &record->ttl) ||
-        !take_text(&rest, SESSION_NAME_SIZE_MAX, &record->name) ||
-        !take_text(&rest, RK_NODE_NAME_SIZE_MAX, &record->node) || record->node.size == 0) {
-        return false;
-    }
-    for (uint32_t i = 0; i < record->checks_count; i++) {
-        if (!take_text(&rest, SESSION_CHECK_SIZE_MAX, &record->checks[i])) {
-            return false;
-        }
-    }
-    return version == RECORD_VERSION_HOST ? take_host(rest, record) : rest.size == 0;
+    return rk_read_bytes(in, rk_read_u16(in, size_min, size_max));
 }
 
 enum rk_status session_record_decode(struct rk_bytes bytes, struct session_record *ret)
 {
-    struct session_record record = {.behavior = SESSION_RELEASE};
+    struct rk_reader in = {.rest = bytes};
+    struct session_record record = {0};
+    const uint8_t version = rk_read_u8(&in, RECORD_VERSION, RECORD_VERSION_HOST);
 
-    if (bytes.size < FIXED_SIZE || bytes.data[0] < RECORD_VERSION ||
-        bytes.data[0] > RECORD_VERSION_HOST || bytes.data[1] > SESSION_DELETE ||
-        bytes.data[2] > OPTION_EXACT || bytes.data[3] > SESSION_CHECKS_MAX) {
-        return RK_CORRUPT;
+    record.behavior = (enum session_behavior)rk_read_u8(&in, 0, SESSION_DELETE);
+    record.is_exact = rk_read_u8(&in, 0, OPTION_EXACT) == OPTION_EXACT;
+    record.checks_count = rk_read_u8(&in, 0, SESSION_CHECKS_MAX);
+    record.lock_delay_ns = rk_read_u64(&in, 0, SESSION_LOCK_DELAY_NS_MAX);
+    record.ttl_ms = rk_read_u64(&in, 0, SESSION_TTL_MS_MAX);
+    record.ttl = take_text(&in, 0, SESSION_TTL_TEXT_SIZE_MAX);
+    record.name = take_text(&in, 0, SESSION_NAME_SIZE_MAX);
+    record.node = take_text(&in, 1, RK_NODE_NAME_SIZE_MAX);
+    for (uint32_t i = 0; i < record.checks_count; i++) {
+        record.checks[i] = take_text(&in, 0, SESSION_CHECK_SIZE_MAX);
     }
-    record.behavior = (enum session_behavior)bytes.data[1];
-    record.is_exact = bytes.data[2] == OPTION_EXACT;
-    record.checks_count = bytes.data[3];
-    record.lock_delay_ns = rk_le_u64(&bytes.data[4]);
-    record.ttl_ms = rk_le_u64(&bytes.data[12]);
-    if (record.lock_delay_ns > SESSION_LOCK_DELAY_NS_MAX || record.ttl_ms > SESSION_TTL_MS_MAX ||
-        !take_texts((struct rk_bytes){&bytes.data[FIXED_SIZE], bytes.size - FIXED_SIZE},
-                    bytes.data[0], &record)) {
-        return RK_CORRUPT;
+    if (version == RECORD_VERSION_HOST) {
+        const uint16_t all_checks = (uint16_t)((1U << record.checks_count) - 1);
+        record.host = take_text(&in, 1, SESSION_HOST_SIZE_MAX);
+        record.of_services = rk_read_u16(&in, 0, all_checks);
+        record.in_registry = rk_read_u16(&in, 0, all_checks);
+        record.on_host = rk_read_u16(&in, 0, all_checks);
     }
-    *ret = record;
-    return RK_OK;
+    const enum rk_status status = rk_read_end(&in);
+    if (status == RK_OK) {
+        *ret = record;
+    }
+    return status;
 }

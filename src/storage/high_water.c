@@ -23,6 +23,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
+#include "base/le.h"
 #include "storage/files.h"
 
 enum {
@@ -55,61 +56,32 @@ struct copy {
 
 /* ---- bytes ---- */
 
-static void put_u64(uint8_t *bytes, uint64_t value)
-{
-    for (uint32_t i = 0; i < 8; i++) {
-        bytes[i] = (uint8_t)(value >> (8 * i));
-    }
-}
-
-static uint64_t get_u64(const uint8_t *bytes)
-{
-    uint64_t value = 0;
-    for (uint32_t i = 0; i < 8; i++) {
-        value |= (uint64_t)bytes[i] << (8 * i);
-    }
-    return value;
-}
-
-static void put_u32(uint8_t *bytes, uint32_t value)
-{
-    for (uint32_t i = 0; i < 4; i++) {
-        bytes[i] = (uint8_t)(value >> (8 * i));
-    }
-}
-
-static uint32_t get_u32(const uint8_t *bytes)
-{
-    return (uint32_t)bytes[0] | (uint32_t)bytes[1] << 8 | (uint32_t)bytes[2] << 16 |
-           (uint32_t)bytes[3] << 24;
-}
-
 static void copy_encode(const struct copy *copy, uint8_t bytes[COPY_SIZE])
 {
     memcpy(bytes, magic, sizeof(magic));
-    put_u32(bytes + 4, FORMAT_VERSION);
-    put_u64(bytes + 8, copy->generation);
-    put_u64(bytes + 16, copy->incarnation);
-    put_u64(bytes + 24, copy->mark.last.index);
-    put_u64(bytes + 32, copy->mark.last.term);
-    put_u64(bytes + 40, copy->mark.chain);
-    put_u64(bytes + 48, copy->mark.hard_state.term);
-    put_u64(bytes + 56, copy->mark.hard_state.vote);
-    put_u32(bytes + CHECKSUM_OFFSET, rk_crc32c(0, bytes, CHECKSUM_OFFSET));
+    rk_le_put_u32(bytes + 4, FORMAT_VERSION);
+    rk_le_put_u64(bytes + 8, copy->generation);
+    rk_le_put_u64(bytes + 16, copy->incarnation);
+    rk_le_put_u64(bytes + 24, copy->mark.last.index);
+    rk_le_put_u64(bytes + 32, copy->mark.last.term);
+    rk_le_put_u64(bytes + 40, copy->mark.chain);
+    rk_le_put_u64(bytes + 48, copy->mark.hard_state.term);
+    rk_le_put_u64(bytes + 56, copy->mark.hard_state.vote);
+    rk_le_put_u32(bytes + CHECKSUM_OFFSET, rk_crc32c(0, bytes, CHECKSUM_OFFSET));
 }
 
 static bool copy_decode(const uint8_t bytes[COPY_SIZE], struct copy *ret)
 {
-    if (memcmp(bytes, magic, sizeof(magic)) != 0 || get_u32(bytes + 4) != FORMAT_VERSION ||
-        get_u32(bytes + CHECKSUM_OFFSET) != rk_crc32c(0, bytes, CHECKSUM_OFFSET)) {
+    if (memcmp(bytes, magic, sizeof(magic)) != 0 || rk_le_u32(bytes + 4) != FORMAT_VERSION ||
+        rk_le_u32(bytes + CHECKSUM_OFFSET) != rk_crc32c(0, bytes, CHECKSUM_OFFSET)) {
         return false;
     }
     *ret = (struct copy){
-        .generation = get_u64(bytes + 8),
-        .incarnation = get_u64(bytes + 16),
-        .mark = {.last = {.index = get_u64(bytes + 24), .term = get_u64(bytes + 32)},
-                 .chain = get_u64(bytes + 40),
-                 .hard_state = {.term = get_u64(bytes + 48), .vote = get_u64(bytes + 56)}},
+        .generation = rk_le_u64(bytes + 8),
+        .incarnation = rk_le_u64(bytes + 16),
+        .mark = {.last = {.index = rk_le_u64(bytes + 24), .term = rk_le_u64(bytes + 32)},
+                 .chain = rk_le_u64(bytes + 40),
+                 .hard_state = {.term = rk_le_u64(bytes + 48), .vote = rk_le_u64(bytes + 56)}},
     };
     return true;
 }

@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/frame.h"
 #include "base/heap.h"
@@ -61,14 +62,6 @@ void snap_file_name(struct raft_entry_id id, char name[SNAP_FILE_NAME_SIZE])
 
 /* ---- writing ---- */
 
-static void append_u64(struct rk_buf *buf, uint64_t value)
-{
-    uint8_t *to = rk_buf_extend(buf, sizeof(value));
-    if (to != NULL) {
-        rk_le_put_u64(to, value);
-    }
-}
-
 size_t snap_frame_begin(struct rk_buf *buf)
 {
     const size_t offset = buf->size;
@@ -99,17 +92,14 @@ void snap_frame_end(struct rk_buf *buf, size_t offset, uint8_t type, struct snap
 
 void snap_file_begin(const struct snap_head *head, struct snap_sum *sum, struct rk_buf *buf)
 {
-    uint8_t version[4];
-
     *sum = (struct snap_sum){0};
-    rk_le_put_u32(version, FILE_VERSION);
     rk_buf_append(buf, magic, sizeof(magic));
-    rk_buf_append(buf, version, sizeof(version));
+    rk_write_u32(buf, FILE_VERSION);
     const size_t offset = snap_frame_begin(buf);
-    append_u64(buf, head->id.term);
-    append_u64(buf, head->id.index);
-    append_u64(buf, head->chain);
-    append_u64(buf, head->config_index);
+    rk_write_u64(buf, head->id.term);
+    rk_write_u64(buf, head->id.index);
+    rk_write_u64(buf, head->chain);
+    rk_write_u64(buf, head->config_index);
     rk_buf_append(buf, head->config.data, head->config.size);
     snap_frame_end(buf, offset, TYPE_HEAD, sum);
 }
@@ -119,8 +109,8 @@ void snap_file_end(struct snap_sum *sum, struct rk_buf *buf)
     struct snap_sum unused = {0}; /* the end is not part of what it sums up */
     const size_t offset = snap_frame_begin(buf);
 
-    append_u64(buf, sum->frames_count);
-    append_u64(buf, sum->digest);
+    rk_write_u64(buf, sum->frames_count);
+    rk_write_u64(buf, sum->digest);
     snap_frame_end(buf, offset, TYPE_END, &unused);
 }
 

@@ -21,36 +21,20 @@
  * Types rise, but for the history; an empty table has no record. A record ends with the entry that makes it
  * SM_IMAGE_RECORD_SIZE_TARGET bytes or more, or with the last one of its table.
  */
-#include "base/le.h"
+#include "base/codec.h"
 #include "statemachine/feature.h"
 #include "statemachine/image/image_tables.h"
 
-static void append_u32(struct rk_buf *buf, uint32_t value)
-{
-    uint8_t *to = rk_buf_extend(buf, sizeof(value));
-    if (to != NULL) {
-        rk_le_put_u32(to, value);
-    }
-}
-
-static void append_u64(struct rk_buf *buf, uint64_t value)
-{
-    uint8_t *to = rk_buf_extend(buf, sizeof(value));
-    if (to != NULL) {
-        rk_le_put_u64(to, value);
-    }
-}
-
 static void append_numbers(struct rk_buf *buf, const struct sm_root *root)
 {
-    append_u32(buf, IMAGE_NUMBERS_VERSION);
-    append_u32(buf, IMAGE_NUMBERS_COUNT);
-    append_u64(buf, root->last_applied);
-    append_u64(buf, root->kv_index);
-    append_u64(buf, root->tombstone_floor);
-    append_u64(buf, root->session_index);
-    append_u64(buf, root->time_ms);
-    append_u64(buf, sm_digest(root));
+    rk_write_u32(buf, IMAGE_NUMBERS_VERSION);
+    rk_write_u32(buf, IMAGE_NUMBERS_COUNT);
+    rk_write_u64(buf, root->last_applied);
+    rk_write_u64(buf, root->kv_index);
+    rk_write_u64(buf, root->tombstone_floor);
+    rk_write_u64(buf, root->session_index);
+    rk_write_u64(buf, root->time_ms);
+    rk_write_u64(buf, sm_digest(root));
 }
 
 static void append_entry(struct sm_image_writer *writer, struct rk_buf *buf)
@@ -62,12 +46,12 @@ static void append_entry(struct sm_image_writer *writer, struct rk_buf *buf)
     if (!omap_item_is_whole(item)) {
         writer->damaged_index = entry.modify_index > 0 ? entry.modify_index : 1;
     }
-    append_u32(buf, entry.key.size);
-    append_u32(buf, entry.value.size);
-    append_u64(buf, entry.flags);
-    append_u64(buf, entry.create_index);
-    append_u64(buf, entry.modify_index);
-    append_u64(buf, entry.lock_index);
+    rk_write_u32(buf, entry.key.size);
+    rk_write_u32(buf, entry.value.size);
+    rk_write_u64(buf, entry.flags);
+    rk_write_u64(buf, entry.create_index);
+    rk_write_u64(buf, entry.modify_index);
+    rk_write_u64(buf, entry.lock_index);
     rk_buf_append(buf, entry.key.data, entry.key.size);
     rk_buf_append(buf, entry.value.data, entry.value.size);
 }
