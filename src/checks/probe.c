@@ -116,11 +116,6 @@ enum rk_status prober_start(struct prober *prober, const struct probe_request *r
     return RK_OK;
 }
 
-uint32_t prober_count(const struct prober *prober)
-{
-    return prober->count;
-}
-
 int prober_fd(const struct prober *prober)
 {
     return prober->epoll;

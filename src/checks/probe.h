@@ -73,7 +73,6 @@ void prober_set_rules(struct prober *prober, const struct rk_networks *allowed,
 /* Copies what it needs. The check's Timeout counts from its first turn; all that is wrong with the check or
  * its target is a critical result. Errors: RK_BUSY (probes_max are under way). */
 RK_MUST_USE enum rk_status prober_start(struct prober *prober, const struct probe_request *request);
-uint32_t prober_count(const struct prober *prober); /* under way */
 
 int prober_fd(const struct prober *prober);
 /* Until prober_run() is due even if the descriptor stays quiet; -1: never. Ask before each poll. */
