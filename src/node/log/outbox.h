@@ -10,13 +10,11 @@
 
 #include <stdint.h>
 
+#include "base/ring.h"
 #include "raft/message.h"
 
 struct outbox {
-    struct raft_message *slots;
-    uint32_t slots_count; /* a power of two */
-    uint64_t head;
-    uint64_t tail;
+    struct rk_ring messages; /* of struct raft_message */
 };
 
 void outbox_init(struct outbox *outbox);

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/ring.h"
 #include "raft/types.h"
 
 struct client_request;
@@ -35,10 +36,7 @@ struct pending_item {
 
 /* A FIFO by index. */
 struct pending {
-    struct pending_item *slots;
-    uint32_t slots_count; /* a power of two */
-    uint64_t head;
-    uint64_t tail;
+    struct rk_ring items; /* of struct pending_item */
 };
 
 void pending_init(struct pending *pending);

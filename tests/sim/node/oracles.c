@@ -398,15 +398,14 @@ static void check_bounds(struct host *host)
 
     if (node->writes.waiting.count > (FORWARDS_MAX + 1) * writes_max + RAFT_WRITE_ENTRIES_MAX ||
         pending_count(&node->proposals.outcomes.pending) > writes_max + RAFT_WRITE_ENTRIES_MAX ||
-        node->consensus.outbox.tail - node->consensus.outbox.head > OUTBOX_MAX ||
+        node->consensus.outbox.messages.count > OUTBOX_MAX ||
         node->log.jobs_count > NODE_DISK_JOBS_MAX + 1024 || host->heap.bytes > HEAP_BYTES_MAX) {
         world_fail("O16",
-                   "n%u holds too much: writes %u, pending %u, outbox %" PRIu64
+                   "n%u holds too much: writes %u, pending %u, outbox %u"
                    ", disk jobs %u, bytes %" PRIu64,
                    host->number + 1, node->writes.waiting.count,
                    pending_count(&node->proposals.outcomes.pending),
-                   node->consensus.outbox.tail - node->consensus.outbox.head, node->log.jobs_count,
-                   host->heap.bytes);
+                   node->consensus.outbox.messages.count, node->log.jobs_count, host->heap.bytes);
     }
 }
 
