@@ -1,12 +1,15 @@
 # The RaftKV HTTP API. After editing this file, run `make update-api-docs` to regenerate docs/reference/api.md.
 #
 # The api_openapi unit test compares this file with the route tables. It reads the file line by line, so indent by
-# two spaces, write one key per line, and list an operation's parameters only as references to components.
+# two spaces, use flow style only in schemas and examples, and list an operation's parameters only as references.
 # Links in descriptions are relative to this file. The first sentence of a tag's description is its heading in api.md.
 openapi: 3.0.3
 
 info:
   title: RaftKV
+  license:
+    name: Apache-2.0
+    url: https://www.apache.org/licenses/LICENSE-2.0
   version: 0.2.0
   description: |
     RaftKV is a strongly consistent store for configuration, service discovery and locks. The paths under `/v1`
@@ -22,6 +25,7 @@ info:
 
     ## Authentication
 
+    Send the secret of an ACL token in the header `X-Consul-Token` or `Authorization: Bearer`.
     When ACLs are enforced, a request can fail with status 403 and the text `ACL not found` or
     `Permission denied: ...`. The [ACL reference](docs/reference/acl.md) lists the permission that each operation
     requires.
@@ -60,9 +64,8 @@ info:
 
     ## Query parameters
 
-    A Boolean query parameter is a flag: its presence enables the option, even if its value is `false`. The
-    exceptions are `passing`, `connect`, `replace-existing-checks`, `insecure-peers` and `keep-tokens`. For these
-    five parameters, the value `false` or `0` disables the option. If a parameter is repeated, the first value is
+    The presence of a *flag* enables its option, even if its value is `false`, so omit a flag to disable it. A
+    *boolean* parameter is also disabled by `false` or `0`. If a parameter is repeated, the first value is
     used, unless the parameter's description says otherwise. A `+` is decoded as a space.
 
     A query string with an invalid `%` escape or a `;` is rejected with `400 Bad Request`. A request target that is
@@ -95,8 +98,9 @@ info:
 
     ## HTTP methods and unknown paths
 
-    An `OPTIONS` request for any documented path returns status 200 with an `Allow` header. An unsupported method,
-    including `HEAD`, returns status 405 with an `Allow` header.
+    An `OPTIONS` request for any documented path returns status 200 with a header such as
+    `Allow: OPTIONS,GET,PUT,DELETE`. An unsupported method, including `HEAD`, returns status 405 with the same header
+    and a text such as `method POST not allowed`.
 
     An unknown path returns status 404 with the text `Invalid URL path: not a recognized HTTP API endpoint`. If the
     path does not contain `/v1/`, the text is
@@ -147,6 +151,11 @@ info:
 servers:
   - url: http://127.0.0.1:8500
     description: The default value of the `client-listen` setting.
+
+security:
+  - ConsulToken: []
+  - BearerToken: []
+  - {}
 
 tags:
   - name: kv
@@ -276,7 +285,7 @@ paths:
           content:
             application/json:
               schema:
-                oneOf:
+                anyOf:
                   - $ref: "#/components/schemas/Entries"
                   - $ref: "#/components/schemas/Keys"
                   - $ref: "#/components/schemas/Versions"
@@ -309,10 +318,10 @@ paths:
                   value: world
         "400":
           $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/NoKey"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           $ref: "#/components/responses/HistoryDisabled"
         "410":
@@ -388,8 +397,8 @@ paths:
           $ref: "#/components/responses/Written"
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           $ref: "#/components/responses/NotRenamed"
         "413":
@@ -433,8 +442,8 @@ paths:
           $ref: "#/components/responses/Written"
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -516,8 +525,8 @@ paths:
               schema:
                 type: string
               example: Invalid since or Last-Event-ID
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -554,11 +563,8 @@ paths:
         | `delete-tree` | Deletes all keys that start with `Key`. | None |
         | `delete-cas` | Deletes the key if its `ModifyIndex` equals `Index`. | None |
 
-        **Catalog operations** have the form `{"Node": {"Verb": ..., "Node": {...}}}`,
-        `{"Service": {"Verb": ..., "Node": NAME, "Service": {...}}}` or `{"Check": {"Verb": ..., "Check": {...}}}`.
-        The innermost object has the same fields as in `PUT /v1/catalog/register`. The verbs are `get`, `set`,
-        `cas`, `delete` and `delete-cas`. The `cas` and `delete-cas` verbs take the expected index from the object's
-        `ModifyIndex` field.
+        **Catalog operations** take the same objects as `PUT /v1/catalog/register`. The `cas` and `delete-cas` verbs
+        take the expected index from the object's `ModifyIndex` field.
 
         **Limits.** A transaction can have at most `max-txn-ops` operations (1,024 by default), of which at most 256
         can be `get-tree` or `delete-tree`. The total size of a transaction is limited to 1,048,320 bytes. The total
@@ -589,7 +595,7 @@ paths:
             schema:
               type: array
               items:
-                type: object
+                $ref: "#/components/schemas/TxnOperation"
             example: [{"KV": {"Verb": "check-index", "Key": "a", "Index": 7}}, {"KV": {"Verb": "set", "Key": "b", "Value": "eA=="}}]
       responses:
         "200":
@@ -614,8 +620,8 @@ paths:
               schema:
                 type: string
               example: "Failed to parse body: operation 0: Key is missing"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           description: The transaction was rolled back because an operation failed.
           headers:
@@ -672,12 +678,12 @@ paths:
               schema:
                 type: array
                 items:
-                  type: object
+                  $ref: "#/components/schemas/StoredSchema"
               example: [{"Prefix": "app/", "Format": "json", "CreateIndex": 7, "ModifyIndex": 7}]
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -706,14 +712,18 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/StoredSchema"
               example: {"Prefix": "app/", "Format": "json", "Schema": "{}", "CreateIndex": 7, "ModifyIndex": 7}
         "400":
           $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           description: No schema has this prefix.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -755,10 +765,14 @@ paths:
               example: {"Violations": [], "Checked": 12, "Filtered": false}
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           description: The schema's `ModifyIndex` differs from `cas`.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -790,12 +804,20 @@ paths:
               example: true
         "400":
           $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           description: No schema has this prefix.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "409":
           description: The schema's `ModifyIndex` differs from `cas`.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -829,11 +851,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/SchemaReport"
-              example: {"Violations": [], "Checked": 12, "Filtered": false}
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -868,11 +889,14 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [HasSchema]
+                properties:
+                  HasSchema: {type: boolean}
               example: {"HasSchema": true}
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -917,8 +941,8 @@ paths:
               example: {"To": 40, "Index": 57, "Changes": [{"Key": "app/mode", "Action": "update"}, {"Key": "app/new", "Action": "delete"}]}
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           $ref: "#/components/responses/HistoryDisabled"
         "410":
@@ -976,8 +1000,8 @@ paths:
               example: {"Index": 58, "Changed": 2, "Skipped": 0}
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           description: |
             A key was written after the index `cas`, or key history is disabled. Nothing was changed.
@@ -1032,8 +1056,8 @@ paths:
               example: true
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           $ref: "#/components/responses/HistoryDisabled"
         "422":
@@ -1064,8 +1088,8 @@ paths:
               example: {"Enabled": true, "MaxSize": 33554432, "MaxVersions": 1000, "MaxAge": "0s", "Exclude": [], "IncludeLocks": false, "IncludeTTL": false, "Size": 18432, "SizeLimit": 33554432, "Versions": 96, "Evictions": 0}
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1103,8 +1127,8 @@ paths:
               example: true
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           $ref: "#/components/responses/HistoryDisabled"
         "422":
@@ -1119,19 +1143,7 @@ paths:
       operationId: sessionCreate
       summary: Create a session
       description: |
-        Creates a session, which a client needs in order to acquire locks. All fields of the request body are
-        optional.
-
-        | Field | Meaning |
-        |---|---|
-        | `Name` | A label for the session. |
-        | `Node` | The catalog node that the session belongs to. The default is the member that receives the request. |
-        | `TTL` | The session's time to live, from `session-ttl-min` to 24 hours. By default, a session has no TTL. |
-        | `Exact` | If `true`, the session expires after one TTL instead of two. The `exact` parameter has the same effect. |
-        | `Behavior` | Determines what happens to the locked keys when the session is invalidated: `release` unlocks them, and `delete` deletes them. |
-        | `LockDelay` | After the session is invalidated, other sessions must wait this long before they can lock its keys. The default is 15 seconds, and the maximum is 60 seconds. The value is a duration string or a number. A number below 1000 means seconds, and any other number means nanoseconds. |
-        | `Checks`, `NodeChecks` | The IDs of the health checks that the session depends on. The default is `["serfHealth"]`; use `[]` for no checks. Both lists apply, except that an empty `Checks` overrides `NodeChecks`. |
-        | `ServiceChecks` | The service checks that the session depends on, such as `[{"ID": "service:web"}]`. |
+        Creates a session, which a client needs in order to acquire locks.
 
         A session expires when it has not been renewed for **twice** its TTL. The TTL is measured in cluster time,
         so a leader change neither shortens nor extends it. A session is also invalidated when it is destroyed, or
@@ -1160,6 +1172,59 @@ paths:
           application/json:
             schema:
               type: object
+              properties:
+                Name:
+                  type: string
+                  description: A label for the session.
+                Node:
+                  type: string
+                  description: |
+                    The catalog node that the session belongs to. The default is the member that receives the request.
+                TTL:
+                  type: string
+                  description: |
+                    The session's time to live, from `session-ttl-min` to 24 hours. By default, a session has no TTL.
+                Exact:
+                  type: boolean
+                  description: |
+                    If `true`, the session expires after one TTL instead of two. The `exact` parameter has the same
+                    effect.
+                Behavior:
+                  type: string
+                  enum: [release, delete]
+                  description: |
+                    Determines what happens to the locked keys when the session is invalidated: `release` unlocks
+                    them, and `delete` deletes them.
+                LockDelay:
+                  anyOf:
+                    - type: string
+                    - type: integer
+                  description: |
+                    After the session is invalidated, other sessions must wait this long before they can lock its
+                    keys. The default is 15 seconds, and the maximum is 60 seconds. The value is a duration string or
+                    a number. A number below 1000 means seconds, and any other number means nanoseconds.
+                Checks:
+                  type: array
+                  items:
+                    type: string
+                  description: |
+                    The IDs of the health checks that the session depends on. The default is `["serfHealth"]`; use
+                    `[]` for no checks.
+                NodeChecks:
+                  type: array
+                  items:
+                    type: string
+                  description: |
+                    The same as `Checks`. Both lists apply, except that an empty `Checks` overrides `NodeChecks`.
+                ServiceChecks:
+                  type: array
+                  items:
+                    type: object
+                    required: [ID]
+                    properties:
+                      ID: {type: string}
+                  description: |
+                    The service checks that the session depends on, such as `[{"ID": "service:web"}]`.
             example: {"Name": "me", "TTL": "15s", "Behavior": "release", "LockDelay": "1s"}
       responses:
         "200":
@@ -1170,15 +1235,12 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  ID:
-                    type: string
+                $ref: "#/components/schemas/Created"
               example: {"ID": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50"}
         "400":
           $ref: "#/components/responses/BadSession"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -1221,8 +1283,8 @@ paths:
               example: true
         "400":
           $ref: "#/components/responses/BadSession"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -1256,13 +1318,12 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Sessions"
-              example: [{"ID": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50", "Name": "me", "Node": "node1", "LockDelay": 15000000000, "Behavior": "release", "TTL": "15s", "NodeChecks": ["serfHealth"], "ServiceChecks": null, "CreateIndex": 7, "ModifyIndex": 7}]
         "400":
           $ref: "#/components/responses/BadSession"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/NoSession"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -1307,8 +1368,8 @@ paths:
               example: [{"ID": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50", "Name": "me", "Node": "node1", "LockDelay": 15000000000, "Behavior": "release", "TTL": "15s", "NodeChecks": ["serfHealth"], "ServiceChecks": null, "CreateIndex": 7, "ModifyIndex": 7}]
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1347,11 +1408,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Sessions"
-              example: [{"ID": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50", "Name": "me", "Node": "node1", "LockDelay": 15000000000, "Behavior": "release", "TTL": "15s", "NodeChecks": ["serfHealth"], "ServiceChecks": null, "CreateIndex": 7, "ModifyIndex": 7}]
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1391,11 +1451,10 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Sessions"
-              example: [{"ID": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50", "Name": "me", "Node": "node1", "LockDelay": 15000000000, "Behavior": "release", "TTL": "15s", "NodeChecks": ["serfHealth"], "ServiceChecks": null, "CreateIndex": 7, "ModifyIndex": 7}]
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1428,11 +1487,16 @@ paths:
                 items:
                   type: object
                   required: [Key, Session, AcquireIndex]
+                  properties:
+                    Key: {type: string}
+                    KeyBytes: {type: string, format: byte}
+                    Session: {type: string}
+                    AcquireIndex: {$ref: "#/components/schemas/Unsigned"}
               example: [{"Key": "jobs/leader", "Session": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50", "AcquireIndex": 9}]
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1481,6 +1545,8 @@ paths:
                 format: binary
         "400":
           $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1525,6 +1591,8 @@ paths:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "429":
@@ -1564,6 +1632,8 @@ paths:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "429":
@@ -1590,11 +1660,11 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: An object with the fields `Config`, `Coord`, `DebugConfig`, `Member`, `Meta` and `Stats`.
+          description: The description of the node.
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/AgentSelf"
               example:
                 Config: {"Datacenter": "dc1", "PrimaryDatacenter": "dc1", "NodeName": "node1", "NodeID": "5274108137266081", "Revision": "", "Server": true, "Version": "1.8.1", "RaftKVVersion": "0.2.0", "BuildDate": "1970-01-01T00:00:00Z", "SessionTTLMin": 10000000000}
                 Coord: null
@@ -1602,8 +1672,10 @@ paths:
                 Member: {"Name": "node1", "Addr": "127.0.0.1", "Port": 8300, "Tags": {"role": "consul", "dc": "dc1", "segment": "", "id": "5274108137266081", "port": "8300", "vsn": "2", "build": "0.2.0"}, "Status": 1, "ProtocolMin": 1, "ProtocolMax": 5, "ProtocolCur": 2, "DelegateMin": 2, "DelegateMax": 5, "DelegateCur": 4}
                 Meta: {}
                 Stats: {"agent": {}, "consul": {"server": "true", "leader": "true", "leader_addr": "127.0.0.1:8300", "known_datacenters": "1"}, "raft": {"state": "leader", "term": "3", "commit_index": "41", "applied_index": "41", "last_log_index": "41", "latest_configuration_index": "1", "num_peers": "0"}, "runtime": {"version": "0.2.0"}, "serf_lan": {"members": "1"}}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -1628,10 +1700,12 @@ paths:
             application/json:
               schema:
                 type: array
-                items: {}
-              example: [{"Name": "node1", "Addr": "127.0.0.1", "Port": 8300, "Tags": {"role": "consul", "dc": "dc1", "segment": "", "id": "5274108137266081", "port": "8300", "vsn": "2", "build": "0.2.0"}, "Status": 1, "ProtocolMin": 1, "ProtocolMax": 5, "ProtocolCur": 2, "DelegateMin": 2, "DelegateMax": 5, "DelegateCur": 4}]
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+                items:
+                  $ref: "#/components/schemas/AgentMember"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -1639,6 +1713,7 @@ paths:
     get:
       tags: [agent]
       operationId: agentVersion
+      security: []
       summary: Read this node's version
       description: Returns the RaftKV version. `BuildDate` is a constant, because builds are reproducible.
       parameters:
@@ -1652,9 +1727,15 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [SHA, BuildDate, HumanVersion, FIPS]
+                properties:
+                  SHA: {type: string}
+                  BuildDate: {type: string}
+                  HumanVersion: {type: string}
+                  FIPS: {type: string}
               example: {"SHA": "", "BuildDate": "1970-01-01T00:00:00Z", "HumanVersion": "0.2.0", "FIPS": ""}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -1683,8 +1764,8 @@ paths:
               schema:
                 type: string
               example: 'No member has this address; a server joins by: raftkv member add'
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -1708,8 +1789,8 @@ paths:
               schema:
                 type: string
               example: 'A server leaves the cluster by: raftkv member remove'
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -1734,8 +1815,8 @@ paths:
               schema:
                 type: string
               example: 'A server leaves the cluster by: raftkv member remove'
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           description: No member has that name.
           headers:
@@ -1771,8 +1852,8 @@ paths:
               schema:
                 type: string
               example: 'Reload refused, nothing has changed: tls-key = n1-key.pem: No such file or directory'
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -1780,6 +1861,7 @@ paths:
     get:
       tags: [agent]
       operationId: catalogDatacenters
+      security: []
       summary: List datacenters
       description: |
         A cluster has exactly one datacenter. This operation does not need a leader and does not return an index.
@@ -1793,10 +1875,11 @@ paths:
             application/json:
               schema:
                 type: array
-                items: {}
+                items:
+                  type: string
               example: ["dc1"]
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
 
   /v1/catalog/nodes:
     get:
@@ -1836,8 +1919,8 @@ paths:
                 $ref: "#/components/schemas/CatalogNodes"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -1858,12 +1941,11 @@ paths:
           its instances, checks and sessions. If the address differs, both catalog nodes remain, and a lookup by that
           ID finds neither. The request fails if the name belongs to a catalog node with another ID and a
           `serfHealth` check that is not critical.
-        - The `Service` object describes a service instance. Its fields are `Service` (the service name), `ID` (by
-          default the service name), `Address`, `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`,
-          `EnableTagOverride`, `Kind` and `SocketPath`. If `Weights.Passing` is 0, both weights are 1.
-        - The `Check` object or the `Checks` array describes health checks. The fields of a check are `Name`,
-          `CheckID` (by default the name), `Status` (by default `critical`), `Notes`, `Output`, `ServiceID` and
-          `Definition`. A check without `ServiceID` applies to the catalog node. `Output` is truncated to 4 KiB.
+        - The `Service` object describes a service instance. Its `Service` field is the service name.
+          If `Weights.Passing` is 0, both weights are 1.
+        - The `Check` object or the `Checks` array describes health checks. By default, `CheckID` is the name and
+          `Status` is `critical`.
+          A check without `ServiceID` applies to the catalog node. `Output` is truncated to 4 KiB.
 
         If a check has a `Definition`, RaftKV runs the check, whereas Consul only stores it; see
         [Health checks](docs/guides/health-checks.md). A check without a `Definition` keeps the status that it was
@@ -1890,7 +1972,7 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              $ref: "#/components/schemas/CatalogRegistration"
             example: {"Node": "db1", "Address": "10.0.0.9", "Service": {"Service": "postgres", "Port": 5432}, "Check": {"Name": "up", "ServiceID": "postgres", "Status": "passing"}}
       responses:
         "200":
@@ -1905,8 +1987,8 @@ paths:
               example: true
         "400":
           $ref: "#/components/responses/BadRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -1942,6 +2024,11 @@ paths:
           application/json:
             schema:
               type: object
+              required: [Node]
+              properties:
+                Node: {type: string}
+                ServiceID: {type: string}
+                CheckID: {type: string}
             example: {"Node": "db1", "ServiceID": "postgres"}
       responses:
         "200":
@@ -1956,8 +2043,8 @@ paths:
               example: true
         "400":
           $ref: "#/components/responses/BadRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -2004,8 +2091,8 @@ paths:
                 $ref: "#/components/schemas/CatalogServices"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2053,8 +2140,8 @@ paths:
                 $ref: "#/components/schemas/CatalogInstances"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2097,8 +2184,8 @@ paths:
                 $ref: "#/components/schemas/CatalogNode"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2141,8 +2228,8 @@ paths:
                 $ref: "#/components/schemas/CatalogNodeServices"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2185,8 +2272,8 @@ paths:
                 $ref: "#/components/schemas/Checks"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2232,8 +2319,8 @@ paths:
                 $ref: "#/components/schemas/Checks"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2308,8 +2395,8 @@ paths:
               schema:
                 type: string
               example: Invalid since or Last-Event-ID
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2358,8 +2445,8 @@ paths:
                 $ref: "#/components/schemas/HealthInstances"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2391,8 +2478,8 @@ paths:
                 $ref: "#/components/schemas/HealthInstances"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2437,8 +2524,8 @@ paths:
                 $ref: "#/components/schemas/Checks"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2482,8 +2569,8 @@ paths:
                 $ref: "#/components/schemas/Nothing"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2527,8 +2614,8 @@ paths:
                 $ref: "#/components/schemas/Nothing"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2573,8 +2660,8 @@ paths:
                 $ref: "#/components/schemas/Nothing"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2619,8 +2706,8 @@ paths:
                 $ref: "#/components/schemas/Nothing"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2660,12 +2747,12 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/UserEvent"
               example: {"ID": "b54fe110-7af5-cafc-d1fb-afc8ba432b1c", "Name": "deploy", "Payload": "djI=", "NodeFilter": "", "ServiceFilter": "", "TagFilter": "", "Version": 1, "LTime": 0}
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -2716,12 +2803,11 @@ paths:
               schema:
                 type: array
                 items:
-                  type: object
-              example: [{"ID": "b54fe110-7af5-cafc-d1fb-afc8ba432b1c", "Name": "deploy", "Payload": "djI=", "NodeFilter": "", "ServiceFilter": "", "TagFilter": "", "Version": 1, "LTime": 1}]
+                  $ref: "#/components/schemas/UserEvent"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2747,9 +2833,15 @@ paths:
                 type: array
                 items:
                   type: object
-              example: [{"Datacenter": "dc1", "AreaID": "wan", "Coordinates": [{"Node": "n1", "Segment": "", "Coord": {"Vec": [0, 0, 0, 0, 0, 0, 0, 0], "Error": 1.5, "Adjustment": 0, "Height": 0.00001}}]}]
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+                  required: [Datacenter, AreaID, Coordinates]
+                  properties:
+                    Datacenter: {type: string}
+                    AreaID: {type: string, enum: [wan]}
+                    Coordinates: {type: array, items: {$ref: "#/components/schemas/Coordinate"}}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
 
   /v1/coordinate/nodes:
     get:
@@ -2783,12 +2875,11 @@ paths:
               schema:
                 type: array
                 items:
-                  type: object
-              example: [{"Node": "n1", "Segment": "", "Coord": {"Vec": [0, 0, 0, 0, 0, 0, 0, 0], "Error": 1.5, "Adjustment": 0, "Height": 0.00001}}]
+                  $ref: "#/components/schemas/Coordinate"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2827,14 +2918,13 @@ paths:
               schema:
                 type: array
                 items:
-                  type: object
-              example: [{"Node": "n1", "Segment": "", "Coord": {"Vec": [0, 0, 0, 0, 0, 0, 0, 0], "Error": 1.5, "Adjustment": 0, "Height": 0.00001}}]
+                  $ref: "#/components/schemas/Coordinate"
         "400":
           $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           description: No coordinate is stored for the catalog node. The response body is empty.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2860,17 +2950,21 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              $ref: "#/components/schemas/Coordinate"
             example: {"Node": "n1", "Segment": "", "Coord": {"Vec": [0, 0, 0, 0, 0, 0, 0, 0], "Error": 1.5, "Adjustment": 0, "Height": 0.00001}}
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
         "400":
           $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           description: The catalog node does not exist.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -2912,12 +3006,11 @@ paths:
               schema:
                 type: array
                 items:
-                  type: object
-              example: [{"Name": "primary", "Service": {"Service": "db", "Tags": ["!replica"]}}]
+                  $ref: "#/components/schemas/Query"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -2959,7 +3052,7 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              $ref: "#/components/schemas/Query"
             example: {"Name": "primary", "Service": {"Service": "db", "Tags": ["!replica"]}}
       responses:
         "200":
@@ -2967,14 +3060,18 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/Created"
               example: {"ID": "8f246b77-f3e1-ff88-5b48-8ec93abf3e05"}
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "409":
           description: The request has `keep-id`, and another query has that ID or uses it as its name.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -3027,14 +3124,23 @@ paths:
           content:
             application/json:
               schema:
-                oneOf: [{"type": "object"}, {"type": "array", "items": {"type": "object"}}]
+                anyOf:
+                  - type: array
+                    items:
+                      $ref: "#/components/schemas/Query"
+                  - $ref: "#/components/schemas/QueryExplanation"
+                  - $ref: "#/components/schemas/QueryResult"
               example: {"Service": "db", "Nodes": [], "DNS": {"TTL": ""}, "Datacenter": "dc1", "Failovers": 0}
         "400":
           $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           description: The prepared query does not exist. The response body is `Query not found`.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -3052,19 +3158,17 @@ paths:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
-        description: The new definition, in the same format as for `POST /v1/query`.
         content:
           application/json:
             schema:
-              type: object
-            example: {"Name": "primary", "Service": {"Service": "db", "Tags": ["!replica"]}}
+              $ref: "#/components/schemas/Query"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -3087,11 +3191,11 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
         "400":
           $ref: "#/components/responses/BadWrite"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3107,9 +3211,8 @@ paths:
       description: |
         Registers a service instance on the calling host, regardless of which member receives the request.
 
-        The fields of the request body are `Name`, `ID` (by default the name), `Address` (by default the host's
-        address), `Port`, `Tags`, `Meta`, `TaggedAddresses`, `Weights`, `EnableTagOverride`, `Kind` and
-        `SocketPath`. Names and IDs must be UTF-8 without control characters. An address is an IP address or a host
+        The default `Address` is the host's address.
+        Names and IDs must be UTF-8 without control characters. An address is an IP address or a host
         name without a port.
 
         **Health checks.** The `Check` object or the `Checks` array defines the instance's
@@ -3148,11 +3251,11 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              $ref: "#/components/schemas/ServiceRegistration"
             example: {"Name": "web", "Port": 8080, "Check": {"TTL": "15s"}}
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -3160,10 +3263,10 @@ paths:
               $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -3196,16 +3299,16 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           description: |
             The instance was not deregistered, because none of its checks has the notes given in `check-notes`.
@@ -3248,16 +3351,16 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3286,14 +3389,14 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3325,16 +3428,16 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3348,9 +3451,9 @@ paths:
       operationId: agentCheckRegister
       summary: Register a check
       description: |
-        Registers a health check on the calling host. The fields of the request body are `Name`, `CheckID` (by
-        default the name), `Notes`, `Status` and `ServiceID`. A check without `ServiceID` applies to the host
-        itself. The TTL or target of the check is specified as in `PUT /v1/agent/service/register`.
+        Registers a health check on the calling host. The default `CheckID` is the name. A check without `ServiceID`
+        applies to the host itself. The TTL or target of the check is specified as in `PUT
+        /v1/agent/service/register`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/node"
@@ -3367,20 +3470,20 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              $ref: "#/components/schemas/AgentCheck"
             example: {"Name": "disk", "TTL": "60s"}
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -3409,16 +3512,16 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3449,7 +3552,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -3457,10 +3560,10 @@ paths:
               $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3473,10 +3576,7 @@ paths:
       tags: [agent]
       operationId: agentCheckWarn
       summary: Mark a TTL check as warning
-      description: |
-        Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
-        TTL. The `note` parameter becomes the check's output. RaftKV limits how often it stores updates that change
-        only the output. It stores the first such update immediately, and then at most one every five minutes.
+      description: Works like `PUT /v1/agent/check/pass/{check}`, but sets the status `warning`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -3491,7 +3591,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -3499,10 +3599,10 @@ paths:
               $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3515,10 +3615,7 @@ paths:
       tags: [agent]
       operationId: agentCheckFail
       summary: Mark a TTL check as critical
-      description: |
-        Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
-        TTL. The `note` parameter becomes the check's output. RaftKV limits how often it stores updates that change
-        only the output. It stores the first such update immediately, and then at most one every five minutes.
+      description: Works like `PUT /v1/agent/check/pass/{check}`, but sets the status `critical`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/check"
@@ -3533,7 +3630,7 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -3541,10 +3638,10 @@ paths:
               $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -3571,16 +3668,20 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
         description: |
-          `Status` must be `passing`, `warning` or `critical`. `Output` is truncated to 4,096 bytes.
+          `Output` is truncated to 4,096 bytes.
         required: true
         content:
           application/json:
             schema:
               type: object
+              required: [Status]
+              properties:
+                Status: {$ref: "#/components/schemas/CheckStatus"}
+                Output: {type: string}
             example: {"Status": "passing", "Output": "ok"}
       responses:
         "200":
-          description: The operation succeeded. The response body is empty.
+          description: The response body is empty.
           headers:
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
@@ -3588,10 +3689,10 @@ paths:
               $ref: "#/components/headers/X-Raftkv-Source"
         "400":
           $ref: "#/components/responses/BadRegistration"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -3629,10 +3730,12 @@ paths:
             application/json:
               schema:
                 type: object
+                additionalProperties:
+                  $ref: "#/components/schemas/AgentService"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -3669,13 +3772,13 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/AgentService"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -3709,10 +3812,12 @@ paths:
             application/json:
               schema:
                 type: object
+                additionalProperties:
+                  $ref: "#/components/schemas/Check"
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -3724,9 +3829,8 @@ paths:
       operationId: agentHealthId
       summary: Read the health of a service instance by ID
       description: |
-        Reports the worst status among the checks of the instance and of the calling host. The HTTP status is 200
-        for passing, 429 for warning, and 503 for critical or maintenance mode. The `X-Consul-Reason` header
-        contains the name of the health status.
+        Reports the worst status among the checks of the instance and of the calling host. The `X-Consul-Reason`
+        header contains the name of that status.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/format"
@@ -3749,17 +3853,41 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
-          $ref: "#/components/responses/UnknownRegistration"
+          description: The host has no such instance.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "503":
           description: The service instance is critical or in maintenance mode.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "429":
-          $ref: "#/components/responses/Busy"
+          description: The service instance has a warning, or the node is busy.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "500":
           $ref: "#/components/responses/ReadFailed"
 
@@ -3768,9 +3896,7 @@ paths:
       tags: [agent]
       operationId: agentHealthName
       summary: Read the health of the calling host's instances of a service
-      description: |
-        Reports the worst status among the calling host's instances of the named service. The HTTP status is 200 for
-        passing, 429 for warning, and 503 for critical or maintenance mode.
+      description: Reports the worst status among the calling host's instances of the named service.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/format"
@@ -3793,17 +3919,49 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Nothing"
+                type: array
+                items:
+                  $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
-          $ref: "#/components/responses/UnknownRegistration"
+          description: The host has no such instance.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "503":
           description: At least one instance is critical or in maintenance mode.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "429":
-          $ref: "#/components/responses/Busy"
+          description: The worst status is a warning, or the node is busy.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AgentHealth"
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "500":
           $ref: "#/components/responses/ReadFailed"
 
@@ -3811,6 +3969,7 @@ paths:
     get:
       tags: [status]
       operationId: statusLeader
+      security: []
       summary: Read the leader's peer address
       description: |
         Returns the leader's peer address, as known to this node. If the node has no leader, the response is an empty
@@ -3831,8 +3990,8 @@ paths:
                   value: 127.0.0.1:8300
                 none:
                   value: ""
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -3840,6 +3999,7 @@ paths:
     get:
       tags: [status]
       operationId: statusPeers
+      security: []
       summary: List the peer addresses of all members
       description: The list includes the leader, the other voters and the learners.
       parameters:
@@ -3856,8 +4016,8 @@ paths:
                 items:
                   type: string
               example: ["127.0.0.1:8300", "127.0.0.2:8300", "127.0.0.3:8300"]
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -3865,6 +4025,7 @@ paths:
     get:
       tags: [status]
       operationId: statusNode
+      security: []
       summary: Read this node's status
       description: |
         RaftKV extension. Returns the node's own state and its view of the cluster. The node responds from memory
@@ -3881,8 +4042,8 @@ paths:
               schema:
                 $ref: "#/components/schemas/Node"
               example: {"node": "node1", "id": 5274108137266081, "cluster_id": "00112233445566778899aabbccddeeff", "datacenter": "dc1", "version": "0.2.0", "role": "follower", "term": 3, "tls": {"client": "off", "peer": "off", "client_certs": "off", "expires": ""}, "acl": {"enabled": true, "default_policy": "deny"}, "leader": "node2", "leader_id": 812236071938574, "leader_peer_address": "127.0.0.2:8300", "leader_contact_age_ms": 12, "commit_index": 41, "last_applied": 41, "last_index": 43, "durable_index": 43, "ready": true, "not_ready_reason": "", "alive": true, "not_alive_reason": "", "disk_nearly_full": false, "state_size": 4096, "max_state_size": 335544320, "max_state_size_member": "node3", "differs_at": 0, "feature_level": 1, "feature_level_max": 2}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -3890,6 +4051,7 @@ paths:
     get:
       tags: [status]
       operationId: statusStages
+      security: []
       summary: Read request timing statistics
       description: |
         RaftKV extension. Reports how long each stage of request processing took on this node, how large the batches
@@ -3909,8 +4071,8 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Stages"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -3932,8 +4094,10 @@ paths:
             text/plain; version=0.0.4; charset=utf-8:
               schema:
                 type: string
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -3959,10 +4123,18 @@ paths:
                 type: string
         "400":
           description: The log level is unknown.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           description: The node already has 16 monitors.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -3987,13 +4159,14 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                required: [Timestamp, Gauges, Points, Counters, Samples]
+                $ref: "#/components/schemas/Metrics"
             text/plain; version=0.0.4; charset=utf-8:
               schema:
                 type: string
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
@@ -4021,8 +4194,10 @@ paths:
                 items:
                   $ref: "#/components/schemas/Member"
               example: [{"id": 812236071938574, "name": "node2", "peer_address": "127.0.0.2:8300", "client_address": "127.0.0.2:8500", "role": "voter", "seen": true}, {"id": 5274108137266081, "name": "node1", "peer_address": "127.0.0.1:8300", "client_address": "127.0.0.1:8500", "role": "learner", "seen": true, "match_index": 81244, "last_index": 120310, "progress": "matching 81,244 of 120,310", "commit_index": 41, "last_applied": 41, "contact_age_ms": 12}]
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/OtherDatacenter"
     post:
@@ -4055,10 +4230,10 @@ paths:
           $ref: "#/components/responses/Changed"
         "400":
           $ref: "#/components/responses/BadChange"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownMember"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           $ref: "#/components/responses/ChangeRefused"
         "500":
@@ -4086,17 +4261,21 @@ paths:
         content:
           application/json:
             schema:
-              $ref: "#/components/schemas/Replacement"
+              anyOf:
+                - $ref: "#/components/schemas/Replacement"
+                - type: array
+                  items:
+                    $ref: "#/components/schemas/Replacement"
             example: {"old": "n3", "name": "n3", "peer_address": "10.0.0.3:8300"}
       responses:
         "200":
           $ref: "#/components/responses/Changed"
         "400":
           $ref: "#/components/responses/BadChange"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownMember"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           $ref: "#/components/responses/ChangeRefused"
         "500":
@@ -4131,10 +4310,10 @@ paths:
           $ref: "#/components/responses/Changed"
         "400":
           $ref: "#/components/responses/BadChange"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownMember"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           $ref: "#/components/responses/ChangeRefused"
         "500":
@@ -4170,10 +4349,10 @@ paths:
           $ref: "#/components/responses/Changed"
         "400":
           $ref: "#/components/responses/BadChange"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownMember"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           $ref: "#/components/responses/ChangeRefused"
         "500":
@@ -4197,10 +4376,10 @@ paths:
           $ref: "#/components/responses/Changed"
         "400":
           $ref: "#/components/responses/BadChange"
+        "403":
+          $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownMember"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
         "409":
           $ref: "#/components/responses/ChangeRefused"
         "500":
@@ -4225,10 +4404,12 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/RaftConfiguration"
               example: {"Servers": [{"ID": "64508096380874", "Node": "n1", "Address": "127.0.0.1:8300", "Leader": true, "ProtocolVersion": "3", "Voter": true, "LastIndex": 10}], "Index": 1}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/WriteFailed"
 
@@ -4252,9 +4433,14 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [Success]
+                properties:
+                  Success: {type: boolean}
               example: {"Success": true}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/WriteFailed"
 
@@ -4276,8 +4462,8 @@ paths:
           description: The member was removed. The response body is empty.
         "400":
           $ref: "#/components/responses/BadChange"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/WriteFailed"
 
@@ -4301,12 +4487,14 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/AutopilotConfiguration"
               example: {"CleanupDeadServers": false, "LastContactThreshold": "400ms", "MaxTrailingLogs": 0, "MinQuorum": 0, "ServerStabilizationTime": "0s", "RedundancyZoneTag": "", "DisableUpgradeMigration": false, "UpgradeVersionTag": "", "CreateIndex": 1, "ModifyIndex": 1}
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/OtherDatacenter"
     put:
       tags: [operator]
       operationId: operatorAutopilotConfigure
@@ -4325,7 +4513,7 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              $ref: "#/components/schemas/AutopilotConfiguration"
             example: {"CleanupDeadServers": false}
       responses:
         "200":
@@ -4336,7 +4524,6 @@ paths:
             application/json:
               schema:
                 type: boolean
-              example: true
         "400":
           description: The request would change the configuration, or its body is not a JSON object.
           headers:
@@ -4347,8 +4534,8 @@ paths:
               schema:
                 type: string
               example: 'The autopilot configuration cannot be changed: "CleanupDeadServers":false'
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "500":
           $ref: "#/components/responses/WriteFailed"
 
@@ -4370,17 +4557,18 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/AutopilotHealth"
               example: {"Healthy": true, "FailureTolerance": 0, "Servers": [{"ID": "64508096380874", "Name": "n1", "Address": "127.0.0.1:8300", "SerfStatus": "alive", "Version": "0.2.0", "Leader": true, "Voter": true, "LastContact": "0s", "LastTerm": 1, "LastIndex": 10, "Healthy": true, "StableSince": "2026-01-31T08:46:28Z"}]}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
-          description: At least one member is unhealthy. The response body has the same format as for status 200.
+          description: At least one member is unhealthy.
           content:
             application/json:
               schema:
-                type: object
-              example: {"Healthy": false, "FailureTolerance": 0, "Servers": [{"ID": "64508096380874", "Name": "n1", "Address": "127.0.0.1:8300", "SerfStatus": "alive", "Version": "0.2.0", "Leader": true, "Voter": true, "LastContact": "0s", "LastTerm": 1, "LastIndex": 10, "Healthy": true, "StableSince": "2026-01-31T08:46:28Z"}]}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+                $ref: "#/components/schemas/AutopilotHealth"
         "500":
           $ref: "#/components/responses/WriteFailed"
 
@@ -4402,17 +4590,18 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/AutopilotState"
               example: {"Healthy": true, "FailureTolerance": 0, "OptimisticFailureTolerance": 0, "Servers": {"64508096380874": {"ID": "64508096380874", "Name": "n1", "Address": "127.0.0.1:8300", "NodeStatus": "alive", "Version": "0.2.0", "LastContact": "0s", "LastTerm": 1, "LastIndex": 10, "Healthy": true, "StableSince": "2026-01-31T08:46:28Z", "ReadReplica": false, "Status": "leader", "Meta": null, "NodeType": "voter"}}, "Leader": "64508096380874", "Voters": ["64508096380874"]}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
-          description: At least one member is unhealthy. The response body has the same format as for status 200.
+          description: At least one member is unhealthy.
           content:
             application/json:
               schema:
-                type: object
-              example: {"Healthy": false}
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+                $ref: "#/components/schemas/AutopilotState"
         "500":
           $ref: "#/components/responses/WriteFailed"
 
@@ -4448,12 +4637,12 @@ paths:
           content:
             application/json:
               schema:
-                type: object
+                $ref: "#/components/schemas/Usage"
               example: {"Usage": {"dc1": {"Nodes": 4, "Services": 2, "ServiceInstances": 5}}, "Index": 9, "KnownLeader": true}
         "400":
           $ref: "#/components/responses/BadRead"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -4463,6 +4652,7 @@ paths:
     put:
       tags: [acl]
       operationId: aclBootstrap
+      security: []
       summary: Bootstrap the ACL system
       description: |
         Creates the first management token, which has all permissions. A second bootstrap request is rejected with
@@ -4561,7 +4751,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Token"
+                $ref: "#/components/schemas/ExpandedToken"
         "400":
           $ref: "#/components/responses/BadRead"
         "401":
@@ -5438,6 +5628,7 @@ paths:
     post:
       tags: [acl]
       operationId: aclLogin
+      security: []
       summary: Exchange a JWT for an ACL token
       description: |
         Verifies the JWT with an auth method, and creates a token with the permissions that the matching binding
@@ -5465,6 +5656,8 @@ paths:
                 Meta:
                   type: object
                   description: Strings to include in the token's description, at most 999 bytes as JSON.
+                  additionalProperties:
+                    type: string
       responses:
         "200":
           description: The new token, including its secret.
@@ -5605,9 +5798,11 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support this part of Consul's ACL API.
+          $ref: "#/components/responses/AclUnsupported"
+        "403":
+          $ref: "#/components/responses/Denied"
         "410":
-          description: The path belongs to Consul's legacy ACL system, which is not supported.
+          $ref: "#/components/responses/AclLegacy"
         "401":
           $ref: "#/components/responses/AclDisabled"
     put:
@@ -5618,9 +5813,11 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support this part of Consul's ACL API.
+          $ref: "#/components/responses/AclUnsupported"
+        "403":
+          $ref: "#/components/responses/Denied"
         "410":
-          description: The path belongs to Consul's legacy ACL system, which is not supported.
+          $ref: "#/components/responses/AclLegacy"
         "401":
           $ref: "#/components/responses/AclDisabled"
     post:
@@ -5631,9 +5828,11 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support this part of Consul's ACL API.
+          $ref: "#/components/responses/AclUnsupported"
+        "403":
+          $ref: "#/components/responses/Denied"
         "410":
-          description: The path belongs to Consul's legacy ACL system, which is not supported.
+          $ref: "#/components/responses/AclLegacy"
         "401":
           $ref: "#/components/responses/AclDisabled"
     delete:
@@ -5644,9 +5843,11 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support this part of Consul's ACL API.
+          $ref: "#/components/responses/AclUnsupported"
+        "403":
+          $ref: "#/components/responses/Denied"
         "410":
-          description: The path belongs to Consul's legacy ACL system, which is not supported.
+          $ref: "#/components/responses/AclLegacy"
         "401":
           $ref: "#/components/responses/AclDisabled"
 
@@ -5659,14 +5860,17 @@ paths:
         - $ref: "#/components/parameters/path"
       responses:
         "400":
-          description: RaftKV does not support this part of Consul's ACL API.
+          $ref: "#/components/responses/AclUnsupported"
         "401":
           $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
 
   /healthz:
     get:
       tags: [health]
       operationId: healthz
+      security: []
       summary: Check liveness
       description: |
         RaftKV extension. Returns status 503 if one of the node's event loops has stalled for longer than its time
@@ -5679,8 +5883,8 @@ paths:
               schema:
                 type: string
               example: ok
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "503":
           description: An event loop has stalled. The response body names the stalled event loop.
           content:
@@ -5693,6 +5897,7 @@ paths:
     get:
       tags: [health]
       operationId: readyz
+      security: []
       summary: Check readiness
       description: |
         RaftKV extension. Reports whether the node can serve a linearizable read now. While this operation returns
@@ -5705,8 +5910,8 @@ paths:
               schema:
                 type: string
               example: ready
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
         "503":
           description: The node is not ready. The response body gives the reason.
           content:
@@ -5719,6 +5924,7 @@ paths:
     get:
       tags: [other]
       operationId: ui
+      security: []
       summary: Load the web UI
       description: |
         Serves the [web UI](docs/guides/web-ui.md) at `/ui/` and its static files. The files contain no cluster
@@ -5728,19 +5934,29 @@ paths:
       responses:
         "200":
           description: The requested file, with `ETag` and `Content-Security-Policy` headers.
+          content:
+            "*/*":
+              schema:
+                type: string
+                format: binary
         "301":
           description: A request for `/ui` is redirected to `/ui/`.
         "304":
           description: The file's `ETag` matches the `If-None-Match` header.
+        "400":
+          $ref: "#/components/responses/BadRead"
         "404":
           description: The file does not exist.
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
 
   /:
     get:
       tags: [other]
       operationId: root
+      security: []
       summary: Identify the server
       description: Returns a short text with status 200, for monitoring tools that poll the root path.
       responses:
@@ -5751,18 +5967,27 @@ paths:
               schema:
                 type: string
               example: "RaftKV 0.2.0\n"
-        "405":
-          $ref: "#/components/responses/MethodNotAllowed"
+        "400":
+          $ref: "#/components/responses/BadRead"
 
 components:
+  securitySchemes:
+    ConsulToken:
+      type: apiKey
+      in: header
+      name: X-Consul-Token
+      description: The secret of an ACL token.
+    BearerToken:
+      type: http
+      scheme: bearer
+      description: The secret of an ACL token. `X-Consul-Token` takes precedence.
+
   parameters:
     Idempotency-Key:
       name: Idempotency-Key
       in: header
       description: |
-        RaftKV extension. An idempotency key of 1 to 128 printable characters without whitespace. The cluster
-        applies the write only once, and a retry with the same idempotency key on any node receives the original
-        response.
+        RaftKV extension. An [idempotency key](#idempotency-keys) of 1 to 128 printable characters without whitespace.
       schema:
         type: string
         minLength: 1
@@ -5804,6 +6029,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     node:
       name: node
       in: query
@@ -5932,6 +6158,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     prefix:
       name: prefix
       in: path
@@ -6119,8 +6346,7 @@ components:
       name: passing
       in: query
       description: |
-        Returns only the instances whose checks are all passing, including the checks of their catalog node. The
-        values `0` and `false` disable this filter.
+        Returns only the instances whose checks are all passing, including the checks of their catalog node.
       allowEmptyValue: true
       schema:
         type: boolean
@@ -6150,6 +6376,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     skip-erased:
       name: skip-erased
       in: query
@@ -6159,6 +6386,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     restores:
       name: restores
       in: query
@@ -6167,6 +6395,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     at:
       name: at
       in: query
@@ -6180,8 +6409,7 @@ components:
     to:
       name: to
       in: query
-      required: true
-      description: The log index or RFC 3339 time to revert to. The same rules apply as for `at`.
+      description: The log index or RFC 3339 time to revert to. The rules for `at` apply. Only a batch may omit it.
       schema:
         type: string
       example: "40"
@@ -6220,6 +6448,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     member:
       name: member
       in: path
@@ -6256,6 +6485,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     recurse:
       name: recurse
       in: query
@@ -6265,6 +6495,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     keys:
       name: keys
       in: query
@@ -6272,6 +6503,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     separator:
       name: separator
       in: query
@@ -6372,6 +6604,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     consistent:
       name: consistent
       in: query
@@ -6381,6 +6614,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     leader:
       name: leader
       in: query
@@ -6389,6 +6623,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     cached:
       name: cached
       in: query
@@ -6398,6 +6633,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     max_stale:
       name: max_stale
       in: query
@@ -6442,6 +6678,7 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+        enum: [true]
     dc:
       name: dc
       in: query
@@ -6575,9 +6812,7 @@ components:
         type: string
         enum: [sandbox]
     X-Raftkv-Outcome:
-      description: |
-        The outcome of a failed write. The value `not-done` means that the write never entered the Raft log and is
-        safe to retry. The value `unknown` means that the write may still be committed.
+      description: The [outcome of a failed write](#consistency-and-failed-writes).
       schema:
         type: string
         enum: [not-done, unknown]
@@ -6586,11 +6821,6 @@ components:
       schema:
         type: integer
       example: 1
-    Allow:
-      description: The HTTP methods that the path supports, separated by commas without spaces.
-      schema:
-        type: string
-      example: OPTIONS,GET,PUT,DELETE
 
   responses:
     Changed:
@@ -6837,18 +7067,6 @@ components:
           schema:
             type: string
           example: "Request body(524289 bytes) too large, max size: 524288 bytes. Value exceeds 524288 byte limit"
-    MethodNotAllowed:
-      description: The path does not support the request's HTTP method.
-      headers:
-        Allow:
-          $ref: "#/components/headers/Allow"
-        X-Raftkv-Outcome:
-          $ref: "#/components/headers/X-Raftkv-Outcome"
-      content:
-        text/plain; charset=utf-8:
-          schema:
-            type: string
-          example: method POST not allowed
     HistoryDisabled:
       description: Key history is disabled.
       content:
@@ -6890,6 +7108,9 @@ components:
           schema:
             $ref: "#/components/schemas/Violation"
           example: {"Key": "app/web", "Line": 1, "Column": 10, "Path": "/port", "Rule": "type", "Message": "expected integer, found string", "Prefix": "app/"}
+        text/plain; charset=utf-8:
+          schema:
+            type: string
     TokenReused:
       description: The idempotency key was already used for a different request. Nothing was changed.
       headers:
@@ -7009,6 +7230,18 @@ components:
           schema:
             type: string
           example: ACL support disabled
+    AclUnsupported:
+      description: RaftKV does not support this part of Consul's ACL API.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+    AclLegacy:
+      description: The path belongs to Consul's legacy ACL system, which is not supported.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
 
   schemas:
     Violation:
@@ -7036,6 +7269,8 @@ components:
         Prefix:
           type: string
           description: The prefix of the schema.
+        KeyBytes: {type: string, format: byte}
+        PrefixBytes: {type: string, format: byte}
     SchemaReport:
       type: object
       description: One page of a report on stored keys.
@@ -7073,64 +7308,37 @@ components:
           type: string
           description: The UUID to use as the secret of the management token. By default, a random UUID is generated.
     Token:
-      type: object
-      properties:
-        AccessorID:
-          type: string
-        SecretID:
-          type: string
-          description: |
-            The secret of the token, which is a UUID. With `keep-id`, it can be any string of up to 512 bytes. The
-            secret is returned only when the token is created; later responses contain `<hidden>`.
-        Description:
-          type: string
-        Policies:
-          type: array
-          items:
-            type: object
-          description: |
-            The policies of the token, each identified by `ID` or `Name`. A token can have at most 32 policies.
-        Roles:
-          type: array
-          items:
-            type: object
-          description: The roles of the token, each identified by `ID` or `Name`. A token can have at most 32 roles.
-        ServiceIdentities:
-          type: array
-          items:
-            type: object
-          description: Service identities, each with `ServiceName` and optional `Datacenters`.
-        NodeIdentities:
-          type: array
-          items:
-            type: object
-          description: Node identities, each with `NodeName` and `Datacenter`.
-        TemplatedPolicies:
-          type: array
-          items:
-            type: object
-          description: |
-            Each has a `TemplateName` and optional `Datacenters`. `builtin/service` and `builtin/node` also need
-            `TemplateVariables` with a `name`. `builtin/dns`, `builtin/nomad-client` and `builtin/nomad-server` do not.
-        AuthMethod:
-          type: string
-          description: The auth method that created the token. A request can set this field only with `keep-id`.
-        Local:
-          type: boolean
-        ExpirationTTL:
-          type: string
-          description: The lifetime of the token as a duration. This field is used only when the token is created.
-        ExpirationTime:
-          type: string
-          description: The time at which the token expires, in RFC 3339 format.
-        CreateTime:
-          type: string
-        Hash:
-          type: string
-        CreateIndex:
-          type: integer
-        ModifyIndex:
-          type: integer
+      allOf:
+        - $ref: "#/components/schemas/Grants"
+        - type: object
+          properties:
+            AccessorID: {type: string}
+            SecretID:
+              type: string
+              description: |
+                The secret of the token, which is a UUID. With `keep-id`, it can be any string of up to 512 bytes. The
+                secret is returned only when the token is created; later responses contain `<hidden>`.
+            Description: {type: string}
+            Roles:
+              type: array
+              items:
+                $ref: "#/components/schemas/Link"
+              description: At most 32 roles.
+            AuthMethod:
+              type: string
+              description: The auth method that created the token. A request can set this field only with `keep-id`.
+            Local: {type: boolean}
+            ExpirationTTL:
+              type: string
+              description: |
+                The lifetime of the token as a duration. This field is used only when the token is created.
+            ExpirationTime:
+              type: string
+              description: The time at which the token expires, in RFC 3339 format.
+            CreateTime: {type: string}
+            Hash: {type: string}
+            CreateIndex: {type: integer}
+            ModifyIndex: {type: integer}
     AuthMethod:
       type: object
       properties:
@@ -7150,11 +7358,22 @@ components:
           type: string
           description: Either `local` (the default) or `global`. It only determines the `Local` field of the tokens.
         Config:
-          type: object
           description: |
-            Has either `JWTValidationPubKeys`, or `JWKSURL` and an optional `JWKSCACert`. The other fields are
-            `JWTSupportedAlgs`, `BoundIssuer`, `BoundAudiences`, `ClaimMappings`, `ListClaimMappings`,
-            `ClockSkewLeeway`, `ExpirationLeeway` and `NotBeforeLeeway`. Any other field is rejected.
+            Has either `JWTValidationPubKeys`, or `JWKSURL` and an optional `JWKSCACert`. An unknown field is
+            rejected.
+          type: object
+          properties:
+            JWTValidationPubKeys: {type: array, items: {type: string}}
+            JWKSURL: {type: string}
+            JWKSCACert: {type: string}
+            JWTSupportedAlgs: {type: array, items: {type: string}}
+            BoundIssuer: {type: string}
+            BoundAudiences: {type: array, items: {type: string}}
+            ClaimMappings: {type: object, additionalProperties: {type: string}}
+            ListClaimMappings: {type: object, additionalProperties: {type: string}}
+            ClockSkewLeeway: {anyOf: [{type: string}, {type: integer}]}
+            ExpirationLeeway: {anyOf: [{type: string}, {type: integer}]}
+            NotBeforeLeeway: {anyOf: [{type: string}, {type: integer}]}
         CreateIndex:
           type: integer
         ModifyIndex:
@@ -7183,42 +7402,16 @@ components:
         ModifyIndex:
           type: integer
     Role:
-      type: object
-      properties:
-        ID:
-          type: string
-        Name:
-          type: string
-        Description:
-          type: string
-        Policies:
-          type: array
-          items:
-            type: object
-          description: The policies of the role, each identified by `ID` or `Name`. A role can have at most 32.
-        ServiceIdentities:
-          type: array
-          items:
-            type: object
-          description: Service identities, each with `ServiceName` and optional `Datacenters`.
-        NodeIdentities:
-          type: array
-          items:
-            type: object
-          description: Node identities, each with `NodeName` and `Datacenter`.
-        TemplatedPolicies:
-          type: array
-          items:
-            type: object
-          description: |
-            Each has a `TemplateName` and optional `Datacenters`. `builtin/service` and `builtin/node` also need
-            `TemplateVariables` with a `name`. `builtin/dns`, `builtin/nomad-client` and `builtin/nomad-server` do not.
-        Hash:
-          type: string
-        CreateIndex:
-          type: integer
-        ModifyIndex:
-          type: integer
+      allOf:
+        - $ref: "#/components/schemas/Grants"
+        - type: object
+          properties:
+            ID: {type: string}
+            Name: {type: string}
+            Description: {type: string}
+            Hash: {type: string}
+            CreateIndex: {type: integer}
+            ModifyIndex: {type: integer}
     Policy:
       type: object
       properties:
@@ -7243,50 +7436,49 @@ components:
         ModifyIndex:
           type: integer
     CatalogNode:
+      description: A catalog node and its service instances, keyed by ID.
       type: object
+      required: [Node, Services]
+      properties:
+        Node: {$ref: "#/components/schemas/NodeEntry"}
+        Services: {type: object, additionalProperties: {$ref: "#/components/schemas/ServiceEntry"}}
       nullable: true
-      description: |
-        A catalog node and its service instances. `Node` has the same fields as an item of `GET /v1/catalog/nodes`.
-        `Services` maps each instance ID to an object with the fields `ID`, `Service`, `Tags`, `Address`,
-        `TaggedAddresses`, `Meta`, `Port`, `Weights`, `EnableTagOverride`, `Proxy`, `Connect`, `CreateIndex` and
-        `ModifyIndex`. For the built-in `consul` service, `Port` is the member's peer port.
     CatalogNodeServices:
       type: object
-      description: |
-        The same data as `CatalogNode`, except that `Services` is an array. `Node` is `null` if the catalog node
-        does not exist.
+      required: [Node, Services]
+      properties:
+        Node: {type: object, nullable: true, allOf: [{$ref: "#/components/schemas/NodeEntry"}]}
+        Services: {type: array, items: {$ref: "#/components/schemas/ServiceEntry"}, nullable: true}
     CatalogNodes:
       type: array
       items:
-        type: object
-        required: [ID, Node, Address, Datacenter, TaggedAddresses, Meta, CreateIndex, ModifyIndex]
+        $ref: "#/components/schemas/NodeEntry"
       example: [{"ID": "5100649156495881", "Node": "n1", "Address": "10.0.0.1", "Datacenter": "dc1", "TaggedAddresses": {"lan": "10.0.0.1", "wan": "10.0.0.1", "lan_ipv4": "10.0.0.1", "wan_ipv4": "10.0.0.1"}, "Meta": {}, "CreateIndex": 3, "ModifyIndex": 3}]
     CatalogServices:
       type: object
       example: {"consul": []}
+      additionalProperties:
+        type: array
+        items:
+          type: string
     CatalogInstances:
       type: array
-      description: |
-        Each item combines the fields of a service instance and its catalog node. The fields that describe the
-        instance have names that start with `Service`.
       items:
-        type: object
+        $ref: "#/components/schemas/CatalogInstance"
     Checks:
       type: array
       items:
-        type: object
-        required: [Node, CheckID, Name, Status, Output, CreateIndex, ModifyIndex]
+        $ref: "#/components/schemas/Check"
       example: [{"Node": "n1", "CheckID": "serfHealth", "Name": "Serf Health Status", "Status": "passing", "Notes": "", "Output": "Agent alive and reachable", "ServiceID": "", "ServiceName": "", "ServiceTags": [], "Type": "", "Interval": "", "Timeout": "", "ExposedPort": 0, "Definition": {}, "CreateIndex": 3, "ModifyIndex": 3}]
     HealthInstances:
       type: array
       items:
-        type: object
-        required: [Node, Service, Checks]
+        $ref: "#/components/schemas/HealthInstance"
     Nothing:
-      description: An array of items of any type.
       type: array
-      items: {}
-      example: []
+      maxItems: 0
+      items:
+        type: object
     Versions:
       type: array
       items:
@@ -7609,8 +7801,10 @@ components:
           items:
             type: object
             properties:
-              KV:
-                $ref: "#/components/schemas/Entry"
+              KV: {$ref: "#/components/schemas/Entry"}
+              Node: {$ref: "#/components/schemas/NodeEntry"}
+              Service: {$ref: "#/components/schemas/ServiceEntry"}
+              Check: {$ref: "#/components/schemas/Check"}
         Errors:
           type: array
           nullable: true
@@ -7933,3 +8127,638 @@ components:
           type: integer
           nullable: true
           description: The number of milliseconds since the member last responded to the leader.
+    CheckStatus:
+      type: string
+      enum: [passing, warning, critical]
+    Weights:
+      type: object
+      properties:
+        Passing: {type: integer}
+        Warning: {type: integer}
+    ServiceAddresses:
+      type: object
+      additionalProperties:
+        type: object
+        required: [Address, Port]
+        properties:
+          Address: {type: string}
+          Port: {type: integer}
+    Connect:
+      type: object
+      properties:
+        Native: {type: boolean}
+    Proxy:
+      description: All fields are empty, because RaftKV has no service mesh.
+      type: object
+      required: [Mode, MeshGateway, Expose]
+      properties:
+        Mode: {type: string}
+        MeshGateway: {type: object}
+        Expose: {type: object}
+    NodeEntry:
+      description: A catalog node.
+      type: object
+      required: [ID, Node, Address, Datacenter, TaggedAddresses, Meta, CreateIndex, ModifyIndex]
+      properties:
+        ID: {type: string}
+        Node: {type: string}
+        Address: {type: string}
+        Datacenter: {type: string}
+        TaggedAddresses: {type: object, additionalProperties: {type: string}}
+        Meta: {type: object, additionalProperties: {type: string}}
+        CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    Service:
+      description: A service instance. For the built-in `consul` service, `Port` is the member's peer port.
+      type: object
+      required: [ID, Service, Tags, Address, Port, Meta, Weights, EnableTagOverride]
+      properties:
+        ID: {type: string}
+        Service: {type: string}
+        Kind: {type: string}
+        Tags: {type: array, items: {type: string}}
+        Address: {type: string}
+        Port: {type: integer}
+        SocketPath: {type: string}
+        TaggedAddresses: {$ref: "#/components/schemas/ServiceAddresses"}
+        Meta: {type: object, additionalProperties: {type: string}}
+        Weights: {$ref: "#/components/schemas/Weights"}
+        EnableTagOverride: {type: boolean}
+        Connect: {$ref: "#/components/schemas/Connect"}
+    ServiceEntry:
+      allOf:
+        - $ref: "#/components/schemas/Service"
+        - type: object
+          required: [Proxy, PeerName, CreateIndex, ModifyIndex]
+          properties:
+            Proxy: {$ref: "#/components/schemas/Proxy"}
+            PeerName: {type: string}
+            CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+            ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    AgentService:
+      allOf:
+        - $ref: "#/components/schemas/Service"
+        - type: object
+          required: [Datacenter]
+          properties:
+            Datacenter: {type: string}
+            ContentHash: {type: string}
+    CheckDefinition:
+      description: |
+        The target and schedule of a [health check](docs/guides/health-checks.md). Responses give `TTL` in
+        nanoseconds.
+      type: object
+      properties:
+        TTL: {anyOf: [{$ref: "#/components/schemas/Duration"}, {type: integer}]}
+        Interval: {$ref: "#/components/schemas/Duration"}
+        Timeout: {$ref: "#/components/schemas/Duration"}
+        DeregisterCriticalServiceAfter: {$ref: "#/components/schemas/Duration"}
+        HTTP: {type: string}
+        Method: {type: string}
+        Header: {type: object, additionalProperties: {type: array, items: {type: string}}}
+        Body: {type: string}
+        DisableRedirects: {type: boolean}
+        TCP: {type: string}
+        TCPUseTLS: {type: boolean}
+        GRPC: {type: string}
+        GRPCUseTLS: {type: boolean}
+        TLSServerName: {type: string}
+        TLSSkipVerify: {type: boolean}
+        AliasNode: {type: string}
+        AliasService: {type: string}
+        SuccessBeforePassing: {type: integer}
+        FailuresBeforeWarning: {type: integer}
+        FailuresBeforeCritical: {type: integer}
+        OutputMaxSize: {type: integer}
+        UDP: {type: string}
+        H2PING: {type: string}
+        H2PingUseTLS: {type: boolean}
+        OSService: {type: string}
+        ScriptArgs: {type: array, items: {type: string}}
+        DockerContainerID: {type: string}
+        Shell: {type: string}
+    Check:
+      description: A health check. `Definition` is empty if the check was registered under `/v1/agent`.
+      type: object
+      required: [Node, CheckID, Name, Status, Notes, Output, ServiceID, ServiceName, ServiceTags, Type, Interval, Timeout, ExposedPort, Definition, CreateIndex, ModifyIndex]
+      properties:
+        Node: {type: string}
+        CheckID: {type: string}
+        Name: {type: string}
+        Status: {$ref: "#/components/schemas/CheckStatus"}
+        Notes: {type: string}
+        Output: {type: string}
+        ServiceID: {type: string}
+        ServiceName: {type: string}
+        ServiceTags: {type: array, items: {type: string}}
+        Type: {type: string}
+        Interval: {type: string}
+        Timeout: {type: string}
+        ExposedPort: {type: integer}
+        Definition: {$ref: "#/components/schemas/CheckDefinition"}
+        CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    CatalogInstance:
+      description: A service instance, whose fields start with `Service`, and its catalog node.
+      type: object
+      required: [ID, Node, Address, Datacenter, TaggedAddresses, NodeMeta, ServiceKind, ServiceID, ServiceName, ServiceTags, ServiceAddress, ServiceTaggedAddresses, ServiceWeights, ServiceMeta, ServicePort, ServiceSocketPath, ServiceEnableTagOverride, ServiceProxy, ServiceConnect, ServiceLocality, CreateIndex, ModifyIndex]
+      properties:
+        ID: {type: string}
+        Node: {type: string}
+        Address: {type: string}
+        Datacenter: {type: string}
+        TaggedAddresses: {type: object, additionalProperties: {type: string}}
+        NodeMeta: {type: object, additionalProperties: {type: string}}
+        ServiceKind: {type: string}
+        ServiceID: {type: string}
+        ServiceName: {type: string}
+        ServiceTags: {type: array, items: {type: string}}
+        ServiceAddress: {type: string}
+        ServiceTaggedAddresses: {$ref: "#/components/schemas/ServiceAddresses"}
+        ServiceWeights: {$ref: "#/components/schemas/Weights"}
+        ServiceMeta: {type: object, additionalProperties: {type: string}}
+        ServicePort: {type: integer}
+        ServiceSocketPath: {type: string}
+        ServiceEnableTagOverride: {type: boolean}
+        ServiceProxy: {$ref: "#/components/schemas/Proxy"}
+        ServiceConnect: {$ref: "#/components/schemas/Connect"}
+        ServiceLocality: {type: object, nullable: true}
+        CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    HealthInstance:
+      type: object
+      required: [Node, Service, Checks]
+      properties:
+        Node: {$ref: "#/components/schemas/NodeEntry"}
+        Service: {$ref: "#/components/schemas/ServiceEntry"}
+        Checks: {$ref: "#/components/schemas/Checks"}
+    AgentHealth:
+      type: object
+      required: [AggregatedStatus, Service, Checks]
+      properties:
+        AggregatedStatus: {type: string, enum: [passing, warning, critical, maintenance]}
+        Service: {type: object, nullable: true, allOf: [{$ref: "#/components/schemas/AgentService"}]}
+        Checks: {type: array, items: {$ref: "#/components/schemas/Check"}, nullable: true}
+    ServiceSettings:
+      type: object
+      properties:
+        ID:
+          type: string
+          description: The default is the service name.
+        Kind: {type: string}
+        Tags: {type: array, items: {type: string}}
+        Address: {type: string}
+        Port: {type: integer}
+        SocketPath: {type: string}
+        TaggedAddresses: {$ref: "#/components/schemas/ServiceAddresses"}
+        Meta: {type: object, additionalProperties: {type: string}}
+        Weights: {$ref: "#/components/schemas/Weights"}
+        EnableTagOverride: {type: boolean}
+    CheckSettings:
+      type: object
+      properties:
+        CheckID: {type: string}
+        Name: {type: string}
+        Status: {$ref: "#/components/schemas/CheckStatus"}
+        Notes: {type: string}
+        Output: {type: string}
+        ServiceID: {type: string}
+    AgentCheck:
+      allOf:
+        - $ref: "#/components/schemas/CheckSettings"
+        - $ref: "#/components/schemas/CheckDefinition"
+    CheckedService:
+      allOf:
+        - $ref: "#/components/schemas/ServiceSettings"
+        - type: object
+          properties:
+            Check: {$ref: "#/components/schemas/AgentCheck"}
+            Checks: {type: array, items: {$ref: "#/components/schemas/AgentCheck"}}
+    ServiceRegistration:
+      allOf:
+        - $ref: "#/components/schemas/CheckedService"
+        - type: object
+          required: [Name]
+          properties:
+            Name: {type: string}
+            Connect:
+              type: object
+              properties:
+                Native: {type: boolean}
+                SidecarService: {$ref: "#/components/schemas/CheckedService"}
+    CatalogServiceSettings:
+      allOf:
+        - $ref: "#/components/schemas/ServiceSettings"
+        - type: object
+          properties:
+            Service: {type: string}
+            Connect: {$ref: "#/components/schemas/Connect"}
+            ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    CatalogCheckSettings:
+      allOf:
+        - $ref: "#/components/schemas/CheckSettings"
+        - type: object
+          properties:
+            Node: {type: string}
+            Definition: {$ref: "#/components/schemas/CheckDefinition"}
+            ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    NodeSettings:
+      type: object
+      properties:
+        Node: {type: string}
+        ID: {type: string}
+        Address: {type: string}
+        Datacenter: {type: string}
+        TaggedAddresses: {type: object, additionalProperties: {type: string}}
+        NodeMeta: {type: object, additionalProperties: {type: string}}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    CatalogRegistration:
+      allOf:
+        - $ref: "#/components/schemas/NodeSettings"
+        - type: object
+          properties:
+            SkipNodeUpdate: {type: boolean}
+            Service: {$ref: "#/components/schemas/CatalogServiceSettings"}
+            Check: {$ref: "#/components/schemas/CatalogCheckSettings"}
+            Checks: {type: array, items: {$ref: "#/components/schemas/CatalogCheckSettings"}}
+    CatalogVerb:
+      type: string
+      enum: [get, set, cas, delete, delete-cas]
+    TxnOperation:
+      description: An operation has exactly one of `KV`, `Node`, `Service` and `Check`.
+      type: object
+      properties:
+        KV:
+          type: object
+          required: [Verb]
+          properties:
+            Verb:
+              type: string
+              enum: [set, cas, lock, unlock, get, get-or-empty, get-tree, check-index, check-session, check-not-exists, delete, delete-tree, delete-cas]
+            Key: {type: string}
+            KeyBytes: {type: string, format: byte}
+            Value: {type: string, format: byte}
+            Flags: {$ref: "#/components/schemas/Unsigned"}
+            Index: {$ref: "#/components/schemas/Unsigned"}
+            Session: {type: string}
+        Node:
+          type: object
+          required: [Verb, Node]
+          properties:
+            Verb: {$ref: "#/components/schemas/CatalogVerb"}
+            Node: {$ref: "#/components/schemas/NodeSettings"}
+        Service:
+          type: object
+          required: [Verb, Node, Service]
+          properties:
+            Verb: {$ref: "#/components/schemas/CatalogVerb"}
+            Node: {type: string}
+            Service: {$ref: "#/components/schemas/CatalogServiceSettings"}
+        Check:
+          type: object
+          required: [Verb, Check]
+          properties:
+            Verb: {$ref: "#/components/schemas/CatalogVerb"}
+            Check: {$ref: "#/components/schemas/CatalogCheckSettings"}
+    Created:
+      type: object
+      required: [ID]
+      properties:
+        ID: {type: string}
+    StoredSchema:
+      type: object
+      required: [Prefix, Format]
+      properties:
+        Prefix: {type: string}
+        PrefixBytes: {type: string, format: byte}
+        Format: {type: string, enum: [json, yaml]}
+        Schema: {type: string}
+        CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    AgentMember:
+      type: object
+      required: [Name, Addr, Port, Tags, Status, ProtocolMin, ProtocolMax, ProtocolCur, DelegateMin, DelegateMax, DelegateCur]
+      properties:
+        Name: {type: string}
+        Addr: {type: string}
+        Port: {type: integer}
+        Tags: {type: object, additionalProperties: {type: string}}
+        Status: {type: integer}
+        ProtocolMin: {type: integer}
+        ProtocolMax: {type: integer}
+        ProtocolCur: {type: integer}
+        DelegateMin: {type: integer}
+        DelegateMax: {type: integer}
+        DelegateCur: {type: integer}
+    AgentSelf:
+      type: object
+      required: [Config, Coord, DebugConfig, Member, Meta, Stats]
+      properties:
+        Config:
+          type: object
+          required: [Datacenter, PrimaryDatacenter, NodeName, NodeID, Revision, Server, Version, RaftKVVersion, BuildDate, SessionTTLMin]
+          properties:
+            Datacenter: {type: string}
+            PrimaryDatacenter: {type: string}
+            NodeName: {type: string}
+            NodeID: {type: string}
+            Revision: {type: string}
+            Server: {type: boolean}
+            Version: {type: string}
+            RaftKVVersion: {type: string}
+            BuildDate: {type: string}
+            SessionTTLMin: {type: integer}
+        Coord: {type: object, nullable: true}
+        DebugConfig:
+          type: object
+          required: [ACLsEnabled, ConnectEnabled, DNSAddrs, DNSDomain, DNSPort, Datacenter, EnableDebug, GRPCPort, GRPCTLSPort]
+          properties:
+            ACLsEnabled: {type: boolean}
+            ConnectEnabled: {type: boolean}
+            DNSAddrs: {type: array, items: {type: string}}
+            DNSDomain: {type: string}
+            DNSPort: {type: integer}
+            Datacenter: {type: string}
+            EnableDebug: {type: boolean}
+            GRPCPort: {type: integer}
+            GRPCTLSPort: {type: integer}
+        Member: {$ref: "#/components/schemas/AgentMember"}
+        Meta: {type: object, additionalProperties: {type: string}}
+        Stats: {type: object, additionalProperties: {type: object, additionalProperties: {type: string}}}
+    Metric:
+      type: object
+      required: [Name, Labels, Count, Rate, Sum, Min, Max, Mean, Stddev]
+      properties:
+        Name: {type: string}
+        Labels: {type: object, additionalProperties: {type: string}}
+        Count: {type: number}
+        Rate: {type: number}
+        Sum: {type: number}
+        Min: {type: number}
+        Max: {type: number}
+        Mean: {type: number}
+        Stddev: {type: number}
+    Metrics:
+      type: object
+      required: [Timestamp, Gauges, Points, Counters, Samples]
+      properties:
+        Timestamp: {type: string}
+        Gauges:
+          type: array
+          items:
+            type: object
+            required: [Name, Value, Labels]
+            properties:
+              Name: {type: string}
+              Value: {type: number}
+              Labels: {type: object, additionalProperties: {type: string}}
+        Points: {$ref: "#/components/schemas/Nothing"}
+        Counters: {type: array, items: {$ref: "#/components/schemas/Metric"}}
+        Samples: {type: array, items: {$ref: "#/components/schemas/Metric"}}
+    RaftConfiguration:
+      type: object
+      required: [Servers, Index]
+      properties:
+        Servers:
+          type: array
+          items:
+            type: object
+            required: [ID, Node, Address, Leader, ProtocolVersion, Voter]
+            properties:
+              ID: {type: string}
+              Node: {type: string}
+              Address: {type: string}
+              Leader: {type: boolean}
+              ProtocolVersion: {type: string}
+              Voter: {type: boolean}
+              LastIndex: {$ref: "#/components/schemas/Unsigned"}
+        Index: {$ref: "#/components/schemas/Unsigned"}
+    AutopilotConfiguration:
+      type: object
+      properties:
+        CleanupDeadServers: {type: boolean}
+        LastContactThreshold: {type: string}
+        MaxTrailingLogs: {type: integer}
+        MinQuorum: {type: integer}
+        ServerStabilizationTime: {type: string}
+        RedundancyZoneTag: {type: string}
+        DisableUpgradeMigration: {type: boolean}
+        UpgradeVersionTag: {type: string}
+        CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    ServerHealth:
+      type: object
+      required: [ID, Name, Address, Version, LastContact, LastTerm, LastIndex, Healthy, StableSince]
+      properties:
+        ID: {type: string}
+        Name: {type: string}
+        Address: {type: string}
+        Version: {type: string}
+        LastContact: {type: string}
+        LastTerm: {$ref: "#/components/schemas/Unsigned"}
+        LastIndex: {$ref: "#/components/schemas/Unsigned"}
+        Healthy: {type: boolean}
+        StableSince: {type: string}
+    AutopilotHealth:
+      type: object
+      required: [Healthy, FailureTolerance, Servers]
+      properties:
+        Healthy: {type: boolean}
+        FailureTolerance: {type: integer}
+        Servers:
+          type: array
+          items:
+            allOf:
+              - $ref: "#/components/schemas/ServerHealth"
+              - type: object
+                required: [SerfStatus, Leader, Voter]
+                properties:
+                  SerfStatus: {type: string}
+                  Leader: {type: boolean}
+                  Voter: {type: boolean}
+    AutopilotState:
+      type: object
+      required: [Healthy, FailureTolerance, OptimisticFailureTolerance, Leader, Voters, Servers]
+      properties:
+        Healthy: {type: boolean}
+        FailureTolerance: {type: integer}
+        OptimisticFailureTolerance: {type: integer}
+        Leader: {type: string}
+        Voters: {type: array, items: {type: string}}
+        Servers:
+          type: object
+          additionalProperties:
+            allOf:
+              - $ref: "#/components/schemas/ServerHealth"
+              - type: object
+                required: [NodeStatus, ReadReplica, Status, Meta, NodeType]
+                properties:
+                  NodeStatus: {type: string}
+                  ReadReplica: {type: boolean}
+                  Status: {type: string}
+                  Meta: {type: object, nullable: true}
+                  NodeType: {type: string}
+    Usage:
+      type: object
+      required: [Usage, Index, KnownLeader]
+      properties:
+        Usage:
+          type: object
+          additionalProperties:
+            type: object
+            required: [Nodes, Services, ServiceInstances]
+            properties:
+              Nodes: {type: integer}
+              Services: {type: integer}
+              ServiceInstances: {type: integer}
+        Index: {$ref: "#/components/schemas/Unsigned"}
+        KnownLeader: {type: boolean}
+    UserEvent:
+      type: object
+      required: [ID, Name, Payload, NodeFilter, ServiceFilter, TagFilter, Version, LTime]
+      properties:
+        ID: {type: string}
+        Name: {type: string}
+        Payload: {type: string, format: byte, nullable: true}
+        NodeFilter: {type: string}
+        ServiceFilter: {type: string}
+        TagFilter: {type: string}
+        Version: {type: integer}
+        LTime: {$ref: "#/components/schemas/Unsigned"}
+    Coordinate:
+      type: object
+      required: [Node, Coord]
+      properties:
+        Node: {type: string}
+        Segment: {type: string}
+        Coord:
+          type: object
+          required: [Vec, Error, Adjustment, Height]
+          properties:
+            Vec: {type: array, items: {type: number}}
+            Error: {type: number}
+            Adjustment: {type: number}
+            Height: {type: number}
+    Query:
+      description: The definition of a prepared query.
+      type: object
+      required: [Service]
+      properties:
+        ID: {type: string}
+        Name: {type: string}
+        Session: {type: string}
+        Token: {type: string}
+        Service:
+          type: object
+          required: [Service]
+          properties:
+            Service: {type: string}
+            OnlyPassing: {type: boolean}
+            IgnoreCheckIDs: {type: array, items: {type: string}, nullable: true}
+            Near: {type: string}
+            Tags: {type: array, items: {type: string}, nullable: true}
+            NodeMeta: {type: object, additionalProperties: {type: string}, nullable: true}
+            ServiceMeta: {type: object, additionalProperties: {type: string}, nullable: true}
+            Connect: {type: boolean}
+            Failover:
+              type: object
+              properties:
+                NearestN: {type: integer}
+                Datacenters: {type: array, items: {type: string}, nullable: true}
+                Targets:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      Peer: {type: string}
+                      Datacenter: {type: string}
+        Template:
+          type: object
+          properties:
+            Type: {type: string}
+            Regexp: {type: string}
+            RemoveEmptyTags: {type: boolean}
+        DNS:
+          type: object
+          properties:
+            TTL: {type: string}
+        CreateIndex: {$ref: "#/components/schemas/Unsigned"}
+        ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    QueryResult:
+      type: object
+      required: [Service, Nodes, DNS, Datacenter, Failovers]
+      properties:
+        Service: {type: string}
+        Nodes: {$ref: "#/components/schemas/HealthInstances"}
+        DNS:
+          type: object
+          required: [TTL]
+          properties:
+            TTL: {type: string}
+        Datacenter: {type: string}
+        Failovers: {type: integer}
+    QueryExplanation:
+      type: object
+      required: [Query]
+      properties:
+        Query: {$ref: "#/components/schemas/Query"}
+    Link:
+      description: A policy or role. A request identifies it by either field.
+      type: object
+      properties:
+        ID: {type: string}
+        Name: {type: string}
+    Grants:
+      description: The permissions of a token or role.
+      type: object
+      properties:
+        Policies:
+          type: array
+          items:
+            $ref: "#/components/schemas/Link"
+          description: At most 32 policies.
+        ServiceIdentities:
+          type: array
+          items:
+            type: object
+            required: [ServiceName]
+            properties:
+              ServiceName: {type: string}
+              Datacenters: {type: array, items: {type: string}}
+        NodeIdentities:
+          type: array
+          items:
+            type: object
+            required: [NodeName, Datacenter]
+            properties:
+              NodeName: {type: string}
+              Datacenter: {type: string}
+        TemplatedPolicies:
+          type: array
+          items:
+            type: object
+            required: [TemplateName]
+            properties:
+              TemplateID: {type: string}
+              TemplateName:
+                type: string
+                description: |
+                  `builtin/service` and `builtin/node` need `TemplateVariables`. `builtin/dns`, `builtin/nomad-client`
+                  and `builtin/nomad-server` do not.
+              TemplateVariables:
+                type: object
+                required: [name]
+                properties:
+                  name: {type: string}
+              Datacenters: {type: array, items: {type: string}}
+    ExpandedToken:
+      description: The additional fields are present only with `expanded`.
+      allOf:
+        - $ref: "#/components/schemas/Token"
+        - type: object
+          properties:
+            ExpandedRoles: {type: array, items: {$ref: "#/components/schemas/Role"}}
+            ExpandedPolicies: {type: array, items: {$ref: "#/components/schemas/Policy"}}
+            AgentACLDefaultPolicy: {type: string}
+            AgentACLDownPolicy: {type: string}
+            ResolvedByAgent: {type: string}

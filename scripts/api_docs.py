@@ -8,6 +8,7 @@ import collections
 import json
 import re
 import sys
+import textwrap
 from typing import Any, Iterator, NamedTuple
 
 import yaml
@@ -15,15 +16,24 @@ import yaml
 Object = dict[str, Any]
 Blocks = Iterator[str]  # Markdown paragraphs, headings, tables and code blocks
 
-# A parameter of at least this many operations is listed apart from an operation's own parameters.
-COMMON_PARAMETER_USES = 25
+# A parameter of at least this many operations gets only a link.
+COMMON_PARAMETER_USES = 12
+# An operation that accepts all parameters of a group names the group instead.
+PARAMETER_GROUPS = {
+    "Consistency": ["stale", "consistent", "leader", "cached", "max_stale"],
+    "Blocking": ["index", "wait"],
+    "General": ["pretty", "dc", "token"],
+    "Tenancy": ["ns", "partition", "peer", "sameness-group"],
+}
 EXAMPLE_WIDTH = 110
 PREAMBLE = """\
 <!-- Generated from openapi.yaml. Do not edit this page; edit that file and run `make update-api-docs`. -->
 
 # HTTP API reference
 
-This page is generated from the OpenAPI document [openapi.yaml](openapi.yaml)."""
+This page is generated from the OpenAPI document [openapi.yaml](openapi.yaml), from which you can also
+generate a client. A body is JSON unless it is marked as text or has another media type.
+Fields in **bold** are required in requests and always present in responses."""
 
 
 class Operation(NamedTuple):
@@ -66,53 +76,68 @@ def format_json(value: Any, indent: str = "") -> str:
 def type_name(schema: Object) -> str:
     if name := referenced_name(schema):
         return link(name, f"{name} schema")
-    if "oneOf" in schema:
-        return " or ".join(map(type_name, schema["oneOf"]))
-    if "enum" in schema:
-        return " or ".join(f"`{value}`" for value in schema["enum"])
-    text = {"binary": "bytes", "byte": "base64 string"}.get(schema.get("format", ""), schema["type"])
-    if schema.get("items"):
-        text = "array of " + type_name(schema["items"])
-    if "additionalProperties" in schema:
+    if "anyOf" in schema:
+        text = " or ".join(map(type_name, schema["anyOf"]))
+    elif "allOf" in schema:
+        text = " and ".join(type_name(part) if "$ref" in part else "further fields"
+                            for part in schema["allOf"])
+    elif "enum" in schema:
+        text = "flag" if schema["enum"] == [True] else ", ".join(f"`{value}`" for value in schema["enum"])
+    elif "items" in schema:
+        text = "empty array" if schema.get("maxItems") == 0 else "array of " + type_name(schema["items"])
+    elif "additionalProperties" in schema:
         text = "map of " + type_name(schema["additionalProperties"])
+    else:
+        text = {"binary": "bytes", "byte": "base64 string"}.get(schema.get("format", ""), schema["type"])
     return text + (", or null" if schema.get("nullable") else "")
 
 
-def field_rows(schema: Object, prefix: str = "") -> Iterator[list[str]]:
-    """Yields a row for each field, including the fields of nested objects that have no schema name."""
-    if "items" in schema:
-        yield from field_rows(schema["items"], prefix.removesuffix(".") + "[].")
+def list_item(term: str, kind: str, description: str) -> str:
+    text = f"- {term}" + (f" ({kind})" if kind else "") + (f": {description}" if description else "")
+    return " ".join(text.split())
+
+
+def fields(schema: Object) -> str:
+    """Lists the fields of an object, with those of nested objects that have no schema name. Fields that
+    differ only in name share an item."""
+    parts = [*schema.get("allOf", []), schema.get("items"), schema.get("additionalProperties")]
+    names = collections.defaultdict(list)
     for name, field in schema.get("properties", {}).items():
-        required = "yes" if name in schema.get("required", []) else "no"
-        yield [f"`{prefix}{name}`", type_name(field), required, field.get("description", "")]
-        yield from field_rows(field, f"{prefix}{name}.")
-
-
-def fields(schema: Object) -> Blocks:
-    if rows := list(field_rows(schema)):
-        yield table(["Field", "Type", "Required", "Description"], rows)
-    elif required := schema.get("items", schema).get("required"):
-        yield "Required fields: " + ", ".join(f"`{name}`" for name in required) + "."
+        label = f"**`{name}`**" if name in schema.get("required", []) else f"`{name}`"
+        names[type_name(field), field.get("description", ""), fields(field)].append(label)
+    items = [list_item(", ".join(labels), kind, description) + "\n" + textwrap.indent(nested, "  ")
+             for (kind, description, nested), labels in names.items()]
+    return "".join([*(fields(part) for part in parts if part), *items])
 
 
 def body_type(message: Object) -> str:
-    return "; ".join(f"{type_name(media['schema'])} (`{name.partition(';')[0]}`)"
-                     for name, media in message.get("content", {}).items())
+    types = []
+    for name, media in message.get("content", {}).items():
+        media_type, text = name.partition(";")[0], type_name(media["schema"])
+        if media_type != "application/json":
+            text = "text" if (media_type, text) == ("text/plain", "string") else f"{text} as `{media_type}`"
+        types.append(text)
+    return " or ".join(types)
 
 
-def examples(title: str, message: Object) -> Blocks:
+def body_fields(message: Object) -> str:
+    return "".join(fields(media["schema"]) for media in message.get("content", {}).values())
+
+
+def examples(message: Object) -> Blocks:
+    """Yields a code block for each media type. Examples that have the same summary share a comment."""
     for name, media in message.get("content", {}).items():
         cases = [{"value": media["example"]}] if "example" in media else media.get("examples", {}).values()
         is_json = name == "application/json"
-        parts = []
+        texts = collections.defaultdict(list)
         for case in cases:
-            text = format_json(case["value"]) if is_json else case["value"].rstrip()
-            parts.append(f"# {case['summary']}\n{text}" if "summary" in case else text)
-        if parts:
-            is_labeled = any("summary" in case for case in cases)
-            language = "json" if is_json and not is_labeled else "text"
-            yield f"{title}{'s' if len(parts) > 1 else ''}:"
-            yield f"```{language}\n" + ("\n\n" if is_labeled else "\n").join(parts) + "\n```"
+            comment = f"# {case['summary']}\n" if "summary" in case else ""
+            texts[comment].append(format_json(case["value"]) if is_json else case["value"].rstrip())
+        if texts:
+            language = "json" if is_json and not any(texts) else "text"
+            parts = (comment + "\n".join(lines) for comment, lines in texts.items())
+            yield "Examples:" if len(cases) > 1 else "Example:"
+            yield f"```{language}\n" + "\n\n".join(parts) + "\n```"
 
 
 def header_links(response: Object) -> str:
@@ -120,12 +145,16 @@ def header_links(response: Object) -> str:
     return f"Headers: {', '.join(links)}." if links else ""
 
 
+def message_blocks(title: str, message: Object) -> Blocks:
+    """Describes a request body or a response."""
+    kind = f" ({body_type(message)})" if "content" in message else ""
+    yield " ".join(f"**{title}**{kind}. {message.get('description', '')} {header_links(message)}".split())
+    yield body_fields(message)
+    yield from examples(message)
+
+
 def parameter_heading(parameter: Object) -> str:
     return f"`{parameter['name']}` {parameter['in']} parameter"
-
-
-def parameter_type(parameter: Object) -> str:
-    return "flag" if parameter["schema"].get("type") == "boolean" else type_name(parameter["schema"])
 
 
 class Page:
@@ -143,44 +172,47 @@ class Page:
             heading, introduction = re.split(r"\.\s", tag["description"], maxsplit=1)
             yield heading, introduction, [op for op in self.operations if tag["name"] in op.spec["tags"]]
 
-    def parameter_summary(self, name: str) -> list[str]:
-        """Returns a table row. A shared parameter gets its first sentence and a link to the rest."""
+    def parameter_link(self, name: str) -> str:
+        parameter = self.components["parameters"][name]
+        return link(f"`{parameter['name']}`", parameter_heading(parameter))
+
+    def parameter_item(self, name: str) -> str:
+        """A shared parameter gets its first sentence and a link to the rest."""
         parameter = self.components["parameters"][name]
         label, text = f"`{parameter['name']}`", parameter["description"]
         if self.parameter_uses[name] > 1:
-            label = link(label, parameter_heading(parameter))
+            label = self.parameter_link(name)
             text = re.match(r"(RaftKV extension\.\s)?.*?\.(?=\s|$)", text, re.S)[0]
-        return [label, parameter["in"], parameter_type(parameter), text]
+        kind = type_name(parameter["schema"]) if parameter["in"] == "query" else parameter["in"]
+        return list_item(label, kind, text)
 
     def parameters(self, spec: Object) -> Blocks:
-        rows, common = [], []
-        for name in map(referenced_name, spec.get("parameters", [])):
-            row = self.parameter_summary(name)
-            if self.parameter_uses[name] >= COMMON_PARAMETER_USES:
-                common.append(row[0])
-            else:
-                rows.append(row)
-        if rows:
-            rows.sort(key=lambda row: row[1] != "path")
-            yield table(["Parameter", "In", "Type", "Description"], rows)
+        names = [referenced_name(item) for item in spec.get("parameters", [])]
+        groups = [group for group, members in PARAMETER_GROUPS.items() if set(members) <= set(names)]
+        own, common = [], [link(group, "Shared parameters") for group in groups]
+        for name in names:
+            if self.parameter_uses[name] < COMMON_PARAMETER_USES:
+                own.append(self.parameter_item(name))
+            elif not any(name in PARAMETER_GROUPS[group] for group in groups):
+                common.append(self.parameter_link(name))
         if common:
-            yield f"**Common parameters:** {', '.join(common)}."
+            own.append("- Common: " + ", ".join(common))
+        if own:
+            yield "**Parameters**"
+            yield "\n".join(own)
 
     def responses(self, spec: Object) -> Blocks:
-        rows, errors = [], []
+        errors = []
         for status, response in sorted(spec["responses"].items()):
             name = referenced_name(response)
-            if name and not status.startswith("2"):
+            if not name:
+                yield from message_blocks(f"Status {status}", response)
+            elif status.startswith("2"):
+                yield f"**Status {status}:** {link(name, f'{name} response')}"
+            else:
                 errors.append(link(f"{status} {name}", f"{name} response"))
-                continue
-            response = self.components["responses"].get(name, response)
-            label = link(status, f"{name} response") if name else status
-            rows.append([label, body_type(response), f"{response['description']} {header_links(response)}"])
-        yield table(["Status", "Body", "Description"], rows)
-        for status, response in sorted(spec["responses"].items()):
-            yield from examples(f"Status {status} example", response)
         if errors:
-            yield f"**Errors:** {', '.join(errors)}."
+            yield f"**Errors:** {', '.join(errors)}"
 
     def operation(self, operation: Operation) -> Blocks:
         spec = operation.spec
@@ -189,16 +221,17 @@ class Page:
         yield spec.get("description", "")
         yield from self.parameters(spec)
         if body := spec.get("requestBody"):
-            yield f"**Request body:** {body_type(body)}. {body.get('description', '')}"
-            yield from examples("Request example", body)
+            yield from message_blocks("Request body", body)
         yield from self.responses(spec)
 
     def shared_definitions(self) -> Blocks:
         yield "## Shared parameters"
+        yield table(["Group", "Parameters"], [[group, ", ".join(map(self.parameter_link, members))]
+                                              for group, members in PARAMETER_GROUPS.items()])
         for name, parameter in sorted(self.components["parameters"].items(), key=lambda p: p[0].lower()):
             if self.parameter_uses[name] > 1:
                 yield f"### {parameter_heading(parameter)}"
-                yield f"Type: {parameter_type(parameter)}."
+                yield f"Type: {type_name(parameter['schema'])}."
                 yield parameter["description"]
         yield "## Response headers"
         for name, header in sorted(self.components["headers"].items()):
@@ -208,15 +241,16 @@ class Page:
         yield "## Shared responses"
         for name, response in sorted(self.components["responses"].items()):
             yield f"### {name} response"
-            yield response["description"]
-            yield header_links(response)
-            yield from examples("Example", response)
+            statuses = {status for _, spec in self.operations for status, use in spec["responses"].items()
+                        if referenced_name(use) == name}
+            yield from message_blocks("Status " + " or ".join(sorted(statuses)), response)
         yield "## Schemas"
         for name, schema in sorted(self.components["schemas"].items()):
             yield f"### {name} schema"
-            yield f"Type: {type_name(schema)}."
+            if type_name(schema) != "object":
+                yield f"Type: {type_name(schema)}."
             yield schema.get("description", "")
-            yield from fields(schema)
+            yield fields(schema)
             if schema.get("example") and schema["type"] != "string":
                 yield f"```json\n{format_json(schema['example'])}\n```"
 

@@ -13,7 +13,7 @@
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 
-enum { LINES_MAX = 8000, LINE_SIZE_MAX = 1024, WORDS_MAX = 2048, WORD_SIZE_MAX = 128 };
+enum { LINES_MAX = 16000, LINE_SIZE_MAX = 1024, WORDS_MAX = 2048, WORD_SIZE_MAX = 128 };
 
 /* A list of texts like "GET /v1/kv/{key} cas". */
 struct words {
@@ -95,6 +95,10 @@ static void parameter_words(void)
     for (uint32_t i = 0; i < API_PARAMETERS_COUNT; i++) {
         snprintf(text, sizeof(text), "%s: %s", parameter_name(i), schemas[i]);
         if (!words_have(&routes, text)) {
+            words_add(&routes, text);
+        }
+        if (parameter_is_false_flag(i, "false")) { /* a generated client must not send false */
+            snprintf(text, sizeof(text), "%s: [true]", parameter_name(i));
             words_add(&routes, text);
         }
     }
@@ -231,7 +235,7 @@ static void read_schema(const struct reader *reader, const char *key, const char
 
     if (strcmp(key, "$ref") == 0) {
         type = strstr(value, "/Duration") != NULL ? "Duration" : "integer";
-    } else if (strcmp(key, "type") != 0) {
+    } else if (strcmp(key, "type") != 0 && strcmp(value, "[true]") != 0) {
         return;
     }
     snprintf(text, sizeof(text), "%s: %s", reader->parameter, type);
@@ -432,6 +436,7 @@ static const struct {
     {"    raw:\n      name: raw", "    crude:\n      name: crude"},
     {"override this flag.\n      allowEmptyValue: true\n      schema:\n        type: boolean",
      "override this flag.\n      allowEmptyValue: true\n      schema:\n        type: string"},
+    {"        enum: [true]\n", ""},
     {"  version: " PACKAGE_VERSION, "  version: 0.0.1"},
     {"      operationId: kvGet", "      operationId kvGet"},
     {"      operationId: kvGet", "     operationId: kvGet"},
