@@ -4,6 +4,7 @@
 
 #include "api/answer.h"
 #include "api/name.h"
+#include "base/equal.h"
 #include "base/text/json_usage.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
@@ -120,9 +121,7 @@ static bool status_take(struct taking *taking, const struct rk_json_value *value
         return record_taking_fault(taking, "must be a text");
     }
     while (status <= REGISTRY_CRITICAL &&
-           (taking->text.size != strlen(words[status]) ||
-            memcmp(words[status], taking->text.size > 0 ? (const char *)taking->text.data : "",
-                   taking->text.size) != 0)) {
+           !rk_bytes_equal_text(rk_buf_bytes(&taking->text), words[status])) {
         status++;
     }
     if (status > REGISTRY_CRITICAL) {

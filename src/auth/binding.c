@@ -3,10 +3,10 @@
 #include "auth/identity.h"
 #include "auth/jose.h"
 #include "base/ascii.h"
+#include "base/equal.h"
 #include "filter/filter.h"
 
 static const char shape[] = "{\"value\":{\"*\":\"\"},\"list\":{\"*\":[\"\"]}}";
-static const struct rk_bytes list_map = {.data = (const uint8_t *)"list", .size = 4};
 
 static bool is_mapped(const struct auth_config *config, enum auth_setting mappings,
                       struct rk_bytes attribute)
@@ -119,7 +119,7 @@ static bool attributes_check(const struct filter *filter, const struct auth_conf
     struct filter_key key;
 
     for (uint32_t position = 0; filter_key_next(filter, &position, &key);) {
-        const bool is_list = rk_bytes_has_prefix(key.map, list_map);
+        const bool is_list = rk_bytes_equal_text(key.map, "list");
         if (!is_mapped(config, is_list ? AUTH_LIST_MAPPINGS : AUTH_MAPPINGS, key.name)) {
             rk_buf_append_text(why, is_list ? "list." : "value.");
             rk_buf_append(why, key.name.data, key.name.size);

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/buf.h"
+#include "base/equal.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
@@ -80,19 +81,18 @@ static bool bytes_of(const msgpack_object *value, struct rk_bytes *ret)
     return value->type == MSGPACK_OBJECT_STR || value->type == MSGPACK_OBJECT_BIN;
 }
 
-static bool is_text(const msgpack_object *value, const char *text)
+static bool string_equals(const msgpack_object *value, const char *text)
 {
     struct rk_bytes bytes;
 
-    return bytes_of(value, &bytes) && bytes.size == strlen(text) &&
-           memcmp(bytes.data, text, bytes.size) == 0;
+    return bytes_of(value, &bytes) && rk_bytes_equal_text(bytes, text);
 }
 
 const msgpack_object *consul_record_member(const msgpack_object *map, const char *name)
 {
     for (uint32_t i = 0; map->type == MSGPACK_OBJECT_MAP && i < map->via.map.size; i++) {
         const msgpack_object_kv *member = &map->via.map.ptr[i];
-        if (is_text(&member->key, name)) {
+        if (string_equals(&member->key, name)) {
             return member->val.type == MSGPACK_OBJECT_NIL ? NULL : &member->val;
         }
     }
@@ -281,7 +281,7 @@ static bool member_add(json_t *object, const msgpack_object_kv *member, const st
 {
     struct rk_bytes name_bytes;
 
-    while (rule->name != NULL && !is_text(&member->key, rule->name)) {
+    while (rule->name != NULL && !string_equals(&member->key, rule->name)) {
         rule++;
     }
     if (!bytes_of(&member->key, &name_bytes) || rule->form == HIDDEN ||

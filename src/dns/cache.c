@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/equal.h"
 
 enum {
     ENTRY_SIZE_MAX = 2 * DNS_NAME_SIZE_MAX +
@@ -102,11 +103,6 @@ static struct dns_cache_entry fill(struct dns_cache *cache, const struct dns_cat
         .generation = cache->generation, .key = key, .endpoints = filling.endpoints};
 }
 
-static bool is_same(struct rk_bytes a, struct rk_bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
-
 static struct dns_endpoints get(struct dns_cache *cache, const struct dns_catalog *catalog,
                                 struct dns_cache_key key, const uint8_t *client)
 {
@@ -117,7 +113,8 @@ static struct dns_endpoints get(struct dns_cache *cache, const struct dns_catalo
 
     if (entry->generation != cache->generation || entry->key.service_index != key.service_index ||
         entry->key.definition_index != key.definition_index ||
-        !is_same(entry->key.name, key.name) || !is_same(entry->key.variant, key.variant)) {
+        !rk_bytes_equal(entry->key.name, key.name) ||
+        !rk_bytes_equal(entry->key.variant, key.variant)) {
         *entry = fill(cache, catalog, key, client);
     }
     return entry->endpoints;

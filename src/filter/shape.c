@@ -1,3 +1,4 @@
+#include "base/equal.h"
 #include "filter/internal.h"
 
 static const struct rk_bytes any_key = {.data = (const uint8_t *)"*", .size = 1};
@@ -10,16 +11,6 @@ static bool read_number(struct rk_bytes text, int64_t *ret)
     return rk_json_read_i64(&value, ret) == RK_OK;
 }
 
-static bool is_text(struct rk_bytes text, const char *wanted)
-{
-    uint32_t size = 0;
-
-    while (size < text.size && wanted[size] != '\0' && text.data[size] == (uint8_t)wanted[size]) {
-        size++;
-    }
-    return size == text.size && wanted[size] == '\0';
-}
-
 static bool read_truth(struct rk_bytes text, int64_t *ret)
 {
     static const char *const words[] = {"0", "f", "F", "false", "False", "FALSE",
@@ -27,7 +18,7 @@ static bool read_truth(struct rk_bytes text, int64_t *ret)
     enum { COUNT = sizeof(words) / sizeof(words[0]) };
 
     for (uint32_t i = 0; i < COUNT; i++) {
-        if (is_text(text, words[i])) {
+        if (rk_bytes_equal_text(text, words[i])) {
             *ret = i >= COUNT / 2;
             return true;
         }

@@ -1,12 +1,8 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/equal.h"
 #include "registry/internal.h"
-
-static bool bytes_equal(struct rk_bytes a, struct rk_bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
 
 /* Another name of an instance, or another instance of a check. */
 static void item_leave(struct registry *registry, raft_index index, const struct registry_item *old,
@@ -20,7 +16,7 @@ static void item_leave(struct registry *registry, raft_index index, const struct
         registry_order_remove(registry, old); /* its ID may change */
         return;
     }
-    if (bytes_equal(before, registry_text(&item->record, tag))) {
+    if (rk_bytes_equal(before, registry_text(&item->record, tag))) {
         return;
     }
     registry_order_remove(registry, old);
@@ -70,7 +66,7 @@ void registry_item_put(struct registry *registry, raft_index index, const struct
         return;
     }
     omap_item_read(item, &old_row);
-    if (!bytes_equal(old_row.value, record) || old_row.flags != end_ms) {
+    if (!rk_bytes_equal(old_row.value, record) || old_row.flags != end_ms) {
         const bool is_legal = registry_item_read(&old_row, &old);
         RK_ASSERT(is_legal);
         row_put(registry, index, &old, &row);

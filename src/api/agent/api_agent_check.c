@@ -10,6 +10,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/utf8.h"
 #include "registry/check.h"
 
@@ -30,8 +31,7 @@ static bool body_take(const struct api_call *call, struct http_response *respons
 static uint32_t status_of(struct rk_bytes word)
 {
     for (uint32_t status = REGISTRY_PASSING; status <= REGISTRY_CRITICAL; status++) {
-        const char *text = catalog_status_text(status);
-        if (word.size == strlen(text) && memcmp(word.data, text, word.size) == 0) {
+        if (rk_bytes_equal_text(word, catalog_status_text(status))) {
             return status;
         }
     }

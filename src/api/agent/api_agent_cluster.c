@@ -6,22 +6,20 @@
 #include "api/answer.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/equal.h"
 #include "tls/state.h"
 
-static bool is_text(struct rk_bytes bytes, const char *text, size_t size)
-{
-    return bytes.size == size && memcmp(bytes.data, text, size) == 0;
-}
-
-/* With its port or without, and an IPv6 address then without its brackets too. */
+/* The port is optional. Without a port, so are the brackets of an IPv6 address. */
 static bool is_at(const struct node_view_member *member, struct rk_bytes address)
 {
     const char *own = member->peer_address;
     const char *port = strrchr(own, ':');
-    const size_t host_size = port == NULL ? strlen(own) : (size_t)(port - own);
+    const struct rk_bytes host = {(const uint8_t *)own,
+                                  (uint32_t)(port == NULL ? strlen(own) : (size_t)(port - own))};
 
-    return is_text(address, own, strlen(own)) || is_text(address, own, host_size) ||
-           (own[0] == '[' && host_size > 2 && is_text(address, own + 1, host_size - 2));
+    return rk_bytes_equal_text(address, own) || rk_bytes_equal(address, host) ||
+           (own[0] == '[' && host.size > 2 &&
+            rk_bytes_equal(address, (struct rk_bytes){host.data + 1, host.size - 2}));
 }
 
 static enum api_action agent_join_begin(struct api_call *call, const struct node_view *node,
@@ -55,7 +53,7 @@ static enum api_action agent_force_leave_begin(struct api_call *call, const stru
     const struct rk_bytes name = request_key(call);
 
     for (uint32_t i = 0; i < node->members_count; i++) {
-        if (is_text(name, node->members[i].name, strlen(node->members[i].name))) {
+        if (rk_bytes_equal_text(name, node->members[i].name)) {
             return leave_refuse(response);
         }
     }

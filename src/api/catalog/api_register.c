@@ -8,6 +8,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/text/json_usage.h"
 
 enum { BODY_SIZE_MAX = 512 * 1024, NAME_SIZE_MAX = 1024 };
@@ -16,11 +17,6 @@ static bool refuse(struct http_response *response, const char *text)
 {
     answer_text(response, 500, text);
     return false;
-}
-
-static bool is_text(struct rk_bytes bytes, const char *text)
-{
-    return bytes.size == strlen(text) && memcmp(bytes.data, text, bytes.size) == 0;
 }
 
 static bool is_true(const struct rk_json_value *value)
@@ -38,7 +34,8 @@ static bool datacenter_check(const struct api_call *call, const struct rk_json_v
 
     rk_buf_init(&name, NAME_SIZE_MAX);
     const bool is_taken = record_text_take(&value, "Datacenter", &name, response);
-    const bool is_here = name.size == 0 || is_text(rk_buf_bytes(&name), call->options->datacenter);
+    const bool is_here =
+        name.size == 0 || rk_bytes_equal_text(rk_buf_bytes(&name), call->options->datacenter);
     rk_buf_done(&name);
     return is_taken && (is_here || refuse(response, "No path to datacenter"));
 }

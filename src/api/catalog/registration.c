@@ -6,6 +6,7 @@
 #include "api/catalog/host.h"
 #include "api/propose.h"
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/log.h"
 #include "base/text/json_usage.h"
 #include "registry/check.h"
@@ -161,17 +162,10 @@ bool registration_take_node(struct registration *registration, const struct rk_j
 
 /* --- a service --- */
 
-/* Where nobody listens. */
-static bool is_no_address(struct rk_bytes address)
+static bool is_wildcard(struct rk_bytes address)
 {
-    static const char *const none[] = {"0.0.0.0", "::", "[::]"};
-
-    for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++) {
-        if (address.size == strlen(none[i]) && memcmp(address.data, none[i], address.size) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return rk_bytes_equal_text(address, "0.0.0.0") || rk_bytes_equal_text(address, "::") ||
+           rk_bytes_equal_text(address, "[::]");
 }
 
 /* Consul's catalog replaces invalid weights with the defaults. Its Go client sends 0 and 0 if none are set. */
@@ -199,7 +193,7 @@ static bool service_check(struct registration *registration)
                            registry_text(&record, REGISTRY_SERVICE_NAME), registration->response)) {
         return false;
     }
-    if (is_no_address(registry_text(&record, REGISTRY_SERVICE_ADDRESS))) {
+    if (is_wildcard(registry_text(&record, REGISTRY_SERVICE_ADDRESS))) {
         answer_text(registration->response, 400, "Invalid service address");
         return false;
     }

@@ -6,6 +6,7 @@
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/registration.h"
 #include "base/assert.h"
+#include "base/equal.h"
 
 static const char *const kinds[REGISTRY_KINDS_COUNT] = {
     [REGISTRY_NODE] = "Node", [REGISTRY_SERVICE] = "Service", [REGISTRY_CHECK] = "Check"};
@@ -60,8 +61,7 @@ static void verb_find(struct txn_op *op)
 
     op->op.verb = SM_KV_SET;
     for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
-        if (op->verb.size == strlen(verbs[i].name) &&
-            memcmp(op->verb.data, verbs[i].name, op->verb.size) == 0) {
+        if (rk_bytes_equal_text(op->verb, verbs[i].name)) {
             op->op.verb = verbs[i].verb;
         }
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/ascii.h"
+#include "base/equal.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
 
@@ -86,8 +87,7 @@ void inventory_count_others(struct inventory *inventory, const char *name, size_
 
 static bool is_default(struct rk_bytes name)
 {
-    return name.size == 0 ||
-           (name.size == strlen("default") && memcmp(name.data, "default", name.size) == 0);
+    return name.size == 0 || rk_bytes_equal_text(name, "default");
 }
 
 static void scope_append(struct rk_buf *label, const char *prefix, struct rk_bytes name)
