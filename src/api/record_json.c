@@ -29,7 +29,7 @@ bool record_name_check(enum registry_kind kind, const char *member, struct rk_by
 
 bool record_taking_fault(const struct taking *taking, const char *what)
 {
-    return record_fault(taking->response, taking->member->name, what);
+    return record_fault(taking->response, taking->field.name, what);
 }
 
 struct rk_json_value record_pick(const struct rk_json_value *object, const char *name,
@@ -66,7 +66,7 @@ bool record_text_take(const struct rk_json_value *value, const char *name, struc
 
 static bool number_put(const struct taking *taking, uint64_t number)
 {
-    return registry_put_number(taking->writer, taking->member->tag, number) ||
+    return registry_put_number(taking->writer, taking->field.tag, number) ||
            record_taking_fault(taking, "is out of range");
 }
 
@@ -137,7 +137,7 @@ static bool status_take(struct taking *taking, const struct rk_json_value *value
 bool record_text_put(const struct taking *taking)
 {
     return (!taking->text.overflowed &&
-            registry_put_text(taking->writer, taking->member->tag, rk_buf_bytes(&taking->text))) ||
+            registry_put_text(taking->writer, taking->field.tag, rk_buf_bytes(&taking->text))) ||
            record_taking_fault(taking, "is too long");
 }
 
@@ -229,57 +229,67 @@ static bool fields_take(struct taking *taking, const struct rk_json_value *value
 
 static bool value_take(struct taking *taking, const struct rk_json_value *value)
 {
-    switch (taking->member->type) {
-    case RECORD_TEXT:
+    switch (taking->field.type) {
+    case REGISTRY_TEXT:
         return text_take(taking, value);
-    case RECORD_OUTPUT:
+    case REGISTRY_OUTPUT:
         return output_take(taking, value);
-    case RECORD_ADDRESS:
+    case REGISTRY_ADDRESS:
         return address_take(taking, value);
-    case RECORD_NUMBER:
+    case REGISTRY_NUMBER:
         return number_take(taking, value);
-    case RECORD_FLAG:
+    case REGISTRY_FLAG:
         return flag_take(taking, value);
-    case RECORD_DURATION:
+    case REGISTRY_DURATION:
         return duration_take(taking, value);
-    case RECORD_STATUS:
+    case REGISTRY_STATUS:
         return status_take(taking, value);
-    case RECORD_TEXTS:
+    case REGISTRY_LIST:
         return texts_take(taking, value);
-    case RECORD_FIELDS:
-    case RECORD_PLACES:
-    case RECORD_META:
-    case RECORD_ADDRESSES:
+    case REGISTRY_NO_FIELD:
+    case REGISTRY_HEADER:
+    case REGISTRY_ADDRESSES:
+    case REGISTRY_META:
+    case REGISTRY_ENDPOINTS:
         break;
     }
     if (value->kind != RK_JSON_OBJECT) {
         return record_taking_fault(taking, "must be an object");
     }
-    return taking->member->type == RECORD_FIELDS ? fields_take(taking, value)
+    return taking->field.type == REGISTRY_HEADER ? fields_take(taking, value)
                                                  : record_pairs_take(taking, value);
 }
 
-bool record_take(const struct rk_json_value *object, const struct record_member *members,
-                 uint32_t count, struct registry_writer *writer, struct http_response *response)
+bool record_field_take(const struct rk_json_value *holder, const struct registry_field *field,
+                       struct registry_writer *writer, struct http_response *response)
 {
-    uint8_t taken = 0; /* a field may have rows for several names, one behind the other */
+    struct taking taking = {.field = *field, .writer = writer, .response = response};
 
-    for (uint32_t i = 0; i < count; i++) {
-        const struct record_member *member = &members[i];
-        struct taking taking = {.member = member, .writer = writer, .response = response};
-        struct rk_json_value holder = *object;
-        if (member->in != NULL) {
-            holder = record_pick(object, member->in, NULL);
+    if (field->name == NULL) {
+        return true;
+    }
+    struct rk_json_value value = record_pick(holder, field->name, field->alias);
+    if (field->second_name != NULL) {
+        const struct rk_json_value second = record_pick(holder, field->second_name, NULL);
+        if (value.kind == RK_JSON_NULL) {
+            value = second;
+            taking.field.name = field->second_name;
         }
-        const struct rk_json_value value = record_pick(&holder, member->name, member->other_name);
-        if (value.kind == RK_JSON_NULL || member->tag == taken) {
-            continue;
-        }
-        taken = member->tag;
-        rk_buf_init(&taking.text, RECORD_TEXT_SIZE_MAX);
-        const bool is_good = value_take(&taking, &value);
-        rk_buf_done(&taking.text);
-        if (!is_good) {
+    }
+    rk_buf_init(&taking.text, RECORD_TEXT_SIZE_MAX);
+    const bool is_good = value.kind == RK_JSON_NULL || value_take(&taking, &value);
+    rk_buf_done(&taking.text);
+    return is_good;
+}
+
+bool record_take(const struct rk_json_value *object, uint8_t first, uint8_t last,
+                 struct registry_writer *writer, struct http_response *response)
+{
+    for (uint8_t tag = first; tag <= last; tag++) {
+        const struct registry_field *field = &registry_fields[writer->kind][tag];
+        const struct rk_json_value holder =
+            field->parent != NULL ? record_pick(object, field->parent, NULL) : *object;
+        if (!record_field_take(&holder, field, writer, response)) {
             return false;
         }
     }

@@ -84,7 +84,7 @@ static bool meta_check(const struct taking *taking, const struct pair *pair)
 /* Of a service's addresses each has its port before it. */
 static bool place_check(const struct taking *taking, const struct pair *pair)
 {
-    const uint32_t skipped = taking->member->type == RECORD_ADDRESSES ? PORT_SIZE : 0;
+    const uint32_t skipped = taking->field.type == REGISTRY_ENDPOINTS ? PORT_SIZE : 0;
     const char *fault = address_fault(
         (struct rk_bytes){.data = pair->value.data + skipped, .size = pair->value.size - skipped});
 
@@ -119,17 +119,17 @@ static bool pair_read(struct taking *taking, struct rk_bytes name,
         return record_taking_fault(taking, "has a name that is too long or contains a NUL byte");
     }
     const uint32_t key_size = (uint32_t)text->size;
-    const bool is_good = taking->member->type == RECORD_ADDRESSES ? address_read(value, text)
+    const bool is_good = taking->field.type == REGISTRY_ENDPOINTS ? address_read(value, text)
                                                                   : record_text_read(value, text);
     ret->key = (struct rk_bytes){.data = text->data, .size = key_size};
     ret->value =
         (struct rk_bytes){.data = text->data + key_size, .size = (uint32_t)text->size - key_size};
     if (!is_good) {
-        return record_taking_fault(taking, taking->member->type == RECORD_ADDRESSES
+        return record_taking_fault(taking, taking->field.type == REGISTRY_ENDPOINTS
                                                ? "must hold objects with Address and Port"
                                                : "must contain only strings");
     }
-    return taking->member->type == RECORD_META ? meta_check(taking, ret) : place_check(taking, ret);
+    return taking->field.type == REGISTRY_META ? meta_check(taking, ret) : place_check(taking, ret);
 }
 
 static bool pairs_read(struct taking *taking, const struct rk_json_value *value,

@@ -10,7 +10,7 @@ enum { RECORD_TEXT_SIZE_MAX = 64 * 1024 };
 
 /* A member being taken. */
 struct taking {
-    const struct record_member *member;
+    struct registry_field field;
     struct registry_writer *writer;
     struct http_response *response;
     struct rk_buf text; /* what it comes to */

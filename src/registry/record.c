@@ -6,21 +6,23 @@
 
 enum { HEAD_SIZE = 3, NUMBER_SIZE_MAX = 8 };
 
-static const struct field {
-    enum registry_form form;
-    uint64_t most;
-    uint64_t usual;
-} fields[REGISTRY_ALL_KINDS_COUNT][REGISTRY_FIELDS_MAX] = {
-#define ROW(name, tag, form_, most_, usual_) \
-    [tag] = {.form = (form_), .most = (uint64_t)(most_), .usual = (usual_)},
-    [REGISTRY_NODE] = {REGISTRY_NODE_FIELDS(ROW)},
-    [REGISTRY_SERVICE] = {REGISTRY_SERVICE_FIELDS(ROW)},
-    [REGISTRY_CHECK] = {REGISTRY_CHECK_FIELDS(ROW)},
+/* clang-format off */
+#define ROW(identifier, tag_, type_, max_, name_, ...) \
+    [tag_] = {.tag = (tag_), .type = REGISTRY_##type_, .max = (max_), .name = (name_), .alias = __VA_ARGS__},
+#define WEIGHTS(...)    ROW(__VA_ARGS__, .parent = "Weights")
+#define CONNECT(...)    ROW(__VA_ARGS__, .parent = "Connect")
+#define DEFINITION(...) ROW(__VA_ARGS__, .parent = "Definition")
+const struct registry_field registry_fields[REGISTRY_ALL_KINDS_COUNT][REGISTRY_FIELDS_MAX] = {
+    [REGISTRY_NODE] = {REGISTRY_NODE_FIELDS(ROW) REGISTRY_NODE_SPECIAL_FIELDS(ROW)},
+    [REGISTRY_SERVICE] = {REGISTRY_SERVICE_FIELDS(ROW) REGISTRY_SERVICE_SPECIAL_FIELDS(ROW)
+                          REGISTRY_WEIGHTS_FIELDS(WEIGHTS) REGISTRY_CONNECT_FIELDS(CONNECT)},
+    [REGISTRY_CHECK] = {REGISTRY_CHECK_FIELDS(ROW) REGISTRY_CHECK_SPECIAL_FIELDS(ROW)
+                        REGISTRY_DEFINITION_FIELDS(DEFINITION)},
     [REGISTRY_EVENT] = {REGISTRY_EVENT_FIELDS(ROW)},
     [REGISTRY_COORDINATE] = {REGISTRY_COORDINATE_FIELDS(ROW)},
     [REGISTRY_QUERY] = {REGISTRY_QUERY_FIELDS(ROW)},
-#undef ROW
 };
+/* clang-format on */
 
 static uint64_t number_of(struct rk_bytes bytes)
 {
@@ -36,7 +38,7 @@ uint64_t registry_number(const struct registry_record *record, uint8_t tag)
 {
     const struct rk_bytes bytes = record->fields[tag];
 
-    return bytes.data == NULL ? fields[record->kind][tag].usual : number_of(bytes);
+    return bytes.data == NULL ? registry_fields[record->kind][tag].fallback : number_of(bytes);
 }
 
 static int compare(struct rk_bytes a, struct rk_bytes b)
@@ -91,22 +93,31 @@ static bool list_is_legal(struct rk_bytes list, bool is_map)
     return list.size == 0 && count > 0 && (!is_map || count % 2 == 0);
 }
 
-static bool number_is_legal(const struct field *field, struct rk_bytes bytes)
+static bool number_is_legal(const struct registry_field *field, struct rk_bytes bytes)
 {
     return bytes.size <= NUMBER_SIZE_MAX && (bytes.size == 0 || bytes.data[bytes.size - 1] != 0) &&
-           number_of(bytes) <= field->most && number_of(bytes) != field->usual;
+           number_of(bytes) <= field->max && number_of(bytes) != field->fallback;
 }
 
-static bool field_is_legal(const struct field *field, struct rk_bytes bytes)
+static bool field_is_legal(const struct registry_field *field, struct rk_bytes bytes)
 {
-    switch (field->form) {
+    switch (field->type) {
     case REGISTRY_NUMBER:
+    case REGISTRY_FLAG:
+    case REGISTRY_DURATION:
+    case REGISTRY_STATUS:
         return number_is_legal(field, bytes);
     case REGISTRY_TEXT:
-        return bytes.size > 0 && bytes.size <= field->most;
+    case REGISTRY_OUTPUT:
+    case REGISTRY_ADDRESS:
+        return bytes.size > 0 && bytes.size <= field->max;
     case REGISTRY_LIST:
-    case REGISTRY_MAP:
-        return bytes.size <= field->most && list_is_legal(bytes, field->form == REGISTRY_MAP);
+    case REGISTRY_HEADER:
+        return bytes.size <= field->max && list_is_legal(bytes, false);
+    case REGISTRY_META:
+    case REGISTRY_ADDRESSES:
+    case REGISTRY_ENDPOINTS:
+        return bytes.size <= field->max && list_is_legal(bytes, true);
     case REGISTRY_NO_FIELD:
         break;
     }
@@ -134,7 +145,8 @@ bool registry_record_read(enum registry_kind kind, struct rk_bytes bytes,
         }
         const struct rk_bytes value = {.data = bytes.data + HEAD_SIZE,
                                        .size = rk_le_u16(&bytes.data[1])};
-        if (value.size > bytes.size - HEAD_SIZE || !field_is_legal(&fields[kind][tag], value)) {
+        if (value.size > bytes.size - HEAD_SIZE ||
+            !field_is_legal(&registry_fields[kind][tag], value)) {
             return false;
         }
         ret->fields[tag] = value;
@@ -170,7 +182,7 @@ bool registry_put_text(struct registry_writer *writer, uint8_t tag, struct rk_by
     if (text.size == 0) {
         return true;
     }
-    if (!field_is_legal(&fields[writer->kind][tag], text)) {
+    if (!field_is_legal(&registry_fields[writer->kind][tag], text)) {
         return false;
     }
     put(writer->buf, tag, text);
@@ -179,14 +191,14 @@ bool registry_put_text(struct registry_writer *writer, uint8_t tag, struct rk_by
 
 bool registry_put_number(struct registry_writer *writer, uint8_t tag, uint64_t value)
 {
-    const struct field *field = &fields[writer->kind][tag];
+    const struct registry_field *field = &registry_fields[writer->kind][tag];
     uint8_t bytes[NUMBER_SIZE_MAX];
     uint32_t size = NUMBER_SIZE_MAX;
 
-    if (value == field->usual) {
+    if (value == field->fallback) {
         return true;
     }
-    if (value > field->most) {
+    if (value > field->max) {
         return false;
     }
     rk_le_put_u64(bytes, value);

@@ -5,21 +5,13 @@
 #include "registry/check.h"
 #include "registry/sidecar.h"
 
-/* What the sidecar does not say of these is its parent's, but for the port. */
-static const struct record_member members[] = {
-    {REGISTRY_SERVICE_ADDRESS, RECORD_ADDRESS, "Address", NULL, NULL},
-    {REGISTRY_SERVICE_PORT, RECORD_NUMBER, "Port", NULL, NULL},
-    {REGISTRY_SERVICE_TAGS, RECORD_TEXTS, "Tags", NULL, NULL},
-    {REGISTRY_SERVICE_META, RECORD_META, "Meta", NULL, NULL},
-};
-
+/* The address, tags and metadata default to those of the parent. */
 static bool members_take(struct registry_writer *writer, const struct registry_record *parent,
                          const struct rk_json_value *given, struct http_response *response)
 {
-    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
+    for (uint8_t tag = REGISTRY_SERVICE_ADDRESS; tag <= REGISTRY_SERVICE_META; tag++) {
         const size_t before = writer->buf->size;
-        const uint8_t tag = members[i].tag;
-        if (!record_take(given, &members[i], 1, writer, response)) {
+        if (!record_take(given, tag, tag, writer, response)) {
             return false;
         }
         if (writer->buf->size == before && tag != REGISTRY_SERVICE_PORT) {

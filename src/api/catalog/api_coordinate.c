@@ -60,8 +60,6 @@ static const char *numbers_take(const struct rk_json_value *coordinate, struct r
 static bool coordinate_take(const struct rk_json_value *body, struct rk_buf *record,
                             struct http_response *response)
 {
-    static const struct record_member segment = {REGISTRY_COORDINATE_SEGMENT, RECORD_TEXT,
-                                                 "Segment", NULL, NULL};
     const struct rk_json_value coordinate = record_pick(body, "Coord", NULL);
     struct registry_writer writer = {.kind = REGISTRY_COORDINATE, .buf = record};
     struct rk_buf list;
@@ -74,7 +72,7 @@ static bool coordinate_take(const struct rk_json_value *body, struct rk_buf *rec
         answer_text(response, 500, fault);
     }
     rk_buf_done(&list);
-    return fault == NULL && record_take(body, &segment, 1, &writer, response);
+    return fault == NULL && record_take(body, 1, REGISTRY_COORDINATE_SEGMENT, &writer, response);
 }
 
 static bool node_take(const struct rk_json_value *body, struct rk_buf *name,

@@ -76,53 +76,36 @@ static void header_render(struct rk_json *json, struct rk_bytes list)
     rk_json_object_end(json);
 }
 
-static const struct shown {
-    uint8_t tag;
-    const char *name;
-    enum { SHOWN_TEXT, SHOWN_LIST, SHOWN_FLAG, SHOWN_NUMBER, SHOWN_DURATION } as;
-} shown[] = {
-    {REGISTRY_CHECK_HTTP, "HTTP", SHOWN_TEXT},
-    {REGISTRY_CHECK_TLS_SERVER_NAME, "TLSServerName", SHOWN_TEXT},
-    {REGISTRY_CHECK_TLS_SKIP_VERIFY, "TLSSkipVerify", SHOWN_FLAG},
-    {REGISTRY_CHECK_METHOD, "Method", SHOWN_TEXT},
-    {REGISTRY_CHECK_BODY, "Body", SHOWN_TEXT},
-    {REGISTRY_CHECK_DISABLE_REDIRECTS, "DisableRedirects", SHOWN_FLAG},
-    {REGISTRY_CHECK_TCP, "TCP", SHOWN_TEXT},
-    {REGISTRY_CHECK_TCP_USE_TLS, "TCPUseTLS", SHOWN_FLAG},
-    {REGISTRY_CHECK_UDP, "UDP", SHOWN_TEXT},
-    {REGISTRY_CHECK_GRPC, "GRPC", SHOWN_TEXT},
-    {REGISTRY_CHECK_GRPC_USE_TLS, "GRPCUseTLS", SHOWN_FLAG},
-    {REGISTRY_CHECK_H2PING, "H2PING", SHOWN_TEXT},
-    {REGISTRY_CHECK_OS_SERVICE, "OSService", SHOWN_TEXT},
-    {REGISTRY_CHECK_INTERVAL, "Interval", SHOWN_DURATION},
-    {REGISTRY_CHECK_TIMEOUT, "Timeout", SHOWN_DURATION},
-    {REGISTRY_CHECK_DEREGISTER_AFTER, "DeregisterCriticalServiceAfter", SHOWN_DURATION},
-    {REGISTRY_CHECK_TTL, "TTL", SHOWN_NUMBER}, /* Consul shows this duration in nanoseconds */
-    {REGISTRY_CHECK_SCRIPT_ARGS, "ScriptArgs", SHOWN_LIST},
-    {REGISTRY_CHECK_DOCKER, "DockerContainerID", SHOWN_TEXT},
-    {REGISTRY_CHECK_SHELL, "Shell", SHOWN_TEXT},
-    {REGISTRY_CHECK_ALIAS_NODE, "AliasNode", SHOWN_TEXT},
-    {REGISTRY_CHECK_ALIAS_SERVICE, "AliasService", SHOWN_TEXT},
-    {REGISTRY_CHECK_SUCCESS_BEFORE_PASSING, "SuccessBeforePassing", SHOWN_NUMBER},
-    {REGISTRY_CHECK_FAILURES_BEFORE_WARNING, "FailuresBeforeWarning", SHOWN_NUMBER},
-    {REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL, "FailuresBeforeCritical", SHOWN_NUMBER},
-    {REGISTRY_CHECK_OUTPUT_SIZE_MAX, "OutputMaxSize", SHOWN_NUMBER},
+/* The fields of a Definition, in the order of the response. */
+/* clang-format off */
+static const uint8_t shown[] = {
+    REGISTRY_CHECK_HTTP, REGISTRY_CHECK_TLS_SERVER_NAME, REGISTRY_CHECK_TLS_SKIP_VERIFY,
+    REGISTRY_CHECK_METHOD, REGISTRY_CHECK_BODY, REGISTRY_CHECK_DISABLE_REDIRECTS,
+    REGISTRY_CHECK_TCP, REGISTRY_CHECK_TCP_USE_TLS, REGISTRY_CHECK_UDP, REGISTRY_CHECK_GRPC,
+    REGISTRY_CHECK_GRPC_USE_TLS, REGISTRY_CHECK_H2PING, REGISTRY_CHECK_OS_SERVICE,
+    REGISTRY_CHECK_INTERVAL, REGISTRY_CHECK_TIMEOUT, REGISTRY_CHECK_DEREGISTER_AFTER,
+    REGISTRY_CHECK_TTL, REGISTRY_CHECK_SCRIPT_ARGS, REGISTRY_CHECK_DOCKER, REGISTRY_CHECK_SHELL,
+    REGISTRY_CHECK_ALIAS_NODE, REGISTRY_CHECK_ALIAS_SERVICE, REGISTRY_CHECK_SUCCESS_BEFORE_PASSING,
+    REGISTRY_CHECK_FAILURES_BEFORE_WARNING, REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL,
+    REGISTRY_CHECK_OUTPUT_SIZE_MAX,
 };
+/* clang-format on */
 
 static void shown_render(struct rk_json *json, const struct registry_record *record,
-                         const struct shown *one)
+                         const struct registry_field *field)
 {
-    if (one->as == SHOWN_TEXT) {
-        catalog_member_bytes(json, one->name, registry_text(record, one->tag));
-    } else if (one->as == SHOWN_LIST) {
-        rk_json_name(json, one->name);
-        catalog_list_render(json, registry_text(record, one->tag));
-    } else if (one->as == SHOWN_NUMBER) {
-        rk_json_member_u64(json, one->name, registry_number(record, one->tag));
-    } else if (one->as == SHOWN_FLAG) {
-        rk_json_member_bool(json, one->name, registry_number(record, one->tag) != 0);
+    if (field->type == REGISTRY_TEXT) {
+        catalog_member_bytes(json, field->name, registry_text(record, field->tag));
+    } else if (field->type == REGISTRY_LIST) {
+        rk_json_name(json, field->name);
+        catalog_list_render(json, registry_text(record, field->tag));
+    } else if (field->type == REGISTRY_NUMBER || field->tag == REGISTRY_CHECK_TTL) {
+        /* Consul shows the TTL in nanoseconds. */
+        rk_json_member_u64(json, field->name, registry_number(record, field->tag));
+    } else if (field->type == REGISTRY_FLAG) {
+        rk_json_member_bool(json, field->name, registry_number(record, field->tag) != 0);
     } else {
-        duration_render(json, one->name, registry_number(record, one->tag));
+        duration_render(json, field->name, registry_number(record, field->tag));
     }
 }
 
@@ -134,8 +117,8 @@ static void definition_render(struct rk_json *json, const struct registry_record
     rk_json_name(json, "Definition");
     rk_json_object_begin(json);
     for (size_t i = 0; is_shown && i < sizeof(shown) / sizeof(shown[0]); i++) {
-        if (registry_text(record, shown[i].tag).data != NULL) {
-            shown_render(json, record, &shown[i]);
+        if (registry_text(record, shown[i]).data != NULL) {
+            shown_render(json, record, &registry_fields[REGISTRY_CHECK][shown[i]]);
         }
     }
     if (is_shown && registry_text(record, REGISTRY_CHECK_H2PING).size > 0 &&

@@ -9,27 +9,6 @@
 #include "base/assert.h"
 #include "base/text/parse.h"
 
-static const struct record_member members[] = {
-    {REGISTRY_QUERY_NAME, RECORD_TEXT, "Name", NULL, NULL},
-    {REGISTRY_QUERY_SESSION, RECORD_TEXT, "Session", NULL, NULL},
-    {REGISTRY_QUERY_TEMPLATE, RECORD_TEXT, "Type", NULL, "Template"},
-    {REGISTRY_QUERY_SERVICE, RECORD_TEXT, "Service", NULL, "Service"},
-    {REGISTRY_QUERY_ONLY_PASSING, RECORD_FLAG, "OnlyPassing", NULL, "Service"},
-    {REGISTRY_QUERY_IGNORED_CHECKS, RECORD_TEXTS, "IgnoreCheckIDs", NULL, "Service"},
-    {REGISTRY_QUERY_NEAR, RECORD_TEXT, "Near", NULL, "Service"},
-    {REGISTRY_QUERY_TAGS, RECORD_TEXTS, "Tags", NULL, "Service"},
-    {REGISTRY_QUERY_NODE_META, RECORD_META, "NodeMeta", NULL, "Service"},
-    {REGISTRY_QUERY_SERVICE_META, RECORD_META, "ServiceMeta", NULL, "Service"},
-    {REGISTRY_QUERY_DNS_TTL, RECORD_TEXT, "TTL", NULL, "DNS"},
-    {REGISTRY_QUERY_REGEXP, RECORD_TEXT, "Regexp", NULL, "Template"},
-    {REGISTRY_QUERY_REMOVE_EMPTY_TAGS, RECORD_FLAG, "RemoveEmptyTags", NULL, "Template"},
-};
-
-static const struct record_member failover_members[] = {
-    {REGISTRY_QUERY_FAILOVER_NEAREST, RECORD_NUMBER, "NearestN", NULL, NULL},
-    {REGISTRY_QUERY_FAILOVER_DATACENTERS, RECORD_TEXTS, "Datacenters", NULL, NULL},
-};
-
 /* --- what is not supported --- */
 
 /* Clients send all members, with Go's zero values for those that they do not mean. */
@@ -205,9 +184,10 @@ bool query_take(const struct rk_json_value *body, struct rk_buf *record,
     const struct rk_json_value failover = record_pick(&service, "Failover", NULL);
 
     if (!fault_check(unsupported(&service), 400, response) ||
-        !record_take(body, members, sizeof(members) / sizeof(members[0]), &writer, response) ||
-        !record_take(&failover, failover_members,
-                     sizeof(failover_members) / sizeof(failover_members[0]), &writer, response) ||
+        !record_take(body, REGISTRY_QUERY_NAME, REGISTRY_QUERY_REMOVE_EMPTY_TAGS, &writer,
+                     response) ||
+        !record_take(&failover, REGISTRY_QUERY_FAILOVER_NEAREST,
+                     REGISTRY_QUERY_FAILOVER_DATACENTERS, &writer, response) ||
         !targets_take(&failover, &writer, response) || !token_take(body, &writer, response)) {
         return false;
     }

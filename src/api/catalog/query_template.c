@@ -11,15 +11,15 @@ static const char *const too_long = "the expanded template is too long";
 
 /* The fields in which variables are expanded. In a map, only the values are expanded. */
 static const struct expandable {
-    enum registry_form form;
+    enum registry_type type;
     const char *name;
 } expandable[REGISTRY_FIELDS_MAX] = {
     [REGISTRY_QUERY_SERVICE] = {REGISTRY_TEXT, "Service.Service"},
     [REGISTRY_QUERY_IGNORED_CHECKS] = {REGISTRY_LIST, "Service.IgnoreCheckIDs"},
     [REGISTRY_QUERY_NEAR] = {REGISTRY_TEXT, "Service.Near"},
     [REGISTRY_QUERY_TAGS] = {REGISTRY_LIST, "Service.Tags"},
-    [REGISTRY_QUERY_NODE_META] = {REGISTRY_MAP, "Service.NodeMeta"},
-    [REGISTRY_QUERY_SERVICE_META] = {REGISTRY_MAP, "Service.ServiceMeta"},
+    [REGISTRY_QUERY_NODE_META] = {REGISTRY_META, "Service.NodeMeta"},
+    [REGISTRY_QUERY_SERVICE_META] = {REGISTRY_META, "Service.ServiceMeta"},
     [REGISTRY_QUERY_FAILOVER_DATACENTERS] = {REGISTRY_LIST, "Service.Failover.Datacenters"},
     [REGISTRY_QUERY_FAILOVER_TARGETS] = {REGISTRY_LIST, "Service.Failover.Targets"},
 };
@@ -133,7 +133,7 @@ static void list_expand(struct expansion *it, uint8_t tag, struct rk_buf *list)
 
     rk_buf_init(&text, REGISTRY_TEXT_SIZE_MAX);
     for (uint32_t i = 0; it->error == NULL && rk_list_next(&rest, &element); i++) {
-        if (expandable[tag].form == REGISTRY_MAP && i % 2 == 0) {
+        if (expandable[tag].type == REGISTRY_META && i % 2 == 0) {
             rk_list_put(list, element);
             continue;
         }
@@ -154,9 +154,9 @@ static void field_expand(struct expansion *it, uint8_t tag, struct registry_writ
     struct rk_buf value;
 
     rk_buf_init(&value, REGISTRY_TEXT_SIZE_MAX);
-    if (expandable[tag].form == REGISTRY_NO_FIELD) {
+    if (expandable[tag].type == REGISTRY_NO_FIELD) {
         rk_buf_append(&value, stored.data, stored.size);
-    } else if (expandable[tag].form == REGISTRY_TEXT) {
+    } else if (expandable[tag].type == REGISTRY_TEXT) {
         text_expand(it, stored, &value);
     } else {
         list_expand(it, tag, &value);
@@ -219,9 +219,9 @@ bool query_template_has_variables(const struct registry_record *query)
 
     for (uint32_t tag = 1; tag < REGISTRY_FIELDS_MAX; tag++) {
         struct rk_bytes rest = query->fields[tag];
-        if (expandable[tag].form == REGISTRY_TEXT) {
+        if (expandable[tag].type == REGISTRY_TEXT) {
             is_found |= has_variable(rest);
-        } else if (expandable[tag].form != REGISTRY_NO_FIELD) {
+        } else if (expandable[tag].type != REGISTRY_NO_FIELD) {
             while (rk_list_next(&rest, &element)) {
                 is_found |= has_variable(element);
             }

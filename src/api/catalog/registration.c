@@ -11,68 +11,7 @@
 #include "base/text/json_usage.h"
 #include "registry/check.h"
 
-enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512 };
-
-static const struct record_member service_members[] = {
-    {REGISTRY_SERVICE_ADDRESS, RECORD_ADDRESS, "Address", NULL, NULL},
-    {REGISTRY_SERVICE_PORT, RECORD_NUMBER, "Port", NULL, NULL},
-    {REGISTRY_SERVICE_TAGS, RECORD_TEXTS, "Tags", NULL, NULL},
-    {REGISTRY_SERVICE_META, RECORD_META, "Meta", NULL, NULL},
-    {REGISTRY_SERVICE_TAGGED_ADDRESSES, RECORD_ADDRESSES, "TaggedAddresses", "tagged_addresses",
-     NULL},
-    {REGISTRY_SERVICE_WEIGHT_PASSING, RECORD_NUMBER, "Passing", NULL, "Weights"},
-    {REGISTRY_SERVICE_WEIGHT_WARNING, RECORD_NUMBER, "Warning", NULL, "Weights"},
-    {REGISTRY_SERVICE_KIND, RECORD_TEXT, "Kind", NULL, NULL},
-    {REGISTRY_SERVICE_SOCKET_PATH, RECORD_TEXT, "SocketPath", "socket_path", NULL},
-    {REGISTRY_SERVICE_TAG_OVERRIDE, RECORD_FLAG, "EnableTagOverride", "enable_tag_override", NULL},
-    {REGISTRY_SERVICE_IS_NATIVE, RECORD_FLAG, "Native", NULL, "Connect"},
-};
-
-static const struct record_member check_members[] = {
-    {REGISTRY_CHECK_STATUS, RECORD_STATUS, "Status", NULL, NULL},
-    {REGISTRY_CHECK_NOTES, RECORD_TEXT, "Notes", NULL, NULL},
-    {REGISTRY_CHECK_OUTPUT, RECORD_OUTPUT, "Output", NULL, NULL},
-};
-
-static const struct record_member definition_members[] = {
-    {REGISTRY_CHECK_TTL, RECORD_DURATION, "TTL", NULL, NULL},
-    {REGISTRY_CHECK_INTERVAL, RECORD_DURATION, "Interval", "IntervalDuration", NULL},
-    {REGISTRY_CHECK_TIMEOUT, RECORD_DURATION, "Timeout", "TimeoutDuration", NULL},
-    {REGISTRY_CHECK_DEREGISTER_AFTER, RECORD_DURATION, "DeregisterCriticalServiceAfter",
-     "deregister_critical_service_after", NULL},
-    {REGISTRY_CHECK_DEREGISTER_AFTER, RECORD_DURATION, "DeregisterCriticalServiceAfterDuration",
-     NULL, NULL},
-    {REGISTRY_CHECK_HTTP, RECORD_TEXT, "HTTP", NULL, NULL},
-    {REGISTRY_CHECK_METHOD, RECORD_TEXT, "Method", NULL, NULL},
-    {REGISTRY_CHECK_HEADER, RECORD_FIELDS, "Header", NULL, NULL},
-    {REGISTRY_CHECK_BODY, RECORD_TEXT, "Body", NULL, NULL},
-    {REGISTRY_CHECK_DISABLE_REDIRECTS, RECORD_FLAG, "DisableRedirects", "disable_redirects", NULL},
-    {REGISTRY_CHECK_TCP, RECORD_TEXT, "TCP", NULL, NULL},
-    {REGISTRY_CHECK_TCP_USE_TLS, RECORD_FLAG, "TCPUseTLS", "tcp_use_tls", NULL},
-    {REGISTRY_CHECK_UDP, RECORD_TEXT, "UDP", NULL, NULL},
-    {REGISTRY_CHECK_GRPC, RECORD_TEXT, "GRPC", NULL, NULL},
-    {REGISTRY_CHECK_GRPC_USE_TLS, RECORD_FLAG, "GRPCUseTLS", "grpc_use_tls", NULL},
-    {REGISTRY_CHECK_H2PING, RECORD_TEXT, "H2PING", NULL, NULL},
-    {REGISTRY_CHECK_H2PING_USE_TLS, RECORD_FLAG, "H2PingUseTLS", "h2ping_use_tls", NULL},
-    {REGISTRY_CHECK_OS_SERVICE, RECORD_TEXT, "OSService", "os_service", NULL},
-    {REGISTRY_CHECK_SCRIPT_ARGS, RECORD_TEXTS, "ScriptArgs", "script_args", NULL},
-    {REGISTRY_CHECK_SCRIPT_ARGS, RECORD_TEXTS, "Args", NULL, NULL},
-    {REGISTRY_CHECK_DOCKER, RECORD_TEXT, "DockerContainerID", "docker_container_id", NULL},
-    {REGISTRY_CHECK_SHELL, RECORD_TEXT, "Shell", NULL, NULL},
-    {REGISTRY_CHECK_ALIAS_NODE, RECORD_TEXT, "AliasNode", "alias_node", NULL},
-    {REGISTRY_CHECK_ALIAS_SERVICE, RECORD_TEXT, "AliasService", "alias_service", NULL},
-    {REGISTRY_CHECK_TLS_SERVER_NAME, RECORD_TEXT, "TLSServerName", "tls_server_name", NULL},
-    {REGISTRY_CHECK_TLS_SKIP_VERIFY, RECORD_FLAG, "TLSSkipVerify", "tls_skip_verify", NULL},
-    {REGISTRY_CHECK_SUCCESS_BEFORE_PASSING, RECORD_NUMBER, "SuccessBeforePassing",
-     "success_before_passing", NULL},
-    {REGISTRY_CHECK_FAILURES_BEFORE_WARNING, RECORD_NUMBER, "FailuresBeforeWarning",
-     "failures_before_warning", NULL},
-    {REGISTRY_CHECK_FAILURES_BEFORE_CRITICAL, RECORD_NUMBER, "FailuresBeforeCritical",
-     "failures_before_critical", NULL},
-    {REGISTRY_CHECK_OUTPUT_SIZE_MAX, RECORD_NUMBER, "OutputMaxSize", "output_max_size", NULL},
-};
-
-#define COUNT_OF(members) ((uint32_t)(sizeof(members) / sizeof((members)[0])))
+enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512, LAST_TAG = REGISTRY_FIELDS_MAX - 1 };
 
 void registration_init(struct registration *registration, struct http_response *response)
 {
@@ -106,13 +45,6 @@ void registration_set_caller(struct registration *registration, const struct api
 
 /* --- a node --- */
 
-static const struct record_member node_members[] = {
-    {REGISTRY_NODE_ADDRESS, RECORD_ADDRESS, "Address", NULL, NULL},
-    {REGISTRY_NODE_ID, RECORD_TEXT, "ID", NULL, NULL},
-    {REGISTRY_NODE_TAGGED_ADDRESSES, RECORD_PLACES, "TaggedAddresses", NULL, NULL},
-    {REGISTRY_NODE_META, RECORD_META, "NodeMeta", "Meta", NULL},
-};
-
 static bool is_hex(uint8_t byte)
 {
     return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'f') ||
@@ -140,7 +72,7 @@ bool registration_take_node(struct registration *registration, const struct rk_j
     struct http_response *response = registration->response;
     struct registry_record record;
 
-    if (!record_take(node, node_members, COUNT_OF(node_members), &writer, response)) {
+    if (!record_take(node, 1, LAST_TAG, &writer, response)) {
         return false;
     }
     if (!registry_record_read(REGISTRY_NODE, rk_buf_bytes(&registration->node_record), &record)) {
@@ -211,7 +143,8 @@ static bool service_check(struct registration *registration)
 bool registration_take_service(struct registration *registration,
                                const struct rk_json_value *service, const char *name)
 {
-    const struct record_member name_member = {REGISTRY_SERVICE_NAME, RECORD_TEXT, name, NULL, NULL};
+    const struct registry_field name_field = {
+        .tag = REGISTRY_SERVICE_NAME, .type = REGISTRY_TEXT, .name = name};
     const struct rk_json_value id = record_pick(service, "ID", NULL);
     struct registry_writer writer = {.kind = REGISTRY_SERVICE,
                                      .buf = &registration->service_record};
@@ -220,14 +153,13 @@ bool registration_take_service(struct registration *registration,
     if (id.kind == RK_JSON_NULL || id.text.size == sizeof("\"\"") - 1) {
         id_or_name = record_pick(service, name, NULL);
     }
-    if (!record_take(service, &name_member, 1, &writer, registration->response) ||
+    if (!record_field_take(service, &name_field, &writer, registration->response) ||
         !record_text_take(&id_or_name, "ID", &registration->service_id, registration->response)) {
         return false;
     }
     return record_name_check(REGISTRY_SERVICE, "ID", rk_buf_bytes(&registration->service_id),
                              registration->response) &&
-           record_take(service, service_members, COUNT_OF(service_members), &writer,
-                       registration->response) &&
+           record_take(service, 1, LAST_TAG, &writer, registration->response) &&
            service_check(registration);
 }
 
@@ -251,33 +183,34 @@ static bool check_id_take(struct registration *registration, const struct rk_jso
     return record_name_check(REGISTRY_CHECK, "CheckID", rk_buf_bytes(id), registration->response);
 }
 
-/* The member's text, or where it has none the other one. */
-static bool text_or(const struct rk_json_value *check, const struct record_member *member,
-                    struct rk_bytes other, struct registry_writer *writer,
-                    struct http_response *response)
+/* Appends a string field of the check, or `fallback` if the check lacks it. */
+static bool text_or(const struct rk_json_value *check, uint8_t tag, struct rk_bytes fallback,
+                    struct registry_writer *writer, struct http_response *response)
 {
     const size_t begin = writer->buf->size;
 
-    return record_take(check, member, 1, writer, response) &&
-           (writer->buf->size > begin || registry_put_text(writer, member->tag, other) ||
-            record_fault(response, member->name, "is too long"));
+    return record_take(check, tag, tag, writer, response) &&
+           (writer->buf->size > begin || registry_put_text(writer, tag, fallback) ||
+            record_fault(response, registry_fields[REGISTRY_CHECK][tag].name, "is too long"));
 }
 
 static bool check_write(const struct rk_json_value *check, const struct registration_check *with,
                         struct registry_writer *writer, struct http_response *response)
 {
-    static const struct record_member name = {REGISTRY_CHECK_NAME, RECORD_TEXT, "Name", NULL, NULL};
-    static const struct record_member service = {REGISTRY_CHECK_SERVICE_ID, RECORD_TEXT,
-                                                 "ServiceID", "service_id", NULL};
     const struct rk_json_value nothing = {.kind = RK_JSON_NULL};
+    bool is_good =
+        text_or(check, REGISTRY_CHECK_NAME, with->default_name, writer, response) &&
+        record_take(check, REGISTRY_CHECK_STATUS, REGISTRY_CHECK_OUTPUT, writer, response) &&
+        text_or(with->service_id.size > 0 ? &nothing : check, REGISTRY_CHECK_SERVICE_ID,
+                with->service_id, writer, response) &&
+        registry_put_number(writer, REGISTRY_CHECK_SHOWS_DEFINITION, with->shows_definition);
 
-    return text_or(check, &name, with->default_name, writer, response) &&
-           record_take(check, check_members, COUNT_OF(check_members), writer, response) &&
-           text_or(with->service_id.size > 0 ? &nothing : check, &service, with->service_id, writer,
-                   response) &&
-           registry_put_number(writer, REGISTRY_CHECK_SHOWS_DEFINITION, with->shows_definition) &&
-           record_take(with->definition, definition_members, COUNT_OF(definition_members), writer,
-                       response);
+    for (uint32_t tag = REGISTRY_CHECK_SHOWS_DEFINITION + 1; is_good && tag <= LAST_TAG; tag++) {
+        const struct registry_field *field = &registry_fields[REGISTRY_CHECK][tag];
+        is_good = record_field_take(field->parent != NULL ? with->definition : check, field, writer,
+                                    response);
+    }
+    return is_good;
 }
 
 void registration_add_check(struct registration *registration, struct rk_bytes id,
@@ -298,10 +231,16 @@ void registration_add_check(struct registration *registration, struct rk_bytes i
     rk_buf_done(&record);
 }
 
-static void field_mark(const struct rk_json_value *definition, const char *name,
-                       const char *other_name)
+static struct rk_json_value field_pick(const struct rk_json_value *definition, uint8_t tag)
 {
-    const struct rk_json_value field = record_pick(definition, name, other_name);
+    const struct registry_field *field = &registry_fields[REGISTRY_CHECK][tag];
+
+    return record_pick(definition, field->name, field->alias);
+}
+
+static void field_mark(const struct rk_json_value *definition, uint8_t tag)
+{
+    const struct rk_json_value field = field_pick(definition, tag);
 
     rk_json_mark_ignored(&field);
 }
@@ -316,22 +255,22 @@ static void unused_fields_mark(const struct rk_json_value *definition,
     const bool has_http = !has_grpc && registry_text(check, REGISTRY_CHECK_HTTP).size > 0;
 
     if (!has_grpc) {
-        field_mark(definition, "GRPCUseTLS", "grpc_use_tls");
+        field_mark(definition, REGISTRY_CHECK_GRPC_USE_TLS);
     }
     if (!has_http) {
-        field_mark(definition, "HTTP", NULL);
-        field_mark(definition, "Method", NULL);
-        field_mark(definition, "Header", NULL);
-        field_mark(definition, "Body", NULL);
-        field_mark(definition, "DisableRedirects", "disable_redirects");
+        field_mark(definition, REGISTRY_CHECK_HTTP);
+        field_mark(definition, REGISTRY_CHECK_METHOD);
+        field_mark(definition, REGISTRY_CHECK_HEADER);
+        field_mark(definition, REGISTRY_CHECK_BODY);
+        field_mark(definition, REGISTRY_CHECK_DISABLE_REDIRECTS);
     }
     if (has_grpc || has_http || registry_text(check, REGISTRY_CHECK_TCP).size == 0) {
-        field_mark(definition, "TCP", NULL);
-        field_mark(definition, "TCPUseTLS", "tcp_use_tls");
+        field_mark(definition, REGISTRY_CHECK_TCP);
+        field_mark(definition, REGISTRY_CHECK_TCP_USE_TLS);
     }
     if (size_max > REGISTRY_TEXT_SIZE_MAX ||
         (size_max < REGISTRY_TEXT_SIZE_MAX && !registry_check_connects(check))) {
-        field_mark(definition, "OutputMaxSize", "output_max_size");
+        field_mark(definition, REGISTRY_CHECK_OUTPUT_SIZE_MAX);
     }
 }
 
@@ -350,7 +289,7 @@ bool registration_parse_check(struct registration *registration, const struct rk
     }
     /* A record without this field means true, which is the default of Consul's agent but not of its catalog. */
     if (with->shows_definition && registry_text(ret, REGISTRY_CHECK_H2PING).size > 0 &&
-        record_pick(with->definition, "H2PingUseTLS", "h2ping_use_tls").kind == RK_JSON_NULL) {
+        field_pick(with->definition, REGISTRY_CHECK_H2PING_USE_TLS).kind == RK_JSON_NULL) {
         ret->fields[REGISTRY_CHECK_H2PING_USE_TLS] = REGISTRY_BYTES("");
     }
     unused_fields_mark(with->definition, ret);

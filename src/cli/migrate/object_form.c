@@ -4,35 +4,32 @@
 
 #include "base/clock.h"
 #include "base/text/rfc3339.h"
+#include "registry/fields.h"
 
-enum { MEMBERS_MAX = 13, UNCOMPARED_MAX = 3, DERIVED_MAX = 5 };
+enum { DERIVED_MAX = 5 };
 
-static const struct {
-    const char *compared[MEMBERS_MAX];
-    const char *uncompared[UNCOMPARED_MAX];
-} forms[ITEM_OBJECT_KINDS_COUNT] = {
-    [ITEM_POLICY] = {{"ID", "Name", "Description", "Rules", "Datacenters"}, {NULL}},
-    [ITEM_ROLE] = {{"ID", "Name", "Description", "Policies", "ServiceIdentities", "NodeIdentities",
-                    "TemplatedPolicies"},
-                   {NULL}},
-    [ITEM_AUTH_METHOD] = {{"Name", "Type", "DisplayName", "Description", "MaxTokenTTL",
-                           "TokenLocality", "Config"},
-                          {NULL}},
-    [ITEM_BINDING_RULE] = {{"ID", "Description", "AuthMethod", "Selector", "BindType", "BindName",
-                            "BindVars"},
-                           {NULL}},
-    [ITEM_TOKEN] = {{"AccessorID", "Description", "Policies", "Roles", "ServiceIdentities",
-                     "NodeIdentities", "TemplatedPolicies", "Local", "AuthMethod",
-                     "ExpirationTime"},
-                    {"SecretID", "CreateTime"}},
-    [ITEM_QUERY] = {{"ID", "Name", "Session", "Token", "Template", "Service", "DNS"}, {NULL}},
-    [ITEM_NODE] = {{"Node", "ID", "Address", "TaggedAddresses", "Meta"}, {NULL}},
-    [ITEM_SERVICE] = {{"Node", "ID", "Service", "Tags", "Address", "Port", "SocketPath",
-                       "TaggedAddresses", "Meta", "Weights", "EnableTagOverride", "Connect"},
-                      {NULL}},
-    [ITEM_CHECK] = {{"Node", "CheckID", "Name", "Notes", "ServiceID", "Definition"},
-                    {"Status", "Output"}},
+#define NAME(identifier, tag, type, max, name, ...) name,
+#define NAMES(...)                                  ((const char *const[]){__VA_ARGS__, NULL})
+
+static const char *const *const copied[ITEM_OBJECT_KINDS_COUNT] = {
+    [ITEM_POLICY] = NAMES("ID", "Name", "Description", "Rules", "Datacenters"),
+    [ITEM_ROLE] = NAMES("ID", "Name", "Description", "Policies", "ServiceIdentities",
+                        "NodeIdentities", "TemplatedPolicies"),
+    [ITEM_AUTH_METHOD] = NAMES("Name", "Type", "DisplayName", "Description", "MaxTokenTTL",
+                               "TokenLocality", "Config"),
+    [ITEM_BINDING_RULE] =
+        NAMES("ID", "Description", "AuthMethod", "Selector", "BindType", "BindName", "BindVars"),
+    [ITEM_TOKEN] = NAMES("AccessorID", "Description", "Policies", "Roles", "ServiceIdentities",
+                         "NodeIdentities", "TemplatedPolicies", "Local", "AuthMethod",
+                         "ExpirationTime", "SecretID", "CreateTime"),
+    [ITEM_QUERY] = NAMES("ID", "Name", "Session", "Token", "Template", "Service", "DNS"),
+    [ITEM_NODE] = NAMES("Node", REGISTRY_NODE_FIELDS(NAME) "Meta"),
+    [ITEM_SERVICE] =
+        NAMES("Node", "ID", "Service", REGISTRY_SERVICE_FIELDS(NAME) "Weights", "Connect"),
+    [ITEM_CHECK] = NAMES("Node", "CheckID", REGISTRY_CHECK_FIELDS(NAME) "Definition"),
 };
+/* The target changes or hides these members after they are copied. */
+static const char *const uncompared[] = {"SecretID", "CreateTime", "Status", "Output", NULL};
 
 /* These members are not copied, but nothing is lost: they follow from others, or selection.c translates them. */
 static const char *const bookkeeping[] = {"CreateIndex", "ModifyIndex", "RaftIndex", "Hash", NULL};
@@ -177,13 +174,6 @@ static void templates_normalize(json_t *form)
     }
 }
 
-static void members_copy(json_t *form, const json_t *object, const char *const *names)
-{
-    for (; *names != NULL; names++) {
-        (void)json_object_set_new(form, *names, json_deep_copy(json_object_get(object, *names)));
-    }
-}
-
 /* RaftKV shows a node without tagged addresses as having its address as "lan" and "wan". */
 static void default_addresses_remove(json_t *node)
 {
@@ -200,8 +190,9 @@ json_t *object_form_make(enum item_kind kind, const json_t *object)
 {
     json_t *form = json_object();
 
-    members_copy(form, object, forms[kind].compared);
-    members_copy(form, object, forms[kind].uncompared);
+    for (const char *const *name = copied[kind]; *name != NULL; name++) {
+        (void)json_object_set_new(form, *name, json_deep_copy(json_object_get(object, *name)));
+    }
     list_sort(form, "Policies", "ID");
     list_sort(form, "Roles", "ID");
     list_sort(form, "ServiceIdentities", "ServiceName");
@@ -238,8 +229,8 @@ json_t *object_form_remainder(enum item_kind kind, const json_t *object)
     }
     json_object_foreach_safe(remainder, next, name, member)
     {
-        if (is_among(forms[kind].compared, name) || is_among(forms[kind].uncompared, name) ||
-            is_among(bookkeeping, name) || is_among(derived[kind], name)) {
+        if (is_among(copied[kind], name) || is_among(bookkeeping, name) ||
+            is_among(derived[kind], name)) {
             (void)json_object_del(remainder, name);
         }
     }
@@ -263,9 +254,9 @@ static bool member_is_equal(const char *name, const json_t *a, const json_t *b)
 const char *object_form_difference(enum item_kind kind, const json_t *form, const json_t *object)
 {
     json_t *other = object_form_make(kind, object);
-    const char *const *name = forms[kind].compared;
+    const char *const *name = copied[kind];
 
-    while (*name != NULL && member_is_equal(*name, form, other)) {
+    while (*name != NULL && (is_among(uncompared, *name) || member_is_equal(*name, form, other))) {
         name++;
     }
     json_decref(other);

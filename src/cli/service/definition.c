@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/service/hcl.h"
 #include "cli/warning.h"
+#include "registry/fields.h"
 
 enum { NAME_SIZE_MAX = 255, SKIPPED_SHOWN_MAX = 8 };
 
@@ -208,46 +209,34 @@ static bool service_finish(const struct reader *reader, uint32_t line, json_t *s
 static const struct block strings_map = {.fields = FIELDS(PLAIN("", STRING))};
 static const struct block lists_map = {.fields = FIELDS(PLAIN("", STRINGS))};
 
+/* Converts a row of registry/fields.h. The first entry that matches a key applies, so exceptions precede the rows. */
+#define ROW(identifier, tag, type_, max, name_, ...) {.name = (name_), .type = AS_##type_},
+
+#define AS_TEXT      FIELD_STRING
+#define AS_ADDRESS   FIELD_STRING
+#define AS_OUTPUT    FIELD_IGNORED
+#define AS_NUMBER    FIELD_NUMBER
+#define AS_FLAG      FIELD_BOOLEAN
+#define AS_DURATION  FIELD_DURATION
+#define AS_STATUS    FIELD_STATUS
+#define AS_LIST      FIELD_STRINGS
+#define AS_HEADER    FIELD_MAP, .block = &lists_map
+#define AS_META      FIELD_MAP, .block = &strings_map
+#define AS_ENDPOINTS FIELD_MAP, .block = &addresses_map
+
 static const struct field check_fields[] = {
     PLAIN("CheckID", STRING),
     {.name = "CheckID", .type = FIELD_STRING, .key = "ID"},
-    PLAIN("Name", STRING),
-    PLAIN("Notes", STRING),
-    PLAIN("ServiceID", STRING),
     PLAIN("Token", TOKEN),
-    PLAIN("Status", STATUS),
     PLAIN("Args", STRINGS),
     {.name = "Args", .type = FIELD_STRINGS, .key = "ScriptArgs"},
-    PLAIN("DockerContainerID", STRING),
-    PLAIN("Shell", STRING),
-    PLAIN("HTTP", STRING),
-    NESTED("Header", MAP, lists_map),
-    PLAIN("Method", STRING),
-    PLAIN("Body", STRING),
-    PLAIN("DisableRedirects", BOOLEAN),
-    PLAIN("TCP", STRING),
-    PLAIN("TCPUseTLS", BOOLEAN),
-    PLAIN("GRPC", STRING),
-    PLAIN("GRPCUseTLS", BOOLEAN),
-    PLAIN("TLSServerName", STRING),
-    PLAIN("TLSSkipVerify", BOOLEAN),
-    PLAIN("AliasNode", STRING),
-    PLAIN("AliasService", STRING),
-    PLAIN("Interval", DURATION),
-    PLAIN("Timeout", DURATION),
-    PLAIN("TTL", DURATION),
-    PLAIN("DeregisterCriticalServiceAfter", DURATION),
-    PLAIN("OutputMaxSize", NUMBER),
-    PLAIN("SuccessBeforePassing", NUMBER),
-    PLAIN("FailuresBeforeWarning", NUMBER),
-    PLAIN("FailuresBeforeCritical", NUMBER),
     PLAIN("UDP", UNSUPPORTED),
     PLAIN("H2PING", UNSUPPORTED),
     PLAIN("OSService", UNSUPPORTED),
     PLAIN("H2PingUseTLS", IGNORED),
     PLAIN("Namespace", IGNORED),
     PLAIN("Partition", IGNORED),
-    {.name = NULL},
+    REGISTRY_CHECK_FIELDS(ROW) REGISTRY_DEFINITION_FIELDS(ROW){.name = NULL},
 };
 static const struct block nested_check = {check_fields, nested_check_finish};
 static const struct block top_check = {check_fields, top_check_finish};
@@ -259,10 +248,10 @@ static const struct block sidecar = {
                      PLAIN("Weights", IGNORED), PLAIN("TaggedAddresses", IGNORED),
                      PLAIN("EnableTagOverride", IGNORED), PLAIN("Proxy", IGNORED))};
 static const struct block connect_block = {
-    .fields = FIELDS(PLAIN("Native", BOOLEAN), NESTED("SidecarService", BLOCK, sidecar),
+    .fields = FIELDS(REGISTRY_CONNECT_FIELDS(ROW) NESTED("SidecarService", BLOCK, sidecar),
                      PLAIN("Proxy", IGNORED))};
 static const struct block weights_block = {
-    FIELDS(PLAIN("Passing", NUMBER), PLAIN("Warning", NUMBER)), weights_finish};
+    (const struct field[]){REGISTRY_WEIGHTS_FIELDS(ROW){.name = NULL}}, weights_finish};
 static const struct block address_block = {
     .fields = FIELDS(PLAIN("Address", STRING), PLAIN("Port", PORT))};
 static const struct block addresses_map = {.fields = FIELDS(NESTED("", BLOCK, address_block))};
@@ -270,15 +259,8 @@ static const struct block addresses_map = {.fields = FIELDS(NESTED("", BLOCK, ad
 static const struct field service_fields[] = {
     PLAIN("Name", STRING),
     PLAIN("ID", STRING),
-    PLAIN("Kind", STRING),
-    PLAIN("Address", STRING),
     PLAIN("Port", PORT),
-    PLAIN("SocketPath", STRING),
-    PLAIN("Tags", STRINGS),
-    PLAIN("EnableTagOverride", BOOLEAN),
-    PLAIN("Token", TOKEN),
-    NESTED("Meta", MAP, strings_map),
-    NESTED("TaggedAddresses", MAP, addresses_map),
+    REGISTRY_SERVICE_FIELDS(ROW) PLAIN("Token", TOKEN),
     NESTED("Weights", BLOCK, weights_block),
     NESTED("Connect", BLOCK, connect_block),
     LISTED("Checks", "Check", nested_check),
@@ -311,12 +293,12 @@ static bool field_matches(const struct field *field, const char *key)
     return *name == '\0';
 }
 
-static bool is_known(const struct field *fields, const char *key)
+static const struct field *field_find(const struct field *fields, const char *key)
 {
     while (fields->name != NULL && !field_matches(fields, key)) {
         fields++;
     }
-    return fields->name != NULL;
+    return fields->name != NULL ? fields : NULL;
 }
 
 static bool is_token(const char *text)
@@ -424,7 +406,7 @@ static bool fields_convert(const struct reader *reader, const struct field *fiel
         for (void *at = json_object_iter(members); at != NULL;
              at = json_object_iter_next(members, at)) {
             const char *key = json_object_iter_key(at);
-            if (field_matches(field, key) &&
+            if (field_matches(field, key) && field_find(fields, key) == field &&
                 !occurrences_convert(reader, field, key, json_object_iter_value(at), ret)) {
                 return false;
             }
@@ -455,7 +437,7 @@ static void unknown_warn(const struct reader *reader, const struct field *fields
 {
     for (void *at = json_object_iter(members); at != NULL;
          at = json_object_iter_next(members, at)) {
-        if (!is_known(fields, json_object_iter_key(at))) {
+        if (field_find(fields, json_object_iter_key(at)) == NULL) {
             warn(reader, hcl_line(json_array_get(json_object_iter_value(at), 0)),
                  "unknown field \"%.64s\" is ignored", json_object_iter_key(at));
         }
@@ -547,7 +529,7 @@ static void settings_warn(const struct reader *reader, json_t *members)
     for (void *at = json_object_iter(members); at != NULL;
          at = json_object_iter_next(members, at)) {
         const char *key = json_object_iter_key(at);
-        if (!is_known(file_fields, key) && count++ <= SKIPPED_SHOWN_MAX) {
+        if (field_find(file_fields, key) == NULL && count++ <= SKIPPED_SHOWN_MAX) {
             rk_buf_append_text(&text, count > 1 ? ", " : "");
             rk_buf_append_text(&text, count > SKIPPED_SHOWN_MAX ? "..." : key);
         }
