@@ -1,10 +1,7 @@
 """Requests with tokens, for the tests of this folder. The nodes' addresses are the program's arguments."""
 import http.client
 import json
-import select
 import sys
-import time
-import traceback
 import uuid
 
 ROOT = "5ec2e75e-0000-4000-8000-000000000000"
@@ -82,22 +79,3 @@ class Token(str):
 
     def delete(self):
         done(ROOT, "DELETE", f"acl/token/{self.accessor}")
-
-
-def wait_for(condition):
-    until = time.monotonic() + DEADLINE_S
-    while not condition():
-        assert time.monotonic() < until, "it did not come true"
-        select.select([], [], [], 0.02)
-
-
-def run(names):
-    failed = 0
-    for name in [each for each in names if each.startswith("test_")]:
-        try:
-            names[name]()
-            print(f"ok - {name}", flush=True)
-        except Exception:
-            print(f"not ok - {name}\n{traceback.format_exc()}", flush=True)
-            failed += 1
-    sys.exit(1 if failed else 0)

@@ -6,8 +6,9 @@ import pathlib
 import re
 import time
 
-from asker import (NAMED, ROOT, Token, ask, done, expect, lacks, read_until, receive, rules, run, send,
-                   wait_for)
+from asker import NAMED, ROOT, Token, ask, done, expect, lacks, read_until, receive, rules, send
+from harness.cases import cases_in, run_cases
+from harness.waiting import wait_for
 
 AUDIT = pathlib.Path(os.environ["AUDIT"])
 REGISTER = "agent/service/register?node=h"
@@ -86,7 +87,7 @@ def test_mistakes_are_named():
 def test_token_ends_when_it_expires():
     short = Token(rules("key ro read"), ExpirationTTL="100ms")
     long = Token(rules("key ro read"), ExpirationTime="2999-01-01T02:00:00.5+02:00")
-    wait_for(lambda: ask(short, "GET", "kv/ro").text == "ACL not found")
+    wait_for("the token to expire", lambda: ask(short, "GET", "kv/ro").text == "ACL not found")
     assert done(long, "GET", "acl/token/self")["ExpirationTime"] == "2999-01-01T00:00:00.500Z"
 
 
@@ -276,7 +277,7 @@ def test_hidden_change_wakes_no_stream_and_no_reader_of_a_service():
 
 def refusal_is_audited(part, *request):
     """Earlier cases may have used up the lines of this second."""
-    wait_for(lambda: ask(*request) and part in AUDIT.read_text())
+    wait_for("the audit log", lambda: ask(*request) and part in AUDIT.read_text())
     return AUDIT.read_text()
 
 
@@ -307,9 +308,9 @@ def test_many_refusals_are_counted_and_displace_no_change():
             receive(link)
         return "event=refusals_left_out count=" in AUDIT.read_text()
 
-    wait_for(some_are_left_out)
+    wait_for("omitted entries", some_are_left_out)
     done(ROOT, "PUT", "txn", [op("delete", "in-flood")] * 128)
-    wait_for(lambda: AUDIT.read_text().count("name=in-flood") == 128)
+    wait_for("the audit log", lambda: AUDIT.read_text().count("name=in-flood") == 128)
 
 
 def test_alias_of_a_free_id_needs_all_services():
@@ -366,4 +367,4 @@ def test_refusal_does_not_name_the_node_of_a_hidden_session():
         lacks("session:write", session, WEB, "PUT", f"session/{verb}/{session}")
 
 
-run(globals())
+run_cases(cases_in(globals()))

@@ -6,11 +6,13 @@ import unittest
 import consul
 from patroni.dcs.consul import Consul as PatroniConsul
 
-from asker import NODES, ROOT, Token, done, rules, run, wait_for
+from asker import NODES, ROOT, Token, done, rules
+from harness.cases import cases_in, run_cases
+from harness.waiting import wait_for
 
 HOST, PORT = NODES[1].split(":")
 done(None, "PUT", "acl/bootstrap", {"BootstrapSecret": ROOT})
-wait_for(lambda: len(done(ROOT, "GET", "health/service/consul?passing")) == 3)
+wait_for("the catalog", lambda: len(done(ROOT, "GET", "health/service/consul?passing")) == 3)
 APP = Token(rules("key_prefix app/ write", "session_prefix  write", "service web write", "node_prefix  read"))
 
 
@@ -50,4 +52,4 @@ def test_patroni_with_the_policy_of_its_manual():
     assert first.delete_cluster()
 
 
-run(globals())
+run_cases(cases_in(globals()))

@@ -48,15 +48,12 @@ def costs_without(cluster):
 
 
 def with_cluster(flags, work):
-    cluster = bench.CountedCluster(os.path.abspath(sys.argv[1]), 1, bench.FLAGS + flags)
-    asker.NODES[:] = ["{}:{}".format(*cluster.address(bench.LEADER))]
-    try:
+    with bench.CountedCluster(os.path.abspath(sys.argv[1]), 1, bench.FLAGS + flags) as cluster:
+        asker.NODES[:] = [cluster.nodes[bench.LEADER].client]
         for _ in range(2):
             cluster.grow()
             asker.done(None, "PUT", "kv/settled")  # committed behind the change of members
         return work(cluster)
-    finally:
-        cluster.stop()
 
 
 def main():

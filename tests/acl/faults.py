@@ -3,7 +3,8 @@ import contextlib
 import os
 import signal
 
-from asker import ROOT, Token, done, expect, receive, rules, run, send
+from asker import ROOT, Token, done, expect, receive, rules, send
+from harness.cases import cases_in, run_cases
 
 RIGHTS = rules("key k write", "service web write") + 'operator = "write"'
 REQUESTS = [("PUT", "kv/k"), ("GET", "kv/k"), ("PUT", "agent/check/pass/service:web"),
@@ -44,4 +45,4 @@ def test_backup_without_a_token_takes_none_of_the_places_for_uploads():
         link.close()
 
 
-run(globals())
+run_cases(cases_in(globals()))

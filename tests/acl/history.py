@@ -2,7 +2,9 @@
 import os
 import pathlib
 
-from asker import ROOT, Token, ask, done, expect, lacks, rules, run, wait_for
+from asker import ROOT, Token, ask, done, expect, lacks, rules
+from harness.cases import cases_in, run_cases
+from harness.waiting import wait_for
 
 AUDIT = pathlib.Path(os.environ["AUDIT"])
 RULES = rules("key_prefix h/ write", "key_prefix h/hid/ deny", "key h/hid/but read", "key h/one deny")
@@ -22,7 +24,7 @@ def is_audited(*parts: str) -> bool:
 
 
 def audit_has(*parts: str) -> None:
-    wait_for(lambda: is_audited(*parts))
+    wait_for("the audit log", lambda: is_audited(*parts))
 
 
 OLD = write_all("old")
@@ -73,7 +75,7 @@ def test_changing_a_prefix_needs_all_of_it() -> None:
         lacks("key:write", "h/", token, "DELETE", "history/kv/h/?recurse")
     assert done(APP, "PUT", f"history/revert/h/z?to={OLD}")["Changed"] == 1
     # The audit log limits the rate of refusals, and earlier tests may have reached that limit.
-    wait_for(lambda: ask(READER, "PUT", f"history/revert/h/?recurse&to={OLD}")
+    wait_for("the audit log", lambda: ask(READER, "PUT", f"history/revert/h/?recurse&to={OLD}")
              and is_audited(READER.accessor, "route=/v1/history/revert/", "outcome=denied", "name=h/"))
     audit_has(APP.accessor, "outcome=done", "what=revert name=h/z")
 
@@ -83,4 +85,4 @@ def test_forget_is_audited() -> None:
     audit_has(APP.accessor, "outcome=done", "what=forget-prefix name=h/a")
 
 
-run(globals())
+run_cases(cases_in(globals()))

@@ -4,7 +4,9 @@ import pathlib
 import time
 import uuid
 
-from asker import ROOT, Token, ask, done, expect, lacks, read_until, receive, rules, run, send, wait_for
+from asker import ROOT, Token, ask, done, expect, lacks, read_until, receive, rules, send
+from harness.cases import cases_in, run_cases
+from harness.waiting import wait_for
 
 READER = Token(rules("key_prefix r/ read"))
 done(ROOT, "PUT", "kv/r/a", "1")
@@ -150,7 +152,7 @@ def test_role_changes_are_audited():
     role = role_with()["ID"]
     done(ROOT, "DELETE", f"acl/role/{role}")
     audit = pathlib.Path(os.environ["AUDIT"])
-    wait_for(lambda: f"what=acl-delete name={role}" in audit.read_text())
+    wait_for("the audit log", lambda: f"what=acl-delete name={role}" in audit.read_text())
     assert f"what=acl-set name={role}" in audit.read_text()
 
 
@@ -178,4 +180,4 @@ def test_mistakes_are_named():
     expect(400, "?policy must be an ID", ROOT, "GET", "acl/tokens?policy=name")
 
 
-run(globals())
+run_cases(cases_in(globals()))

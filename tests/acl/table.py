@@ -6,7 +6,8 @@ import json
 import re
 import sys
 
-from asker import NAMED, ROOT, Token, ask, bootstrap, done, send, wait_for
+from asker import NAMED, ROOT, Token, ask, bootstrap, done, send
+from harness.waiting import wait_for
 
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
@@ -128,7 +129,7 @@ def main():
                                  row[0] == "DELETE" or bool(re.search("dereg|destroy", row[1]))))
     assert len(routes) > 100
     bootstrap()
-    wait_for(lambda: done(ROOT, "GET", "health/service/consul?passing"))
+    wait_for("the catalog", lambda: done(ROOT, "GET", "health/service/consul?passing"))
     rests = furnish()
     faults = [f"FAULT {row[0]} {row[1]} {fault}" for row in routes for fault in faults_of(rests, *row)]
     sys.exit("\n".join(faults) or 0)

@@ -16,6 +16,7 @@ import sys
 import time
 
 from cluster import Cluster, ask
+from harness.processes import resident_kib
 
 WAKES = 300
 
@@ -59,10 +60,10 @@ class Watchers:
 
 def settle(cluster):
     """Until the node's memory stands still: requests may be on their way."""
-    last, now = -1, cluster.resident_kib(cluster.leader)
+    last, now = -1, resident_kib(cluster.nodes[cluster.leader])
     while now != last:
         select.select([], [], [], 0.5)
-        last, now = now, cluster.resident_kib(cluster.leader)
+        last, now = now, resident_kib(cluster.nodes[cluster.leader])
     return now
 
 
@@ -116,8 +117,7 @@ def main():
     count, rounds, seconds = [int(sys.argv[i]) if len(sys.argv) > i else default
                               for i, default in ((2, 10000), (3, 3), (4, 4))]
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-    cluster = Cluster(build)
-    try:
+    with Cluster(build) as cluster:
         keys = [f"watched/{i}" for i in range(count)]
         for key in keys:
             headers, _ = ask("PUT", f"{cluster.url(cluster.leader)}/v1/kv/{key}", b"0")
@@ -149,8 +149,6 @@ def main():
               f"CPU time per write by {100 * (cpu_with / cpu - 1):.1f} %.")
         print(f"- When all {count:,} queries watched one key, the node responded to all of them within "
               f"{measure_crowd(cluster, count):.2f} s.")
-    finally:
-        cluster.stop()
 
 
 if __name__ == "__main__":

@@ -16,7 +16,8 @@ import signal
 import subprocess
 import sys
 
-from cluster import Cluster, ask, pause
+from cluster import Cluster, ask
+from harness.waiting import pause
 from page import table
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -83,8 +84,7 @@ def warm(cluster, op, clients):
 
 def run_case(build, case, seconds):
     op, clients, flags = case
-    cluster = Cluster(build, 3, flags)
-    try:
+    with Cluster(build, 3, flags) as cluster:
         warm(cluster, op, clients)
         before = threads(cluster)
         rate, p50, p99 = wrk(cluster, op, clients, seconds)
@@ -97,8 +97,6 @@ def run_case(build, case, seconds):
                      for key in after},
             "leader": stages(cluster, cluster.leader), "follower": stages(cluster, follower),
         }
-    finally:
-        cluster.stop()
 
 
 def name_of(case):
@@ -146,8 +144,7 @@ def done_so_far(cluster, op):
 def run_calls(build, case, seconds):
     """Under a load that goes on before and after: calls of the leader for each request."""
     op, clients, flags = case
-    cluster = Cluster(build, 3, flags)
-    try:
+    with Cluster(build, 3, flags) as cluster:
         warm(cluster, op, clients)
         load = subprocess.Popen(["wrk", "-t1", f"-c{clients}", f"-d{seconds + 3}s", "-s",
                                  f"{HERE}/{op}.lua", cluster.url(cluster.leader)],
@@ -159,8 +156,6 @@ def run_calls(build, case, seconds):
         load.wait()
         return {thread: {name: calls / count for name, calls in by_name.items()}
                 for thread, by_name in found.items()}
-    finally:
-        cluster.stop()
 
 
 # -- the page --

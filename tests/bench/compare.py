@@ -18,7 +18,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from cluster import NODES_MAX, Cluster, ask, pause
+from cluster import Cluster, ask
+from harness.waiting import pause
 
 SCRIPTS = Path(__file__).parent
 CLIENTS = 64
@@ -35,16 +36,12 @@ LOADS = [
 ]
 
 
-class TlsCluster(Cluster):
-    def __init__(self, build: str, certificates: str, port_offset: int) -> None:
-        self.certificates = certificates
-        super().__init__(build, flags=["--client-tls", "accept", "--peer-tls", "require"],
-                         port_offset=port_offset)
-
-    def command(self, place: int, more: list[str]) -> list[str]:
-        name = f"{self.certificates}/n{place + 1}"
-        return super().command(place, more) + ["--tls-ca", f"{self.certificates}/ca.pem",
-                                               "--tls-cert", f"{name}.pem", "--tls-key", f"{name}-key.pem"]
+def tls_cluster(build: str, certificates: str) -> Cluster:
+    cluster = Cluster(build, flags=["--client-tls", "accept", "--peer-tls", "require"])
+    for node in cluster.nodes:
+        node.flags += ["--tls-ca", f"{certificates}/ca.pem", "--tls-cert", f"{certificates}/{node.name}.pem",
+                       "--tls-key", f"{certificates}/{node.name}-key.pem"]
+    return cluster
 
 
 def create_certificates(build: str, directory: str) -> None:
@@ -95,12 +92,8 @@ def measure(clusters: list[Cluster], load: Load, seconds: int) -> list[float]:
 
 def run_round(builds: list[str], certificates: str | None, seconds: int) -> dict[str, list[float]]:
     with contextlib.ExitStack() as stack:
-        clusters = []
-        for side, build in enumerate(builds):
-            offset = side * NODES_MAX // 2
-            clusters.append(TlsCluster(build, certificates, offset) if certificates
-                            else Cluster(build, port_offset=offset))
-            stack.callback(clusters[-1].stop)
+        clusters = [stack.enter_context(tls_cluster(build, certificates) if certificates else Cluster(build))
+                    for build in builds]
         return {load.name: measure(clusters, load, seconds)
                 for load in LOADS if load.is_tls == bool(certificates)}
 

@@ -7,7 +7,7 @@ import re
 import select
 import socket
 
-from programs import require
+from harness.cases import check
 
 LENGTH = re.compile(rb"\r\nContent-Length: (\d+)")
 
@@ -99,7 +99,7 @@ class Connections:
             connection.requests.popleft()
             answers.append((connection.number, answer))
         else:
-            require(self.fails_over and answer[9:].startswith((b"5", b"429")), f"answered {answer[:600]!r}")
+            check(self.fails_over and answer[9:].startswith((b"5", b"429")), f"answered {answer[:600]!r}")
         if connection.requests:
             connection.send_first()
 
@@ -109,7 +109,7 @@ class Connections:
         for descriptor, _ in self.epoll.poll(timeout_s):
             connection = self.by_descriptor[descriptor]
             if not connection.receive():
-                require(self.fails_over, "a node closed a connection")
+                check(self.fails_over, "a node closed a connection")
                 connection.socket.close()
                 self.connect(connection)
             elif is_whole(connection.received):
@@ -120,7 +120,7 @@ class Connections:
         """At least so many answers; 20 s of silence are an AssertionError."""
         answers = []
         while len(answers) < count:
-            require(self.epoll.poll(20, 1), f"{count - len(answers)} of {count} requests got no answer")
+            check(self.epoll.poll(20, 1), f"{count - len(answers)} of {count} requests got no answer")
             answers += self.poll(0)
         return answers
 

@@ -12,13 +12,15 @@ import sys
 import time
 
 import page
-from cluster import pause
 from discovery_checks import checks
 from discovery_dns import dns
 from discovery_etcd import etcd
 from discovery_heartbeats import failover, heartbeats
 from discovery_readers import visibility, watchers
-from programs import cpu_s, environment_prepare, require
+from harness.cases import check
+from harness.processes import cpu_s
+from harness.waiting import pause
+from programs import environment_prepare
 
 PARTS = {part.__name__: part for part in (heartbeats, etcd, failover, visibility, checks, watchers, dns)}
 PART_LIMIT_S = 240
@@ -46,7 +48,7 @@ class Run:
         before = sample()
         pause(self.seconds)
         done, took_s, servers_s, generator_s = (now - then for now, then in zip(sample(), before))
-        require(done > 0, "nothing was answered")
+        check(done > 0, "nothing was answered")
         note(f"   (the load generator used {generator_s / took_s:.2f} core)")
         each_us = servers_s / done * 1e6
         return f"{servers_s / took_s:.2f} cores at {done / took_s:,.0f}/s, {each_us:.0f} µs CPU each"
@@ -102,7 +104,7 @@ def main():
     run = Run(options)
     descriptors_raise(run.scaled(10_000) + 300)
     environment_prepare()
-    signal.signal(signal.SIGALRM, lambda *_: require(False, f"not done after {PART_LIMIT_S} s"))
+    signal.signal(signal.SIGALRM, lambda *_: check(False, f"not done after {PART_LIMIT_S} s"))
     failed = [name for name in options.parts or PARTS if not part_holds(run, name)]
     print("\n".join(run.table()))
     if failed:

@@ -4,7 +4,9 @@ import multiprocessing
 import socket
 
 from connections import request, send_all
-from programs import Registry, require, wait_for
+from harness.cases import check
+from harness.waiting import wait_for
+from programs import Registry
 
 ANSWER = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok"
 
@@ -43,7 +45,8 @@ def checks(run):
     count = run.scaled(2_000)
     with target() as (server, port, answered), Registry(run.build) as cluster:
         send_all(cluster, [registration(number, port) for number in range(count)])
-        wait_for("all checks to pass", lambda: not cluster.get("health/state/critical"), every_s=0.5)
+        wait_for("all checks to pass",
+                 lambda: not cluster.get("health/state/critical"), every_s=0.5, ignore=OSError)
         load = run.measure(cluster.nodes, server, lambda: answered.value)
-        require(not cluster.get("health/state/critical"), "checks of a healthy server failed")
+        check(not cluster.get("health/state/critical"), "checks of a healthy server failed")
     run.show(f"{count:,} HTTP checks per second", "RaftKV", load)

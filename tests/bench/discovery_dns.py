@@ -7,7 +7,10 @@ import subprocess
 from dns import message, query
 
 from connections import request, send_all
-from programs import Registry, cpu_s, free_port, require, running, wait_for
+from harness.cases import check
+from harness.processes import cpu_s, free_port
+from harness.waiting import wait_for
+from programs import Registry, running
 
 NAMES = [f"service-{number}.service.consul." for number in range(100)]
 HOSTS = range(1, 11)
@@ -48,7 +51,7 @@ def records(cluster):
 def unbound_command(cluster, port):
     data = "".join(f'    local-data: "{name} 0 SRV {each}"\n' for name in NAMES for each in records(cluster))
     return ["unbound", "-d", "-c",
-            cluster.write_file("unbound.conf", UNBOUND.format(port=port, work=cluster.work) + data)]
+            cluster.write_file("unbound.conf", UNBOUND.format(port=port, work=cluster.directory) + data)]
 
 
 def serves_all(cluster, port):
@@ -66,7 +69,7 @@ def press(server, port, queries, seconds):
                           "-a", "127.0.0.1", "-d", queries, "-e", "-q", "64", "-l", str(seconds)],
                          check=True, capture_output=True, text=True).stdout
     good = re.search(r"Response codes: +NOERROR (\d+) \(100.00%\)\n", out)
-    require(good, f"not all answers were good:\n{out}")
+    check(good, f"not all answers were good:\n{out}")
     rate = float(re.search(r"Queries per second: +([\d.]+)", out)[1])
     return rate, (cpu_s([server]) - before_s) / int(good[1]) * 1e6
 
@@ -78,7 +81,8 @@ def dns(run):
         queries = cluster.write_file("queries", "".join(f"{name} SRV\n" for name in NAMES))
         place = (cluster.leader + 1) % 3
         servers = [(cluster.nodes[place], cluster.dns_ports[place]), (unbound, port)]
-        wait_for("the same records at both", lambda: all(serves_all(cluster, at) for _, at in servers))
+        wait_for("the same records at both",
+                 lambda: all(serves_all(cluster, at) for _, at in servers), ignore=OSError)
         rounds = [[press(*each, queries, run.seconds / ROUNDS) for each in servers] for _ in range(ROUNDS)]
     for column, results in zip(("RaftKV", "unbound"), zip(*rounds)):
         rate, cost_us = map(statistics.median, zip(*results))

@@ -7,7 +7,10 @@ import tempfile
 
 from cluster import ask
 from discovery_heartbeats import Fleet, routes
-from programs import free_port, require, running, wait_for
+from harness.cases import check
+from harness.processes import free_port
+from harness.waiting import wait_for
+from programs import running
 
 
 def generator_build(work):
@@ -32,14 +35,14 @@ def is_leader(url):
 
 
 def leader_find(urls):
-    return urls.index(wait_for("a leader of etcd", lambda: list(filter(is_leader, urls)))[0])
+    return urls.index(wait_for("a leader of etcd", lambda: list(filter(is_leader, urls)), ignore=OSError)[0])
 
 
 def keep_alive(run, fleet, nodes, command):
     def answered():
         print(file=generator.stdin, flush=True)
         line = generator.stdout.readline()
-        require(line, "the sender of keep-alives has failed")
+        check(line, "the sender of keep-alives has failed")
         return int(line)
 
     with running(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as generator:

@@ -1,12 +1,13 @@
 """100,000 instances with a TTL check each: what they cost, and whether they outlive a leader."""
 import contextlib
 import multiprocessing
-import signal
 import time
 
-from cluster import pause
 from connections import Connections, request, send_all
-from programs import Registry, cpu_s, require, resident_kib, wait_for
+from harness.cases import check
+from harness.processes import cpu_s, resident_kib
+from harness.waiting import pause, wait_for
+from programs import Registry
 
 PERIOD_S = 10  # between two heartbeats of an instance
 LONG_TTL_S = 120  # lasts from the registration to the first heartbeat
@@ -78,7 +79,7 @@ class Sender(multiprocessing.Process):
             pause(0.001)
 
     def answered(self):
-        require(self.is_alive(), "the sender of heartbeats has failed")
+        check(self.is_alive(), "the sender of heartbeats has failed")
         return self.answers.value
 
     def is_level(self):
@@ -100,7 +101,7 @@ def sending(fleet, cluster, places, fails_over=False):
 
 
 def last_index(cluster):
-    return cluster.status(cluster.leader)["last_index"]
+    return cluster.get("status/node")["last_index"]
 
 
 def heartbeats(run):
@@ -129,10 +130,11 @@ def all_are(checks, wanted):
 def leader_kill(cluster, sender):
     """Service 0 falls silent as the leader dies. Seconds until all of it has expired."""
     sender.silent_service.value, killed = 0, time.monotonic()
-    cluster.end(cluster.leader, signal.SIGKILL)
+    cluster.nodes[cluster.leader].kill()
     cluster.leader = cluster.find_leader()
-    wait_for("the silent instances to expire", lambda: all_are(checks_of(cluster, [0]), "critical"),
-             SHORT_TTL_S + 5, every_s=0.25)
+    wait_for("the silent instances to expire",
+             lambda: all_are(checks_of(cluster, [0]), "critical"), SHORT_TTL_S + 5,
+             every_s=0.25, ignore=OSError)
     return time.monotonic() - killed
 
 
@@ -143,15 +145,15 @@ def failover(run):
         with sending(fleet, cluster, range(3), fails_over=True) as sender:
             wait_for("the machine to keep up with the heartbeats", sender.is_level, 60)
             before, silent = checks_of(cluster, living), checks_of(cluster, [0])
-            require(len(before | silent) == fleet.instances and all_are(before | silent, "passing"),
-                    f"not all pass before the kill; {sender.unanswered.value:,} heartbeats are unanswered")
+            check(len(before | silent) == fleet.instances and all_are(before | silent, "passing"),
+                  f"not all pass before the kill; {sender.unanswered.value:,} heartbeats are unanswered")
             answered = sender.answered()
             took_s = leader_kill(cluster, sender)
             rate = (sender.answered() - answered) / took_s
             pause(2)  # the first TTL under the new leader ends for the living too
             wronged = before.items() - checks_of(cluster, living).items()
-    require(not wronged, f"{len(wronged):,} instances expired although they sent heartbeats "
-                         f"({rate:,.0f} a second were answered)")
+    check(not wronged, f"{len(wronged):,} instances expired although they sent heartbeats "
+                       f"({rate:,.0f} a second were answered)")
     run.show(f"leader killed during {fleet.rate:,.0f} TTL updates per second, TTL {SHORT_TTL_S} s",
              "RaftKV", f"0 of {len(before):,} live instances expired; "
              f"all {len(silent):,} stopped instances expired within {took_s:.1f} s")

@@ -4,7 +4,8 @@ import statistics
 import time
 
 from connections import Connections, request, send_all
-from programs import Registry, require
+from harness.cases import check
+from programs import Registry
 
 SERVICES = 100
 INSTANCES = 10  # of each
@@ -41,9 +42,9 @@ def spread(times_ms):
 def seen_after_ms(cluster, writer, reader, service):
     reader.send(0, read(service))
     reader.send(0, read(service, reader.collect(1)[0][1]))
-    require(not reader.poll(0.01), "a reader woke before the registration")
+    check(not reader.poll(0.01), "a reader woke before the registration")
     took_ms, answers = change(writer, registration(cluster, service, service), reader, 1)
-    require(b'"service-%d"' % service in answers[0][1], "a reader woke without the new instance")
+    check(b'"service-%d"' % service in answers[0][1], "a reader woke without the new instance")
     return took_ms
 
 
@@ -75,10 +76,10 @@ def flap_ms(writer, readers, passes):
     wanted = list(range(0, len(readers.all), SERVICES))
     data = request("PUT", f"agent/check/{'pass' if passes else 'fail'}/service:service-0?node=host-0")
     took_ms, answers = change(writer, data, readers, len(wanted))
-    require(sorted(number for number, _ in answers) == wanted, "a watcher of another service woke")
-    require(all((b'"host-0"' in answer) == passes for _, answer in answers), "a watcher got an old list")
+    check(sorted(number for number, _ in answers) == wanted, "a watcher of another service woke")
+    check(all((b'"host-0"' in answer) == passes for _, answer in answers), "a watcher got an old list")
     block_again(readers, answers)
-    require(not readers.poll(0.1), "a watcher woke without a change")
+    check(not readers.poll(0.1), "a watcher woke without a change")
     return took_ms
 
 

@@ -9,7 +9,6 @@ load, stopped and frozen, and the leaders of etcd and Consul are killed. etcd is
 and Consul if CONSUL names its program. All use their default timeouts, except that Consul has
 raft_multiplier = 1, its fastest setting. BUILD_DIR holds raftkvd and tests/integration/kvload."""
 import contextlib
-import http.client
 import json
 import os
 import random
@@ -23,9 +22,13 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from cluster import ask, pause
+from cluster import ask
+from harness.cases import check
+from harness.client import try_request
+from harness.processes import free_port
+from harness.waiting import pause, wait_for
 from page import table
-from programs import environment_prepare, free_port, require, running, wait_for
+from programs import environment_prepare, running
 
 TRY_S = 0.05
 PLACES = range(3)
@@ -59,24 +62,18 @@ class Servers:
                                                  stderr=subprocess.DEVNULL)
 
     def is_acknowledged(self, place: int, timeout_s: float) -> bool:
-        connection = http.client.HTTPConnection("127.0.0.1", self.client_ports[place], timeout=timeout_s)
-        try:
-            connection.request(*self.write)
-            return connection.getresponse().status == 200
-        except (OSError, http.client.HTTPException):
-            return False
-        finally:
-            connection.close()
+        address = f"127.0.0.1:{self.client_ports[place]}"
+        return try_request(address, *self.write, timeout=timeout_s).status == 200
 
     def await_leader(self) -> int:
         """Waits until all three accept writes and name the same leader."""
         def agreed() -> set[int | None]:
             for process in self.processes.values():
-                require(process.poll() is None, f"a server has exited: {process.args}")
+                check(process.poll() is None, f"a server has exited: {process.args}")
             seen = {self.leader_seen_by(place) for place in PLACES}
             is_agreed = len(seen) == 1 and None not in seen
             return seen if is_agreed and all(self.is_acknowledged(each, 5) for each in PLACES) else set()
-        return wait_for("a leader", agreed, timeout_s=60).pop()
+        return wait_for("a leader", agreed, 60, ignore=OSError).pop()
 
 
 class RaftKV(Servers):

@@ -13,7 +13,8 @@ import subprocess
 import tempfile
 from xml.sax.saxutils import escape
 
-from cluster import Cluster, pause
+from cluster import Cluster
+from harness.waiting import pause
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WIDTH, ROW, MARGIN, TOP = 1200, 16, 10, 50
@@ -129,8 +130,7 @@ def picture(root, title):
 
 def sample(arguments):
     """A leader under load, as the lines of perf script."""
-    cluster = Cluster(arguments.build, 3, arguments.flags)
-    try:
+    with Cluster(arguments.build, 3, arguments.flags) as cluster:
         url = cluster.url(cluster.leader)
         quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
         subprocess.run(["wrk", "-t1", "-c64", "-d1s", "-s", f"{HERE}/put.lua", url], check=True, **quiet)
@@ -145,8 +145,6 @@ def sample(arguments):
             return subprocess.run(["perf", "script", "--no-inline", "-F", "comm,ip,sym,dso", "-i",
                                    data.name], check=True, stdout=subprocess.PIPE,
                                   stderr=subprocess.DEVNULL, text=True).stdout.split("\n")
-    finally:
-        cluster.stop()
 
 
 def main():

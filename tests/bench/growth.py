@@ -13,7 +13,9 @@ import os
 import subprocess
 import sys
 
-from cluster import TICK_S, Cluster, pause
+from cluster import Cluster
+from harness.processes import cpu_s, resident_kib
+from harness.waiting import pause
 from million_keys import fill
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -52,12 +54,7 @@ def points():
 
 def node_cpu_s(cluster):
     """Processor time of each node so far."""
-    spent = []
-    for node in cluster.nodes:
-        with open(f"/proc/{node.pid}/stat") as stat:
-            fields = stat.read().rsplit(")", 1)[1].split()
-        spent.append((int(fields[11]) + int(fields[12])) * TICK_S)
-    return spent
+    return [cpu_s([node]) for node in cluster.nodes]
 
 
 def drive(cluster, op, connections, keys, seconds):
@@ -86,19 +83,16 @@ def measure(cluster, results, group, at, connections, keys, seconds):
         leader_us = spent_us.pop(cluster.leader)
         follower_us = sum(spent_us) / len(spent_us) if spent_us else 0
         row = [group, at, op, f"{count / took_s:.0f}", p50_ms, p99_ms, f"{leader_us:.1f}", f"{follower_us:.1f}",
-               f"{cluster.resident_kib(cluster.leader) / 1024:.0f}"]
+               f"{resident_kib(cluster.nodes[cluster.leader]) / 1024:.0f}"]
         results.write(row)
         print("  ".join(f"{name}={value}" for name, value in zip(COLUMNS, row)), flush=True)
 
 
 def with_cluster(build, count, use):
-    cluster = Cluster(build, count)
-    try:
+    with Cluster(build, count) as cluster:
         fill(cluster, KEYS[0])
         pause(0.5)
         use(cluster)
-    finally:
-        cluster.stop()
 
 
 def measure_connections(build, results, seconds):

@@ -16,10 +16,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from cluster import NODES_MAX, Cluster, ask
+from cluster import Cluster, ask
 from compare import Load, measure, median_interval
+from harness.cases import check
+from harness.processes import resident_kib
+from harness.waiting import wait_for
 from page import table
-from programs import environment_prepare, require, wait_for
+from programs import environment_prepare
 
 MIB = 1 << 20
 PUTS = Load("put", False, "put.lua", [])
@@ -40,11 +43,7 @@ class Result(NamedTuple):
 @contextlib.contextmanager
 def clusters_of(builds: list[str], nodes: int = 3) -> Iterator[list[Cluster]]:
     with contextlib.ExitStack() as stack:
-        clusters = []
-        for side, build in enumerate(builds):
-            clusters.append(Cluster(build, nodes, port_offset=side * NODES_MAX // 2))
-            stack.callback(clusters[-1].stop)
-        yield clusters
+        yield [stack.enter_context(Cluster(build, nodes)) for build in builds]
 
 
 def api(cluster: Cluster, path: str) -> str:
@@ -56,7 +55,7 @@ def history_config(cluster: Cluster) -> dict[str, int]:
 
 
 def wait_for_history(cluster: Cluster) -> None:
-    wait_for("history to be enabled", lambda: history_config(cluster)["Enabled"])
+    wait_for("history to be enabled", lambda: history_config(cluster)["Enabled"], ignore=OSError)
 
 
 @contextlib.contextmanager
@@ -84,7 +83,7 @@ def throughput(builds: list[str], name: str, rounds: int, seconds: int, nodes: i
         with clusters_of(builds[::-1] if side else builds, nodes) as clusters:
             wait_for_history(clusters[side])
             rates = measure(clusters, PUTS, seconds)
-            require(history_config(clusters[side])["Versions"] > 0, "the writes added no versions")
+            check(history_config(clusters[side])["Versions"] > 0, "the writes added no versions")
         ours.append(rates[side])
         theirs.append(rates[1 - side])
     ratios = [a / b for a, b in zip(ours, theirs)]
@@ -106,7 +105,7 @@ def own_cost(build: str, seconds: int) -> list[Result]:
 
 
 def resident_mib(cluster: Cluster) -> float:
-    return statistics.median(cluster.resident_kib(place, "RssAnon") for place in range(3)) / 1024
+    return statistics.median(resident_kib(node, "RssAnon") for node in cluster.nodes) / 1024
 
 
 def memory(build: str) -> list[Result]:
@@ -143,7 +142,7 @@ def listing(build: str) -> list[Result]:
             ask("PUT", api(cluster, "kv/tree/key-000000"), b"%d" % number)  # bypasses the response cache
             current.append(timed_listing(cluster, "")[0])
             took_ms, body = timed_listing(cluster, f"&at={headers['X-Consul-Index']}")
-            require(body == original, "the listing at the earlier index differs from the original")
+            check(body == original, "the listing at the earlier index differs from the original")
             earlier.append(took_ms)
     now_ms, then_ms = statistics.median(current), statistics.median(earlier)
     return [Result(f"Current listing of {LISTED_KEYS:,} keys", f"{now_ms:.1f} ms"),

@@ -13,9 +13,11 @@ import sys
 import time
 
 from budget import threads, wrk
-from cluster import Cluster, pause
+from cluster import Cluster
+from harness.processes import cpu_s
+from harness.waiting import pause
 from page import table
-from programs import cpu_s, environment_prepare, running
+from programs import environment_prepare, running
 
 SECONDS = 2
 SPIN = ["sh", "-c", "while :; do :; done"]
@@ -69,12 +71,9 @@ def measure(cluster, load, has_neighbours):
 
 
 def run(build, mode):
-    cluster = Cluster(build, flags=["--busy-poll", mode])
-    try:
+    with Cluster(build, flags=["--busy-poll", mode]) as cluster:
         wrk(cluster, "put", 16, 1)
         return [measure(cluster, *load[1:]) for load in LOADS]
-    finally:
-        cluster.stop()
 
 
 def cells(rounds, place):

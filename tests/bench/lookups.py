@@ -23,9 +23,11 @@ import time
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from cluster import pause
+from harness.cases import check
+from harness.processes import cpu_s, free_port
+from harness.waiting import pause, wait_for
 from page import table
-from programs import cpu_s, environment_prepare, free_port, require, running, wait_for
+from programs import environment_prepare, running
 
 SIZES = (10, 200, 1000)
 CHANGE_INTERVAL_S = 0.01
@@ -82,9 +84,9 @@ class Server:
         return json.loads(text)
 
     def register(self, service: str, host: int, output: str = "") -> Any:
-        check = {"Name": service, "ServiceID": service, "Status": "passing", "Output": output}
+        definition = {"Name": service, "ServiceID": service, "Status": "passing", "Output": output}
         return self.send("PUT", "catalog/register",
-                         {"Node": f"h{host}", "Address": "127.0.1.1", "Check": check,
+                         {"Node": f"h{host}", "Address": "127.0.1.1", "Check": definition,
                           "Service": {"Service": service, "Port": 80, "Tags": ["a"]}})
 
     def change(self, size: int) -> None:
@@ -93,9 +95,10 @@ class Server:
 
     def fill(self, has_acls: bool) -> None:
         if has_acls:
-            first = wait_for("the first token", lambda: self.send("PUT", "acl/bootstrap?insecure-peers"))
+            first = wait_for("the first token",
+                             lambda: self.send("PUT", "acl/bootstrap?insecure-peers"), ignore=OSError)
             self.token = first["SecretID"]
-        wait_for("a leader", lambda: self.register("s10", 0))
+        wait_for("a leader", lambda: self.register("s10", 0), ignore=OSError)
         for size in SIZES:
             for host in range(size):
                 self.register(f"s{size}", host)
@@ -105,7 +108,7 @@ class Server:
         if has_acls:
             policy = self.send("PUT", "acl/policy", {"Name": "reader", "Rules": READ_RULES})
             self.token = self.send("PUT", "acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
-        require(all(len(self.send("GET", lookup(size).path)) == size for size in SIZES), "instances missing")
+        check(all(len(self.send("GET", lookup(size).path)) == size for size in SIZES), "instances missing")
 
 
 def raftkv_command(build: str, port: int, has_acls: bool) -> list[str]:
@@ -175,7 +178,7 @@ def measure_once(server: Server, case: Case, seconds: int) -> Result:
     broken = sum(map(int, re.findall(r"(?:connect|read|write|timeout) (\d+)", text)))
     count = int(re.findall(r"(\d+) requests in", text)[0])
     rate = float(re.findall(r"Requests/sec:\s*([\d.]+)", text)[0])
-    wait_for("the server to finish abandoned requests", lambda: is_idle(server), timeout_s=120, every_s=0)
+    wait_for("the server to finish abandoned requests", lambda: is_idle(server), 120, every_s=0)
     return Result(count - rejected, rejected + broken, count / rate if rate else took_s, cpu,
                   server.changes - changes_before)
 
@@ -197,7 +200,7 @@ def is_idle(server: Server) -> bool:
 
 def row(servers: list[Server], case: Case, seconds: int) -> list[str]:
     ours, *others = results = [measure(server, case, seconds) for server in servers]
-    require(ours.successes > 0 and ours.failures == 0, f"{case.name}: RaftKV failed: {ours}")
+    check(ours.successes > 0 and ours.failures == 0, f"{case.name}: RaftKV failed: {ours}")
     cells = [case.name]
     for result in results:
         notes = f" ({result.changes / result.seconds:.0f} changes/s)" if case.changing_size else ""
@@ -213,7 +216,7 @@ def receive_until(stream: socket.socket, text: bytes) -> None:
     tail = b""
     while text not in tail:
         data = stream.recv(1 << 20)
-        require(data, "a watch stream ended")
+        check(data, "a watch stream ended")
         tail = tail[-len(text):] + data
 
 

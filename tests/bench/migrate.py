@@ -21,7 +21,9 @@ import tarfile
 import tempfile
 import time
 
-from cluster import CLIENT_PORT, Cluster, ask, pause
+from cluster import Cluster, ask
+from harness.processes import free_port
+from harness.waiting import pause, wait_for
 
 VALUE_SIZE = 256
 RATIO_MAX, MEMORY_MIB_MAX = 2, 64
@@ -92,29 +94,21 @@ def measure(cluster: Cluster, count: int, *arguments: str) -> tuple[float, float
 
 
 def measure_migration(build: str, count: int, source: str) -> tuple[float, float]:
-    cluster = Cluster(build, 1, port_offset=1)
-    try:
+    with Cluster(build, 1) as cluster:
         return measure(cluster, count, "migrate", "consul", "--from", source)
-    finally:
-        cluster.stop()
 
 
 def measure_from_consul(build: str, count: int, work: str) -> tuple[float, float]:
-    port = CLIENT_PORT + 2
+    port = free_port()
     url = f"http://127.0.0.1:{port}"
     settings = ("disable_update_check = true, ports { "
-                f"http = {port}, server = {port + 1}, serf_lan = {port + 2}, "
+                f"http = {port}, server = {free_port()}, serf_lan = {free_port()}, "
                 "serf_wan = -1, dns = -1, grpc = -1 }")
     consul = subprocess.Popen([os.environ["CONSUL"], "agent", "-server", "-bootstrap", "-bind", "127.0.0.1",
                                "-data-dir", f"{work}/consul", "-hcl", settings], stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL, env=dict(os.environ, CHECKPOINT_DISABLE="1"))
     try:
-        for _ in range(300):
-            try:
-                ask("GET", f"{url}/v1/catalog/nodes")
-                break
-            except OSError:
-                pause(0.2)
+        wait_for("Consul", lambda: ask("GET", f"{url}/v1/catalog/nodes"), 60, ignore=OSError)
         subprocess.run([os.environ["CONSUL"], "snapshot", "restore", "-http-addr", url,
                         f"{work}/consul.snap"], check=True, stdout=subprocess.DEVNULL)
         return measure_migration(build, count, url)
@@ -129,13 +123,10 @@ def main() -> None:
     results = {}
     with tempfile.TemporaryDirectory(prefix="raftkv-bench-") as work:
         write_files(work, count)
-        first = Cluster(build, 1)
-        try:
+        with Cluster(build, 1) as first:
             import_s, import_mib = measure(first, count, "kv", "import", f"{work}/keys.json")
             if not os.environ.get("CONSUL"):
                 results["a RaftKV node"] = measure_migration(build, count, first.url(0))
-        finally:
-            first.stop()
         results["a snapshot"] = measure_migration(build, count, f"{work}/consul.snap")
         if os.environ.get("CONSUL"):
             results["a Consul server"] = measure_from_consul(build, count, work)

@@ -16,7 +16,9 @@ import sys
 import threading
 import time
 
-from cluster import PEER_PORT, Cluster, ask, pause
+from cluster import Cluster, ask
+from harness.processes import resident_kib
+from harness.waiting import pause, wait_for
 
 VALUE_SIZE = 256
 TXN_OPS, FILLERS = 8, 25
@@ -45,29 +47,28 @@ def fill(cluster, count):
 
 def show_memory(cluster, when):
     print(f"- Resident memory {when}: " + ", ".join(
-        f"n{place + 1} {cluster.resident_kib(place) / 1024:.0f} MiB" for place in range(len(cluster.nodes)))
+        f"n{place + 1} {resident_kib(cluster.nodes[place]) / 1024:.0f} MiB" for place in range(len(cluster.nodes)))
         + ".", flush=True)
 
 
 def wait_ready(cluster, place, timeout_s=60):
     began = time.monotonic()
-    while not cluster.is_ready(place):
-        if time.monotonic() - began > timeout_s:
-            raise SystemExit(f"n{place + 1} is not ready after {timeout_s} s")
-        pause(0.01)
+    wait_for(f"n{place + 1} to be ready", cluster.nodes[place].is_ready, timeout_s, every_s=0.01)
     return time.monotonic() - began
 
 
 def measure_restart(cluster, number):
     place = (cluster.leader + 1) % len(cluster.nodes)
-    cluster.end(place, number)
-    cluster.nodes[place] = cluster.spawn(place, [])
+    node = cluster.nodes[place]
+    node.process.send_signal(number)
+    node.process.wait()
+    node.start()
     took_s = wait_ready(cluster, place)
     began = time.monotonic()
     ask("GET", f"{cluster.url(place)}/v1/kv/k/000000001?raw", timeout_s=60)
     print(f"- After {signal.Signals(number).name}, a restarted node was ready in {took_s:.2f} s and served a "
           f"linearizable read {time.monotonic() - began:.2f} s later. "
-          f"Its peak memory was {cluster.resident_kib(place, 'VmHWM') / 1024:.0f} MiB.", flush=True)
+          f"Its peak memory was {resident_kib(cluster.nodes[place], 'VmHWM') / 1024:.0f} MiB.", flush=True)
 
 
 class Probe(threading.Thread):
@@ -114,11 +115,8 @@ def measure_listing(cluster):
 def measure_join(cluster, seconds):
     before, _ = cluster.load(seconds)
     place = len(cluster.nodes)
-    cluster.nodes.append(cluster.spawn(place, ["--join", f"127.0.0.1:{PEER_PORT + cluster.leader}"]))
+    adding = cluster.join()
     began = time.monotonic()
-    adding = subprocess.Popen([f"{cluster.build}/raftkv", "member", "add", f"n{place + 1}",
-                               f"127.0.0.1:{PEER_PORT + place}", "--addr", cluster.url(cluster.leader)],
-                              stdout=subprocess.DEVNULL)
     during = []
     while adding.poll() is None:
         during.append(cluster.load(1)[0])
@@ -135,8 +133,7 @@ def main():
     build = os.path.abspath(sys.argv[1])
     count, seconds = [int(sys.argv[i]) if len(sys.argv) > i else default
                       for i, default in ((2, 1000000), (3, 4))]
-    cluster = Cluster(build)
-    try:
+    with Cluster(build) as cluster:
         print(f"- Writing {count:,} values of {VALUE_SIZE} bytes took {fill(cluster, count):.1f} s.", flush=True)
         show_memory(cluster, "after the writes")
         measure_restart(cluster, signal.SIGTERM)
@@ -144,8 +141,6 @@ def main():
         measure_listing(cluster)
         measure_join(cluster, seconds)
         show_memory(cluster, "at the end")
-    finally:
-        cluster.stop()
 
 
 if __name__ == "__main__":

@@ -22,7 +22,8 @@ import threading
 import time
 
 from blocking_queries import open_watchers, settle
-from cluster import CLIENT_PORT, PEER_PORT, Cluster, ask, pause
+from cluster import Cluster, ask
+from harness.waiting import pause
 from million_keys import fill, wait_ready
 from page import table
 
@@ -68,10 +69,10 @@ class Disk:
 
 
 class Tails:
-    def __init__(self, build, seconds):
-        self.cluster = Cluster(build, flags=["--snapshot-entries", "100000000"])
+    def __init__(self, cluster, seconds):
+        self.cluster, self.leader = cluster, cluster.nodes[cluster.leader]
         self.seconds = seconds
-        self.disk = Disk(f"{self.cluster.work}/disk")
+        self.disk = Disk(f"{self.cluster.directory}/disk")
         self.rows = []
         self.bad = 0
 
@@ -79,10 +80,10 @@ class Tails:
         self.disk.longest_s = 0
         with Beside(self.disk.look):
             line = subprocess.run(
-                [f"{self.cluster.build}/tests/bench/write_load", str(CLIENT_PORT + self.cluster.leader),
+                [f"{self.cluster.build}/tests/bench/write_load", str(self.leader.port),
                  str(CLIENTS), str(self.seconds)], capture_output=True, text=True).stdout
         found = dict(re.findall(r"(\w+)=([0-9.]+)", line))
-        if self.cluster.status(self.cluster.leader).get("role") != "leader" or not found:
+        if self.leader.json("/v1/status/node")["role"] != "leader" or not found:
             raise SystemExit(f"{what}: the leader did not stay one")
         self.bad += int(found["bad"])
         self.rows.append((what, {name: float(value) for name, value in found.items()}, self.disk.longest_s * 1000))
@@ -92,14 +93,14 @@ class Tails:
 
     def snapshot(self):
         for node in self.cluster.nodes:
-            node.send_signal(signal.SIGUSR1)
+            node.process.send_signal(signal.SIGUSR1)
         self.measure("snapshot and compaction")
         pause(2)
 
     def follower_down(self):
-        self.cluster.end(self.follower(), signal.SIGKILL)
+        self.cluster.nodes[self.follower()].kill()
         self.measure("one follower down")
-        self.cluster.nodes[self.follower()] = self.cluster.spawn(self.follower(), [])
+        self.cluster.nodes[self.follower()].start()
         self.measure("restarted follower catching up")
         wait_ready(self.cluster, self.follower())
 
@@ -107,9 +108,9 @@ class Tails:
         node = self.cluster.nodes[self.follower()]
 
         def stop_and_go():
-            node.send_signal(signal.SIGSTOP)
+            node.pause()
             pause(STOPPED_S)
-            node.send_signal(signal.SIGCONT)
+            node.resume()
             pause(RUNNING_S)
 
         with Beside(stop_and_go):
@@ -149,10 +150,7 @@ class Tails:
 
     def learner(self):
         cluster, place = self.cluster, len(self.cluster.nodes)
-        cluster.nodes.append(cluster.spawn(place, ["--join", f"127.0.0.1:{PEER_PORT + cluster.leader}"]))
-        adding = subprocess.Popen(
-            [f"{cluster.build}/raftkv", "member", "add", f"n{place + 1}", f"127.0.0.1:{PEER_PORT + place}",
-             "--addr", cluster.url(cluster.leader)], stdout=subprocess.DEVNULL)
+        adding = cluster.join()
         self.measure("learner catching up")
         if adding.wait() != 0:
             raise SystemExit("the member was not added")
@@ -182,8 +180,8 @@ def main():
     seconds, keys, factor_max = [float(sys.argv[i]) if len(sys.argv) > i else default
                                  for i, default in ((2, 5), (3, 200000), (4, 3))]
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-    tails = Tails(build, seconds)
-    try:
+    with Cluster(build, flags=["--snapshot-entries", "100000000"]) as cluster:
+        tails = Tails(cluster, seconds)
         fill(tails.cluster, int(keys))
         tails.measure("baseline")
         for condition in (tails.snapshot, tails.follower_down, tails.follower_slow):
@@ -193,8 +191,6 @@ def main():
             condition()
         tails.measure("baseline")
         is_good = tails.show(factor_max)
-    finally:
-        tails.cluster.stop()
     sys.exit(0 if is_good else 1)
 
 

@@ -3,17 +3,14 @@
 
 Runs each function `test_*` of with_*.py, or those with one of the words in their name. A test has services of
 its own. The last line counts them; exit 1 if one failed. Needs tests/bench in PYTHONPATH."""
-import collections
 import os
 import subprocess
 import sys
-import time
-import traceback
-import unittest
 
 import with_libraries
 import with_proxies
 import with_resolvers
+from harness.cases import run_cases
 from programs import Registry, environment_prepare
 
 MODULES = (with_libraries, with_resolvers, with_proxies)  # the last test kills a node
@@ -22,20 +19,6 @@ MODULES = (with_libraries, with_resolvers, with_proxies)  # the last test kills 
 def tests_choose(words):
     return [test for module in MODULES for name, test in vars(module).items()
             if name.startswith("test_") and (not words or any(word in name for word in words))]
-
-
-def outcome_of(test, cluster):
-    name, began = test.__name__.removeprefix("test_").replace("_", " "), time.monotonic()
-    try:
-        test(cluster)
-    except unittest.SkipTest as reason:
-        print(f"SKIP: {name}: {reason}", flush=True)
-        return "skipped"
-    except (Exception, SystemExit):
-        print(f"FAIL: {name}\n{traceback.format_exc()}", flush=True)
-        return "failed"
-    print(f"PASS: {name} ({time.monotonic() - began:.1f} s)", flush=True)
-    return "passed"
 
 
 def npm_install(build):
@@ -55,9 +38,7 @@ def main():
     environment_prepare()
     os.environ["RAFTKV_ELECTION_TIMEOUT"] = "2s"  # a busy machine must not cause an election
     with Registry(build) as cluster:
-        counts = collections.Counter(outcome_of(test, cluster) for test in tests)
-    print(", ".join(f"{counts[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped")))
-    sys.exit(1 if counts["failed"] else 0)
+        run_cases(tests, cluster)
 
 
 if __name__ == "__main__":

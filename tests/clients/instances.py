@@ -4,7 +4,7 @@ import socketserver
 import subprocess
 import threading
 
-from programs import wait_for
+from harness.waiting import wait_for_value
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -42,18 +42,7 @@ class WebServer(socketserver.ThreadingTCPServer):
 
 
 def becomes(look, wanted):
-    """Waits until `look()` gives `wanted`; the failure says what it gave last."""
-    last = None
-
-    def matches():
-        nonlocal last
-        last = look()
-        return last == wanted
-
-    try:
-        wait_for(repr(wanted), matches, 120)
-    except AssertionError as error:
-        raise AssertionError(f"{error}; last seen: {last!r}") from None
+    wait_for_value("a change", look, wanted, 120)
 
 
 def lookup(tool, port, *words):

@@ -1,11 +1,11 @@
 """nginx and HAProxy, which know of instances through DNS alone and check none themselves."""
 import contextlib
-import signal
 import urllib.error
 
 from cluster import ask
+from harness.processes import free_port
 from instances import WebServer, becomes
-from programs import free_port, running
+from programs import running
 
 PASSING = {"TTL": "10m", "Status": "passing"}
 
@@ -69,7 +69,7 @@ def test_nginx_follows_a_service_to_another_address(cluster):
     path = cluster.write_file("nginx.conf", NGINX.format(resolvers=resolvers, port=port, site_port=site_port))
     with WebServer("blue", "127.0.0.1", site_port) as blue, \
             WebServer("green", "127.0.0.2", site_port) as green, \
-            running(["nginx", "-e", "stderr", "-p", cluster.work, "-c", path]):
+            running(["nginx", "-e", "stderr", "-p", cluster.directory, "-c", path]):
         blue.register(cluster, "site", PASSING)
         becomes(lambda: who_answers(port), {"blue"})
         green.register(cluster, "site", PASSING)
@@ -111,7 +111,7 @@ def test_haproxy_follows_twelve_instances_past_a_killed_leader(cluster):
         for name in names:
             servers.enter_context(WebServer(name)).register(cluster, "api", PASSING)
         becomes(reached, names)
-        cluster.end(cluster.leader, signal.SIGKILL)
+        cluster.nodes[cluster.leader].kill()
         assert reached() <= names
         cluster.leader = cluster.find_leader()
         cluster.put("agent/check/fail/service:api-0")

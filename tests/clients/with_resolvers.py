@@ -1,6 +1,7 @@
 """dig and kdig, at a node and through a dnsmasq that forwards .consul."""
+from harness.processes import free_port
 from instances import becomes, lookup, records
-from programs import free_port, running
+from programs import running
 
 
 def register(cluster, service, number, address, status="passing"):
@@ -47,7 +48,7 @@ def test_kdig_reads_short_and_long_answers(cluster):
 def test_dnsmasq_forwards_consul_and_keeps_nothing_stale(cluster):
     port = free_port()
     with running(["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
-                  "--pid-file=", f"--log-facility={cluster.work}/dnsmasq.log",
+                  "--pid-file=", f"--log-facility={cluster.directory}/dnsmasq.log",
                   "--bind-interfaces", "--listen-address=127.0.0.1", f"--port={port}",
                   f"--server=/consul/127.0.0.1#{cluster.dns_ports[2]}"]):
         reads_every_kind_of_answer(cluster, "dig", port, "masq")

@@ -18,7 +18,9 @@ import threading
 import time
 
 from case_file import FAILURES, VERDICTS, read_case
-from programs import HOST, enter_network_namespace, pause
+from harness.processes import HOST
+from harness.waiting import pause
+from programs import enter_network_namespace
 from servers import Consul, RaftKV
 from values import compare
 
@@ -115,7 +117,6 @@ def run_case(path, ports, arguments):
                               for place, got, wanted in found]
                 elif arguments.verbose and step.verdicts and step.verb != "WOKE":
                     lines.append(f"{path.name}:{step.line}: equal, although a difference is listed")
-        assert server.process.returncode == 0, pathlib.Path(server.log).read_text()[-4000:]
     return tally, lines
 
 

@@ -2,8 +2,9 @@
 """The real `consul` command works with a follower of a cluster that enforces ACLs. Needs root."""
 import pathlib
 
-from programs import HOST, program
-from scenario import Cluster, expect, launch, main, run
+from harness.processes import HOST
+from programs import program
+from scenario import ScenarioCluster, expect, launch, main, run
 
 # Each command, and a text that its output must contain.
 COMMANDS = [
@@ -36,7 +37,7 @@ COMMANDS = [
 
 
 def scenario():
-    cluster = Cluster(True, "--backup-format", "consul")
+    cluster = ScenarioCluster(True, "--backup-format", "consul")
     cluster.make_leader(3)
     variables = {"CONSUL_HTTP_ADDR": f"{HOST}:8501", "CONSUL_HTTP_TOKEN": cluster.admin}
 
@@ -61,7 +62,7 @@ def scenario():
     expect("no command got a warning", "input_ignored" in pathlib.Path("n1.log").read_text(), False)
 
     def monitor_shows_a_new_leader():
-        cluster.make_leader(2 if cluster.leader() == 3 else 3)
+        cluster.make_leader(2 if cluster.wait_for_leader().number == 3 else 3)
         return "event=role" in pathlib.Path("monitor.log").read_text()
 
     launch("monitor", [program("consul"), "monitor"], variables=variables)

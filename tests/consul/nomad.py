@@ -8,8 +8,10 @@ import pathlib
 import shutil
 import signal
 
-from programs import HOST, call, pause, poll, program, wait_for, write_json
-from scenario import Cluster, Relay, expect, launch, main, run
+from harness.processes import HOST
+from harness.waiting import pause, poll, wait_for_value
+from programs import call, program, write_json
+from scenario import Relay, ScenarioCluster, expect, launch, main, run
 
 JOB = pathlib.Path(__file__).with_name("nomad-job.hcl").read_text()
 AGENT_RULES = '''agent_prefix "" { policy = "read" }
@@ -49,7 +51,7 @@ def submit(tag):
     """Returns the constraints that prevented a placement."""
     job = nomad("POST", "jobs/parse", {"JobHCL": JOB.replace("TAG", tag), "Canonicalize": True})
     evaluation = "evaluation/" + nomad("POST", "jobs", {"Job": job})["EvalID"]
-    wait_for("the evaluation", lambda: nomad("GET", evaluation)["Status"], "complete")
+    wait_for_value("the evaluation", lambda: nomad("GET", evaluation)["Status"], "complete")
     failures = nomad("GET", evaluation).get("FailedTGAllocs") or {}
     return [group["ConstraintFiltered"] for group in failures.values()]
 
@@ -108,11 +110,11 @@ def job_survives_failures(cluster):
     cluster.put("agent/service/register", {"Name": "db", "Port": 5433})
     expect("the template follows after the leader is killed",
            lambda: pages(cluster), ["blue 5432 5433"] * 2, 90)
-    cluster.start(3)
-    wait_for("n3 to catch up", lambda: call(8503, "GET", "/readyz")[0], 200)
+    cluster.node(3).start()
+    wait_for_value("n3 to catch up", lambda: call(8503, "GET", "/readyz")[0], 200)
     cluster.kill_leader(1)
     cluster.put("kv/app/colour", "green")
-    cluster.start(1)
+    cluster.node(1).start()
     expect("the template follows and the tasks stay after Nomad's node is killed and restarted",
            lambda: [pages(cluster), allocations()], [["green 5432 5433"] * 2, before], 90)
     submit("v2")
@@ -120,7 +122,7 @@ def job_survives_failures(cluster):
 
 
 def scenario(has_acls):
-    cluster = Cluster(has_acls)
+    cluster = ScenarioCluster(has_acls)
     token = cluster.token("nomad", AGENT_RULES)
     relays = [Relay(8700 + i, lambda: 8501, f"192.0.2.{i}") for i in (1, 2)]
     call(8701, "PUT", "/v1/agent/service/register", {"Name": "db", "Port": 5432}, {"X-Consul-Token": token})

@@ -1,17 +1,14 @@
 """Starts the programs that the Consul comparisons need, and talks to them."""
-import contextlib
-import http.client
 import json
 import os
 import pathlib
-import select
 import shutil
 import signal
 import subprocess
 import sys
-import time
 
-HOST = "127.0.0.1"
+from harness.client import try_request
+from harness.processes import HOST
 
 
 def enter_network_namespace():
@@ -36,10 +33,10 @@ def environment(**variables):
             "DBUS_SESSION_BUS_ADDRESS": "disabled:", **sanitizers, **variables}
 
 
-def start(log, command, variables=None, **options):
+def start(log, command, **options):
     with open(log, "a") as output:
         return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                env=environment(**variables or {}), **options)
+                                env=environment(), **options)
 
 
 def kill(process):
@@ -54,39 +51,11 @@ def write_json(path, value):
     return str(path)
 
 
-def pause(seconds):
-    select.select([], [], [], seconds)
-
-
-def poll(probe, wanted, seconds):
-    """Returns the result of probe() once it is `wanted`, or its last result when the time is up."""
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            result = probe()
-        except (LookupError, TypeError, AttributeError, OSError) as error:  # an incomplete response
-            result = repr(error)
-        if result == wanted or time.monotonic() >= deadline:
-            return result
-        pause(0.1)
-
-
-def wait_for(what, probe, wanted=True, seconds=90):
-    result = poll(probe, wanted, seconds)
-    assert result == wanted, f"timed out waiting for {what}: got {result!r}, wanted {wanted!r}"
-
-
 def call(port, method, path, body=None, headers=None, timeout=30):
     """Returns the status and the body, decoded if it is JSON. The status is 0 without a response."""
-    text = body if body is None or isinstance(body, str) else json.dumps(body)
+    status, data, _ = try_request(f"{HOST}:{port}", method, path, body, headers, timeout)
+    text = data.decode(errors="replace")
     try:
-        with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=timeout)) as connection:
-            connection.request(method, path, text, headers or {})
-            response = connection.getresponse()
-            text = response.read().decode(errors="replace")
-    except (OSError, http.client.HTTPException) as error:
-        return 0, repr(error)
-    try:
-        return response.status, json.loads(text)
+        return status, json.loads(text)
     except ValueError:
-        return response.status, text
+        return status, text

@@ -14,7 +14,10 @@ import time
 import traceback
 import uuid
 
-from programs import HOST, call, enter_network_namespace, environment, kill, poll, program, start, wait_for
+from harness.cluster import Cluster, Node
+from harness.processes import HOST
+from harness.waiting import poll, wait_for_value
+from programs import call, enter_network_namespace, environment, kill, program, start
 
 READ_CATALOG = 'service_prefix "" { policy = "read" }\nnode_prefix "" { policy = "read" }\n'
 results = []
@@ -86,35 +89,31 @@ class RelayHandler(http.server.BaseHTTPRequestHandler):
     do_GET = do_PUT = do_POST = do_DELETE = forward
 
 
-class Cluster:
+class ScenarioCluster(Cluster):
     """Node i serves HTTP on port 8500 + i and DNS on port 8600 + i."""
 
     def __init__(self, has_acls, *flags):
-        self.has_acls, self.flags, self.nodes = has_acls, flags, {}
-        self.admin, self.dns_token = "", str(uuid.uuid4())
-        for i in 1, 2, 3:
-            self.start(i)
-        self.leader()
+        self.has_acls, self.admin, self.dns_token = has_acls, "", str(uuid.uuid4())
+        acl = ["--acl", "on", "--dns-token", self.dns_token] if has_acls else []
+        super().__init__(program("raftkvd"), 3, ["--busy-poll", "off", *acl, *flags], os.getcwd())
+        cleanup.enter_context(self)
         if has_acls:
             self.admin = self.raftkv("acl", "bootstrap", "--insecure-peers").stdout.strip()
             self.token("dns", READ_CATALOG, SecretID=self.dns_token)
-        wait_for("the members in the catalog", lambda: len(self.get("health/service/consul?passing")), 3)
+        self.wait_for_catalog(token=self.admin)
 
-    def start(self, i):
-        members = ",".join(f"n{k}={HOST}:830{k}" for k in (1, 2, 3))
-        acl = ["--acl", "on", "--dns-token", self.dns_token] if self.has_acls else []
-        self.nodes[i] = launch(f"n{i}", [
-            program("raftkvd"), "--node-id", f"n{i}", "--data-dir", f"n{i}", "--initial-cluster", members,
-            "--client-listen", f"{HOST}:850{i}", "--peer-listen", f"{HOST}:830{i}",
-            "--dns-listen", f"{HOST}:860{i}", "--audit-log", f"audit{i}.log", "--busy-poll", "off",
-            *acl, *self.flags])
+    def make_node(self, i):
+        flags = ["--dns-listen", f"{HOST}:860{i}", "--audit-log", f"audit{i}.log", *self.flags]
+        node = Node(self.program, self.directory, i, flags, ports=(8500 + i, 8300 + i))
+        node.environment = environment()
+        return node
 
-    def kill(self, i):
-        kill(self.nodes.pop(i))
+    def node(self, i):
+        return self.nodes[i - 1]
 
     def port(self):
         """The HTTP port of a running node."""
-        return 8500 + min(self.nodes)
+        return self.running()[0].port
 
     def raftkv(self, *arguments, **variables):
         return run(program("raftkv"), *arguments, RAFTKV_ADDR=f"{HOST}:{self.port()}",
@@ -128,25 +127,18 @@ class Cluster:
         return self.api("GET", path)[1]
 
     def put(self, path, body=None):
-        wait_for(f"PUT {path}", lambda: self.api("PUT", path, body)[0], 200)
-
-    def leader(self):
-        for _ in range(100):
-            for i in self.nodes:
-                if poll(lambda: self.get("status/leader"), f"{HOST}:830{i}", 0.2) == f"{HOST}:830{i}":
-                    return i
-        raise AssertionError("no leader")
+        wait_for_value(f"PUT {path}", lambda: self.api("PUT", path, body)[0], 200)
 
     def make_leader(self, i):
         def transfer():
-            if self.leader() != i:
+            if self.wait_for_leader().number != i:
                 self.api("POST", f"operator/raft/transfer-leader?id=n{i}")
-            return self.leader()
-        wait_for(f"n{i} to lead", transfer, i)
+            return self.wait_for_leader().number
+        wait_for_value(f"n{i} to lead", transfer, i)
 
     def kill_leader(self, i):
         self.make_leader(i)
-        self.kill(i)
+        self.node(i).kill()
 
     def token(self, name, rules, **fields):
         """Creates a policy and a token that has it. Returns the secret, which is empty without ACLs."""

@@ -9,7 +9,6 @@ import http.client
 import json
 import re
 import select
-import socket
 import urllib.parse
 
 import dns.exception
@@ -19,7 +18,10 @@ import dns.query
 import dns.rcode
 import dns.rdatatype
 
-from programs import HOST, call, pause, program, start, wait_for, write_json
+from harness.cluster import Node
+from harness.processes import HOST, free_port
+from harness.waiting import pause, wait_for_value
+from programs import call, environment, program, start, write_json
 from values import ABSENT, in_order, pick
 
 UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -32,11 +34,6 @@ FIELDS_BY_TYPE = {"CreateTime", "ExpirationTime", "Hash", "ContentHash", "LTime"
                   "LastTerm", "StableSince", "LastContact"}
 
 Watch = collections.namedtuple("Watch", "step target headers body connection")
-
-
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
 
 
 def receive(connection):
@@ -57,32 +54,22 @@ class Server:
     def __init__(self, directory, acl, ports):
         """`ports` has the variables that name the ports of check targets."""
         self.directory, self.acl, self.ports = directory, acl, ports
-        self.log = f"{directory}/{type(self).__name__}.log"
+        self.http_port, self.dns_port, self.peer_port = free_port(), free_port(), free_port()
         self.variables, self.token, self.indexes, self.watches = dict(ports), "", {}, {}
 
     def __enter__(self):
-        self.launch()
-        try:
-            wait_for(f"{type(self).__name__} to start", self.is_ready)
-        except BaseException:
-            self.process.kill()
-            self.process.wait()
-            raise
+        with contextlib.ExitStack() as stack:
+            self.launch(stack)
+            wait_for_value(f"{type(self).__name__} to start", self.is_ready, True)
+            self.cleanup = stack.pop_all()
         return self
 
     def __exit__(self, *_):
         for watch in self.watches.values():
             watch.connection.close()
-        self.process.terminate()
-        self.process.wait()
-
-    def launch(self):
-        self.http_port, self.dns_port, self.peer_port, *spare_ports = free_ports(5)
-        self.process = start(self.log, self.command(spare_ports), {"RK_LOOPBACK_ONLY": "1"})
+        self.cleanup.close()
 
     def is_ready(self):
-        if self.process.poll() is not None:  # another test took one of the ports
-            self.launch()
         if self.acl and not self.token:
             token = self.json("PUT", "/v1/acl/bootstrap?insecure-peers")
             self.token = self.variables["root"] = token["SecretID"]
@@ -213,12 +200,13 @@ class Server:
 
 
 class RaftKV(Server):
-    def command(self, spare_ports):
+    def launch(self, stack):
         acl = ["--acl", "on", "--acl-default-policy", self.acl] if self.acl else []
-        return [program("raftkvd"), "--node-id", "n1", "--data-dir", f"{self.directory}/{self.peer_port}",
-                "--client-listen", f"{HOST}:{self.http_port}", "--peer-listen", f"{HOST}:{self.peer_port}",
-                "--dns-listen", f"{HOST}:{self.dns_port}", "--session-ttl-min", "1s", "--busy-poll", "off",
-                *acl]
+        flags = ["--dns-listen", f"{HOST}:{self.dns_port}", "--session-ttl-min", "1s", "--busy-poll", "off"]
+        node = Node(program("raftkvd"), self.directory, 1, flags + acl,
+                    ports=(self.http_port, self.peer_port))
+        node.environment = environment(RK_LOOPBACK_ONLY="1")
+        stack.enter_context(node)
 
     def settle(self):
         """Waits for the response to every blocking query whose result has changed."""
@@ -231,15 +219,16 @@ class RaftKV(Server):
 
 
 class Consul(Server):
-    def command(self, spare_ports):
+    def launch(self, stack):
         settings = {
             "node_name": "n1", "bind_addr": HOST, "client_addr": HOST, "disable_update_check": True,
             "log_level": "err", "session_ttl_min": "1s", "connect": {"enabled": False},
             "acl": {"enabled": bool(self.acl), "default_policy": self.acl or "allow"},
             "ports": {"http": self.http_port, "dns": self.dns_port, "server": self.peer_port, "grpc": -1,
-                      "serf_lan": spare_ports[0], "serf_wan": spare_ports[1]}}
-        return [program("consul"), "agent", "-dev",
-                "-config-file", write_json(f"{self.directory}/consul.json", settings)]
+                      "serf_lan": free_port(), "serf_wan": free_port()}}
+        command = [program("consul"), "agent", "-dev",
+                   "-config-file", write_json(f"{self.directory}/consul.json", settings)]
+        stack.callback(stack.enter_context(start(f"{self.directory}/consul.log", command)).terminate)
 
     def is_ready(self):
         """Also waits for the agent to update its own node, which would wake queries at a random moment."""

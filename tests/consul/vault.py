@@ -7,8 +7,10 @@ import json
 import os
 import threading
 
-from programs import HOST, call, kill, pause, poll, program, wait_for, write_json
-from scenario import Cluster, Relay, expect, launch, main, run
+from harness.processes import HOST
+from harness.waiting import pause, poll, wait_for_value
+from programs import call, kill, program, write_json
+from scenario import Relay, ScenarioCluster, expect, launch, main, run
 from servers import Consul
 
 RULES = json.dumps({"key_prefix": {"vault/": {"policy": "write"}}, "service": {"vault": {"policy": "write"}},
@@ -32,7 +34,7 @@ class Vaults:
                     "api_addr": f"http://{HOST}:{port}"}
         command = [program("vault"), "server", "-config", write_json(f"vault{port}.json", settings)]
         self.processes[port] = launch(f"vault{port}", command)
-        wait_for("Vault to start", lambda: self.api("GET", "sys/seal-status", port=port)[0], 200)
+        wait_for_value("Vault to start", lambda: self.api("GET", "sys/seal-status", port=port)[0], 200)
 
     def stop(self, port):
         self.processes[port].terminate()
@@ -44,7 +46,7 @@ class Vaults:
     def initialize(self):
         self.secrets = self.api("PUT", "sys/init", {"secret_shares": 1, "secret_threshold": 1})[1]
         self.unseal(A)
-        wait_for("Vault to become active", lambda: self.health()[0], 200)
+        wait_for_value("Vault to become active", lambda: self.health()[0], 200)
         self.api("POST", "sys/mounts/s", {"type": "kv"})
 
     def health(self):
@@ -104,7 +106,7 @@ def write_while_the_leader_is_killed(cluster, vaults):
     cluster.make_leader(3)
     for i in itertools.takewhile(lambda i: len(acknowledged) < 200, range(1000)):
         if i == 50:
-            threading.Thread(target=cluster.kill, args=[3]).start()
+            threading.Thread(target=cluster.node(3).kill).start()
         if vaults.api("PUT", f"s/w/{i}", {"x": i})[0] == 204:
             acknowledged.add(str(i))
     expect("writes continue after the leader is killed", len(acknowledged), 200)
@@ -118,7 +120,7 @@ def vault_fails_over(cluster, vaults):
     holder = lock_holder(cluster)
     acknowledged = write_while_the_leader_is_killed(cluster, vaults)
     expect("the active Vault keeps its lock", [vaults.health(), lock_holder(cluster)], [[200, 429], holder])
-    cluster.start(3)
+    cluster.node(3).start()
     vaults.api("PUT", "sys/step-down")
     expect("the standby takes over after a step-down", state, [[429, 200], [[B], [A]]], 90)
     kill(vaults.processes[B])
@@ -129,7 +131,7 @@ def vault_fails_over(cluster, vaults):
     cluster.kill_leader(1)
     expect("the standby takes over when the active Vault's node is killed",
            lambda: [vaults.health()[1], roles(cluster)[0]], [200, [B]], 120)
-    cluster.start(1)
+    cluster.node(1).start()
     expect("the first Vault stands by when its node returns", state, [[429, 200], [[B], [A]]], 120)
     expect("no acknowledged write is lost",
            acknowledged - set(vaults.api("LIST", "s/w", port=B)[1]["data"]["keys"]), set())
@@ -142,7 +144,7 @@ def vault_outlives_a_node(cluster, vaults, relay):
     vaults.stop(A)
     vaults.start(A, relay.server_address[1])
     vaults.unseal(A)
-    wait_for("Vault to become active", lambda: vaults.health()[0], 200)
+    wait_for_value("Vault to become active", lambda: vaults.health()[0], 200)
     holder, statuses = lock_holder(cluster), set()
     cluster.kill_leader(1)
     for _ in range(50):  # longer than twice the TTL of Vault's session
@@ -153,7 +155,7 @@ def vault_outlives_a_node(cluster, vaults, relay):
 
 
 def storage(has_acls):
-    cluster = Cluster(has_acls)
+    cluster = ScenarioCluster(has_acls)
     vaults, relay = Vaults(cluster.token("vault", RULES)), Relay(8700, cluster.port, "192.0.2.1")
     vaults.start(A, 8501)
     vaults.start(B, 8502)
@@ -173,7 +175,7 @@ def storage(has_acls):
 
 def migration(from_snapshot):
     secrets = {f"s/team{i % 7}/secret{i}": {"password": os.urandom(16).hex()} for i in range(100)}
-    cluster = Cluster(True)
+    cluster = ScenarioCluster(True)
     with Consul(os.getcwd(), "deny", {}) as consul:
         consul.json("PUT", "/v1/acl/policy", {"Name": "vault", "Rules": RULES})
         vaults = Vaults(consul.json("PUT", "/v1/acl/token", {"Policies": [{"Name": "vault"}]})["SecretID"])

@@ -1,7 +1,8 @@
 """Cases 53, 62, 63, 66 and 68: the node itself, the cluster, what is switched off, snapshots."""
 import wire
+from harness.cases import check, same
+from harness.waiting import wait_for
 from registry import case
-from wire import check, same, until
 
 
 @case(53, "agent/self has its six members, and agrees with members and leader")
@@ -54,7 +55,7 @@ def snapshot(site):
     restored = site.ask("PUT", "snapshot", saved.body, chunked=True)
     same((restored.status, restored.body), (200, b""), str(restored))
     watch.result(30)
-    until(10, "what was saved", lambda: site.get("c66", "raw").body == b"saved")
+    wait_for("what was saved", lambda: site.get("c66", "raw").body == b"saved", 10)
     check(site.ask("PUT", "snapshot", b"no archive").status == 500, "what is no archive")
     same(site.get("c66", "raw").body, b"saved", "after a bad archive")
 
@@ -93,8 +94,8 @@ def membership(site):
 
 @case("2.8", "figures for operators: autopilot's health and state, datacenters")
 def operators(site):
-    health = until(10, "a healthy cluster", lambda: (
-        answer := site.ask("GET", "operator/autopilot/health")).status == 200 and answer).json()
+    health = wait_for("a healthy cluster", lambda: (
+        answer := site.ask("GET", "operator/autopilot/health")).status == 200 and answer, 10).json()
     same((health["Healthy"], len(health["Servers"])), (True, len(site.nodes)), "health")
     same(health["FailureTolerance"], (len(site.nodes) - 1) // 2, "FailureTolerance")
     state = site.ask("GET", "operator/autopilot/state").json()

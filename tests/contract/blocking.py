@@ -1,7 +1,7 @@
 """Cases 22 to 27: reads that wait. Also 1.7, what holds of the wait itself."""
 import wire
+from harness.cases import check, same
 from registry import case
-from wire import check, same
 
 LATE_S = 1.0  # a busy machine; what must not wake is given longer than that
 

@@ -7,7 +7,8 @@ import time
 
 import wire
 from calls import add, add_check, done, fresh_case, put, read
-from wire import check, same, until
+from harness.cases import check, same
+from harness.waiting import wait_for
 
 UNKNOWN = 'Unknown check ID "x". Ensure that the check ID is passed, not the check name.'
 
@@ -21,7 +22,7 @@ def attempt(site, **members):
 
 
 def runs_out(site):
-    until(20, "the TTL to run out", lambda: shown(site)["Status"] == "critical")
+    wait_for("the TTL to run out", lambda: shown(site)["Status"] == "critical", 20)
 
 
 @fresh_case(85, "a TTL check is critical at first, then as it is told")
@@ -127,7 +128,8 @@ def http_check(site):
         for code in ("200", "429", "500"):
             add_check(site, name=code, http=f"{url}/{code}", interval="1s")
         add_check(site, name="refused", http=f"http://{site.host}:{deaf.getsockname()[1]}/", interval="1s")
-        until(30, "all to be run", lambda: all(one["Output"] for one in read(site, "agent/checks").values()))
+        wait_for("all to be run",
+                 lambda: all(one["Output"] for one in read(site, "agent/checks").values()), 30)
         found = read(site, "agent/checks")
         for name in found:
             done(site, f"agent/check/deregister/{name}")

@@ -3,8 +3,9 @@ import uuid
 
 import wire
 from calls import add, add_node, done, filtered, fresh_case, ids, put, read
+from harness.cases import check, same
+from harness.waiting import wait_for
 from registry import case
-from wire import check, same, until
 
 COORD = {"Vec": [0.25, -1e-7, 0, 0, 0, 0, 0, 3], "Error": 1.5, "Adjustment": -0.5, "Height": 0.00001}
 
@@ -127,7 +128,7 @@ def restored(site):
     put(site, f"session/destroy/{session}").is_true()
     done(site, "coordinate/update", {"Node": "c1", "Coord": {**COORD, "Error": 0}})
     done(site, "snapshot", saved)
-    until(10, "the query", lambda: site.ask("GET", "query/saved/execute").status == 200)
+    wait_for("the query", lambda: site.ask("GET", "query/saved/execute").status == 200, 10)
     same((read(site, "event/list"), read(site, "coordinate/node/c1")[0]["Coord"]), (events, COORD), "both")
     put(site, f"session/destroy/{session}").is_true()
     same(read(site, "query"), [], "queries without their session")

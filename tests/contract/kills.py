@@ -4,8 +4,9 @@ import time
 
 import sessions
 import wire
+from harness.cases import check, same
+from harness.waiting import wait_for
 from registry import case
-from wire import check, same, until
 
 
 def leader_of(cluster, asked):
@@ -16,11 +17,11 @@ def leader_of(cluster, asked):
             if shown["role"] == "leader" and shown["ready"]:
                 return site
         return None
-    return until(20, "a leader", find)
+    return wait_for("a leader", find, 20)
 
 
 def others(cluster, site):
-    return [other for other in cluster.sites if other is not site]
+    return [other for other in cluster.nodes if other is not site]
 
 
 def outcome(answer):
@@ -36,7 +37,7 @@ def outcome(answer):
 @case("46k", "a leader that is killed neither ends a session early nor lets it live beyond its bound", kind="kill")
 def expiry_over_kill(cluster):
     ttl_s = 2
-    leader = leader_of(cluster, cluster.sites)
+    leader = leader_of(cluster, cluster.nodes)
     site = others(cluster, leader)[0]
     site.delete("c46k").is_true()
     session = site.session(TTL=f"{ttl_s}s", Behavior="delete", LockDelay="0s")
@@ -44,25 +45,26 @@ def expiry_over_kill(cluster):
     began = time.monotonic()
     site.ask("PUT", f"session/renew/{session}").json()
     threading.Event().wait(0.3)
-    cluster.kill(leader)
+    leader.kill()
 
     def gone():
         answer = site.ask("GET", f"session/info/{session}?stale")
         return answer.status == 200 and not answer.json()
-    until(20, "the session to end", gone)
+    wait_for("the session to end", gone, 20)
     took_s = time.monotonic() - began
     check(2 * ttl_s - 0.05 <= took_s, f"gone after {took_s} s")
     check(took_s < 2 * ttl_s + 2 * wire.SLOW, f"gone only after {took_s} s")
-    cluster.start(leader)
+    cluster.restart(leader)
 
 
 @case(64, "while there is no leader: 500 No cluster leader or held, never 503 nor a lost connection", kind="kill")
 def no_leader(cluster):
-    leader = leader_of(cluster, cluster.sites)
+    leader = leader_of(cluster, cluster.nodes)
     rest = others(cluster, leader)
     rest[0].put("c64", "x").is_true()
-    until(5, "the followers level", lambda: all(site.get("c64", "raw&stale").body == b"x" for site in rest))
-    cluster.kill(leader)
+    wait_for("the followers level",
+             lambda: all(site.get("c64", "raw&stale").body == b"x" for site in rest), 5)
+    leader.kill()
     ends = time.monotonic() + 20 * wire.SLOW
     wrote = read = 0
     while not (wrote and read):
@@ -71,10 +73,10 @@ def no_leader(cluster):
             wrote += outcome(site.put("c64", "x"))
             read += outcome(site.get("c64"))
             same(site.get("c64", "stale&raw").body, b"x", "a stale read meanwhile")
-    cluster.kill(rest[0])
+    rest[0].kill()
     alone = rest[1]
-    lonely = until(20, "KnownLeader false", lambda: (
-        answer := alone.get("c64", "stale")).header("X-Consul-Knownleader") == "false" and answer)
+    lonely = wait_for("KnownLeader false", lambda: (
+        answer := alone.get("c64", "stale")).header("X-Consul-Knownleader") == "false" and answer, 20)
     same(lonely.entry()["Value"], wire.b64(b"x"), "a stale read alone")
     check(lonely.index >= 1, "index")
     read = alone.watch("kv/c64")
@@ -82,24 +84,23 @@ def no_leader(cluster):
     read.result(30).is_text(500, "No cluster leader")
     alone.ask("GET", "status/leader").is_as(200, wire.JSON, b'""')
     alone.ask("GET", "catalog/datacenters").is_as(200, wire.JSON, b'["dc1"]')
-    for site in (rest[0], leader):
-        cluster.start(site)
+    cluster.restart(rest[0], leader)
 
 
 @case(65, "a leader that was away while another one led gives no old value", kind="kill")
 def no_old_value(cluster):
-    leader = leader_of(cluster, cluster.sites)
+    leader = leader_of(cluster, cluster.nodes)
     rest = others(cluster, leader)
     leader.put("c65", "old").is_true()
     leader.get("c65", "raw")
-    cluster.pause(leader)
-    until(20, "a write under the next leader", lambda: rest[0].put("c65", "new").body == b"true")
+    leader.pause()
+    wait_for("a write under the next leader", lambda: rest[0].put("c65", "new").body == b"true", 20)
     reads = [leader.watch("kv/c65?raw") for _ in range(4)]
-    cluster.resume(leader)
+    leader.resume()
     for read in reads:
         answer = read.result(20)
         check(answer.status == 500 and answer.body == b"No cluster leader" or answer.body == b"new", str(answer))
-    until(20, "the new value there too", lambda: leader.get("c65", "raw").body == b"new")
+    wait_for("the new value there too", lambda: leader.get("c65", "raw").body == b"new", 20)
 
 
 class Holder(threading.Thread):
@@ -136,8 +137,8 @@ def takeover(site):
     check("Session" not in monitor.result(10).entry(), "the monitor does not notice")
     ended = time.monotonic()
     check(ended - holder.renewed >= 2 * ttl_s - 0.05, f"lost {ended - holder.renewed} s after the last renewal")
-    got = until(10, "the successor to hold it", lambda: (
-        answer := site.put(key, b"2", f"acquire={second}&flags=3304740253564472344")).body == b"true" and answer)
+    got = wait_for("the successor to hold it", lambda: (
+        answer := site.put(key, b"2", f"acquire={second}&flags=3304740253564472344")).body == b"true" and answer, 10)
     took_s = time.monotonic() - holder.renewed
     check(took_s >= 2 * ttl_s + delay_s - 0.05, f"taken over {took_s} s after the last renewal")
     check(int(got.header("X-Raftkv-Fence")) > int(taken.header("X-Raftkv-Fence")), "fence")

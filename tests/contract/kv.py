@@ -3,8 +3,9 @@ import socket
 import time
 
 import wire
+from harness.cases import check, same
 from registry import case
-from wire import b64, check, same
+from wire import b64
 
 CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 MEMBERS = ["LockIndex", "Key", "Flags", "Value", "CreateIndex", "ModifyIndex"]

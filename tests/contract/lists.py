@@ -1,8 +1,8 @@
 """The catalog's writes, and what its lists make of their parameters."""
 import wire
 from calls import add, add_node, filtered, fresh_case, ids, put, read
+from harness.cases import check, same
 from registry import case
-from wire import check, same
 
 
 def two_nodes(site):

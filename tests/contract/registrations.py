@@ -4,7 +4,8 @@ import socket
 
 import wire
 from calls import add, done, filtered, fresh_case, ids, put, read, register
-from wire import check, same, until
+from harness.cases import check, same
+from harness.waiting import wait_for
 
 FOO = {"ID": "foo", "Service": "foo", "Tags": [], "Meta": {}, "Port": 0, "Address": "",
        "Weights": {"Passing": 1, "Warning": 1}, "EnableTagOverride": False, "Datacenter": "dc1"}
@@ -108,7 +109,7 @@ def send_and_leave(site, name, missing):
 def cut_off(site):
     send_and_leave(site, "half", missing=1)
     send_and_leave(site, "whole", missing=0)
-    same(list(until(10, "the instance", lambda: read(site, "agent/services"))), ["whole"], "services")
+    same(list(wait_for("the instance", lambda: read(site, "agent/services"), 10)), ["whole"], "services")
     same(list(read(site, "agent/checks")), ["service:whole"], "checks")
 
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""run.py [--slow N] [--only NUMBER,...] [--after N] NAME=CLIENT=PEER...
+"""run.py [--only NUMBER,...] RAFTKVD DIRECTORY [FLAG...]
 
-The contract's cases at the nodes given, one TAP line a case and node, numbered after N. With one node those of kinds node,
-slow and restore; with three also those of kind kill: lines such as "@kill n1" go to standard output, and
-"done" is awaited on standard input. Exit 0: none fails."""
+Runs the contract's cases on a single node and on a cluster of three, which get the flags and keep their files in
+DIRECTORY. Prints a TAP line for each case and node. Cases of the kind "kill" need three nodes."""
 import argparse
 import concurrent.futures
+import shutil
 import sys
 import traceback
 
@@ -22,36 +22,32 @@ import sessions  # noqa: F401
 import streams  # noqa: F401
 import txn  # noqa: F401
 import wire
+from harness.cases import Failure
+from harness.cluster import Cluster
 from registry import CASES
 
 
-class Cluster:
-    def __init__(self, sites):
-        self.sites = sites
+class Sites(Cluster):
+    def make_node(self, number):
+        return wire.Site(self.program, self.directory, number, self.flags)
 
-    def order(self, what, site):
-        print(f"@{what} {site.name}", flush=True)
-        wire.check(sys.stdin.readline() == "done\n", f"{what} {site.name} was not done")
+    def start(self):
+        for site in self.nodes:
+            site.nodes = [each.name for each in self.nodes]
+        super().start()
+        self.wait_for_catalog()
 
-    def kill(self, site):
-        self.order("kill", site)
-
-    def pause(self, site):
-        self.order("pause", site)
-
-    def resume(self, site):
-        self.order("resume", site)
-
-    def start(self, site):
-        """The last that was down comes back to a cluster that is whole. The kept connection was to the other
-        process."""
-        site.connection().close()
-        self.order("start", site)
+    def restart(self, *sites):
+        for site in sites:
+            site.connection().close()
+            site.start()
+        self.wait_until_ready()
+        self.wait_for_leader()
 
 
 class Tap:
-    def __init__(self, number):
-        self.number, self.failed = number, 0
+    def __init__(self):
+        self.number, self.failed = 0, 0
 
     def line(self, case, where, outcome):
         self.number += 1
@@ -73,14 +69,15 @@ def outcome_of(case, subject):
     except wire.Left as why:
         return "skipped", str(why)
     except Exception as error:  # whatever goes wrong, it is this case that failed
-        if isinstance(error, wire.Wrong):
+        if isinstance(error, Failure):
             return "failed", str(error).replace("\n", " ")
         return "failed", traceback.format_exc().replace("\n", "\n# ")
 
 
-def run_all(tap, sites, wanted):
+def run_all(tap, cluster, wanted):
     def of(kind):
         return [case for case in CASES if case.kind == kind and (not wanted or str(case.number) in wanted)]
+    sites = cluster.nodes
     place = "alone" if len(sites) == 1 else "of three"
     for site in sites:
         for case in of("node"):
@@ -93,22 +90,24 @@ def run_all(tap, sites, wanted):
         tap.line(case, f"{sites[-1].name} {place}", outcome_of(case, sites[-1]))
     if len(sites) > 1:
         for case in of("kill"):
-            tap.line(case, place, outcome_of(case, Cluster(sites)))
+            tap.line(case, place, outcome_of(case, cluster))
 
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--slow", type=int, default=1)
     parser.add_argument("--only", default="")
-    parser.add_argument("--after", type=int, default=0)
-    parser.add_argument("nodes", nargs="+")
+    parser.add_argument("program")
+    parser.add_argument("directory")
+    parser.add_argument("flags", nargs=argparse.REMAINDER)
     options = parser.parse_args()
-    wire.SLOW = options.slow
-    nodes = [node.split("=") for node in options.nodes]
-    names = [name for name, _, _ in nodes]
-    sites = [wire.Site(name, client, peer, names) for name, client, peer in nodes]
-    tap = Tap(options.after)
-    run_all(tap, sites, set(filter(None, options.only.split(","))))
+    tap, wanted = Tap(), set(filter(None, options.only.split(",")))
+    with Sites(options.program, 1, options.flags, options.directory) as cluster:
+        run_all(tap, cluster, wanted)
+        cluster.nodes[0].stop()
+        shutil.rmtree(cluster.nodes[0].data_dir)
+    with Sites(options.program, 3, [*options.flags, "--session-ttl-min", "1s"], options.directory) as cluster:
+        run_all(tap, cluster, wanted)
+    print(f"1..{tap.number}")
     return 1 if tap.failed else 0
 
 

@@ -3,8 +3,9 @@ import time
 
 import wire
 from calls import add_node, done, fresh_case, ids, read
+from harness.cases import check, same
+from harness.waiting import wait_for
 from registry import case
-from wire import check, same, until
 
 
 @case(54, "a fresh cluster's catalog has its own entries only")
@@ -33,7 +34,7 @@ def instances(site):
             done(site, f"agent/check/pass/service:{instance}")
         both = ids(read(site, "health/service/foo?passing=1"))
         check(both == ["foo:1", "foo:2"] or time.monotonic() - passed > 0.1, f"passing: {both}")
-        until(5, "foo:2 to lapse", lambda: ids(read(site, "health/service/foo?passing=1")) == ["foo:1"])
+        wait_for("foo:2 to lapse", lambda: ids(read(site, "health/service/foo?passing=1")) == ["foo:1"], 5)
         same(ids(read(site, "health/service/foo?tag=t1")), ["foo:1"], "by tag")
     finally:  # the other cases begin with none
         for instance in ("foo:1", "foo:2"):

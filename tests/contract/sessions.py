@@ -4,8 +4,9 @@ import threading
 import time
 
 import wire
+from harness.cases import check, same
+from harness.waiting import wait_for
 from registry import case
-from wire import check, same, until
 
 NOBODY = "1" * 36
 UUID = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}")
@@ -152,7 +153,7 @@ def delay(site):
     after = site.get(key).entry()
     same((after["Value"], after["LockIndex"], after.get("Session")), (before["Value"], 1, None), "entry")
     check(after["ModifyIndex"] > before["ModifyIndex"], "ModifyIndex")
-    until(10, "the lock-delay to end", lambda: acquire(site, key, s2).json())
+    wait_for("the lock-delay to end", lambda: acquire(site, key, s2).json(), 10)
     check(time.monotonic() - ended >= delay_s, f"taken after {time.monotonic() - ended} s")
 
 
@@ -182,7 +183,7 @@ def expiry(site):
     site.ask("PUT", f"session/renew/{session}").json()
     threading.Event().wait(ttl_s)
     check(len(info(site, session)) == 1 or time.monotonic() - began >= 2 * ttl_s, "gone within its TTL")
-    until(10, "the session to end", lambda: not info(site, session))
+    wait_for("the session to end", lambda: not info(site, session), 10)
     took_s = time.monotonic() - began
     check(2 * ttl_s - 0.05 <= took_s, f"gone after {took_s} s")
     site.get(key).is_empty(404)

@@ -5,8 +5,8 @@ import json
 
 import wire
 from calls import add_node
+from harness.cases import check, same
 from registry import case
-from wire import check, same
 
 
 class Stream:

@@ -1,6 +1,7 @@
 """Cases 47 to 52: transactions."""
+from harness.cases import check, same
 from registry import case
-from wire import b64, check, same
+from wire import b64
 
 MAX_OPS = 1024
 

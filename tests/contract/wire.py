@@ -1,4 +1,4 @@
-"""HTTP as it is on the wire, and what must hold of an answer. Only Python's own library.
+"""HTTP as it is on the wire, and what must hold of an answer.
 
 A Site is one node as its clients see it. `site.ask("GET", "kv/x?raw")` gives an Answer, whose headers are
 spelt as they came: some clients compare strings. What holds of every answer is looked at on every answer."""
@@ -10,28 +10,17 @@ import threading
 import time
 import urllib.parse
 
-SLOW = 1  # times what a wait may last; run.py sets it to DEADLINE_FACTOR of tests/integration/lib.sh
+from harness.cases import Failure, check, same
+from harness.cluster import Node
+from harness.waiting import DEADLINE_FACTOR as SLOW
+
 REUSE_S = 30  # a node closes a connection that has been idle for 60 s
 TEXT = "text/plain; charset=utf-8"
 JSON = "application/json"
 
 
-class Wrong(Exception):
-    """A case does not hold."""
-
-
 class Left(Exception):
     """A case that has no meaning at this site, and why."""
-
-
-def check(condition, what):
-    if not condition:
-        raise Wrong(what)
-
-
-def same(got, expected, what):
-    if got != expected:
-        raise Wrong(f"{what}: got {got!r}, expected {expected!r}")
 
 
 class Answer:
@@ -102,13 +91,12 @@ def always_holds(method, answer):
     return answer
 
 
-class Site:
-    """One node. `name` is its node-id, `peer` its peer address, `nodes` the names of all."""
+class Site(Node):
+    """One node. `nodes` has the names of all."""
 
-    def __init__(self, name, client, peer, nodes):
-        self.name, self.client, self.peer, self.nodes = name, client, peer, nodes
-        self.host, port = client.rsplit(":", 1)
-        self.port = int(port)
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.nodes = []
         self.local = threading.local()
 
     def connection(self):
@@ -187,7 +175,7 @@ class Watch(threading.Thread):
     def run(self):
         try:
             self.answer = self.site.ask("GET", self.path)
-        except (OSError, http.client.HTTPException, Wrong) as error:
+        except (OSError, http.client.HTTPException, Failure) as error:
             self.broken = error
 
     def sleeps_for(self, seconds):
@@ -207,14 +195,3 @@ def b64(value):
 
 def quote(key):
     return urllib.parse.quote(key, safe="")
-
-
-def until(seconds, what, condition):
-    """Asks again and again; a condition that never comes is a case that does not hold."""
-    ends = time.monotonic() + seconds * SLOW
-    while True:
-        got = condition()
-        if got:
-            return got
-        check(time.monotonic() < ends, f"waited {seconds * SLOW} s in vain: {what}")
-        threading.Event().wait(0.03)

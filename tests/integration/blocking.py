@@ -9,6 +9,8 @@ import time
 import urllib.error
 import urllib.request
 
+from harness.cases import check
+
 DEADLINE_S = 120  # far below the wait of a read that must be woken
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -24,11 +26,6 @@ def ask(method, url, body=None):
 
 def index_of(headers):
     return int(headers["X-Consul-Index"])
-
-
-def check(condition, what):
-    if not condition:
-        raise AssertionError(what)
 
 
 class Watch(threading.Thread):

@@ -55,6 +55,7 @@ else
     DEADLINE_FACTOR=$((SLOW > 1 ? 12 : 6)) ELECTION_MS=${ELECTION_MS:-2000}
     TEST_FLAGS=(--election-timeout "${ELECTION_MS}ms" --heartbeat-interval 100ms --busy-poll off)
 fi
+export RK_DEADLINE_FACTOR=$DEADLINE_FACTOR PYTHONPATH=$TESTS_DIR/support PYTHONDONTWRITEBYTECODE=1
 
 # A pause without a process: a read from a pipe that nobody writes to.
 exec {PAUSE_FD}<> <(:)
@@ -170,7 +171,7 @@ port_is_free() {
 }
 
 # A run of up to 32 free ports below those that the system hands out, so that nobody takes them while a
-# node is down. Sets PORT to the first. tests/power and tests/ui use the ports from 26000 up.
+# node is down. Sets PORT to the first. The Python harness and tests/ui use the ports from 26000 up.
 ports_choose() {
     local count=$1 i tries
     for ((tries = 0; tries < 200; tries++)); do
@@ -213,11 +214,10 @@ cluster_use_tls() {
     export CURL_CA_BUNDLE=$WORK/ca.pem RAFTKV_CA=$WORK/ca.pem
 }
 
-# tls_run NAME [WORD...]: tests/tls/NAME.py, which starts up to four nodes itself; they end with it.
+# tls_run NAME [WORD...]: tests/tls/NAME.py, which starts its own nodes; they end with it.
 tls_run() {
-    ports_choose 8
     env -C "$WORK" python3 -B "$TESTS_DIR/tls/$1.py" \
-        "$(realpath "$RAFTKVD")" "$(realpath "$RK_BUILD/raftkv")" "$PORT" "$DEADLINE_FACTOR" "${@:2}" &
+        "$(realpath "$RAFTKVD")" "$(realpath "$RK_BUILD/raftkv")" "${@:2}" &
     CHILDREN+=($!)
     wait $! || fail "$1.py"
     unset 'CHILDREN[-1]'

@@ -14,6 +14,8 @@ import threading
 import time
 import urllib.parse
 
+from harness.cases import check
+
 WRITERS = 4
 EVENTS_PER_CONNECTION = 700
 PATIENCE_S = 120
@@ -122,11 +124,6 @@ class Reader(threading.Thread):
             return
         self.events.append((data["ModifyIndex"], data["Key"],
                             int(base64.b64decode(data["Value"]))))
-
-
-def check(condition, what):
-    if not condition:
-        sys.exit(what)
 
 
 def verify(writers, events):

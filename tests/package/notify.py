@@ -2,15 +2,15 @@
 """What raftkvd tells systemd, heard on sockets of this test. Run by `make check` from the build directory."""
 import contextlib
 import ctypes
-import http.client
 import json
 import os
 import pathlib
 import socket
-import subprocess
 import tempfile
 import time
 import unittest
+
+from harness import cluster
 
 DEADLINE_SECONDS = 90
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_ALL = 17, 0x4206, 0x4207, 0x40000000
@@ -20,10 +20,10 @@ def ptrace(request, thread):
     return ctypes.CDLL(None).ptrace(request, thread, None, None) == 0
 
 
-class Node:
+class Node(cluster.Node):
     """A raftkvd, and systemd's end of its notification socket and of its standard error."""
 
-    def __init__(self, test, prefix=""):
+    def __init__(self, test, prefix="", number=1):
         self.test = test
         self.work = test.enterContext(tempfile.TemporaryDirectory())
         self.socket_name = prefix + self.work + "/notify"
@@ -33,32 +33,23 @@ class Node:
         self.journal, self.stderr = map(test.enterContext, socket.socketpair())
         self.journal.settimeout(DEADLINE_SECONDS)
         self.lines = test.enterContext(self.journal.makefile(encoding="utf-8"))
-        self.client, self.peer = self.reserve_address(), self.reserve_address()
+        super().__init__("./raftkvd", self.work, number)
 
-    def reserve_address(self):
-        """Bound without listening: the node can take it, and the system gives it to nobody else."""
-        holder = self.test.enterContext(socket.socket())
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{holder.getsockname()[1]}"
-
-    def start(self, *flags, name="n1", data="data", **variables):
+    def start(self, *flags, data="data", **variables):
         stream = os.fstat(self.stderr.fileno())
-        inherited = {key: value for key, value in os.environ.items() if key != "WATCHDOG_PID"}
-        ours = {"RK_LOOPBACK_ONLY": "1", "NOTIFY_SOCKET": self.socket_name, "WATCHDOG_USEC": "30000000",
-                "JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}"}
-        self.process = self.test.enterContext(subprocess.Popen(
-            ["./raftkvd", "--node-id", name, "--data-dir", f"{self.work}/{data}",
-             "--client-listen", self.client, "--peer-listen", self.peer, *flags],
-            env=inherited | ours | variables, stderr=self.stderr))
-        self.test.addCleanup(self.process.kill)
+        self.flags, self.data_dir = flags, f"{self.work}/{data}"
+        self.environment.pop("WATCHDOG_PID", None)
+        self.environment |= {"NOTIFY_SOCKET": self.socket_name, "WATCHDOG_USEC": "30000000",
+                             "JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}", **variables}
+        super().start(stderr=self.stderr)
+        self.test.addCleanup(self.kill)
         self.stderr.close()
         return self
 
     def message(self):
         return dict(line.split("=", 1) for line in self.socket.recv(4096).decode().split("\n"))
 
-    def wait_for(self, field, beginning="1"):
+    def notification(self, field, beginning="1"):
         deadline = time.monotonic() + DEADLINE_SECONDS
         while not (message := self.message()).get(field, "").startswith(beginning):
             self.test.assertLess(time.monotonic(), deadline, f"no {field}={beginning}; the last: {message}")
@@ -66,12 +57,6 @@ class Node:
 
     def line_with(self, text):
         return next(line for line in self.lines if text in line)
-
-    def status_of(self, path):
-        connection = http.client.HTTPConnection(self.client, timeout=DEADLINE_SECONDS)
-        with contextlib.closing(connection):
-            connection.request("GET", path)
-            return connection.getresponse().status
 
     def thread(self, name):
         tasks = pathlib.Path(f"/proc/{self.process.pid}/task").iterdir()
@@ -93,7 +78,7 @@ class Node:
 
     @contextlib.contextmanager
     def frozen(self, name):
-        self.wait_for("WATCHDOG")
+        self.notification("WATCHDOG")
         task = self.thread(name)
         self.stop_outside_locks(task)
         try:
@@ -104,37 +89,38 @@ class Node:
 
 class Notifications(unittest.TestCase):
     def test_first_of_three_is_started_and_alive_without_a_quorum(self):
-        first, second, third = nodes = [Node(self) for _ in range(3)]
+        first, second, third = nodes = [Node(self, number=number) for number in (1, 2, 3)]
         members = "--initial-cluster=" + ",".join(f"n{i}={node.peer}" for i, node in enumerate(nodes, 1))
-        self.assertRegex(first.start(members).wait_for("READY")["STATUS"], r"^waiting: \w")
-        self.assertEqual(first.status_of("/readyz"), 503)
-        first.wait_for("WATCHDOG")
-        second.start(members, name="n2")
-        third.start(members, name="n3")
-        first.wait_for("STATUS", "ready: ")
+        self.assertRegex(first.start(members).notification("READY")["STATUS"], r"^waiting: \w")
+        self.assertEqual(first.request("GET", "/readyz").status, 503)
+        first.notification("WATCHDOG")
+        second.start(members)
+        third.start(members)
+        first.notification("STATUS", "ready: ")
 
     def test_start_and_stop_are_told_on_an_abstract_socket(self):
         node = Node(self, "@").start()
         self.assertEqual(node.message()["WATCHDOG_USEC"], "0")
-        self.assertEqual(node.wait_for("READY")["WATCHDOG_USEC"], "30000000")
+        self.assertEqual(node.notification("READY")["WATCHDOG_USEC"], "30000000")
         node.process.terminate()
-        node.wait_for("STOPPING")
+        node.notification("STOPPING")
         self.assertEqual(node.process.wait(DEADLINE_SECONDS), 0)
 
     def test_stuck_loops_do_not_feed_the_watchdog(self):
         one, other = Node(self).start(), Node(self).start()
         with one.frozen("rk-node"), other.frozen("rk-http"):
-            self.assertNotIn("WATCHDOG", one.wait_for("STATUS", "stuck: the node loop"))
-            self.assertNotIn("WATCHDOG", other.wait_for("STATUS", "stuck: an HTTP event loop"))
-        one.wait_for("WATCHDOG")
-        other.wait_for("WATCHDOG")
+            self.assertNotIn("WATCHDOG", one.notification("STATUS", "stuck: the node loop"))
+            self.assertNotIn("WATCHDOG", other.notification("STATUS", "stuck: an HTTP event loop"))
+        one.notification("WATCHDOG")
+        other.notification("WATCHDOG")
 
     def test_watchdog_of_another_process_is_left_alone(self):
-        self.assertNotIn("WATCHDOG_USEC", Node(self).start(WATCHDOG_PID=str(os.getpid())).wait_for("READY"))
+        node = Node(self).start(WATCHDOG_PID=str(os.getpid()))
+        self.assertNotIn("WATCHDOG_USEC", node.notification("READY"))
 
     def test_failed_start_says_why_and_is_never_ready(self):
         node = Node(self).start(data="notify/below\nREADY=1")
-        node.wait_for("STATUS", "starting")
+        node.notification("STATUS", "starting")
         message = node.message()
         self.assertEqual(list(message), ["STATUS"])
         self.assertIn("notify/below", message["STATUS"])

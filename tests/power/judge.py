@@ -3,8 +3,8 @@ import bisect
 import collections
 import json
 
+from harness.cases import Failure
 from journal import SENT
-from world import Failure
 
 
 class Look:

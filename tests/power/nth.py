@@ -17,109 +17,71 @@ failure drawn by SEED; STORIES, some of the above; FAULTS, some of
 EIO, ENOSPC, EINTR, short; FIRST and LAST, bounds of n; RAFTKVD; WHERE. Prints the call that failed where
 something is wrong. Exit: 0 passed, or skipped and said why; 1 failed.
 """
+import contextlib
 import errno
+import http.client
 import os
 import random
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-from world import Failure, World, free_ports, pause, wait_for  # noqa: E402
+from harness import cluster
+from harness.cases import Failure, setting
+from harness.processes import is_sanitized
+from harness.waiting import wait_for
+from world import ask_on
 
+BUILD = setting("RK_BUILD", os.getcwd())
+PROGRAM = os.path.abspath(setting("RAFTKVD", os.path.join(BUILD, "raftkvd")))
 ALL_FAULTS = {"EIO": errno.EIO, "ENOSPC": errno.ENOSPC, "EINTR": errno.EINTR, "short": 0}
 WRITES = 30
 END_SECONDS = 120
 FLAGS = ["--heartbeat-interval", "30ms", "--election-timeout", "1s", "--snapshot-entries", "10",
          "--trailing-entries", "3", "--busy-poll", "off"]
 STATUSES = (1, 3, 4)  # what a node ends with by itself: at its start, by a disk, by damage
-
-
-def setting(name, default):
-    return os.environ.get(name) or default
-
-
 FAULTS = {name: ALL_FAULTS[name] for name in setting("FAULTS", " ".join(ALL_FAULTS)).split()}
 
 
-class Node:
+class Node(cluster.Node):
     """One raftkvd, its directory POWER_DIR/data."""
 
-    def __init__(self, where, number, initial, ports):
-        build = setting("RK_BUILD", os.getcwd())
-        self.program = os.path.abspath(setting("RAFTKVD", os.path.join(build, "raftkvd")))
-        self.shim = os.path.join(build, "tests/power/shim.so")
-        self.name = "n%d" % number
+    def __init__(self, where, number):
+        super().__init__(PROGRAM, where, number, FLAGS)
         self.place = os.path.join(where, self.name)
-        self.log = os.path.join(where, self.name + ".log")
-        self.count = os.path.join(where, self.name + ".count")
-        self.initial = initial
-        self.client = ports
-        self.peer = ports + 1
-        self.process = None
+        self.data_dir = self.place + "/data"
+        self.count = self.place + ".count"
+        self.environment.update(LD_PRELOAD=os.path.join(BUILD, "tests/power/shim.so"), POWER_DIR=self.place)
 
     def start(self, fail=None):
-        environment = dict(os.environ, LD_PRELOAD=self.shim, POWER_DIR=self.place)
-        if fail is not None:
-            environment.update(POWER_FAIL="%d %d" % fail, POWER_COUNT=self.count)
-        open(self.log, "w").close()
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", self.program, "--node-id", self.name,
-                 "--data-dir", self.place + "/data",
-                 "--client-listen", "127.0.0.1:%d" % self.client,
-                 "--peer-listen", "127.0.0.1:%d" % self.peer, "--initial-cluster", self.initial] + FLAGS,
-                stdout=log, stderr=log, env=environment)
+        self.wrapper = ["env", "POWER_FAIL=%d %d" % fail, "POWER_COUNT=" + self.count] if fail else []
+        open(self.log_path, "w").close()
+        super().start()
 
     def ask(self, method, path, body=None):
-        import http.client
-        connection = http.client.HTTPConnection("127.0.0.1", self.client, timeout=END_SECONDS)
-        try:
-            return World.ask_on(connection, method, path, body)
-        finally:
-            connection.close()
-
-    def has_ended(self):
-        return self.process.poll() is not None
-
-    def is_ready(self):
-        return self.ask("GET", "/readyz")[0] == 200
+        with contextlib.closing(http.client.HTTPConnection(self.client, timeout=END_SECONDS)) as connection:
+            return ask_on(connection, method, path, body)
 
     def wait_ready_or_end(self):
         """True: it is ready."""
-        wait_for(END_SECONDS, "%s ready, or ended" % self.name,
-                 lambda: self.has_ended() or self.is_ready())
-        return not self.has_ended()
+        wait_for("%s ready, or ended" % self.name, lambda: self.has_exited() or self.is_ready(), END_SECONDS)
+        return not self.has_exited()
 
-    def ended_well(self):
+    def ended_well(self, status):
         """By itself: with its status and a line that says why."""
-        with open(self.log) as file:
-            lines = file.read().splitlines()
-        status = self.process.returncode
+        lines = self.log().splitlines()
         if status not in STATUSES:
             raise Failure("%s ended with %d" % (self.name, status))
         if not any(line.startswith("raftkvd: ") or "level=error" in line for line in lines[-5:]):
             raise Failure("%s ended with %d and does not say why: %s" % (self.name, status, lines[-1:]))
 
-    def stop(self):
+    def stop_after_fault(self):
         """In order, or by itself meanwhile."""
-        if not self.has_ended():
-            self.process.send_signal(signal.SIGTERM)
-            try:
-                self.process.wait(END_SECONDS)
-            except subprocess.TimeoutExpired:
-                raise Failure("%s hangs" % self.name) from None
-        if self.process.returncode not in (0, -signal.SIGTERM):
-            self.ended_well()
-
-    def kill(self):
-        if self.process and not self.has_ended():
-            self.process.kill()
-        if self.process:
-            self.process.wait()
+        status = self.terminate(END_SECONDS)
+        if status not in (0, -signal.SIGTERM):
+            self.ended_well(status)
 
     def failed_call(self):
         with open(self.count) as file:
@@ -137,7 +99,7 @@ def put(node, first, count, acknowledged, uncertain):
             uncertain.pop(key, None)
         elif outcome != "not-done":
             uncertain.setdefault(key, set()).add(number)
-        if status == 0 and node.has_ended():
+        if status == 0 and node.has_exited():
             return
 
 
@@ -149,7 +111,7 @@ def verify(node, acknowledged, uncertain):
             nonlocal status, text
             status, text, _ = node.ask("GET", "/v1/kv/%s?raw" % key)
             return status in (200, 404)
-        wait_for(END_SECONDS, "an answer for %s" % key, answered)
+        wait_for("an answer for %s" % key, answered, END_SECONDS)
         number = int(text.split()[0]) if status == 200 else 0
         if number != acknowledged.get(key, 0) and number not in uncertain.get(key, ()):
             raise Failure("%s is %d, acknowledged was %d" % (key, number, acknowledged.get(key, 0)))
@@ -159,8 +121,8 @@ class Single:
     """One node: `first` with a new directory, `again` with one that a killed node left."""
 
     def __init__(self, where, is_new):
-        self.ports = free_ports(2)
-        self.node = Node(where, 1, "n1=127.0.0.1:%d" % (self.ports + 1), self.ports)
+        self.node = Node(where, 1)
+        self.node.flags += ["--initial-cluster", "n1=" + self.node.peer]
         self.kept = os.path.join(where, "kept")
         self.acknowledged = {}
         if not is_new:
@@ -187,41 +149,37 @@ class Single:
         node.start(fail)
         if node.wait_ready_or_end():
             put(node, 1000, WRITES, acknowledged, uncertain)
-        node.stop()
+        node.stop_after_fault()
         if fail[0] == 0:
             return
         node.start()
         if not node.wait_ready_or_end():
-            raise Failure("does not come up again: %s" % open(node.log).read()[-300:])
+            raise Failure("does not come up again: %s" % node.log()[-300:])
         verify(node, acknowledged, uncertain)
-        node.stop()
-        if node.process.returncode != 0:
-            raise Failure("the second start ended with %d" % node.process.returncode)
+        node.stop(END_SECONDS)
 
     def close(self):
         self.node.kill()
 
 
-class Follower:
+class Follower(cluster.Cluster):
     """Two nodes that go on, and a third that was killed; `is_behind` all that they have of the log."""
 
     def __init__(self, where, is_behind):
-        ports = free_ports(6)
-        initial = ",".join("n%d=127.0.0.1:%d" % (i + 1, ports + 2 * i + 1) for i in range(3))
-        self.nodes = [Node(where, i + 1, initial, ports + 2 * i) for i in range(3)]
+        super().__init__(PROGRAM, directory=where)
         self.kept = os.path.join(where, "behind")
         self.acknowledged = {}
         for node in self.nodes:
             os.mkdir(node.place)
-            node.start()
-        for node in self.nodes:
-            if not node.wait_ready_or_end():
-                raise Failure("%s ended without a fault" % node.name)
+        self.start(END_SECONDS)
         put(self.nodes[0], 1, 5 if is_behind else 60, self.acknowledged, {})
         self.nodes[2].kill()
         shutil.copytree(self.nodes[2].place, self.kept)
-        wait_for(END_SECONDS, "the other two ready", lambda: all(n.is_ready() for n in self.nodes[:2]))
+        wait_for("the other two ready", lambda: all(n.is_ready() for n in self.nodes[:2]), END_SECONDS)
         put(self.nodes[0], 100, 60 if is_behind else 1, self.acknowledged, {})
+
+    def make_node(self, number):
+        return Node(self.directory, number)
 
     def play(self, fail):
         node = self.nodes[2]
@@ -229,29 +187,23 @@ class Follower:
         shutil.copytree(self.kept, node.place)
         node.start(fail)
         self.caught_up(node)
-        node.stop()
+        node.stop_after_fault()
         if fail[0] == 0:
             return
         node.start()
         if not self.caught_up(node):
-            raise Failure("does not come up again: %s" % open(node.log).read()[-300:])
-        node.stop()
-        if node.process.returncode != 0:
-            raise Failure("the second start ended with %d" % node.process.returncode)
+            raise Failure("does not come up again: %s" % node.log()[-300:])
+        node.stop(END_SECONDS)
 
     def caught_up(self, node):
         """Until it holds what the others do; False: it ended."""
         def is_level():
-            if node.has_ended():
+            if node.has_exited():
                 return True
             own = node.ask("GET", "/v1/kv/?recurse&stale")
             return own[0] == 200 and own[1] == self.nodes[0].ask("GET", "/v1/kv/?recurse&stale")[1]
-        wait_for(END_SECONDS, "%s holds what the others do" % node.name, is_level)
-        return not node.has_ended()
-
-    def close(self):
-        for node in self.nodes:
-            node.kill()
+        wait_for("%s holds what the others do" % node.name, is_level, END_SECONDS)
+        return not node.has_exited()
 
     @property
     def node(self):
@@ -291,12 +243,9 @@ def play_story(name, where, every, chance):
 
 
 def main():
-    program = setting("RAFTKVD", os.path.join(setting("RK_BUILD", "."), "raftkvd"))
-    with open(program, "rb") as file:
-        text = file.read()
-        if b"__asan_init" in text or b"__tsan_init" in text or shutil.which("setpriv") is None:
-            print("skipped: not under a sanitizer, which wants to be loaded first; and needs setpriv")
-            return 77
+    if is_sanitized(PROGRAM) or shutil.which("setpriv") is None:
+        print("skipped: not under a sanitizer, which wants to be loaded first; and needs setpriv")
+        return 77
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # what was begun is cleaned up
     every = int(setting("EVERY", 1))
     seed = int(setting("SEED", random.SystemRandom().getrandbits(31)))

@@ -36,11 +36,12 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-import judge  # noqa: E402
-from damage import damage, read_tree  # noqa: E402
-from journal import Disk, Journal, write_image  # noqa: E402
-from world import Failure, World  # noqa: E402
+import judge
+from damage import damage, read_tree
+from harness.cases import Failure, setting
+from harness.processes import is_sanitized
+from journal import Disk, Journal, write_image
+from world import READY_SECONDS, World
 
 NODES = 3
 CUTS_PER_ROUND = 100
@@ -51,10 +52,6 @@ EVENTS = {"snapshots taken": "event=taken", "snapshots installed": "event=instal
           "leaders": "event=role role=leader"}
 CONTROLS = ("log", "high-water", "directory", "snapshot", "snapshot-late")
 CONTROL_ROUNDS_MAX = 20
-
-
-def setting(name, default):
-    return os.environ.get(name) or default
 
 
 class Looker:
@@ -174,11 +171,11 @@ class Test:
         journal = Journal(os.path.join(self.where, "journal"))
         world = World(directory, self.program, self.shim, journal, self.lie, self.damaged)
         try:
-            world.start_all()
+            world.start(READY_SECONDS)
             world.check(before, self.told)
             world.load(chance, chance.uniform(*LOAD_SECONDS), before, self.told)
         finally:
-            world.kill_all()
+            world.close()
             records = list(journal.records())
             journal.close()
         self.told["rounds"] += 1
@@ -306,12 +303,10 @@ def again(directory):
 def main():
     if sys.argv[1:2] == ["--again"]:
         return again(sys.argv[2])
-    with open(setting("RAFTKVD", os.path.join(setting("RK_BUILD", "."), "raftkvd")), "rb") as file:
-        text = file.read()
-        if b"__asan_init" in text or b"__tsan_init" in text:
-            print("not under a sanitizer, which wants to be loaded first")
-            print("0 passed, 0 failed, 1 skipped")
-            return 0
+    if is_sanitized(setting("RAFTKVD", os.path.join(setting("RK_BUILD", "."), "raftkvd"))):
+        print("not under a sanitizer, which wants to be loaded first")
+        print("0 passed, 0 failed, 1 skipped")
+        return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # what was begun is cleaned up
     seed = int(setting("SEED", random.SystemRandom().getrandbits(31)))
     print("seed %d" % seed)

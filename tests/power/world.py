@@ -1,33 +1,23 @@
 """Three nodes under the shim, clients that write through them, and what their answers mean."""
+import functools
 import http.client
 import os
 import signal
-import subprocess
 import threading
 import time
+
+from harness.cases import Failure
+from harness.cluster import Cluster, Node
+from harness.processes import free_port
+from harness.waiting import pause, wait_for
 
 CLIENTS = 6
 SLOTS = 24  # keys of each client
 LARGE = 60000
 READY_SECONDS = 120
 WRITES_MIN = 50  # acknowledged per client and round: enough for two snapshots, however slow the machine
-
-
-class Failure(Exception):
-    """What must hold does not."""
-
-
-def pause(seconds=0.002):
-    threading.Event().wait(seconds)
-
-
-def wait_for(seconds, what, condition):
-    until = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > until:
-            raise Failure("waited in vain for %g s: %s" % (seconds, what))
-        pause(0.02)
-    return result
+FLAGS = ["--heartbeat-interval", "30ms", "--election-timeout", "200ms", "--snapshot-entries", "120",
+         "--trailing-entries", "20", "--busy-poll", "off"]
 
 
 class Write:
@@ -43,141 +33,61 @@ class Write:
         self.refused = 0
 
 
-def free_ports(count):
-    import random
-    import socket
-    while True:
-        first = random.SystemRandom().randrange(26000, 29000)  # tests/integration and tests/ui use others
-        try:
-            for port in range(first, first + count):
-                with socket.socket() as probe:
-                    probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                    probe.bind(("127.0.0.1", port))
-            return first
-        except OSError:
-            continue
+def ask_on(connection, method, path, body=None):
+    """(status, text, outcome); status 0: no answer."""
+    try:
+        connection.request(method, path, body)
+        answer = connection.getresponse()
+        return answer.status, answer.read(), answer.headers.get("X-Raftkv-Outcome", "")
+    except ConnectionRefusedError:
+        return 0, b"", "not-done"
+    except (OSError, http.client.HTTPException):
+        connection.close()
+        return 0, b"", ""
 
 
-class World:
-    PORTS = None  # the same in all rounds: a configuration names them
+@functools.cache
+def ports_of(number):
+    """The same in all rounds: a configuration names them."""
+    return free_port(), free_port()
 
+
+class World(Cluster):
     def __init__(self, directory, program, shim, journal, lie, damaged):
-        if World.PORTS is None:
-            World.PORTS = free_ports(6)
-        self.directory = directory
-        self.program = program
         self.shim = shim
         self.journal = journal
         self.lie = lie
         self.damaged = damaged
-        self.processes = {}
         self.writes = []
         self.loaded = 0
         self.lock = threading.Lock()
-        self.initial = ",".join("n%d=127.0.0.1:%d" % (i, self.peer_port(i)) for i in (1, 2, 3))
+        super().__init__(program, 3, FLAGS, directory)
 
-    @staticmethod
-    def client_port(number):
-        return World.PORTS + 2 * number - 2
-
-    @staticmethod
-    def peer_port(number):
-        return World.PORTS + 2 * number - 1
-
-    # -- processes --
-
-    def start(self, number):
-        name = "n%d" % number
-        place = os.path.join(self.directory, name)
-        environment = dict(os.environ, LD_PRELOAD=self.shim, POWER_DIR=place,
-                           POWER_JOURNAL=self.journal.path, POWER_NODE=str(number))
-        environment.pop("POWER_LIE", None)
+    def make_node(self, number):
+        node = Node(self.program, self.directory, number, self.flags, ports=ports_of(number))
+        place = os.path.join(self.directory, node.name)
+        node.data_dir = os.path.join(place, "var/data")
+        node.wrapper = ["env", "LD_PRELOAD=" + self.shim]
+        node.environment.update(POWER_DIR=place, POWER_JOURNAL=self.journal.path, POWER_NODE=str(number))
+        node.environment.pop("POWER_LIE", None)
         if self.lie:
-            environment["POWER_LIE"] = self.lie
-        with open(place + ".log", "ab") as log:
-            self.processes[number] = subprocess.Popen(
-                [self.program, "--node-id", name, "--data-dir", os.path.join(place, "var/data"),
-                 "--client-listen", "127.0.0.1:%d" % self.client_port(number),
-                 "--peer-listen", "127.0.0.1:%d" % self.peer_port(number),
-                 "--initial-cluster", self.initial, "--heartbeat-interval", "30ms",
-                 "--election-timeout", "200ms", "--snapshot-entries", "120",
-                 "--trailing-entries", "20", "--busy-poll", "off"],
-                stdout=log, stderr=log, env=environment)
+            node.environment["POWER_LIE"] = self.lie
+        return node
 
-    def start_all(self):
-        for number in (1, 2, 3):
-            self.start(number)
-        self.wait_ready()
-
-    def died(self):
-        for number, process in self.processes.items():
-            if process.poll() is not None:
-                raise Failure("n%d ended by itself: %d" % (number, process.returncode))
-
-    def is_ready(self, number):
-        self.died()
-        return self.ask(number, "GET", "/readyz")[0] == 200
-
-    def wait_ready(self):
-        for number in (1, 2, 3):
-            wait_for(READY_SECONDS, "n%d ready" % number, lambda: self.is_ready(number))
-
-    def kill(self, number):
+    def kill(self, node):
         """Between two of its calls, so that the journal says what it has done."""
-        self.journal.halt(number, pause)
-        process = self.processes.pop(number)
-        process.kill()
-        process.wait()
-        self.journal.resume(number)
-
-    def stop(self, number):
-        process = self.processes.pop(number)
-        process.terminate()
-        try:
-            status = process.wait(READY_SECONDS)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            raise Failure("n%d does not end after SIGTERM" % number) from None
-        if status not in (0, -signal.SIGTERM):
-            raise Failure("n%d ended with %d after SIGTERM" % (number, status))
-
-    def kill_all(self):
-        for process in self.processes.values():
-            process.kill()
-        for process in self.processes.values():
-            process.wait()
-        self.processes = {}
-
-    # -- requests --
-
-    def ask(self, number, method, path, body=None):
-        """(status, text, outcome); status 0: no answer."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.client_port(number), timeout=READY_SECONDS)
-        try:
-            return self.ask_on(connection, method, path, body)
-        finally:
-            connection.close()
-
-    @staticmethod
-    def ask_on(connection, method, path, body=None):
-        try:
-            connection.request(method, path, body)
-            answer = connection.getresponse()
-            return answer.status, answer.read(), answer.headers.get("X-Raftkv-Outcome", "")
-        except ConnectionRefusedError:
-            return 0, b"", "not-done"
-        except (OSError, http.client.HTTPException):
-            connection.close()
-            return 0, b"", ""
+        self.journal.halt(node.number, lambda: pause(0.002))
+        node.kill()
+        self.journal.resume(node.number)
 
     # -- after a cut --
 
     def read(self, number, path):
         """(status, text) of a linearizable read. Waits while the cluster has no leader."""
         def attempt():
-            status, text, _ = self.ask(number, "GET", path)
+            status, text, _ = self.nodes[number - 1].request("GET", path)
             return status in (200, 404) and (status, text)
-        return wait_for(READY_SECONDS, "a linearizable read", attempt)
+        return wait_for("a linearizable read", attempt, READY_SECONDS)
 
     def check(self, expected, told):
         """Every node is ready: all of them answer what was acknowledged, and hold the same."""
@@ -191,7 +101,7 @@ class World:
             read = Write(key, number, self.journal.end())
             read.done = read.begun  # from now on it may not be another one
             self.writes.append(read)
-        wait_for(READY_SECONDS, "replicas that hold the same bytes", self.are_equal)
+        wait_for("replicas that hold the same bytes", self.are_equal, READY_SECONDS)
         told["starts after a cut" if expected else "starts from nothing"] += 1
         told["writes read back from real nodes"] += len(expected)
 
@@ -210,8 +120,8 @@ class World:
                     raise Failure("n%d: %s" % (number, line))
 
     def are_equal(self):
-        self.died()
-        bodies = [self.ask(number, "GET", "/v1/kv/?recurse&stale") for number in (1, 2, 3)]
+        self.check_alive()
+        bodies = [node.request("GET", "/v1/kv/?recurse&stale") for node in self.nodes]
         return all(body[0] in (200, 404) for body in bodies) and len({body[1] for body in bodies}) == 1
 
     # -- under load --
@@ -221,17 +131,15 @@ class World:
         number, acknowledged = first, 0
         while time.monotonic() < until + (READY_SECONDS if acknowledged < WRITES_MIN else 0):
             number += 1
-            node = chance.randrange(3) + 1
+            node = chance.choice(self.nodes)
             connection = connections.get(node)
             if connection is None:
-                connection = connections[node] = http.client.HTTPConnection(
-                    "127.0.0.1", self.client_port(node), timeout=2)
+                connection = connections[node] = http.client.HTTPConnection(node.client, timeout=2)
             size = LARGE if chance.random() < 0.01 else chance.choice((10, 300, 3000))
             write = Write("%s/%d" % (name, number % SLOTS), number, self.journal.end())
             with self.lock:
                 self.writes.append(write)
-            status, text, outcome = self.ask_on(connection, "PUT", "/v1/kv/" + write.key,
-                                                b"%-*d" % (size, number))
+            status, text, outcome = ask_on(connection, "PUT", "/v1/kv/" + write.key, b"%-*d" % (size, number))
             if status == 200 and text == b"true":
                 write.done = self.journal.end()
                 acknowledged += 1
@@ -256,7 +164,7 @@ class World:
         finally:
             for thread in threads:
                 thread.join()
-        self.died()
+        self.check_alive()
         self.complaints()
 
     def disturb(self, chance, until, told):
@@ -267,12 +175,12 @@ class World:
                 break
             if chance.random() < 0.2:
                 continue
-            number = chance.randrange(3) + 1
+            node = chance.choice(self.nodes)
             if chance.random() < 0.7:
-                self.kill(number)
+                self.kill(node)
                 told["nodes killed under load"] += 1
             else:
-                self.stop(number)
+                node.stop(READY_SECONDS, (0, -signal.SIGTERM))
                 told["nodes stopped under load"] += 1
             pause(chance.uniform(0.05, 0.5))
-            self.start(number)
+            node.start()

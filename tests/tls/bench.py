@@ -7,27 +7,28 @@ import ssl
 import statistics
 import subprocess
 import sys
-import threading
 from pathlib import Path
 
-from harness import (FILES, HOST, Node, answer, ask, client_hello, connect, context, is_closed, members, run,
-                     same, send)
+from fixture import FILES, Node, answer, ask, client_hello, connect, context, is_closed, members, run, send
+from harness.cases import same
+from harness.processes import HOST, resident_kib
+from harness.waiting import pause
 
 MANY = 10000
 SCRIPTS = Path(__file__).parent.parent / "bench"
 
 
 def cpu_us(*nodes):
-    threads = (path for node in nodes for path in Path(f"/proc/{node.process.pid}/task").glob("*/schedstat"))
+    threads = (path for node in nodes for path in Path(f"/proc/{node.pid}/task").glob("*/schedstat"))
     return sum(int(path.read_text().split()[0]) for path in threads) / 1000
 
 
 def resident_mib(node):
-    return int(re.search(r"VmRSS:\s*(\d+)", Path(f"/proc/{node.process.pid}/status").read_text())[1]) // 1024
+    return resident_kib(node) // 1024
 
 
 def sample_after(seconds, leader, nodes):
-    threading.Event().wait(seconds)
+    pause(seconds)
     counts = re.findall(rb'requests_total.*"/v1/kv/",code="200"} (\d+)', leader.ask(None, "/metrics")[1])
     return cpu_us(*nodes), sum(map(int, counts))
 
@@ -91,7 +92,7 @@ def hold_half_handshakes(node, what, first):
         if i % 1000 == 999:
             same(node.ask(context(), "/healthz")[0], 200)
     before = cpu_us(node)
-    threading.Event().wait(1)
+    pause(1)
     share = (cpu_us(node) - before) / 1e6
     print(f"{MANY} times {what}: {resident_mib(node)} MiB, then {share:.1%} of a core")
     assert share < 0.15 and is_closed(halves[0])

@@ -12,8 +12,10 @@ import threading
 import time
 from pathlib import Path
 
-from harness import (FILES, HOST, PATIENCE, RAFTKV, Node, command, connect, context, members, pair, run,
-                     same, says, wait_for)
+from fixture import FILES, PATIENCE, RAFTKV, Node, command, connect, context, members, pair, run, says
+from harness.cases import same
+from harness.processes import HOST
+from harness.waiting import wait_for
 
 CA = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign"]
 LEAF = [f"subjectAltName=DNS:server.raftkv,IP:{HOST}"]
@@ -186,7 +188,7 @@ def empty_the_copies_of(node, ca):
     """Makes it visible when libcurl parses this file again."""
     count = Path(ca).read_text().count("BEGIN")
     emptied = 0
-    for link in Path(f"/proc/{node.process.pid}/fd").iterdir():
+    for link in Path(f"/proc/{node.pid}/fd").iterdir():
         with contextlib.suppress(FileNotFoundError):  # the node closed it meanwhile
             if "raftkv-ca" in os.readlink(link):
                 with open(link, "r+") as copy:

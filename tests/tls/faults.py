@@ -6,8 +6,10 @@ import subprocess
 import time
 from pathlib import Path
 
-from harness import (FILES, HOST, PATIENCE, RAFTKV, RAFTKVD, Node, ask, command, connect, context, head_of,
-                     members, pair, run, same, says, send)
+from fixture import (FILES, PATIENCE, RAFTKV, RAFTKVD, Node, ask, command, connect, context, head_of, members,
+                     pair, run, says, send)
+from harness.cases import same
+from harness.processes import HOST
 
 CA_CONFIG = """[ca]
 default_ca = it

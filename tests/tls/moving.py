@@ -6,7 +6,10 @@ import signal
 import textwrap
 import threading
 
-from harness import HOST, Node, ask, connect, context, members, pair, run, same, wait_for
+from fixture import Node, ask, connect, context, members, pair, run
+from harness.cases import same
+from harness.processes import HOST
+from harness.waiting import wait_for
 
 # So long that a busy machine causes no election, in which a write may fail for reasons of its own.
 COMMON = {"election_timeout": "4s", "busy_poll": "off", "trailing_entries": 0, "log_store": "sqlite"}

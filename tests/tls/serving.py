@@ -7,8 +7,10 @@ import subprocess
 import time
 from pathlib import Path
 
-from harness import (FILES, Node, answer, ask, client_hello, connect, context, head_of, is_closed, run, same,
-                     says, send, wait_for)
+from fixture import (FILES, Node, answer, ask, client_hello, connect, context, head_of, is_closed, run, says,
+                     send)
+from harness.cases import same
+from harness.waiting import wait_for
 
 
 def large_requests(link):
@@ -110,7 +112,7 @@ def request_that_arrives_together_with_a_key_update_is_served():
         for count, update in enumerate((b"k\n", b"K\n"), 1):  # K also asks the server to update its keys
             node.process.send_signal(signal.SIGSTOP)
             try:
-                os.waitpid(node.process.pid, os.WUNTRACED)
+                os.waitpid(node.pid, os.WUNTRACED)
                 client.stdin.write(update)
                 wait_for_output(b"KEYUPDATE", count)
                 client.stdin.write(request)

@@ -7,7 +7,7 @@ const children = require('./children');
 const { until } = require('./wait');
 
 // Below the ports that the system hands out, so that no connection takes one while its node is down.
-// tests/integration and tests/power use the ports below 29000.
+// tests/integration and tests/support use the ports below 29000.
 let nextPort = 29000 + Math.floor(Math.random() * 3000);
 
 function freeAddress() {

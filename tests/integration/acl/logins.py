@@ -2,7 +2,6 @@
 import base64
 import concurrent.futures
 import hmac
-import http.client
 import http.server
 import json
 import os
@@ -13,6 +12,8 @@ import threading
 import time
 import unittest
 import uuid
+
+from harness.client import request
 
 NODES = os.environ["RAFTKV_ADDR"].split(",")
 ADMIN = os.environ["RAFTKV_TOKEN"]
@@ -122,14 +123,12 @@ class Logins(unittest.TestCase):
         cls.key = Key("ES256")
 
     def call(self, status, method, path, body=None, token=ADMIN, node=0, warning=None):
-        connection = http.client.HTTPConnection(NODES[node], timeout=120)
-        connection.request(method, "/v1/" + path, body and json.dumps(body), {"X-Consul-Token": token})
-        response = connection.getresponse()
-        text = response.read().decode()
-        connection.close()
+        response = request(NODES[node], method, "/v1/" + path, body and json.dumps(body),
+                           {"X-Consul-Token": token})
+        text = response.body.decode()
         self.assertEqual(response.status, status, text)
-        self.assertEqual(response.getheader("X-Raftkv-Warning"), warning)
-        return json.loads(text) if response.getheader("Content-Type") == "application/json" else text
+        self.assertEqual(response.headers["X-Raftkv-Warning"], warning)
+        return json.loads(text) if response.headers["Content-Type"] == "application/json" else text
 
     def config(self, **settings):
         source = {} if "JWKSURL" in settings else {"JWTValidationPubKeys": [self.key.pem]}

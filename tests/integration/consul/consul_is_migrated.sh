@@ -8,7 +8,7 @@ run_group() { # GROUP FLAG...
     rm -rf "$WORK/d1"
     cluster_new 1 "${@:2}"
     cluster_start
-    python3 -B "$HERE/migration.py" "$RK_BUILD/raftkv" "${CLIENT[1]}" "$WORK" "$DEADLINE_FACTOR" "$1" ||
+    python3 -B "$HERE/migration.py" "$RK_BUILD/raftkv" "${CLIENT[1]}" "$WORK" "$1" ||
         fail "the $1 cases"
     node_stop 1
 }

@@ -1,19 +1,18 @@
-"""migration.py RAFTKV ADDRESS DIRECTORY DEADLINE_FACTOR GROUP: the cases of consul_is_migrated.sh.
+"""migration.py RAFTKV ADDRESS DIRECTORY GROUP: the cases of consul_is_migrated.sh.
 
 The cases of a group run in order against one new cluster."""
 import base64
-import http.client
 import json
 import os
-import select
 import signal
 import subprocess
 import sys
-import time
 
+from harness.client import request
+from harness.waiting import DEADLINE_FACTOR, wait_for
 from mock_consul import MANAGEMENT, Consul, Proxy, write_snapshot
 
-RAFTKV, ADDRESS, WORK, FACTOR, GROUP = sys.argv[1:]
+RAFTKV, ADDRESS, WORK, GROUP = sys.argv[1:]
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "data", "consul")
 SNAPSHOT = os.path.join(DATA, "consul.snap")
 SOURCE_TOKEN, TARGET_TOKEN = "test-management-token", "cccccccc-0000-0000-0000-000000000001"
@@ -24,13 +23,8 @@ source, target, children = Consul(), Proxy(ADDRESS), []
 
 
 def call(method, path, body=None, token=TARGET_TOKEN):
-    connection = http.client.HTTPConnection(ADDRESS)
-    connection.request(method, "/v1/" + path, json.dumps(body) if isinstance(body, dict) else body,
-                       {"X-Consul-Token": token} if token else {})
-    response = connection.getresponse()
-    content = response.read()
-    connection.close()
-    return response.status, json.loads(content) if response.status == 200 else content
+    status, content, _ = request(ADDRESS, method, "/v1/" + path, body, token=token)
+    return status, json.loads(content) if status == 200 else content
 
 
 def get(path):
@@ -80,13 +74,6 @@ def snapshot(*records):
 
 def refuse(origin, *flags, says):
     migrate_without_writes(1, origin, *flags, says=[says, "nothing was written", "--allow-weaker-acls"])
-
-
-def wait_for(condition):
-    deadline = time.monotonic() + 15 * int(FACTOR)
-    while not condition():
-        assert time.monotonic() < deadline, "the condition did not become true"
-        select.select([], [], [], 0.02)
 
 
 def check_objects():
@@ -560,7 +547,7 @@ def follow(*flags):
         children.append(subprocess.Popen([RAFTKV, "migrate", "consul", "--from", source.url, "--follow",
                                           *flags],
                                          env=environment(""), stdout=file, stderr=subprocess.STDOUT))
-    wait_for(lambda: "following the source" in log())
+    wait_for("the first pass", lambda: "following the source" in log())
 
 
 def log():
@@ -570,12 +557,12 @@ def log():
 
 def change_and_wait(changes):
     source.change(changes)
-    wait_for(lambda: f"at index {source.index}:" in log())
+    wait_for("the next pass", lambda: f"at index {source.index}:" in log())
 
 
 def stop(status):
     children[-1].send_signal(signal.SIGTERM)
-    assert children[-1].wait(30 * int(FACTOR)) == status, log()
+    assert children[-1].wait(30 * DEADLINE_FACTOR) == status, log()
 
 
 def changes_and_deletions_are_followed():
@@ -601,7 +588,7 @@ def failed_reads_delete_nothing():
     for source.fault, text in (("filtered", "ACLs hide part"), ("cut off", "is incomplete; retrying"),
                                ("not found", ": 404"), ("down", "rpc error")):
         source.change({})
-        wait_for(lambda: text in log())
+        wait_for(text, lambda: text in log())
         assert keys() == before
     source.fault = None
     change_and_wait({"a": b"3"})
@@ -615,10 +602,10 @@ def outage_of_the_target_is_survived():
 
     target.before = fail_after_a_write
     source.change({"a": b"4"})
-    wait_for(lambda: "storage failed; retrying" in log())
+    wait_for("a retry", lambda: "storage failed; retrying" in log())
     source.change({"a": b"5"})
     target.before = None
-    wait_for(lambda: keys()["a"] == b"5")
+    wait_for("the new value", lambda: keys()["a"] == b"5")
 
 
 def signal_starts_a_final_pass():
@@ -648,7 +635,7 @@ def failed_final_pass_is_an_error():
 def replaced_source_deletes_nothing():
     follow()
     source.change({"a": None}, step=-50)
-    assert children[-1].wait(30 * int(FACTOR)) == 1 and "index went back" in log() and "a" in keys()
+    assert children[-1].wait(30 * DEADLINE_FACTOR) == 1 and "index went back" in log() and "a" in keys()
     assert {method for method, _, _ in source.requests} == {"GET"}
 
 

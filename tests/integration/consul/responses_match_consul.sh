@@ -3,7 +3,7 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-report=$(RAFTKVD=$RAFTKVD TMPDIR=$WORK PYTHONDONTWRITEBYTECODE=1 "$TESTS_DIR/consul/compare.py" 2>&1) ||
+report=$(RAFTKVD=$RAFTKVD TMPDIR=$WORK "$TESTS_DIR/consul/compare.py" 2>&1) ||
     fail "$report"
 note "$report"
 finish

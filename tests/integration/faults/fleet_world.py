@@ -12,7 +12,9 @@ import socket
 import subprocess
 import threading
 
-from world import CLIENT_PORT, NET, Failure, World, ip, now, wait_for
+from harness.cases import Failure
+from harness.waiting import wait_for
+from world import CLIENT_PORT, NET, World, ip, now
 
 KINDS = ("http", "tcp", "ttl", "none", "run")
 TTL_SECONDS = 10
@@ -47,8 +49,9 @@ class Instance:
 
     def register(self):
         """Instances register only once, so that the oracle sees every wrong removal."""
-        wait_for(60, "the registration of " + self.id,
-                 lambda: self.host.request("PUT", "/v1/agent/service/register", self.definition())[0] == 200)
+        wait_for("the registration of " + self.id,
+                 lambda: self.host.request("PUT", "/v1/agent/service/register", self.definition())[0] == 200,
+                 60)
 
     def start(self):
         """Registers before it listens, so that no check of a predecessor at its address can pass."""
@@ -116,7 +119,7 @@ class Host:
         """Tries each member for a second, as a careful client would. Returns (status, body)."""
         for _ in self.fleet.members:
             target = member or self.fleet.members[self.preferred % len(self.fleet.members)]
-            status, text, _ = self.inside(lambda: target.ask(method, path, body, timeout=1.0))
+            status, text, _ = self.inside(lambda: target.request(method, path, body, timeout=1.0))
             if 0 < status < 500:
                 break
             self.preferred += 1
@@ -141,7 +144,7 @@ class Host:
     def die(self):
         for instance in self.instances:
             instance.must_pass_since = None
-        ip("link", "set", self.place.port, "nomaster")
+        ip("link", "set", self.place.veth, "nomaster")
         for instance in self.instances:
             instance.die()
 
@@ -150,14 +153,14 @@ class Fleet:
     def __init__(self, directory, program, cli):
         self.world = World(directory, program, None, 3, 10, [])
         self.cli = cli
-        self.members = self.world.places[:3]
-        self.free_places = self.world.places[3:]
+        self.members = self.world.nodes[:3]
+        self.free_places = self.world.nodes[3:]
         self.free_address = NET + ".100"
         self.instances = []
         self.turns = itertools.cycle(self.members)
         self.passing = set()
         self.listed = {}
-        wait_for(60, "a ready cluster", lambda: all(m.ask("GET", "/readyz")[0] == 200 for m in self.members))
+        wait_for("a ready cluster", lambda: all(m.is_ready(2) for m in self.members), 60)
 
     def add_hosts(self, count, service="web", kinds=KINDS, address=None):
         """Starts hosts with one instance of each kind, and waits until these pass."""
@@ -190,7 +193,7 @@ class Fleet:
         member = next(self.turns)
         listed = {}
         for service in {instance.service for instance in self.instances}:
-            entries = member.json("/v1/health/service/%s?consistent" % service)
+            entries = member.json("/v1/health/service/%s?consistent" % service, timeout=1)
             if entries is None:
                 return None
             listed.update((entry["Service"]["ID"], entry) for entry in entries)
@@ -198,7 +201,7 @@ class Fleet:
 
     def observe(self):
         """Applies both oracles to one lookup. Returns False if there was no response."""
-        self.world.died()
+        self.world.check_alive()
         began = now()
         listed = self.look_up()
         if listed is None:
@@ -220,7 +223,7 @@ class Fleet:
 
     def observe_until(self, seconds, what, condition):
         pause = threading.Event()
-        wait_for(seconds, what, lambda: not pause.wait(0.2) and self.observe() and condition())
+        wait_for(what, lambda: not pause.wait(0.2) and self.observe() and condition(), seconds)
 
     def observe_for(self, seconds):
         """For showing that something does not happen."""

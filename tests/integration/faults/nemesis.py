@@ -5,10 +5,10 @@ A fault is a dictionary (kind, at, lasts and what the kind needs), so that it pr
 picks one of the nodes that run then.
 """
 import collections
-import json
 import threading
 
-from world import DEADLINE_FACTOR, Failure, now, wait_for
+from harness.cases import Failure
+from world import DEADLINE_FACTOR, now
 
 ROUND_SECONDS = 4.5  # faults begin and end within
 
@@ -40,7 +40,7 @@ class Stage:
             if leader:
                 return leader
             who = 0
-        places = self.world.running() or self.world.places[:self.voters]
+        places = self.world.running() or self.world.nodes[:self.voters]
         return places[who % len(places)]
 
     def kill(self, places):
@@ -179,7 +179,7 @@ def play_kill_leaders(stage, fault):
         stage.start([place])
         if not stage.wait(fault["every"]):
             break
-    stage.start([p for p in stage.world.places[:stage.voters]])
+    stage.start([p for p in stage.world.nodes[:stage.voters]])
 
 
 def play_rolling(stage, fault):
@@ -191,7 +191,7 @@ def play_rolling(stage, fault):
             place.stop()
             stage.start([place])
         until = now() + 2.0
-        while now() < until and place.ask("GET", "/readyz", timeout=0.5)[0] != 200:
+        while now() < until and not place.is_ready(0.5):
             if not stage.wait(0.05):
                 return
         if not stage.wait(fault["every"]):
@@ -205,7 +205,7 @@ def play_wall(stage, fault):
     until = now() + fault["lasts"]
     step = 0
     while now() < until and not stage.over.is_set():
-        for i, place in enumerate(stage.world.places):
+        for i, place in enumerate(stage.world.nodes):
             place.shim.wall(fault["jumps"][(i + step) % len(fault["jumps"])] * 1000000)
         step += 1
         stage.wait(fault["every"])
@@ -238,10 +238,10 @@ def play_skew(stage, fault):
 
 
 def play_drift(stage, fault):
-    for place, rate in zip(stage.world.places, fault["rates"]):
+    for place, rate in zip(stage.world.nodes, fault["rates"]):
         place.shim.steady(0, rate)
     stage.wait(fault["lasts"])
-    for place in stage.world.places:
+    for place in stage.world.nodes:
         place.shim.steady(0, 0)
 
 
@@ -262,8 +262,7 @@ def operate(stage, what, method, path, body=None):
     stage.asked += 1
     for i in range(len(places)):
         place = places[(stage.asked + i) % len(places)]
-        status, text, headers = place.ask(method, path, json.dumps(body) if body else None,
-                                          timeout=2.5)
+        status, text, headers = place.request(method, path, body or None, timeout=2.5)
         stage.note("%s, asked of %s: %d %s" %
                    (what, place.name, status, text[:120].decode(errors="replace")))
         if status != 500 or headers.get("X-Raftkv-Outcome") != "not-done":
@@ -274,7 +273,7 @@ def operate(stage, what, method, path, body=None):
 
 def is_refused(place):
     """It says itself that the cluster knows its name with a directory that is lost."""
-    return b"replace the member" in place.ask("GET", "/readyz", timeout=0.5)[1]
+    return b"replace the member" in place.request("GET", "/readyz", timeout=0.5)[1]
 
 
 def play_transfer(stage, fault):
@@ -289,7 +288,7 @@ def play_transfer(stage, fault):
 def spare(stage):
     """A place whose node never ran in this round, or left; its node joins, empty."""
     with stage.lock:
-        for place in stage.world.places:
+        for place in stage.world.nodes:
             if not place.runs() and (place.number > stage.voters or place in stage.retired):
                 place.wipe()
                 place.joins = stage.pick(0).peer

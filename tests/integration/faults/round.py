@@ -17,7 +17,9 @@ import sys
 import traceback
 
 import nemesis
-from world import DEADLINE_FACTOR, Failure, World, ip, now, wait_for
+from harness.cases import Failure
+from harness.waiting import wait_for
+from world import DEADLINE_FACTOR, World, now
 
 CLIENTS = 12
 REPORTS = (b"assertion failed", b"Sanitizer:", b"runtime error:", b"double free",
@@ -58,7 +60,7 @@ class Round:
     def run(self):
         self.world = World(self.directory, self.options["program"], self.options["shim"],
                            self.drawn["voters"], 2, self.drawn["flags"])
-        wait_for(10 * self.slow, "every node ready", self.all_ready)
+        wait_for("every node ready", self.all_ready, 10 * self.slow)
         self.stage = nemesis.Stage(self.world)
         load = self.load_start()
         player = nemesis.Player(self.stage, self.drawn["faults"])
@@ -69,15 +71,15 @@ class Round:
         self.judge()
 
     def all_ready(self):
-        self.world.died()
-        return all(p.ask("GET", "/readyz", timeout=0.5 * self.slow)[0] == 200 for p in self.world.running())
+        self.world.check_alive()
+        return all(p.is_ready(0.5 * self.slow) for p in self.world.running())
 
     # -- the load --
 
     def load_start(self):
         joins = any(f["kind"] in nemesis.MEMBERSHIP for f in self.drawn["faults"])
         nodes = ",".join("http://%s:8500" % p.host
-                         for p in self.world.places[:self.drawn["voters"] + joins])
+                         for p in self.world.nodes[:self.drawn["voters"] + joins])
         command = [self.options["load"], "--nodes", nodes, "--clients", str(CLIENTS),
                    "--seconds", "%d" % round(nemesis.ROUND_SECONDS), "--seed",
                    str(self.drawn["seed"]), "--out", self.history, "--stale-out", self.stale]
@@ -97,40 +99,40 @@ class Round:
         """All is whole again: writes go through, who is a member and who is not is settled, and all
         members hold the same."""
         self.world.heal()
-        self.stage.start(self.world.places[:self.stage.voters])
-        self.world.died()
+        self.stage.start(self.world.nodes[:self.stage.voters])
+        self.world.check_alive()
         began = now()
-        wait_for(5 * self.slow, "a write accepted after healing", self.write_one)
+        wait_for("a write accepted after healing", self.write_one, 5 * self.slow)
         self.drawn["write_ms"] = round((now() - began) * 1000)
-        wait_for(15 * self.slow, "the members settled", self.members_settle)
-        wait_for(10 * self.slow, "every member ready", self.all_ready)
+        wait_for("the members settled", self.members_settle, 15 * self.slow)
+        wait_for("every member ready", self.all_ready, 10 * self.slow)
         self.drawn["happened"] = dict(self.stage.happened, elections=self.elections())
         self.read_all()
-        wait_for(10 * self.slow, "all members at the same index, with the same bytes", self.is_level)
-        self.world.died()
+        wait_for("all members at the same index, with the same bytes", self.is_level, 10 * self.slow)
+        self.world.check_alive()
 
     def write_one(self):
-        self.world.died()
+        self.world.check_alive()
         for place in self.world.running():
-            status, text, _ = place.ask("PUT", "/v1/kv/settled", b"1", timeout=0.5 * self.slow)
+            status, text, _ = place.request("PUT", "/v1/kv/settled", b"1", timeout=0.5 * self.slow)
             if status == 200 and text == b"true":
                 return True
         return False
 
     def elections(self):
         """At least as many were won or lost: each took a term."""
-        statuses = [place.json("/v1/status/node") for place in self.world.running()]
+        statuses = [place.json("/v1/status/node", timeout=1) for place in self.world.running()]
         return max((status["term"] for status in statuses if status), default=0)
 
     def members_settle(self):
         """Makes the processes what the cluster says: True when there is nothing left to do."""
-        self.world.died()
+        self.world.check_alive()
         members = self.world.members()
         if not members or any(m["role"] not in ("voter", "learner") for m in members):
             return False
         names = {m["name"] for m in members}
         done = all(m["role"] == "voter" for m in members)
-        for place in self.world.places:
+        for place in self.world.nodes:
             if place.name in names and not place.runs():
                 self.stage.retired.discard(place)
                 place.start()
@@ -147,13 +149,13 @@ class Round:
             if m["role"] == "learner":
                 nemesis.operate(self.stage, "promote " + m["name"], "PATCH",
                                 "/v1/cluster/members/" + m["name"], {"role": "voter"})
-        return done and not any(p.name in names and not p.runs() for p in self.world.places)
+        return done and not any(p.name in names and not p.runs() for p in self.world.nodes)
 
     def read_all(self):
         """Every key once more, at any node, as part of the history: what was acknowledged is there."""
         place = self.world.running()[0]
         invoked = int(now() * 1000000)
-        listing, last = wait_for(5 * self.slow, "a listing", lambda: self.listing(place))
+        listing, last = wait_for("a listing", lambda: self.listing(place), 5 * self.slow)
         returned = int(now() * 1000000)
         found = {}
         for item in listing:
@@ -170,15 +172,15 @@ class Round:
 
     def listing(self, place):
         """All keys, and the greatest version among them and those deleted; None: no answer."""
-        status, text, headers = place.ask("GET", "/v1/kv/?recurse", timeout=5.0)
+        status, text, headers = place.request("GET", "/v1/kv/?recurse", timeout=5.0)
         return (json.loads(text), int(headers["X-Consul-Index"])) if status == 200 else None
 
     def is_level(self):
-        self.world.died()
+        self.world.check_alive()
         seen = set()
         for place in self.world.running():
-            status = place.json("/v1/status/node")
-            code, text, _ = place.ask("GET", "/v1/kv/?recurse&stale", timeout=5.0)
+            status = place.json("/v1/status/node", timeout=1)
+            code, text, _ = place.request("GET", "/v1/kv/?recurse&stale", timeout=5.0)
             if not status or code != 200:
                 return False
             seen.add((status["last_applied"], hashlib.sha256(text).hexdigest()))
@@ -218,9 +220,9 @@ class Round:
 
     def check_logs(self):
         happened = self.drawn.setdefault("happened", {})
-        for place in self.world.places:
-            if os.path.exists(place.log):
-                with open(place.log, "rb") as file:
+        for place in self.world.nodes:
+            if os.path.exists(place.log_path):
+                with open(place.log_path, "rb") as file:
                     text = file.read()
                 for what in ("taken", "installed"):
                     happened["snapshots " + what] = (happened.get("snapshots " + what, 0) +

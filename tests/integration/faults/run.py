@@ -21,6 +21,9 @@ import sys
 import threading
 import time
 
+from harness.cases import setting
+from harness.processes import is_sanitized
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROUND_SECONDS_MAX = 600
 CONTROL_ROUNDS_MAX = 20
@@ -31,10 +34,6 @@ CONTROLS = {"stale": "stale reads that pass for linearizable ones",
 WORLD = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child",
          "--mount-proc"]
 BEGIN = "mount -t tmpfs tmpfs /run && exec \"$@\""
-
-
-def setting(name, default):
-    return os.environ.get(name) or default
 
 
 def why_not():
@@ -56,10 +55,8 @@ class Runner:
         build = setting("RK_BUILD", os.getcwd())
         programs = os.path.join(build, "tests/integration/faults")
         program = setting("RAFTKVD", os.path.join(build, "raftkvd"))
-        with open(program, "rb") as file:
-            text = file.read()
         # A sanitizer wants to be loaded first; then clocks and disks go right.
-        is_slow = b"__asan_init" in text or b"__tsan_init" in text
+        is_slow = is_sanitized(program)
         self.options = {"program": program, "load": os.path.join(programs, "faultload"),
                         "judge": os.path.join(programs, "check-history"),
                         "shim": None if is_slow else os.path.join(programs, "shim.so"),

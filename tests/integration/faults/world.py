@@ -6,8 +6,6 @@ bridge 10.9.0.254 with a port for each place; place I is a namespace with the ad
 where one node can run.
 """
 import ctypes
-import http.client
-import json
 import mmap
 import os
 import signal
@@ -15,6 +13,9 @@ import struct
 import subprocess
 import threading
 import time
+
+from harness.cases import Failure
+from harness.cluster import Cluster, Node
 
 NET = "10.9.0"
 CLIENT_PORT = 8500
@@ -25,29 +26,12 @@ SETTING = struct.Struct("<5q")
 DEADLINE_FACTOR = 1 if os.environ.get("RK_BENCH") else 10
 
 
-class Failure(Exception):
-    """What must hold does not."""
-
-
 def now():
     return time.clock_gettime(time.CLOCK_MONOTONIC)
 
 
 def ip(*words, check=True):
     return subprocess.run(["ip", *words], check=check, capture_output=True)
-
-
-def wait_for(seconds, what, condition):
-    """Until the condition holds; its value. Past the deadline the round fails."""
-    until = now() + seconds
-    pause = threading.Event()
-    while True:
-        value = condition()
-        if value:
-            return value
-        if now() > until:
-            raise Failure("waited in vain for %g s: %s" % (seconds, what))
-        pause.wait(0.03)
 
 
 class Shim:
@@ -89,26 +73,24 @@ class Shim:
             self._apply()
 
 
-class Place:
+class Place(Node):
     """Where a node can run. A node that is stopped keeps its directory; wipe() gives a new one."""
 
     def __init__(self, number, world):
-        self.number = number
+        super().__init__(world.program, world.directory, number, host="%s.%d" % (NET, number),
+                         ports=(CLIENT_PORT, PEER_PORT))
         self.world = world
-        self.name = "n%d" % number
         self.space = "p%d" % number
-        self.port = "v%d" % number
-        self.host = "%s.%d" % (NET, number)
-        self.peer = "%s:%d" % (self.host, PEER_PORT)
-        self.directory = os.path.join(world.directory, "d%d" % number)
-        self.log = os.path.join(world.directory, self.name + ".log")
+        self.veth = "v%d" % number
         self.shim = Shim(os.path.join(world.directory, "shim%d" % number))
-        self.process = None
-        self.is_paused = False
+        self.wrapper = ["ip", "netns", "exec", self.space]
+        self.environment = dict(os.environ)  # checks must reach the other places
+        if world.preload:
+            self.environment.update(LD_PRELOAD=world.preload, RK_SHIM=self.shim.path)
         self.joins = None  # the peer address that it is started with, where it joined later
         ip("netns", "add", self.space)
-        ip("link", "add", self.port, "type", "veth", "peer", "name", "eth0", "netns", self.space)
-        ip("link", "set", self.port, "master", "hub", "up")
+        ip("link", "add", self.veth, "type", "veth", "peer", "name", "eth0", "netns", self.space)
+        ip("link", "set", self.veth, "master", "hub", "up")
         ip("-n", self.space, "addr", "add", self.host + "/24", "dev", "eth0")
         ip("-n", self.space, "link", "set", "eth0", "up")
         ip("-n", self.space, "link", "set", "lo", "up")
@@ -119,64 +101,31 @@ class Place:
         return self.process is not None
 
     def start(self):
-        command = ["ip", "netns", "exec", self.space, self.world.program,
-                   "--node-id", self.name, "--data-dir", self.directory,
-                   "--client-listen", "%s:%d" % (self.host, CLIENT_PORT),
-                   "--peer-listen", self.peer, *self.world.flags]
-        command += (["--join", self.joins] if self.joins else
-                    ["--initial-cluster", self.world.initial])
-        environment = dict(os.environ)
-        if self.world.preload:
-            environment.update(LD_PRELOAD=self.world.preload, RK_SHIM=self.shim.path)
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=environment)
-        self.is_paused = False
+        self.flags = self.world.flags + (["--join", self.joins] if self.joins else
+                                         ["--initial-cluster", self.world.initial])
+        super().start()
 
     def kill(self):
-        self.died()
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-            self.process = None
+        self.check_alive()
+        super().kill()
 
     def stop(self):
         """SIGTERM, which must end in order."""
-        self.died()
-        if not self.process:
-            return
-        self.process.terminate()
-        try:
-            status = self.process.wait(8 * DEADLINE_FACTOR)
-        except subprocess.TimeoutExpired:
-            raise Failure("%s does not end after SIGTERM" % self.name) from None
-        self.process = None
-        if status not in (0, -signal.SIGTERM):  # this: it had not begun yet
-            raise Failure("%s ended with %d after SIGTERM" % (self.name, status))
+        self.check_alive()
+        if self.process:
+            super().stop(8 * DEADLINE_FACTOR, (0, -signal.SIGTERM))  # this: it had not begun yet
 
-    def died(self):
+    def check_alive(self):
         """Raises if the node ended without being told to. One that was removed, and restarted, ends
         in order: it has nothing to come back to."""
-        if self.process and self.process.poll() is not None:
+        if self.has_exited():
             status = self.process.returncode
             self.process = None
-            if status != 1 or not self.said_last(b"its configuration does not name this node"):
+            if status != 1 or "its configuration does not name this node" not in self.log()[-500:]:
                 raise Failure("%s ended by itself: %s" % (self.name, status))
 
-    def said_last(self, text):
-        with open(self.log, "rb") as log:
-            return text in log.read()[-500:]
-
-    def pause(self):
-        self.process.send_signal(signal.SIGSTOP)
-        self.is_paused = True
-
-    def resume(self):
-        if self.process and self.is_paused:
-            self.process.send_signal(signal.SIGCONT)
-        self.is_paused = False
-
     def wipe(self):
-        subprocess.run(["rm", "-rf", self.directory], check=True)
+        subprocess.run(["rm", "-rf", self.data_dir], check=True)
 
     # -- the network --
 
@@ -195,57 +144,29 @@ class Place:
         ip("neigh", "del", self.host, "dev", "hub", check=False)
 
     def link(self, state):
-        ip("link", "set", self.port, state)
+        ip("link", "set", self.veth, state)
 
     def isolate(self, state):
         """Two ports that are isolated do not reach each other; all others reach both."""
-        subprocess.run(["bridge", "link", "set", "dev", self.port, "isolated", state], check=True)
-
-    # -- the API --
-
-    def ask(self, method, path, body=None, timeout=2.0):
-        """(status, text, headers); status 0: no answer."""
-        connection = http.client.HTTPConnection(self.host, CLIENT_PORT, timeout=timeout)
-        try:
-            connection.request(method, path, body)
-            answer = connection.getresponse()
-            return answer.status, answer.read(), answer.headers
-        except (OSError, http.client.HTTPException):
-            return 0, b"", {}
-        finally:
-            connection.close()
-
-    def json(self, path, timeout=1.0):
-        """What a GET answers with 200, or None."""
-        status, text, _ = self.ask("GET", path, timeout=timeout)
-        try:
-            return json.loads(text) if status == 200 else None
-        except ValueError:
-            return None
+        subprocess.run(["bridge", "link", "set", "dev", self.veth, "isolated", state], check=True)
 
 
-class World:
+class World(Cluster):
     """`voters` nodes at the first places, and `spares` empty places."""
 
     def __init__(self, directory, program, preload, voters, spares, flags):
-        self.directory = directory
-        self.program = program
         self.preload = preload
-        self.flags = flags
         ip("link", "add", "hub", "type", "bridge")
         ip("addr", "add", NET + ".254/24", "dev", "hub")
         ip("link", "set", "hub", "up")
         ip("link", "set", "lo", "up")
-        self.places = [Place(i + 1, self) for i in range(voters + spares)]
-        self.initial = ",".join("%s=%s" % (p.name, p.peer) for p in self.places[:voters])
-        for place in self.places[:voters]:
+        super().__init__(program, voters, flags, directory)
+        self.nodes += [self.make_node(voters + i + 1) for i in range(spares)]
+        for place in self.nodes[:voters]:
             place.start()
 
-    def running(self):
-        return [p for p in self.places if p.runs()]
-
-    def awake(self):
-        return [p for p in self.places if p.runs() and not p.is_paused]
+    def make_node(self, number):
+        return Place(number, self)
 
     def leader(self):
         """The place whose node leads in the greatest term, or None."""
@@ -264,18 +185,14 @@ class World:
                 return members
         return None
 
-    def died(self):
-        for place in self.places:
-            place.died()
-
     def heal(self):
         """The network is whole, clocks go right, disks are quick, everybody is awake."""
-        for place in self.places:
+        for place in self.nodes:
             place.resume()
             place.link("up")
             place.isolate("off")
             place.unmute_clients()
-            for other in self.places:
+            for other in self.nodes:
                 if other is not place:
                     place.unmute(other)
             place.shim.sync_wait(0)

@@ -16,8 +16,9 @@ import signal
 import socket
 import sys
 import threading
-import time
-from typing import Any, Callable, NamedTuple
+from typing import Any, NamedTuple
+
+from harness.waiting import wait_for
 
 ROOT = "5ec2e75e-0000-4000-8000-000000000000"
 TIMEOUT_S = 120
@@ -70,13 +71,6 @@ class Client:
 def unique(path: str) -> str:
     """The same read under a new cache key: the value of a flag has no effect on the response."""
     return f"{path}{'&' if '?' in path else '?'}leader=x{next(NUMBERS)}"
-
-
-def wait_for(what: str, condition: Callable[[], bool]) -> None:
-    until = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < until, f"timed out waiting for {what}"
-        threading.Event().wait(0.02)
 
 
 def new_policy(root: Client, rules: str) -> dict[str, str]:

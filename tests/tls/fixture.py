@@ -1,6 +1,6 @@
 """Nodes with a configuration file, certificates and clients, for the TLS tests.
 
-Started by tls_run of tests/integration/lib.sh, in a directory of its own and with free ports.
+Started by tls_run of tests/integration/lib.sh, in a directory of its own.
 """
 import http.client
 import json
@@ -9,31 +9,21 @@ import socket
 import ssl
 import subprocess
 import sys
-import threading
-import time
-import traceback
 from pathlib import Path
 
+from harness import cluster
+from harness.cases import run_cases
+from harness.processes import HOST, free_port
+from harness.waiting import DEADLINE_FACTOR, wait_for
+
 RAFTKVD, RAFTKV = sys.argv[1:3]
-FIRST_PORT, DEADLINE_FACTOR = map(int, sys.argv[3:5])
 PATIENCE = 15 * DEADLINE_FACTOR
-HOST = "127.0.0.1"
+PORTS = {number: (free_port(), free_port()) for number in range(1, 5)}
 FILES = {"tls_cert": "old/n1.pem", "tls_key": "old/n1-key.pem", "tls_ca": "old/ca.pem"}
-
-
-def same(got, wanted):
-    assert got == wanted, f"{got!r:.300}, expected {wanted!r:.300}"
 
 
 def says(text, part):
     assert part in text, f"{text!r:.600} does not say {part!r}"
-
-
-def wait_for(what, condition):
-    until = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < until, f"waited in vain: {what}"
-        threading.Event().wait(0.01)
 
 
 def command(*words):
@@ -105,13 +95,11 @@ def is_closed(link):
     return True
 
 
-class Node:
+class Node(cluster.Node):
     def __init__(self, number=1, **settings):
-        self.name = f"n{number}"
-        self.port, self.peer_port = FIRST_PORT + 2 * number - 2, FIRST_PORT + 2 * number - 1
-        self.settings = {"node_id": self.name, "client_listen": f"{HOST}:{self.port}", "http_threads": 2,
-                         "peer_listen": f"{HOST}:{self.peer_port}", "log_store": "memory",
-                         "data_dir": f"d{number}"}
+        super().__init__(RAFTKVD, ".", number, ports=PORTS[number])
+        self.settings = {"node_id": self.name, "client_listen": self.client, "peer_listen": self.peer,
+                         "http_threads": 2, "log_store": "memory", "data_dir": f"d{number}"}
         self.words = [RAFTKVD, "--config", f"{self.name}.conf"]
         self.configure(**settings)
 
@@ -120,26 +108,13 @@ class Node:
         lines = (f"{key.replace('_', '-')} = {value}\n" for key, value in self.settings.items())
         Path(f"{self.name}.conf").write_text("".join(lines))
 
+    def command(self):
+        return self.words
+
     def start(self, stdin=None):
-        with open(f"{self.name}.log", "ab") as log:
-            self.log_start = log.tell()
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *self.words],
-                                            stdin=stdin, stderr=log)
+        super().start(stdin=stdin)
         self.logs("event=started")
         return self
-
-    def stop(self):
-        self.process.terminate()
-        same(self.process.wait(PATIENCE), 0)
-
-    def __enter__(self):
-        return self.start()
-
-    def __exit__(self, *_):
-        self.stop()
-
-    def log(self):
-        return Path(f"{self.name}.log").read_bytes()[self.log_start:].decode()
 
     def logs(self, *parts):
         wait_for(f"{self.name} logs {parts}",
@@ -161,19 +136,11 @@ class Node:
 
 
 def members(count):
-    return ",".join(f"n{i}={HOST}:{FIRST_PORT + 2 * i - 1}" for i in range(1, count + 1))
+    return ",".join(f"n{i}={HOST}:{PORTS[i][1]}" for i in range(1, count + 1))
 
 
 def run(*cases):
     make_ca("old")
     make_ca("new")
     Path("both.pem").write_text(Path("old/ca.pem").read_text() + Path("new/ca.pem").read_text())
-    failed = 0
-    for case in cases:
-        try:
-            case()
-        except Exception:
-            failed += 1
-            print(f"FAILED: {case.__name__}\n{traceback.format_exc()}", flush=True)
-    print(f"{len(cases) - failed} passed, {failed} failed, 0 skipped")
-    sys.exit(failed > 0)
+    run_cases(cases)

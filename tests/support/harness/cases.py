@@ -1,0 +1,48 @@
+"""Assertions, and a runner for test functions."""
+import collections
+import os
+import sys
+import time
+import traceback
+import unittest
+
+
+class Failure(AssertionError):
+    """A failed assertion whose message explains it without a traceback."""
+
+
+def check(condition, message):
+    if not condition:
+        raise Failure(message)
+
+
+def same(got, expected, what="value"):
+    if got != expected:
+        raise Failure(f"{what}: got {got!r:.2000}, expected {expected!r:.2000}")
+
+
+def setting(name, default):
+    """Reads an environment variable. The Makefile passes unset variables as empty ones."""
+    return os.environ.get(name) or default
+
+
+def cases_in(namespace):
+    return [case for name, case in namespace.items() if name.startswith("test_")]
+
+
+def run_cases(cases, *arguments):
+    """Calls each case with the arguments, prints the results, and exits."""
+    counts = collections.Counter()
+    for case in cases:
+        began = time.monotonic()
+        try:
+            case(*arguments)
+            verdict, detail = "PASS", f" ({time.monotonic() - began:.1f} s)"
+        except unittest.SkipTest as reason:
+            verdict, detail = "SKIP", f": {reason}"
+        except (Exception, SystemExit):
+            verdict, detail = "FAIL", f"\n{traceback.format_exc()}"
+        counts[verdict] += 1
+        print(f"{verdict}: {case.__name__}{detail}", flush=True)
+    print(f"{counts['PASS']} passed, {counts['FAIL']} failed, {counts['SKIP']} skipped")
+    sys.exit(1 if counts["FAIL"] or not counts else 0)
