@@ -87,7 +87,7 @@ def settings_conf(groups: dict[str, Entries]) -> str:
 
 
 def client_blocks() -> dict[str, str]:
-    usage, sections = read_help("./raftkv", "--help")
+    usage, sections = read_help("./raftkv", "help", "--all")
     blocks = {"raftkv usage": f"```text\n{usage}\n```\n",
               "raftkv global flags": table("Flag", sections["Global flags"]),
               "raftkv exit status": table("Status", sections["Exit status"])}

@@ -9,6 +9,7 @@
 #include "cli/help.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "cli/unknown_command.h"
 #include "cli/violation.h"
 #include "cli/warning.h"
 
@@ -28,19 +29,9 @@ static enum cli_exit usage(const struct cli *cli, const char *message, const cha
     return CLI_USAGE;
 }
 
-static const struct command *command_find(const struct args *args)
-{
-    for (uint32_t i = 0; i < commands_count; i++) {
-        if (command_shared(&commands[i], args->words) == command_words(&commands[i])) {
-            return &commands[i];
-        }
-    }
-    return NULL;
-}
-
 enum cli_exit cli_usage(const struct cli *cli, const struct args *args)
 {
-    const struct command *command = command_find(args);
+    const struct command *command = command_find(args->words);
     char name[COMMAND_NAME_SIZE];
     char message[64];
 
@@ -50,28 +41,6 @@ enum cli_exit cli_usage(const struct cli *cli, const struct args *args)
     return usage(cli, message, command->operands);
 }
 
-/* Flags that exclude each other. */
-static const struct {
-    enum args_flag first;
-    enum args_flag second;
-    const char *names;
-} conflicts[] = {{ARGS_STALE, ARGS_CONSISTENT, "--stale and --consistent"},
-                 {ARGS_CAS, ARGS_RECURSE, "--cas and --recurse"},
-                 {ARGS_CHECK, ARGS_WATCH, "--check and --watch"},
-                 {ARGS_POLICY, ARGS_NO_POLICIES, "--policy and --no-policies"},
-                 {ARGS_DRY_RUN, ARGS_FOLLOW, "--dry-run and --follow"},
-                 {ARGS_ROLE, ARGS_NO_ROLES, "--role and --no-roles"},
-                 {ARGS_FROM_SNAPSHOT, ARGS_STALE, "--from-snapshot and --stale"},
-                 {ARGS_FROM_SNAPSHOT, ARGS_CONSISTENT, "--from-snapshot and --consistent"},
-                 {ARGS_TRY, ARGS_WAIT, "--try and --wait"},
-                 {ARGS_HOST, ARGS_ALL, "--host and --all"},
-                 {ARGS_NODE, ARGS_ALL, "--node and --all"},
-                 {ARGS_FROM, ARGS_SINCE, "--from and --since"},
-                 {ARGS_EXCLUDE, ARGS_NO_EXCLUDE, "--exclude and --no-exclude"},
-                 {ARGS_ONCE, ARGS_SPLAY, "--once and --splay"},
-                 {ARGS_ONCE, ARGS_SIGNAL, "--once and --signal"},
-                 {ARGS_ONCE, ARGS_DEBOUNCE, "--once and --debounce"}};
-
 static enum cli_exit command_check(const struct cli *cli, const struct command *command,
                                    const struct args *args)
 {
@@ -79,11 +48,17 @@ static enum cli_exit command_check(const struct cli *cli, const struct command *
     const enum args_flag foreign = args_other_than(args, command->flags);
 
     if (foreign != ARGS_NONE) {
-        return usage(cli, "this command does not take --", args_flag_name(foreign));
+        return usage(cli, "this command does not take --", flag_table[foreign].name);
     }
-    for (size_t i = 0; i < sizeof(conflicts) / sizeof(conflicts[0]); i++) {
-        if (args_has(args, conflicts[i].first) && args_has(args, conflicts[i].second)) {
-            return usage(cli, "these flags cannot be combined: ", conflicts[i].names);
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
+        const enum args_flag *other = args_has(args, id) ? flag_table[id].conflicts : NULL;
+        for (; other != NULL && *other != ARGS_NONE; other++) {
+            if (args_has(args, *other)) {
+                char names[80];
+                (void)snprintf(names, sizeof(names), "--%s and --%s", flag_table[id].name,
+                               flag_table[*other].name);
+                return usage(cli, "these flags cannot be combined: ", names);
+            }
         }
     }
     if (operands < command->operands_min || operands > command->operands_max) {
@@ -92,20 +67,8 @@ static enum cli_exit command_check(const struct cli *cli, const struct command *
     return CLI_DONE;
 }
 
-/* The first word that no command has in that place. */
-static const char *word_unknown(const struct args *args)
-{
-    uint32_t known = 0;
-
-    for (uint32_t i = 0; i < commands_count; i++) {
-        const uint32_t shared = command_shared(&commands[i], args->words);
-        known = shared > known ? shared : known;
-    }
-    return known < args->words_count ? args->words[known] : "";
-}
-
 /* `raftkv kv` alone is told what may follow. */
-static enum cli_exit unknown(const struct cli *cli, const struct args *args)
+static enum cli_exit subcommand_missing(const struct cli *cli, const struct args *args)
 {
     struct rk_buf words;
 
@@ -118,9 +81,7 @@ static enum cli_exit unknown(const struct cli *cli, const struct args *args)
         }
     }
     rk_buf_append_byte(&words, '\0');
-    const enum cli_exit result = words.size > 1
-                                     ? usage(cli, "expected a subcommand: ", (char *)words.data)
-                                     : usage(cli, "unknown command: ", word_unknown(args));
+    const enum cli_exit result = usage(cli, "expected a subcommand: ", (char *)words.data);
     rk_buf_done(&words);
     return result;
 }
@@ -147,13 +108,13 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
 
 static enum cli_exit command_run(struct cli *cli, const char *addr, const struct args *args)
 {
-    const struct command *command = command_find(args);
+    const struct command *command = command_find(args->words);
 
     if (args->words_count == 0) {
         return usage(cli, "no command", "");
     }
     if (command == NULL) {
-        return unknown(cli, args);
+        return subcommand_missing(cli, args);
     }
     const enum cli_exit checked = command_check(cli, command, args);
     if (checked != CLI_DONE) {
@@ -168,12 +129,11 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
 
 enum cli_exit cmd_help(struct cli *cli, const struct args *args)
 {
-    struct args asked = *args;
-
-    asked.words_count = args->words_count - 1;
-    memmove(asked.words, args->words + 1, args->words_count * sizeof(asked.words[0]));
-    return help_print(cli->out, &asked) ? CLI_DONE
-                                        : usage(cli, "unknown command: ", word_unknown(&asked));
+    if (unknown_command_report(cli->err, args->words + 1)) {
+        return CLI_USAGE;
+    }
+    help_print(cli->out, args->words + 1, args_has(args, ARGS_ALL));
+    return CLI_DONE;
 }
 
 enum cli_exit cmd_version(struct cli *cli, const struct args *args)
@@ -206,14 +166,20 @@ static enum cli_exit parse_and_run(struct cli *cli, const char *addr, int argc, 
     struct args args;
     char message[256];
     enum cli_exit result = CLI_DONE;
+    const bool is_valid = args_parse(argc, argv, &args, message, sizeof(message)) == RK_OK;
+    const bool wants_version =
+        is_valid && args_has(&args, ARGS_VERSION) && !args_has(&args, ARGS_HELP);
 
-    if (args_parse(argc, argv, &args, message, sizeof(message)) != RK_OK) {
+    /* An unknown command is reported first, because it is the likely cause of an unknown flag. */
+    if (!wants_version && unknown_command_report(cli->err, args.words)) {
+        return CLI_USAGE;
+    }
+    if (!is_valid) {
         return usage(cli, message, "");
     }
-    if (args.want_help) {
-        result = help_print(cli->out, &args) ? CLI_DONE
-                                             : usage(cli, "unknown command: ", word_unknown(&args));
-    } else if (args.want_version) {
+    if (args_has(&args, ARGS_HELP)) {
+        help_print(cli->out, args.words, args_has(&args, ARGS_ALL));
+    } else if (wants_version) {
         result = cmd_version(cli, &args);
     } else {
         result = command_run(cli, addr, &args);

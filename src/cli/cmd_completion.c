@@ -1,32 +1,16 @@
-/* raftkv completion: what a shell needs to complete commands and flags, made from the table of commands.
- * All three scripts look at the words before the cursor: none names a command yet, the first words of
- * some, or one whole. */
+/* raftkv completion: generates shell completion scripts from the command and flag tables. Each script looks at the
+ * words before the cursor, and offers the next word of a command's name or, once the name is complete, its flags. */
 #include <string.h>
 
 #include "cli/commands.h"
 #include "cli/flags.h"
-
-/* Returns the next flag that is global or in `wanted`. NULL for `wanted` selects all flags. */
-static const struct args_flag_row *flag_next(const enum args_flag *wanted, uint32_t *at)
-{
-    uint32_t count = 0;
-    const struct args_flag_row *rows = args_flag_rows(&count);
-
-    while (*at < count) {
-        const struct args_flag_row *row = &rows[(*at)++];
-        if (wanted == NULL || row->id == ARGS_NONE || args_list_contains(wanted, row->id)) {
-            return row;
-        }
-    }
-    return NULL;
-}
 
 static const char *word_help(const struct command *command, uint32_t depth)
 {
     return command->words[depth + 1] == NULL ? command->help : "Group of subcommands.";
 }
 
-/* Inside single quotes, where bash and zsh read a quote as the end; `'\''` is one. */
+/* Escapes `text` for use inside single quotes in bash and zsh. */
 static void quoted(FILE *file, const char *text)
 {
     for (; *text != '\0'; text++) {
@@ -34,7 +18,7 @@ static void quoted(FILE *file, const char *text)
     }
 }
 
-/* One that is found: bash takes the word alone, zsh "word:what it is". */
+/* Prints one candidate: the word for bash, or "word:description" for zsh. */
 static void candidate(FILE *file, bool is_zsh, const char *dashes, const char *word,
                       const char *help)
 {
@@ -55,7 +39,7 @@ static void candidates_close(FILE *file, bool is_zsh)
     fputs(is_zsh ? ") ;;\n" : "' ;;\n", file);
 }
 
-/* What may follow the first `depth` words of commands[first]. */
+/* Prints the case that offers the words after the first `depth` words of commands[first]. */
 static void next_words(FILE *file, bool is_zsh, uint32_t first, uint32_t depth)
 {
     char name[COMMAND_NAME_SIZE];
@@ -76,33 +60,32 @@ static void command_flags(FILE *file, bool is_zsh, const struct command *command
 {
     char name[COMMAND_NAME_SIZE];
     char pattern[64];
-    uint32_t at = 0;
 
     (void)snprintf(pattern, sizeof(pattern), "'%s '*",
                    command_name(command, COMMAND_WORDS_MAX, name));
     candidates_open(file, is_zsh, pattern);
-    for (const struct args_flag_row *row = flag_next(command->flags, &at); row != NULL;
-         row = flag_next(command->flags, &at)) {
-        candidate(file, is_zsh, "--", row->name, row->help);
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
+        if (command_accepts(command, id)) {
+            const struct flag flag = command_flag(command, id);
+            candidate(file, is_zsh, "--", flag.name, flag.help);
+        }
     }
     candidates_close(file, is_zsh);
 }
 
 static void flags_with_values(FILE *file, const char *separator)
 {
-    uint32_t at = 0;
     const char *before = "";
 
-    for (const struct args_flag_row *row = flag_next(NULL, &at); row != NULL;
-         row = flag_next(NULL, &at)) {
-        if (row->value != NULL) {
-            fprintf(file, "%s--%s", before, row->name);
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
+        if (flag_table[id].placeholder != NULL) {
+            fprintf(file, "%s--%s", before, flag_table[id].name);
             before = separator;
         }
     }
 }
 
-/* `before` gathers the words that are neither flags nor their values. */
+/* The shell variable `before` collects the words that are neither flags nor their values. */
 static void posix_body(FILE *file, bool is_zsh)
 {
     fputs("        case $word in\n        ", file);
@@ -122,7 +105,7 @@ static void posix_body(FILE *file, bool is_zsh)
     fputs("    esac\n", file);
 }
 
-/* Where no word fits, bash goes on with names of files. */
+/* If no candidate matches, bash falls back to file names. */
 static void bash_print(FILE *file)
 {
     fputs("# source <(raftkv completion bash)\n"
@@ -150,7 +133,7 @@ static void zsh_print(FILE *file)
           file);
 }
 
-/* `condition` is when it is offered. */
+/* Offers `word` when the fish command `condition` succeeds. */
 static void fish_line(FILE *file, const char *condition, const char *what, const char *word,
                       const char *help)
 {
@@ -165,13 +148,15 @@ static void fish_flags(FILE *file, const struct command *command)
 {
     char name[COMMAND_NAME_SIZE];
     char condition[80];
-    uint32_t at = 0;
 
     (void)snprintf(condition, sizeof(condition), "string match -q \"%s *\" (__raftkv_before)",
                    command_name(command, COMMAND_WORDS_MAX, name));
-    for (const struct args_flag_row *row = flag_next(command->flags, &at); row != NULL;
-         row = flag_next(command->flags, &at)) {
-        fish_line(file, condition, row->value != NULL ? "-r -l" : "-l", row->name, row->help);
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
+        if (command_accepts(command, id)) {
+            const struct flag flag = command_flag(command, id);
+            fish_line(file, condition, flag.placeholder != NULL ? "-r -l" : "-l", flag.name,
+                      flag.help);
+        }
     }
 }
 

@@ -107,7 +107,7 @@
       "COMMAND] [--cache FILE] [--require-keys] -- COMMAND [ARGUMENT]...",                         \
       "Run a command with the keys under PREFIX as environment variables, and restart the "        \
       "command when the keys change.")                                                             \
-    X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE), cmd_help, "[COMMAND]",                          \
+    X("help", NULL, 0, 3, ARGS_LIST(ARGS_OFFLINE, ARGS_ALL), cmd_help, "[COMMAND | --all]",        \
       "Show the usage and flags of a command.")                                                    \
     X("history", "configure", 0, 0,                                                                \
       ARGS_LIST(ARGS_MAX_SIZE, ARGS_MAX_VERSIONS, ARGS_MAX_AGE, ARGS_EXCLUDE, ARGS_NO_EXCLUDE,     \

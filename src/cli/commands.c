@@ -17,6 +17,16 @@ const struct command commands[] = {COMMANDS(COMMAND_ROW)};
 
 const uint32_t commands_count = sizeof(commands) / sizeof(commands[0]);
 
+const struct command *command_find(const char *const *words)
+{
+    for (uint32_t i = 0; i < commands_count; i++) {
+        if (command_shared(&commands[i], words) == command_words(&commands[i])) {
+            return &commands[i];
+        }
+    }
+    return NULL;
+}
+
 uint32_t command_words(const struct command *command)
 {
     return command_shared(command, command->words);
@@ -33,7 +43,18 @@ uint32_t command_shared(const struct command *command, const char *const *words)
     return count;
 }
 
-/* The table has commands that begin alike one behind the other. */
+uint32_t commands_shared(const char *const *words)
+{
+    uint32_t most = 0;
+
+    for (uint32_t i = 0; i < commands_count; i++) {
+        const uint32_t shared = command_shared(&commands[i], words);
+        most = shared > most ? shared : most;
+    }
+    return most;
+}
+
+/* The commands of a group are adjacent in the table. */
 bool command_introduces(uint32_t i, uint32_t depth)
 {
     return depth < command_words(&commands[i]) &&
@@ -48,4 +69,38 @@ const char *command_name(const struct command *command, uint32_t count, char ret
         (void)snprintf(ret + used, COMMAND_NAME_SIZE - used, " %s", command->words[i]);
     }
     return ret;
+}
+
+bool command_accepts(const struct command *command, enum args_flag id)
+{
+    return id >= ARGS_FIRST_GLOBAL || args_list_contains(command->flags, id);
+}
+
+/* Whether the comma-separated `names` include the command or a group that contains it. */
+static bool is_named(const struct command *command, const char *names)
+{
+    char buffer[COMMAND_NAME_SIZE];
+    const char *name = command_name(command, COMMAND_WORDS_MAX, buffer) + 1;
+
+    while (*names != '\0') {
+        const size_t size = strcspn(names, ",");
+        if (strncmp(name, names, size) == 0 && (name[size] == '\0' || name[size] == ' ')) {
+            return true;
+        }
+        names += size + strspn(names + size, ", ");
+    }
+    return false;
+}
+
+struct flag command_flag(const struct command *command, enum args_flag id)
+{
+    struct flag flag = flag_table[id];
+
+    for (const struct flag_use *use = flag.uses; use != NULL && use->commands != NULL; use++) {
+        if (is_named(command, use->commands)) {
+            flag.help = use->help;
+            flag.placeholder = use->placeholder != NULL ? use->placeholder : flag.placeholder;
+        }
+    }
+    return flag;
 }

@@ -1,7 +1,6 @@
-/* commands.h -- the table of raftkv's commands. What runs them, their help and the completion of shells
- * are all made from it.
+/* commands.h -- the rows of command_table.h as an array, and lookups in it.
  *
- * Thread: any; it never changes.
+ * Thread: any.
  */
 #ifndef RK_CLI_COMMANDS_H
 #define RK_CLI_COMMANDS_H
@@ -9,33 +8,46 @@
 #include <stdint.h>
 
 #include "cli/cli.h"
+#include "cli/flags.h"
 
 enum { COMMAND_WORDS_MAX = 3, COMMAND_NAME_SIZE = 40 };
 
 struct command {
-    const char *words[COMMAND_WORDS_MAX + 1]; /* NULL behind the last */
+    const char *words[COMMAND_WORDS_MAX + 1]; /* the name; ends with NULL */
     uint32_t operands_min;
     uint32_t operands_max;
-    const enum args_flag *flags; /* those that it accepts */
+    const enum args_flag *flags; /* accepted in addition to the global flags */
     enum cli_exit (*run)(struct cli *cli, const struct args *args);
-    const char *operands; /* for people */
+    const char *operands; /* the synopsis after the name */
     const char *help;
 };
 
 extern const struct command commands[];
 extern const uint32_t commands_count;
 
-/* How many words name it. */
+/* Returns the command whose name `words` starts with, or NULL. Here and below, `words` ends with NULL. */
+const struct command *command_find(const char *const *words);
+
+/* Returns the number of words in the command's name. */
 uint32_t command_words(const struct command *command);
 
-/* How many of its first words are those of `words`, which ends with NULL. */
+/* Returns the number of leading words that the command's name and `words` have in common. */
 uint32_t command_shared(const struct command *command, const char *const *words);
 
-/* Whether commands[i] is the first to have its word number `depth` behind the words before that. */
+/* Returns the highest command_shared() of all commands. */
+uint32_t commands_shared(const char *const *words);
+
+/* Whether commands[i] is the first command whose name starts with its first `depth` + 1 words. */
 bool command_introduces(uint32_t i, uint32_t depth);
 
-/* Its first `count` words at most, each behind a blank. Returns `ret`. */
+/* Writes up to `count` words of the name to `ret`, with a space before each. Returns `ret`. */
 const char *command_name(const struct command *command, uint32_t count,
                          char ret[COMMAND_NAME_SIZE]);
+
+/* Whether the flag is global or one of the command's own. */
+bool command_accepts(const struct command *command, enum args_flag id);
+
+/* Returns the flag's row, with the help and the placeholder that apply to this command. */
+struct flag command_flag(const struct command *command, enum args_flag id);
 
 #endif

@@ -1,6 +1,6 @@
-/* flags.h -- the table of raftkv's flags: what each takes, where that goes, and its line of help.
+/* flags.h -- the rows of flag_table.h as an array, for the parser, the help and shell completion.
  *
- * Thread: any; it never changes.
+ * Thread: any.
  */
 #ifndef RK_CLI_FLAGS_H
 #define RK_CLI_FLAGS_H
@@ -8,23 +8,30 @@
 #include "cli/args.h"
 
 struct flag_type {
-    /* Writes the value into its field of struct args. False: it is none of this type. */
+    /* Parses `value` into its field of struct args. Returns false if the value is invalid. */
     bool (*store)(const char *value, void *field);
-    const char *meant; /* for people: "x is not ..." */
+    const char *expected; /* completes the error message "VALUE is not ..." */
 };
 
-struct args_flag_row {
-    const char *name;
-    const char *value;            /* what it takes, for people; NULL: nothing */
-    enum args_flag id;            /* ARGS_NONE: a global flag */
-    const struct flag_type *type; /* NULL: nothing is stored */
-    size_t field_offset;
+/* The help of a flag in particular commands. */
+struct flag_use {
+    const char *commands; /* names of commands or groups, such as "kv export, tls" */
     const char *help;
+    const char *placeholder; /* replaces the flag's placeholder unless it is NULL */
 };
 
-const struct args_flag_row *args_flag_rows(uint32_t *ret_count);
+struct flag {
+    const char *name;             /* without the dashes */
+    char letter;                  /* the short form, or 0 */
+    const char *placeholder;      /* stands for the value in the help; NULL if there is no value */
+    const struct flag_type *type; /* NULL if the flag has no field */
+    size_t field_offset;
+    const enum args_flag *conflicts; /* may be NULL */
+    const char *help;
+    const struct flag_use *uses; /* NULL, or ends with an entry whose `commands` is NULL */
+};
 
-/* The name of a single flag, without its dashes. */
-const char *args_flag_name(enum args_flag id);
+/* Indexed by enum args_flag, from ARGS_FIRST on. */
+extern const struct flag flag_table[ARGS_FLAGS_END];
 
 #endif

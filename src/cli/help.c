@@ -1,23 +1,30 @@
 #include "cli/help.h"
 
-#include <string.h>
-
 #include "base/text/wrap.h"
 #include "cli/commands.h"
-#include "cli/flags.h"
 
-/* `args` may hold part of a command's name, or the name followed by operands: `kv`, `kv put`, `kv put KEY`. */
-static bool begins_with(const struct command *command, const struct args *args)
-{
-    const uint32_t words = command_words(command);
+#define USAGE "usage: raftkv COMMAND [ARGUMENT]... [--addr URL] [--json]\n\n"
 
-    for (uint32_t i = 0; i < words && i < args->words_count; i++) {
-        if (strcmp(args->words[i], command->words[i]) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
+/* A test verifies that this text names every top-level command and fits on a screen of 80 by 24. */
+static const char overview[] =
+    USAGE "Commands:\n"
+          "  kv, txn                     Read, write, watch, sync and roll back keys\n"
+          "  env                         Run a program with keys as its environment\n"
+          "  history                     Configure the history of keys\n"
+          "  schema                      Validate values against JSON Schemas\n"
+          "  lock, session               Run a program under a distributed lock\n"
+          "  service                     Register, find and watch services\n"
+          "  status, top, stages         Monitor the cluster\n"
+          "  member, leader              Change the members or the leader\n"
+          "  snapshot, inspect, recover  Back up, restore and recover the cluster\n"
+          "  migrate                     Copy data from Consul\n"
+          "  acl, login, logout          Manage tokens, policies and logins\n"
+          "  tls, reload                 Create, renew and reload certificates\n"
+          "  help, completion, version   Show help, shell completions or the version\n"
+          "\n"
+          "`raftkv help kv` lists the commands of a group.\n"
+          "`raftkv help kv put` explains a command and its flags.\n"
+          "`raftkv help --all` lists every command, the global flags and the exit statuses.\n";
 
 static void command_print(FILE *file, const char *prefix, const struct command *command)
 {
@@ -28,37 +35,43 @@ static void command_print(FILE *file, const char *prefix, const struct command *
     rk_wrap_print(file, RK_WRAP_INDENT, command->help);
 }
 
-/* Prints the flags in `wanted`, or the global flags if `wanted` is NULL. The heading is
- * left out if no flag matches. */
-static void flags_print(FILE *file, const char *heading, const enum args_flag *wanted)
+static void flag_print(FILE *file, struct flag flag)
 {
-    uint32_t count = 0;
-    const struct args_flag_row *rows = args_flag_rows(&count);
+    fputs("  ", file);
+    if (flag.letter != '\0') {
+        fprintf(file, "-%c, ", flag.letter);
+    }
+    fprintf(file, "--%s%s%s\n", flag.name, flag.placeholder != NULL ? " " : "",
+            flag.placeholder != NULL ? flag.placeholder : "");
+    rk_wrap_print(file, RK_WRAP_INDENT, flag.help);
+}
 
-    for (uint32_t i = 0; i < count; i++) {
-        char name[40];
-        if (wanted == NULL ? rows[i].id != ARGS_NONE : !args_list_contains(wanted, rows[i].id)) {
-            continue;
+static void command_flags_print(FILE *file, const struct command *command)
+{
+    const char *heading = "\nFlags:\n";
+
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FIRST_GLOBAL; id++) {
+        if (command_accepts(command, id)) {
+            fputs(heading, file);
+            heading = "";
+            flag_print(file, command_flag(command, id));
         }
-        fputs(heading, file);
-        heading = "";
-        (void)snprintf(name, sizeof(name), "--%s%s%s", rows[i].name,
-                       rows[i].value != NULL ? " " : "",
-                       rows[i].value != NULL ? rows[i].value : "");
-        rk_wrap_entry(file, name, rows[i].help);
     }
 }
 
 static void global_flags_print(FILE *file)
 {
-    flags_print(file, "\nGlobal flags:\n", NULL);
+    fputs("\nGlobal flags:\n", file);
+    for (enum args_flag id = ARGS_FIRST_GLOBAL; id < ARGS_FLAGS_END; id++) {
+        flag_print(file, flag_table[id]);
+    }
     rk_wrap_entry(file, "--",
                   "Treat all remaining arguments as operands, even if they start with a dash.");
 }
 
 static void all_print(FILE *file)
 {
-    fputs("usage: raftkv COMMAND [ARGUMENT]... [--addr URL] [--json]\n\nCommands:\n", file);
+    fputs(USAGE "Commands:\n", file);
     for (uint32_t i = 0; i < commands_count; i++) {
         command_print(file, "  ", &commands[i]);
     }
@@ -81,36 +94,34 @@ static void all_print(FILE *file)
     fputs("\nRun `raftkv help COMMAND` for the flags of a command, or see raftkv(1).\n", file);
 }
 
-static uint32_t count_named(const struct args *args, const struct command **ret_last)
+static void group_print(FILE *file, const char *const *words)
 {
+    const uint32_t known = commands_shared(words);
+    uint32_t first = 0;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < commands_count; i++) {
-        if (begins_with(&commands[i], args)) {
-            *ret_last = &commands[i];
-            count++;
+        if (command_shared(&commands[i], words) == known && count++ == 0) {
+            first = i;
         }
     }
-    return count;
+    for (uint32_t i = first; i < first + count; i++) {
+        command_print(file, count == 1 ? "usage: " : "", &commands[i]);
+    }
+    if (count == 1) {
+        command_flags_print(file, &commands[first]);
+        fputs("\n`raftkv help --all` explains the global flags, such as --addr and --json.\n",
+              file);
+    }
 }
 
-bool help_print(FILE *file, const struct args *args)
+void help_print(FILE *file, const char *const *words, bool wants_all)
 {
-    const struct command *last = NULL;
-    const uint32_t count = count_named(args, &last);
-
-    if (args->words_count == 0) {
+    if (words[0] != NULL) {
+        group_print(file, words);
+    } else if (wants_all) {
         all_print(file);
-    } else if (count == 1) {
-        command_print(file, "usage: ", last);
-        flags_print(file, "\nFlags:\n", last->flags);
-        global_flags_print(file);
     } else {
-        for (uint32_t i = 0; i < commands_count; i++) {
-            if (begins_with(&commands[i], args)) {
-                command_print(file, "", &commands[i]);
-            }
-        }
+        fputs(overview, file);
     }
-    return count > 0;
 }

@@ -8,11 +8,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "cli/args.h"
-
-/* Prints help for the commands that match the first words of `args`: the flags of a single command, a
- * list of several, or the overview if there are no words. Returns false, and prints nothing, if no
- * command matches. */
-bool help_print(FILE *file, const struct args *args);
+/* Prints the help of the command that the NULL-terminated `words` start with, or lists the group that they name.
+ * Without words, prints an overview of the groups, or every command if `wants_all` is set. */
+void help_print(FILE *file, const char *const *words, bool wants_all);
 
 #endif

@@ -203,7 +203,8 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
 {
     char *argv[ARGS_WORDS_MAX + 1] = {NULL};
     struct waiting waiting = {.cli = cli,
-                              .ttl = args->ttl != NULL ? args->ttl : "15s (the default)",
+                              .ttl = args_has(args, ARGS_TTL) ? args->given[ARGS_TTL]
+                                                              : "15s (the default)",
                               .is_try = args_has(args, ARGS_TRY),
                               .until_ms = wait_until(args)};
     const char *variable = args_has(args, ARGS_FENCE_ENV) ? args->fence_env : "RAFTKV_FENCE";

@@ -104,7 +104,7 @@ static void query_begin(struct rk_buf *query, const struct args *args)
     rk_buf_init(query, CLIENT_URL_SIZE_MAX);
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
         if (args_has(args, flags[i])) {
-            query_add(query, args_flag_name(flags[i]));
+            query_add(query, flag_table[flags[i]].name);
         }
     }
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # raftkv, each command against three nodes: what it prints, plain and with --json, its exit status (0 done,
 # 1 the server said no, 2 usage) and its words on standard error. A line of TAP for each fact; what
-# `raftkv --help` does not list is "not yet".
+# `raftkv help --all` does not list is "not yet".
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -60,7 +60,7 @@ shows() {
 }
 
 # built WORDS: whether the help lists them: a command, or the flag of a command.
-help=$("$raftkv" --help)
+help=$("$raftkv" help --all)
 built() {
     grep -q -- "raftkv ${1/ --/ .*--}" <<<"$help" && return 0
     facts=$((facts + 1))

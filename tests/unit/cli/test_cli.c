@@ -324,7 +324,7 @@ END_TEST
 
 START_TEST(help_and_version_are_done)
 {
-    ck_assert_int_eq(RUN("--help"), CLI_DONE);
+    ck_assert_int_eq(RUN("help", "--all"), CLI_DONE);
     ck_assert_contains(out_text, "raftkv kv put KEY");
     ck_assert_contains(out_text, "raftkv member add NODE_ID PEER_ADDR [--learner]");
     ck_assert_contains(out_text, "raftkv leader transfer [NODE_ID]");

@@ -1,6 +1,7 @@
 /* raftkv help, -h, version, and commands that are named in part. */
 #include <string.h>
 
+#include "cli/commands.h"
 #include "unit/cli/cli_run.h"
 
 START_TEST(help_of_one_command_has_its_flags_and_no_other)
@@ -53,8 +54,140 @@ START_TEST(version_is_a_command_too)
 }
 END_TEST
 
+static const struct {
+    const char *words[2];
+    const char *present;
+    const char *absent;
+} own_help[] = {
+    {{"kv", "export"}, "one file per key", "certificate"},
+    {{"tls", "renew"}, "holds the CA", "per key"},
+    {{"tls", "init"}, "default: 3650", "730"},
+    {{"kv", "get"}, "as a prefix", "folder"},
+    {{"kv", "revert"}, "as a folder", "as a prefix"},
+    {{"kv", "diff"}, "  --from POINT\n", "Consul"},
+    {{"service", "watch"}, "Retry the first read", "5m"},
+    {{"kv", "put"}, "  -m, --message TEXT\n", "lock"},
+};
+
+START_TEST(shared_flag_has_the_help_of_the_command)
+{
+    ck_assert_int_eq(RUN("help", own_help[_i].words[0], own_help[_i].words[1]), CLI_DONE);
+    ck_assert_contains(out_text, own_help[_i].present);
+    ck_assert_ptr_null(strstr(out_text, own_help[_i].absent));
+}
+END_TEST
+
+static void assert_help_names_no_user(enum args_flag id, const char *help)
+{
+    char name[COMMAND_NAME_SIZE];
+    char quoted[COMMAND_NAME_SIZE + 2];
+
+    for (uint32_t i = 0; i < commands_count; i++) {
+        (void)snprintf(quoted, sizeof(quoted), "`%s`",
+                       command_name(&commands[i], COMMAND_WORDS_MAX, name) + 1);
+        ck_assert_msg(!command_accepts(&commands[i], id) || strstr(help, quoted) == NULL,
+                      "the help of --%s mentions %s: move that part into USES()",
+                      flag_table[id].name, quoted);
+    }
+}
+
+START_TEST(every_flag_is_accepted_and_explained)
+{
+    char name[COMMAND_NAME_SIZE];
+
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FIRST_GLOBAL; id++) {
+        bool is_accepted = false;
+        for (uint32_t i = 0; i < commands_count; i++) {
+            if (command_accepts(&commands[i], id)) {
+                const struct flag flag = command_flag(&commands[i], id);
+                ck_assert_msg(flag.help != NULL, "--%s has no help for%s", flag.name,
+                              command_name(&commands[i], COMMAND_WORDS_MAX, name));
+                assert_help_names_no_user(id, flag.help);
+                is_accepted = true;
+            }
+        }
+        ck_assert_msg(is_accepted, "no command accepts --%s", flag_table[id].name);
+    }
+}
+END_TEST
+
+START_TEST(every_flag_in_a_synopsis_is_accepted)
+{
+    for (uint32_t i = 0; i < commands_count; i++) {
+        for (const char *at = strstr(commands[i].operands, "--"); at != NULL;
+             at = strstr(at, "--")) {
+            at += 2;
+            const size_t size = strcspn(at, " ]}");
+            bool is_accepted = size == 0;
+            for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
+                is_accepted |= command_accepts(&commands[i], id) &&
+                               strlen(flag_table[id].name) == size &&
+                               strncmp(flag_table[id].name, at, size) == 0;
+            }
+            ck_assert_msg(is_accepted, "--%.*s is not accepted: %s", (int)size, at,
+                          commands[i].operands);
+        }
+    }
+}
+END_TEST
+
+START_TEST(overview_names_every_group_on_one_screen)
+{
+    char names[1024] = "";
+    uint32_t lines = 0;
+
+    ck_assert_int_eq(RUN("--help"), CLI_DONE);
+    for (const char *line = out_text; *line != '\0'; line = strchr(line, '\n') + 1) {
+        ck_assert_uint_le(strcspn(line, "\n"), 80);
+        ck_assert_uint_lt(++lines, 24);
+        if (*line == ' ') {
+            const size_t used = strlen(names);
+            (void)snprintf(names + used, sizeof(names) - used, "%.*s,",
+                           (int)(strstr(line + 2, "  ") - line), line);
+        }
+    }
+    for (uint32_t i = 0; i < commands_count; i++) {
+        char name[COMMAND_NAME_SIZE];
+        (void)snprintf(name, sizeof(name), " %s,", commands[i].words[0]);
+        ck_assert_contains(names, name);
+    }
+}
+END_TEST
+
+static const struct {
+    const char *words[3];
+    const char *error;
+} typos[] = {
+    {{"stauts"}, "stauts; did you mean `raftkv status`?\n"},
+    {{"members", "-detailed"}, "members; did you mean `raftkv member`?\n"},
+    {{"kv", "lst", "--limit=x"}, "lst; did you mean `raftkv kv list`?\n"},
+    {{"kv", "set", "a"}, "set; did you mean `raftkv kv put`?\n"},
+    {{"kv", "del", "--prefix"}, "del; did you mean `raftkv kv delete`?\n"},
+    {{"acl", "token", "creat"}, "creat; did you mean `raftkv acl token create`?\n"},
+    {{"watch", "a"}, "watch; did you mean `raftkv kv watch` or `raftkv service watch`?\n"},
+    {{"help", "snapshots"}, "snapshots; did you mean `raftkv snapshot`?\n"},
+    {{"kv", "frobnicate", "--x"}, "frobnicate; `raftkv help kv` lists the commands\n"},
+    {{"xyzzy\n"}, "xyzzy\\x0a; `raftkv help --all` lists the commands\n"},
+    {{"kv", "get", "--x"}, "unknown flag --x"},
+    {{"kv", "--x", "get"}, "unknown flag --x"},
+};
+
+START_TEST(unknown_command_gets_a_suggestion_whatever_its_flags)
+{
+    ck_assert_int_eq(RUN(typos[_i].words[0], typos[_i].words[1], typos[_i].words[2]), CLI_USAGE);
+    ck_assert_contains(err_text, typos[_i].error);
+}
+END_TEST
+
 void help_tests_add(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, shared_flag_has_the_help_of_the_command, 0,
+                        sizeof(own_help) / sizeof(own_help[0]));
+    tcase_add_test(tcase, every_flag_is_accepted_and_explained);
+    tcase_add_test(tcase, every_flag_in_a_synopsis_is_accepted);
+    tcase_add_test(tcase, overview_names_every_group_on_one_screen);
+    tcase_add_loop_test(tcase, unknown_command_gets_a_suggestion_whatever_its_flags, 0,
+                        sizeof(typos) / sizeof(typos[0]));
     tcase_add_test(tcase, help_of_one_command_has_its_flags_and_no_other);
     tcase_add_test(tcase, help_of_lock_says_how_long_it_stays_taken);
     tcase_add_test(tcase, first_word_alone_lists_its_commands);

@@ -1,0 +1,293 @@
+/* flag_table.h -- the flags of raftkv. Each row defines a flag's ARGS_ constant, its field in struct args, its parsing
+ * and its help. After changing a row, run `make update-cli-docs`.
+ *
+ *   SWITCH(ID, name, help, options...)                           a flag that is tested with args_has()
+ *   VALUE(ID, name, placeholder, type, field, help, options...)  a flag that is stored in args->field
+ *
+ * The options are `.letter` for a short form, `.conflicts` for flags that cannot be combined with this one, and
+ * USES(IN(commands, help), ...) for help that is specific to some commands. If the row's own help is NULL, every command
+ * that accepts the flag needs such an entry.
+ */
+#ifndef RK_CLI_FLAG_TABLE_H
+#define RK_CLI_FLAG_TABLE_H
+
+/* X(type, C type of the field, parser in flags.c, end of the error message "VALUE is not ..."). */
+#define FLAG_TYPES(X)                                                                            \
+    X(AGE, uint64_t, age_store, "a time such as 30d, or 0")                                      \
+    X(BOOL, bool, switch_store, "")                                                              \
+    X(CLUSTER_ID, const char *, cluster_id_store,                                                \
+      "32 hexadecimal digits, as in `raftkv snapshot inspect` or /v1/status/node")               \
+    X(DAY_COUNT, uint64_t, days_store, "a number of days, from 1 to 36500")                      \
+    X(DIRECTORY, const char *, name_store, "a directory")                                        \
+    X(FILE_NAME, const char *, name_store, "a file name")                                        \
+    X(FORMAT, const char *, format_store, "json or yaml")                                        \
+    X(ID, const char *, name_store, "the id of an instance")                                     \
+    X(IDENTITIES, struct args_list, name_list_store, "one of up to 64 identities")               \
+    X(LIST, struct args_list, list_store, "accepted: the flag can be given at most 64 times")    \
+    X(MESSAGE, const char *, message_store, "UTF-8 text of at most 1024 bytes")                  \
+    X(NODE, const char *, name_store, "the name of a node")                                      \
+    X(NUMBER, uint64_t, number_store, "a number from 0 to 2^64-1")                               \
+    X(ON_OFF, bool, on_off_store, "on or off")                                                   \
+    X(POINT, struct point, point_store, POINT_FORMS)                                             \
+    X(POLICIES, struct args_list, name_list_store, "the name or id of one of up to 64 policies") \
+    X(PORT, uint64_t, port_store, "a port, from 0 to 65535")                                     \
+    X(PREFIXES, struct args_list, name_list_store,                                               \
+      "one of up to 64 non-empty prefixes or patterns in UTF-8")                                 \
+    X(ROLES, struct args_list, name_list_store, "the name or id of one of up to 64 roles")       \
+    X(SHELL_COMMAND, const char *, name_store, "a shell command")                                \
+    X(SIGNAL, int, signal_store, "one of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH")            \
+    X(SIZE, uint64_t, size_store, "a size such as 64MiB")                                        \
+    X(SOURCE, const char *, name_store, "a URL, a file or a point in the history")               \
+    X(TEXT, const char *, text_store, "")                                                        \
+    X(TIME, uint64_t, time_store, "a time such as 30s or 5m")                                    \
+    X(UTF8, const char *, utf8_store, "text in UTF-8")                                           \
+    X(VARIABLE, const char *, variable_store, "the name of a variable")
+
+/* The flags that a command accepts only if command_table.h lists them, in alphabetical order. */
+#define COMMAND_FLAGS(SWITCH, VALUE)                                                               \
+    VALUE(ADDRESS, "address", "HOST", TEXT, address,                                               \
+          "Address at which clients reach the service instance (default: the address of its "      \
+          "catalog node).")                                                                        \
+    SWITCH(ALL, "all", NULL,                                                                       \
+           USES(IN("service maintenance",                                                          \
+                   "Apply to all instances of the service NAME, on every host."),                  \
+                IN("help", "List every command, the global flags and the exit statuses.")))        \
+    SWITCH(ALLOW_WEAKER_ACLS, "allow-weaker-acls",                                                 \
+           "Copy even if the target's ACLs are not known to be as strict as the source's. Anyone " \
+           "who can reach the target may then be able to read and change the data.")               \
+    VALUE(AT, "at", "POINT", POINT, at,                                                            \
+          "Read from the history, as of POINT: an index, an RFC 3339 time, or an age such as 1h.") \
+    SWITCH(BATCHES, "batches",                                                                     \
+           "If the change is too large to apply atomically, apply it in several steps.")           \
+    VALUE(CACHE, "cache", "FILE", FILE_NAME, cache,                                                \
+          "Save the accepted settings in FILE, and start with them if the cluster is unavailable " \
+          "or not yet restored.")                                                                  \
+    VALUE(CAS, "cas", "N", NUMBER, cas,                                                            \
+          "Make the change only if the key's modify index is N. With 0, the key must not exist.",  \
+          .conflicts = ARGS_LIST(ARGS_RECURSE))                                                    \
+    SWITCH(CHECK, "check", NULL, .conflicts = ARGS_LIST(ARGS_WATCH),                               \
+           USES(IN("status", "Only test whether the contacted node is ready to serve requests."),  \
+                IN("kv sync",                                                                      \
+                   "Write nothing, and exit with status 3 if the keys differ from the files.")))   \
+    VALUE(HEALTH_CHECK, "check", "CHECK", LIST, checks,                                            \
+          "Health check that the cluster runs for the instance, such as `http:/PATH`, `tcp`, "     \
+          "`grpc` or a URL. May be repeated.")                                                     \
+    SWITCH(CLIENT, "client",                                                                       \
+           "Create a client certificate. Its holder cannot act as a cluster member.")              \
+    VALUE(CLUSTER_ID, "cluster-id", "ID", CLUSTER_ID, cluster_id,                                  \
+          "Current cluster ID (32 hexadecimal digits). As a safeguard, it must match the ID in "   \
+          "the data directory.")                                                                   \
+    VALUE(COMMAND_TIMEOUT, "command-timeout", "TIME", TIME, command_timeout_ms,                    \
+          "Stop a run of the command that takes longer than TIME, and retry it (default: no "      \
+          "limit).")                                                                               \
+    SWITCH(CONSISTENT, "consistent",                                                               \
+           "Make the leader confirm its leadership with a quorum before the read, even if lease "  \
+           "reads are enabled. Default reads are also linearizable.")                              \
+    VALUE(DATA_DIR, "data-dir", "DIR", DIRECTORY, data_dir, "Data directory of the stopped node.") \
+    VALUE(DAYS, "days", "N", DAY_COUNT, days,                                                      \
+          "Validity period in days, from 1 to 36500 (default: 730).",                              \
+          USES(IN("tls init", "Validity period in days, from 1 to 36500 (default: 3650).")))       \
+    VALUE(DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                         \
+          "After a change, wait until nothing has changed for TIME (default: 500ms). The total "   \
+          "wait is limited to ten times TIME.")                                                    \
+    SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.")               \
+    VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
+          "Free-form description of the ACL object.")                                              \
+    VALUE(DIR, "dir", "DIR", DIRECTORY, dir, NULL,                                                 \
+          USES(IN("kv export", "Write one file per key into DIR."),                                \
+               IN("tls", "Directory that holds the CA and the certificates (default: the current " \
+                         "directory).")))                                                          \
+    SWITCH(DRY_RUN, "dry-run", "Report what would be done, and write nothing.",                    \
+           .conflicts = ARGS_LIST(ARGS_FOLLOW))                                                    \
+    VALUE(EXCLUDE, "exclude", "PREFIX", PREFIXES, excludes, NULL,                                  \
+          .conflicts = ARGS_LIST(ARGS_NO_EXCLUDE),                                                 \
+          USES(IN("kv sync",                                                                       \
+                  "Neither write nor delete the keys that match PATTERN. May be repeated.",        \
+                  .placeholder = "PATTERN"),                                                       \
+               IN("history configure",                                                             \
+                  "Erase and stop recording the history of the keys with this prefix. May be "     \
+                  "repeated; the list replaces the previous one.")))                               \
+    SWITCH(EXPAND, "expand",                                                                       \
+           "Turn YAML, JSON, `.env` and `.properties` files into one key per leaf.")               \
+    VALUE(EXPIRES_IN, "expires-in", "TIME", TIME, expires_in_ms,                                   \
+          "Make the token expire after TIME, such as 8h (default: never).")                        \
+    VALUE(FENCE_ENV, "fence-env", "VARIABLE", VARIABLE, fence_env,                                 \
+          "Environment variable that passes the fencing token to the command (default: "           \
+          "`RAFTKV_FENCE`).")                                                                      \
+    VALUE(FILE, "file", "PATH", LIST, files,                                                       \
+          "Consul service definition file in JSON or HCL, a directory of such files, or `-` for "  \
+          "standard input. May be repeated.")                                                      \
+    VALUE(FLAGS, "flags", "N", NUMBER, flags,                                                      \
+          "Store the unsigned 64-bit integer N with the value, for use by applications.")          \
+    SWITCH(FOLLOW, "follow",                                                                       \
+           "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, "   \
+           "make a final pass and exit.")                                                          \
+    VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.")      \
+    VALUE(                                                                                         \
+        FORMAT, "format", "FORMAT", FORMAT, format,                                                \
+        "Format of the values: `json` (default) or `yaml`. The schema may be written in either.")  \
+    VALUE(FROM, "from", "SOURCE", SOURCE, from, NULL, .conflicts = ARGS_LIST(ARGS_SINCE),          \
+          USES(IN("migrate consul",                                                                \
+                  "URL of a Consul agent, or a file written by `consul snapshot save`."),          \
+               IN("kv diff", "The same as `--since`.", .placeholder = "POINT")))                   \
+    VALUE(FROM_CA, "from-ca", "FILE", TEXT, from_ca,                                               \
+          "CAs to trust for the source (default: `CONSUL_CACERT`).")                               \
+    VALUE(FROM_CERT, "from-cert", "FILE", TEXT, from_cert,                                         \
+          "Client certificate to present to the source (default: `CONSUL_CLIENT_CERT`).")          \
+    VALUE(FROM_KEY, "from-key", "FILE", TEXT, from_key,                                            \
+          "Private key of that certificate (default: `CONSUL_CLIENT_KEY`).")                       \
+    VALUE(FROM_SNAPSHOT, "from-snapshot", "FILE", TEXT, from_snapshot,                             \
+          "Read the keys from a backup file instead of the cluster. Use `-` for standard input.",  \
+          .conflicts = ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT))                                     \
+    VALUE(FROM_TOKEN_FILE, "from-token-file", "FILE", TEXT, from_token_file,                       \
+          "File that contains a management token of the source (default: the token in "            \
+          "`CONSUL_HTTP_TOKEN`, otherwise `CONSUL_HTTP_TOKEN_FILE`).")                             \
+    SWITCH(HOST, "host",                                                                           \
+           "Apply to all instances on the local host, or on the catalog node given by `--node`.",  \
+           .conflicts = ARGS_LIST(ARGS_ALL))                                                       \
+    VALUE(                                                                                         \
+        ID, "id", "ID", ID, id, NULL,                                                              \
+        USES(IN("service register", "Instance ID, unique on its catalog node (default: NAME)."),   \
+             IN("service run", "Instance ID, unique on its catalog node (default: NAME-PORT).")))  \
+    SWITCH(IGNORE_CASE, "ignore-case", "Match ASCII letters in either case.", .letter = 'i')       \
+    VALUE(INCLUDE_LOCKS, "include-locks", "SWITCH", ON_OFF, include_locks,                         \
+          "Whether to record locks: `on` or `off`.")                                               \
+    VALUE(INCLUDE_TTL, "include-ttl", "SWITCH", ON_OFF, include_ttl,                               \
+          "Whether to record keys with a TTL: `on` or `off`.")                                     \
+    SWITCH(INSECURE_PEERS, "insecure-peers",                                                       \
+           "Allow the bootstrap without `peer-tls = require`. Anyone who can reach a peer port "   \
+           "can then bypass ACLs.")                                                                \
+    VALUE(INTERVAL, "interval", "TIME", TIME, interval_ms,                                         \
+          "Interval between runs of each health check (default: 5s).")                             \
+    SWITCH(KEEP_ROLLBACKS, "keep-rollbacks",                                                       \
+           "Leave a key that `kv revert` rolled back alone until its file changes, apply the "     \
+           "rest, and exit with status 3.")                                                        \
+    SWITCH(KEEP_TOKENS, "keep-tokens",                                                             \
+           "Keep the cluster's current tokens and other ACL objects instead of restoring those "   \
+           "in the backup.")                                                                       \
+    SWITCH(KEYS_ONLY, "keys-only", "Print only the keys whose values match.", .letter = 'l')       \
+    VALUE(KILL_TIMEOUT, "kill-timeout", "TIME", TIME, kill_timeout_ms,                             \
+          "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s).")        \
+    SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
+    VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
+          USES(IN("kv list", "List at most N keys."),                                              \
+               IN("kv log", "List at most N versions (default: 100; 0 lists all).")))              \
+    VALUE(MAX_AGE, "max-age", "TIME", AGE, max_age_ms,                                             \
+          "How long to keep old versions, such as 30d. With 0, there is no limit.")                \
+    VALUE(MAX_SIZE, "max-size", "SIZE", SIZE, max_size,                                            \
+          "Memory that the history may use, such as 64MiB.")                                       \
+    VALUE(MAX_TOKEN_TTL, "max-token-ttl", "TIME", UTF8, max_token_ttl,                             \
+          "Lifetime of the tokens that logins create, such as 1h. With 0, the default, they do "   \
+          "not expire.")                                                                           \
+    VALUE(MAX_VERSIONS, "max-versions", "N", NUMBER, max_versions,                                 \
+          "Versions to keep of each key. With 0, there is no limit.")                              \
+    VALUE(MESSAGE, "message", "TEXT", MESSAGE, message,                                            \
+          "Record TEXT in the history as the reason for the change.", .letter = 'm')               \
+    VALUE(META, "meta", "KEY=VALUE", LIST, meta,                                                   \
+          "Metadata to include in the token's description. May be repeated.")                      \
+    SWITCH(NO_EXCLUDE, "no-exclude", "Clear the list of excluded prefixes.")                       \
+    SWITCH(NO_IDENTITIES, "no-identities", "Remove all existing service and node identities.")     \
+    SWITCH(NO_POLICIES, "no-policies", "Detach all policies.")                                     \
+    SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
+    VALUE(NODE, "node", "NODE", NODE, node,                                                        \
+          "Catalog node that the instance belongs to (default: the local host name).",             \
+          .conflicts = ARGS_LIST(ARGS_ALL))                                                        \
+    VALUE(NODE_IDENTITY, "node-identity", "NAME:DC", IDENTITIES, node_identities,                  \
+          "Grant the permissions that the catalog node NAME needs in datacenter DC. May be "       \
+          "repeated.")                                                                             \
+    SWITCH(ONCE, "once", "Read the keys once instead of watching them for changes.",               \
+           .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
+    SWITCH(OVERWRITE, "overwrite",                                                                 \
+           "Replace data in the target that differs from the source. With `--follow`, this "       \
+           "applies only to the initial copy.")                                                    \
+    SWITCH(PASSING, "passing", "Include only instances whose health checks are all passing.")      \
+    VALUE(POLICY, "policy", "NAME", POLICIES, policies,                                            \
+          "Name or ID of an ACL policy to attach. May be repeated.",                               \
+          .conflicts = ARGS_LIST(ARGS_NO_POLICIES))                                                \
+    VALUE(PORT, "port", "N", PORT, port, "Port on which the service instance listens.")            \
+    SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
+    SWITCH(RECURSE, "recurse", "Treat KEY as a prefix and include every key that starts with it.", \
+           USES(IN("kv log, kv diff, kv revert, kv forget",                                        \
+                   "Treat KEY as a folder and include every key in it: `app` means `app/`.")))     \
+    SWITCH(REQUIRE_KEYS, "require-keys",                                                           \
+           "Treat a prefix without keys as an error: do not start or restart the command.")        \
+    VALUE(ROLE, "role", "NAME", ROLES, roles,                                                      \
+          "Name or ID of an ACL role to attach. May be repeated.",                                 \
+          .conflicts = ARGS_LIST(ARGS_NO_ROLES))                                                   \
+    SWITCH(SANITIZE, "sanitize",                                                                   \
+           "In variable names, replace everything except letters and digits with underscores.")    \
+    VALUE(                                                                                         \
+        SELECTOR, "selector", "EXPRESSION", UTF8, selector,                                        \
+        "Apply the rule only to logins whose attributes match EXPRESSION (default: all logins).")  \
+    VALUE(SERVICE_IDENTITY, "service-identity", "NAME", IDENTITIES, service_identities,            \
+          "Grant the permissions that the service NAME needs. Append `:DC1,DC2` to limit them to " \
+          "datacenters. May be repeated.")                                                         \
+    VALUE(SIGNAL, "signal", "SIGNAL", SIGNAL, signal,                                              \
+          "When the keys change, send SIGNAL to the command instead of restarting it. SIGNAL is "  \
+          "one of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH.")                                    \
+    VALUE(SINCE, "since", "POINT", POINT, since,                                                   \
+          "Show the changes after POINT: an index, an RFC 3339 time, or an age such as 1h.")       \
+    VALUE(SPLAY, "splay", "TIME", TIME, splay_ms,                                                  \
+          "After a change, wait for a random time of up to TIME, so that the copies of a program " \
+          "do not restart at once.")                                                               \
+    SWITCH(STALE, "stale",                                                                         \
+           "Read the contacted node's local state, which may be out of date. Stale reads work "    \
+           "even when the cluster has no leader.",                                                 \
+           .conflicts = ARGS_LIST(ARGS_CONSISTENT))                                                \
+    VALUE(START_AFTER, "start-after", "KEY", TEXT, start_after,                                    \
+          "List only the keys that sort after KEY.")                                               \
+    VALUE(TAG, "tag", "TAG", LIST, tag, "Tag of the instance. May be repeated.",                   \
+          USES(IN("service instances, service watch",                                              \
+                  "Include only instances with this tag. May be repeated.")))                      \
+    VALUE(TAGS, "tags", "TAG,...", TEXT, tags,                                                     \
+          "Comma-separated list of tags, as an alternative to repeating `--tag`.")                 \
+    VALUE(TIMEOUT, "timeout", "TIME", TIME, timeout_ms, NULL,                                      \
+          USES(IN("member", "Maximum time to wait (default: 5m)."),                                \
+               IN("snapshot restore", "Maximum time to wait (default: 1h)."),                      \
+               IN("env, kv watch, service watch",                                                  \
+                  "Retry the first read for up to TIME (default: no retry).")))                    \
+    VALUE(TO, "to", "POINT", POINT, to, NULL,                                                      \
+          USES(IN("kv diff",                                                                       \
+                  "State to compare with: an index, an RFC 3339 time, or an age such as 1h."),     \
+               IN("kv revert",                                                                     \
+                  "State to revert to: an index, an RFC 3339 time, or an age such as 1h.")))       \
+    SWITCH(TRY, "try", "Exit with status 75 instead of waiting if another client holds the lock.", \
+           .conflicts = ARGS_LIST(ARGS_WAIT))                                                      \
+    VALUE(TTL, "ttl", "TIME", TIME, ttl_ms, NULL,                                                  \
+          USES(IN("kv put", "Delete the key after TIME, unless it is written again first."),       \
+               IN("lock", "TTL of the session (default: 15s). If the holder dies, the lock stays " \
+                          "held for up to twice the TTL."),                                        \
+               IN("service run", "TTL of the instance's TTL check, at least 1s (default: 15s)."))) \
+    SWITCH(UPCASE, "upcase", "Convert variable names to upper case.")                              \
+    VALUE(VALIDATE, "validate", "COMMAND", SHELL_COMMAND, validate,                                \
+          "Shell command that checks new settings, which it receives as its environment. The "     \
+          "settings are used only if it exits with status 0.")                                     \
+    VALUE(VALIDATE_TIMEOUT, "validate-timeout", "TIME", TIME, validate_timeout_ms,                 \
+          "Reject the settings if their validation takes longer than TIME (default: 30s).")        \
+    VALUE(WAIT, "wait", "TIME", TIME, wait_ms,                                                     \
+          "Exit with status 75 if the lock is not acquired within TIME (default: no limit).")      \
+    SWITCH(WATCH, "watch", "Refresh the output every second until you press q or Ctrl-C.")         \
+    SWITCH(YES, "yes", "Do not ask for confirmation.")
+
+/* The flags that every command accepts. The first row must be ARGS_FIRST_GLOBAL. */
+#define GLOBAL_FLAGS(SWITCH, VALUE)                                                            \
+    VALUE(ADDR, "addr", "URL", TEXT, addr,                                                     \
+          "Node to contact, or a comma-separated list of nodes to try in order (default: "     \
+          "`RAFTKV_ADDR`, otherwise 127.0.0.1:8500).")                                         \
+    VALUE(CA, "ca", "FILE", TEXT, ca,                                                          \
+          "Use TLS and trust the CAs in this PEM file instead of the system's CAs (default: "  \
+          "`RAFTKV_CA`).")                                                                     \
+    VALUE(CERT, "cert", "FILE", TEXT, cert,                                                    \
+          "Client certificate to present to nodes (default: `RAFTKV_CERT`).")                  \
+    VALUE(KEY, "key", "FILE", TEXT, key,                                                       \
+          "Private key of the client certificate (default: `RAFTKV_KEY`).")                    \
+    VALUE(TOKEN, "token", "SECRET", TEXT, token,                                               \
+          "ACL token to send (default: `RAFTKV_TOKEN`). Prefer `--token-file`, because other " \
+          "users can see the command line.")                                                   \
+    VALUE(TOKEN_FILE, "token-file", "FILE", TEXT, token_file,                                  \
+          "File that contains the ACL token (default: `RAFTKV_TOKEN_FILE`).")                  \
+    VALUE(JSON, "json", NULL, BOOL, json, "Print the response as JSON.")                       \
+    SWITCH(HELP, "help", "Show the usage and flags of a command.", .letter = 'h')              \
+    SWITCH(VERSION, "version", "Print the version.")
+
+#endif
