@@ -7,6 +7,8 @@
 /* `text` has no byte-order mark. */
 bool parse_json(struct builder *builder, struct rk_bytes text);
 bool parse_yaml(struct builder *builder, struct rk_bytes text);
+/* Accepts any number of documents, and appends the root node of each one that is not empty to `roots`. */
+bool parse_yaml_stream(struct builder *builder, struct rk_bytes text, struct rk_buf *roots);
 
 /* Moves the line and column of `position` from offset `from` to offset `to`. A line ends with LF, CR LF or CR. */
 static inline void parse_advance(struct document_node *position, struct rk_bytes text,

@@ -41,6 +41,7 @@ struct reader {
     void *anchors; /* a tsearch() tree; the anchors themselves are in the arena */
     uint64_t expansion;
     bool has_document;
+    struct rk_buf *roots;                        /* NULL: only one document is allowed */
     struct level levels[DOCUMENT_DEPTH_MAX + 1]; /* indexed by the builder's depth */
 };
 
@@ -231,6 +232,17 @@ static bool read_end(struct reader *reader)
     return true;
 }
 
+static void end_document(struct reader *reader)
+{
+    const struct document_node *root = builder_last(reader->builder);
+
+    if (reader->roots != NULL && (root->kind != DOCUMENT_NULL || root->text.size > 0)) {
+        rk_buf_append(reader->roots, root, sizeof(*root));
+    }
+    tdestroy(reader->anchors, keep_anchor);
+    reader->anchors = NULL;
+}
+
 static bool read_event(struct reader *reader, const yaml_event_t *event)
 {
     struct builder *builder = reader->builder;
@@ -243,10 +255,13 @@ static bool read_event(struct reader *reader, const yaml_event_t *event)
     }
     switch (event->type) {
     case YAML_DOCUMENT_START_EVENT:
-        if (reader->has_document) {
+        if (reader->has_document && reader->roots == NULL) {
             return builder_fail(builder, &at, "a second YAML document follows the first");
         }
         reader->has_document = true;
+        return true;
+    case YAML_DOCUMENT_END_EVENT:
+        end_document(reader);
         return true;
     case YAML_STREAM_END_EVENT:
         return reader->has_document || builder_add(builder, &null);
@@ -262,7 +277,6 @@ static bool read_event(struct reader *reader, const yaml_event_t *event)
         return read_end(reader);
     case YAML_NO_EVENT:
     case YAML_STREAM_START_EVENT:
-    case YAML_DOCUMENT_END_EVENT:
         break;
     }
     return true;
@@ -317,8 +331,13 @@ static bool has_too_many_directives(struct rk_bytes text)
 
 bool parse_yaml(struct builder *builder, struct rk_bytes text)
 {
+    return parse_yaml_stream(builder, text, NULL);
+}
+
+bool parse_yaml_stream(struct builder *builder, struct rk_bytes text, struct rk_buf *roots)
+{
     const struct document_node start = {.line = 1, .column = 1};
-    struct reader reader = {.builder = builder};
+    struct reader reader = {.builder = builder, .roots = roots};
     yaml_parser_t parser;
     bool is_ok = true;
 

@@ -1,0 +1,122 @@
+#include "settings/settings.h"
+
+#include <strings.h>
+
+#include "base/assert.h"
+#include "base/text/json_read.h"
+#include "base/utf8.h"
+#include "schema/report.h"
+#include "schema/text.h"
+#include "settings/formats.h"
+#include "settings/mistakes.h"
+#include "settings/profiles.h"
+
+enum { BYTE_STEPS = 3 };
+
+enum settings_format settings_format_of(struct rk_bytes name)
+{
+    static const struct {
+        const char *extension;
+        enum settings_format format;
+    } formats[] = {
+        {".yaml", SETTINGS_YAML},
+        {".yml", SETTINGS_YAML},
+        {".json", SETTINGS_JSON},
+        {".env", SETTINGS_ENV},
+        {".properties", SETTINGS_PROPERTIES},
+    };
+
+    for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {
+        const size_t size = strlen(formats[i].extension);
+        if (name.size >= size && strncasecmp((const char *)name.data + name.size - size,
+                                             formats[i].extension, size) == 0) {
+            return formats[i].format;
+        }
+    }
+    return SETTINGS_NONE;
+}
+
+/* Returns the first line that is not UTF-8 text, or 0. */
+static uint32_t invalid_line(struct rk_bytes text)
+{
+    for (uint32_t at = 0, size = 0; at < text.size; at += size) {
+        size = rk_utf8_size(text.data + at, text.size - at);
+        if (size == 0 || text.data[at] == 0) {
+            return rk_json_line(text, text.data + at);
+        }
+    }
+    return 0;
+}
+
+/* Converts ISO 8859-1 to UTF-8. Returns false if the text is evidently in another encoding, or in two. */
+static bool latin1_convert(struct arena *arena, struct rk_bytes *text)
+{
+    uint8_t *converted = arena_alloc(arena, 2 * (size_t)text->size);
+    uint32_t size = 0;
+
+    for (uint32_t i = 0; i < text->size; i++) {
+        const uint8_t byte = text->data[i];
+        if (byte == 0 || (byte >= 0x80 && byte < 0xa0) ||
+            rk_utf8_size(text->data + i, text->size - i) > 1) {
+            return false;
+        }
+        if (byte >= 0x80) {
+            converted[size++] = (uint8_t)(0xc0 | byte >> 6);
+        }
+        converted[size++] = byte >= 0x80 ? (uint8_t)(byte & 0xbf) : byte;
+    }
+    *text = (struct rk_bytes){.data = converted, .size = size};
+    return true;
+}
+
+static bool text_decode(struct reading *reading, struct rk_bytes *text)
+{
+    if (text_take(text, "\xff\xfe") || text_take(text, "\xfe\xff")) {
+        return reading_fail(reading, 1, "the file is UTF-16; save it as UTF-8");
+    }
+    (void)text_take(text, "\xef\xbb\xbf");
+    const uint32_t line = invalid_line(*text);
+    if (line == 0) {
+        return true;
+    }
+    if (reading->format != SETTINGS_PROPERTIES || !latin1_convert(reading->builder.arena, text)) {
+        return reading_fail(reading, line, "the file is not UTF-8 text; save it as UTF-8");
+    }
+    reading->is_latin1 = true;
+    reading_warn(reading, line, "the file is not UTF-8, so it is read as ISO 8859-1, as in Java");
+    return true;
+}
+
+enum rk_status settings_read(struct rk_bytes text, enum settings_format format,
+                             struct schema_budget *budget, struct settings *ret,
+                             struct schema_violation *violation)
+{
+    static format_read *const readers[] = {
+        [SETTINGS_YAML] = format_read_yaml,
+        [SETTINGS_JSON] = format_read_json,
+        [SETTINGS_ENV] = format_read_env,
+        [SETTINGS_PROPERTIES] = format_read_properties,
+    };
+    const struct document_node start = {.line = 1, .column = 1};
+    struct reading reading;
+
+    RK_ASSERT(format != SETTINGS_NONE);
+    reading_init(&reading, format, budget, ret, violation);
+    text = text.size > 0 ? text : text_of("");
+    const bool is_read =
+        builder_spend(&reading.builder, &start, (uint64_t)text.size * BYTE_STEPS) &&
+        text_decode(&reading, &text) && readers[format](&reading, text) &&
+        profiles_separate(&reading);
+    if (is_read) {
+        mistakes_find(&reading);
+    } else {
+        settings_done(ret);
+    }
+    reading_done(&reading);
+    return is_read ? RK_OK : report_status(violation);
+}
+
+void settings_done(struct settings *settings)
+{
+    arena_done(&settings->arena);
+}

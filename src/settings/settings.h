@@ -1,0 +1,59 @@
+/* settings.h -- reads a YAML, JSON, .env or .properties file into one typed tree for each Spring profile.
+ *
+ * docs/guides/syncing-from-git.md defines the syntax. The result depends only on the text: no variable is substituted,
+ * and no other file is read.
+ *
+ * Thread: any. Memory: rk_heap; settings_done() frees. The result does not refer to the text.
+ */
+#ifndef RK_SETTINGS_SETTINGS_H
+#define RK_SETTINGS_SETTINGS_H
+
+#include "schema/arena.h"
+#include "schema/document.h"
+
+enum {
+    SETTINGS_SECTIONS_MAX = 64,
+    SETTINGS_WARNINGS_MAX = 64,
+    SETTINGS_EQUAL_WARNINGS_MAX = 5, /* so that a frequent warning does not hide the others */
+};
+
+enum settings_format {
+    SETTINGS_NONE,
+    SETTINGS_YAML,
+    SETTINGS_JSON,
+    /* These have no types or nesting. Their tree is one object of strings, with the names as written. */
+    SETTINGS_ENV,
+    SETTINGS_PROPERTIES,
+};
+
+/* The merged documents of one profile, without the setting that names the profile. */
+struct settings_section {
+    struct rk_bytes profile;   /* empty for the common settings; has no comma or slash */
+    struct document_node root; /* an object, unless it is the file's only document */
+};
+
+struct settings_warning {
+    uint32_t line;
+    const char *message; /* static, so it reveals no name or value */
+};
+
+struct settings {
+    struct settings_section sections[SETTINGS_SECTIONS_MAX];
+    uint32_t sections_count; /* 0 if the file has only comments and empty documents */
+    struct settings_warning warnings[SETTINGS_WARNINGS_MAX]; /* sorted by line */
+    uint32_t warnings_count;
+    uint32_t omitted_warnings_count;
+    struct arena arena;
+};
+
+/* Returns the format that the extension of a file name or key indicates. */
+enum settings_format settings_format_of(struct rk_bytes name);
+
+/* `format` must not be SETTINGS_NONE. After an error, *ret needs no settings_done().
+ * Errors, described in *violation: RK_INVALID, RK_TOO_LARGE (the budget is exhausted). */
+RK_MUST_USE enum rk_status settings_read(struct rk_bytes text, enum settings_format format,
+                                         struct schema_budget *budget, struct settings *ret,
+                                         struct schema_violation *violation);
+void settings_done(struct settings *settings);
+
+#endif
