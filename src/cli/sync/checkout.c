@@ -3,12 +3,12 @@
 #include <dirent.h>
 #include <limits.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
-#include "base/utf8.h"
 #include "cli/input.h"
 #include "cli/output.h"
-#include "cli/sync/assignments.h"
+#include "settings/cursor.h"
 
 /* Moves *rest to just after the first occurrence of `text`. */
 static bool skip_past(struct rk_bytes *rest, const char *text)
@@ -33,6 +33,9 @@ const char *checkout_contents_fault(struct rk_bytes contents)
 {
     static const uint8_t git_crypt[] = "\0GITCRYPT";
 
+    if (rk_bytes_has_prefix(contents, output_text("\ufeff"))) {
+        (void)skip_past(&contents, "\ufeff");
+    }
     if (rk_bytes_has_prefix(contents, output_text("version https://git-lfs.github.com/spec/"))) {
         return "the file is a Git LFS pointer; run `git lfs pull`";
     }
@@ -73,17 +76,56 @@ bool checkout_is_repository(const char *directory)
     return entry_find(directory, ".git", path, &info);
 }
 
-/* Git quotes a value that contains a comment character. */
-static struct rk_bytes path_of(struct rk_bytes value)
+/* Appends a value in the syntax of git-config(1). Returns false if a quote is not closed. */
+static bool value_read(struct text_cursor *cursor, struct rk_buf *value)
 {
-    const bool is_quoted = rk_bytes_has_prefix(value, output_text("\""));
-    const char *ends = is_quoted ? "\"" : "#;";
-    struct rk_bytes path = {.data = is_quoted ? value.data + 1 : value.data};
+    size_t size = value->size;
+    bool is_quoted = false;
 
-    while (path.size + is_quoted < value.size && strchr(ends, path.data[path.size]) == NULL) {
-        path.size++;
+    (void)cursor_span(cursor, CURSOR_BLANKS);
+    while (!cursor_is_at_line_end(cursor) && (is_quoted || !cursor_is_at(cursor, "#;"))) {
+        const bool is_blank = cursor_is_at(cursor, CURSOR_BLANKS);
+        if (cursor_accept(cursor, "\"")) {
+            is_quoted = !is_quoted;
+        } else if (!cursor_accept(cursor, "\\\n")) {
+            (void)cursor_accept(cursor, "\\");
+            rk_buf_append_byte(value, cursor_take(cursor));
+        }
+        size = is_blank ? size : value->size;
     }
-    return is_quoted ? path : input_trim(path);
+    value->size = size;
+    return !is_quoted;
+}
+
+static void section_header_skip(struct text_cursor *cursor)
+{
+    for (bool is_quoted = false;
+         !cursor_is_at_line_end(cursor) && (is_quoted || !cursor_accept(cursor, "]"));) {
+        const bool is_escaped = cursor_accept(cursor, "\\");
+        is_quoted ^= cursor_take(cursor) == '"' && !is_escaped;
+    }
+    (void)cursor_span(cursor, CURSOR_BLANKS);
+}
+
+/* Reads one line of .gitmodules, and leaves `path` empty unless the line sets a path. Returns false if git would reject
+ * the line, because it might then have been meant to name a submodule. */
+static bool line_read(struct text_cursor *cursor, struct rk_buf *path)
+{
+    rk_buf_reset(path);
+    (void)cursor_span(cursor, CURSOR_BLANKS);
+    if (cursor_accept(cursor, "[")) {
+        section_header_skip(cursor);
+    }
+    const struct rk_bytes name = cursor_span(cursor, CURSOR_LETTERS CURSOR_DIGITS "-");
+    (void)cursor_span(cursor, CURSOR_BLANKS);
+    const bool is_valid = cursor_accept(cursor, "=")
+                              ? value_read(cursor, path)
+                              : cursor_is_at_line_end(cursor) || cursor_is_at(cursor, "#;");
+    if (name.size != 4 || strncasecmp((const char *)name.data, "path", 4) != 0) {
+        rk_buf_reset(path);
+    }
+    (void)cursor_take_line(cursor);
+    return is_valid;
 }
 
 bool checkout_visit_submodules(const char *directory,
@@ -92,26 +134,27 @@ bool checkout_visit_submodules(const char *directory,
     char path[PATH_MAX];
     struct stat info;
     struct rk_buf text;
-    struct assignments file;
+    struct rk_buf value;
 
     if (!entry_find(directory, ".gitmodules", path, &info)) {
         return true;
     }
     rk_buf_init(&text, INPUT_SIZE_MAX);
+    rk_buf_init(&value, INPUT_SIZE_MAX);
     bool is_read = S_ISREG(info.st_mode) && input_try_text(path, &text) &&
-                   rk_utf8_is_text(rk_buf_bytes(&text));
-    /* The lines "path = VALUE" have the syntax of properties. All other lines are ignored. */
-    assignments_init(&file, rk_buf_bytes(&text));
-    while (is_read && assignments_next_property(&file)) {
-        const struct rk_bytes name = path_of(rk_buf_bytes(&file.value));
-        if (file.name.size == 4 && memcmp(file.name.data, "path", 4) == 0 && name.size > 0 &&
-            snprintf(path, sizeof(path), "%s/%.*s", directory, (int)name.size,
-                     (const char *)name.data) < (int)sizeof(path)) {
+                   (text.size == 0 || memchr(text.data, 0, text.size) == NULL);
+    for (struct text_cursor cursor = {.rest = rk_buf_bytes(&text)};
+         is_read && cursor.rest.size > 0;) {
+        is_read = line_read(&cursor, &value);
+        struct text_cursor name = {.rest = rk_buf_bytes(&value)};
+        (void)cursor_accept(&name, "./");
+        if (is_read && name.rest.size > 0 &&
+            snprintf(path, sizeof(path), "%s/%.*s", directory, (int)name.rest.size,
+                     (const char *)name.rest.data) < (int)sizeof(path)) {
             visit(context, path);
         }
     }
-    is_read = is_read && file.fault == NULL;
-    assignments_done(&file);
+    rk_buf_done(&value);
     rk_buf_done(&text);
     return is_read;
 }

@@ -19,7 +19,7 @@ bool checkout_lacks_files(const char *directory);
 bool checkout_is_repository(const char *directory);
 
 /* Calls `visit` with "DIRECTORY/PATH" for each submodule in DIRECTORY/.gitmodules.
- * Returns false if that file exists and cannot be read. */
+ * Returns false if that file exists, and cannot be read or is invalid. */
 bool checkout_visit_submodules(const char *directory,
                                void (*visit)(void *context, const char *path), void *context);
 

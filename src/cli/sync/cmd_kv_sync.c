@@ -14,6 +14,7 @@ struct sync {
     struct key_folder folder;
     struct exclusions exclusions;
     struct key_set wanted;
+    struct key_set expanded; /* the keys that the expanded files would have as a whole */
     struct key_set live;
 };
 
@@ -21,7 +22,8 @@ static enum cli_exit wanted_read(struct sync *sync)
 {
     const char *directory = sync->args->words[2];
 
-    if (!directory_read(sync->cli, sync->args, directory, &sync->exclusions, &sync->wanted)) {
+    if (!directory_read(sync->cli, sync->args, directory, &sync->exclusions, &sync->wanted,
+                        &sync->expanded)) {
         fprintf(sync->cli->err, "raftkv: %s: nothing was written\n", what);
         return CLI_USAGE;
     }
@@ -49,12 +51,26 @@ static enum cli_exit live_read(struct sync *sync)
     return result;
 }
 
-static bool plan_is_valid(const struct cli *cli, const struct plan *plan)
+static bool schemas_check(const struct sync *sync, const struct plan *plan)
 {
+    const struct cli *cli = sync->cli;
+    /* A single transaction needs no precheck, because the server rejects it as a whole. */
+    const bool validates = args_has(sync->args, ARGS_DRY_RUN, ARGS_BATCHES);
     struct precheck check;
 
+    if (!validates && sync->expanded.count == 0) {
+        return true;
+    }
     precheck_begin(&check, cli, what);
-    for (uint32_t i = 0; i < plan->count; i++) {
+    for (uint32_t i = 0; i < sync->expanded.count; i++) {
+        const struct key_item *file = &sync->expanded.items[i];
+        if (precheck_wants(&check, file->record.key)) {
+            key_report(
+                cli, what, output_text(file->origin),
+                "warning: with --expand, the file is not validated against its schema as a whole");
+        }
+    }
+    for (uint32_t i = 0; validates && i < plan->count; i++) {
         const struct key_item *wanted = plan->changes[i].wanted;
         if (wanted != NULL && precheck_wants(&check, wanted->record.key) &&
             precheck_rejects(&check, wanted->record.key, wanted->record.value)) {
@@ -85,11 +101,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     if (args_has(args, ARGS_CHECK)) {
         return CLI_INCOMPLETE;
     }
-    if (!apply_is_possible(cli, args, plan)) {
-        return CLI_REFUSED;
-    }
-    /* A single transaction needs no precheck, because the server rejects it as a whole. */
-    if (args_has(args, ARGS_DRY_RUN, ARGS_BATCHES) && !plan_is_valid(cli, plan)) {
+    if (!apply_is_possible(cli, args, plan) || !schemas_check(sync, plan)) {
         return CLI_REFUSED;
     }
     if (args_has(args, ARGS_DRY_RUN)) {
@@ -136,12 +148,20 @@ static enum cli_exit differences_sync(const struct sync *sync)
 enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
 {
     struct sync sync = {
-        .cli = cli, .args = args, .exclusions = {.args = args, .folder = &sync.folder}};
+        .cli = cli,
+        .args = args,
+        .exclusions = {.args = args, .directory = args->words[2], .folder = &sync.folder}};
 
     /* An unset shell variable must not select the whole store. */
     if (args->words[3][0] == '\0') {
         fprintf(cli->err, "raftkv: %s: the prefix is empty; to sync the whole store, pass /\n",
                 what);
+        return CLI_USAGE;
+    }
+    const char *negated = exclusions_negated(&sync.exclusions);
+    if (negated != NULL) {
+        key_report(cli, what, output_text(negated),
+                   "--exclude does not support negation; write a literal ! as \\!");
         return CLI_USAGE;
     }
     if (!key_folder_init(&sync.folder, cli, what, args->words[3])) {
@@ -155,6 +175,7 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
         result = differences_sync(&sync);
     }
     key_set_done(&sync.live);
+    key_set_done(&sync.expanded);
     key_set_done(&sync.wanted);
     exclusions_done(&sync.exclusions);
     return result;

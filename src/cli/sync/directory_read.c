@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 enum {
     ENTRIES_MAX = 1000000, /* links can make a small directory look arbitrarily large */
     FAULTS_MAX = 20,
+    BUDGET_STEPS = 64 * SCHEMA_BUDGET_STEPS, /* a file to expand can be much larger than a value */
     REASON_SIZE = 2 * PATH_MAX,
 };
 
@@ -27,13 +29,13 @@ struct walk {
     const struct args *args;
     struct exclusions *exclusions;
     struct key_set *keys;
+    struct key_set *expanded;
     char root[PATH_MAX]; /* the directory, with links resolved */
     char path[PATH_MAX]; /* the current entry, starting with the directory as the user typed it */
     size_t name_start;   /* in `path`, of the part below the directory */
     struct stat ancestors[KEY_SET_DEPTH_MAX];
     uint32_t depth;
     uint32_t entries_count;
-    uint32_t leaves_count; /* of the current file, including the excluded ones */
     uint32_t faults_count;
     struct rk_buf contents;
 };
@@ -42,6 +44,15 @@ static void fail(struct walk *walk, const char *reason)
 {
     key_report(walk->cli, what, output_text(walk->path), reason);
     walk->faults_count++;
+}
+
+static void line_report(const struct walk *walk, uint32_t line, const char *label,
+                        const char *reason)
+{
+    char place[PATH_MAX + 32];
+
+    (void)snprintf(place, sizeof(place), "%s:%u%s", walk->path, line, label);
+    key_report(walk->cli, what, output_text(place), reason);
 }
 
 /* Without --delete, a part that is missing from the directory removes no keys. */
@@ -63,7 +74,6 @@ static const char *key_add(void *context, struct rk_bytes key, struct rk_bytes v
     struct walk *walk = context;
     char origin[PATH_MAX + 16];
 
-    walk->leaves_count++;
     if (exclusions_match(walk->exclusions, key)) {
         return NULL;
     }
@@ -109,36 +119,89 @@ static bool contents_read(struct walk *walk, const char *real_path, size_t size_
     return size >= 0;
 }
 
-static void file_expand(struct walk *walk, const struct expand_format *format, struct rk_buf *key)
+static void warnings_report(const struct walk *walk, const struct settings *settings)
+{
+    char text[64];
+
+    for (uint32_t i = 0; i < settings->warnings_count; i++) {
+        line_report(walk, settings->warnings[i].line, ": warning", settings->warnings[i].message);
+    }
+    if (settings->omitted_warnings_count > 0) {
+        (void)snprintf(text, sizeof(text), "warnings that are not shown: %u",
+                       settings->omitted_warnings_count);
+        key_report(walk->cli, what, output_text(walk->path), text);
+    }
+}
+
+/* Names the first key from position `first` on that cannot be a file. */
+static void odd_name_report(const struct walk *walk, uint32_t first)
+{
+    char text[256];
+
+    for (uint32_t i = first; i < walk->keys->count; i++) {
+        const struct key_item *item = &walk->keys->items[i];
+        const char *fault = key_file_name_fault(walk->exclusions->folder, item->record.key);
+        if (fault != NULL) {
+            (void)snprintf(text, sizeof(text), "warning: %s, so `kv export --dir` cannot write it",
+                           fault);
+            key_report(walk->cli, what, output_text(item->origin), text);
+            return;
+        }
+    }
+}
+
+static void leaves_add(struct walk *walk, const struct settings *settings, struct rk_buf *key)
 {
     const uint32_t count = walk->keys->count;
     const size_t stem_size = key->size - strlen(strrchr(walk->path, '.'));
     struct expansion expansion = {.key = key, .visit = key_add, .context = walk};
-    char place[PATH_MAX + 16];
 
-    walk->leaves_count = 0;
-    if (walk->contents.size > INPUT_SIZE_MAX) {
-        fail(walk, "a file to expand must not be larger than 8 MiB");
-    } else if (!expand(format, rk_buf_bytes(&walk->contents), &expansion)) {
-        (void)snprintf(place, sizeof(place), "%s:%u", walk->path, expansion.line);
-        key_report(walk->cli, what, output_text(place), expansion.reason);
+    key->size = stem_size;
+    if (!expand(settings, &expansion)) {
+        line_report(walk, expansion.line, "", expansion.reason);
         walk->faults_count++;
-    } else if (walk->leaves_count == 0 && args_has(walk->args, ARGS_DELETE)) {
-        fail(walk, "the file defines no keys; to delete all of its keys, remove the file");
+    } else if (settings->sections_count == 0) {
+        damage_report(walk, walk->path,
+                      "the file defines no keys; to delete all of its keys, remove the file");
     } else if (walk->keys->count > count) {
         struct key_item *first = &walk->keys->items[count];
         first->is_whole_document = first->record.key.size == stem_size;
+        odd_name_report(walk, count);
+    }
+}
+
+static void file_expand(struct walk *walk, enum settings_format format, struct rk_buf *key)
+{
+    struct schema_budget budget = {.steps = BUDGET_STEPS};
+    struct schema_violation violation;
+    struct settings settings;
+
+    if (walk->contents.size > INPUT_SIZE_MAX) {
+        fail(walk, "a file to expand must not be larger than 8 MiB");
+    } else if (!key_set_add(walk->expanded, &(struct key_record){.key = rk_buf_bytes(key)},
+                            walk->path)) {
+        fail(walk, "the names of the files exceed 1 GiB");
+    } else if (settings_read(rk_buf_bytes(&walk->contents), format, &budget, &settings,
+                             &violation) != RK_OK) {
+        line_report(walk, violation.line, "", violation.message);
+        walk->faults_count++;
+    } else {
+        warnings_report(walk, &settings);
+        leaves_add(walk, &settings, key);
+        settings_done(&settings);
     }
 }
 
 static void file_read(struct walk *walk, const char *real_path)
 {
     const char *name = walk->path + walk->name_start;
-    const struct expand_format *format =
-        args_has(walk->args, ARGS_EXPAND) ? expand_format_of(name) : NULL;
+    const bool expands = args_has(walk->args, ARGS_EXPAND);
+    const enum settings_format format =
+        expands ? settings_format_of(output_text(name)) : SETTINGS_NONE;
     struct rk_buf key;
 
-    if (!contents_read(walk, real_path, format != NULL ? INPUT_SIZE_MAX : RK_VALUE_SIZE_MAX)) {
+    if (!contents_read(walk, real_path,
+                       format != SETTINGS_NONE ? INPUT_SIZE_MAX : RK_VALUE_SIZE_MAX)) {
         fail(walk, strerror(errno));
         return;
     }
@@ -149,12 +212,16 @@ static void file_read(struct walk *walk, const char *real_path)
     rk_buf_init(&key, RK_KEY_SIZE_MAX + PATH_MAX);
     rk_buf_append_text(&key, walk->exclusions->folder->text);
     rk_buf_append_text(&key, name);
-    if (format != NULL) {
+    if (format != SETTINGS_NONE) {
         file_expand(walk, format, &key);
     } else {
         const char *fault = key_add(walk, rk_buf_bytes(&key), rk_buf_bytes(&walk->contents), 0);
         if (fault != NULL) {
             fail(walk, fault);
+        } else if (expands && expand_is_expected(strrchr(walk->path, '/') + 1)) {
+            key_report(walk->cli, what, output_text(walk->path),
+                       "stored as one key; only .yaml, .yml, .json, .env and .properties files are "
+                       "expanded");
         }
     }
     rk_buf_done(&key);
@@ -191,7 +258,8 @@ static void submodule_check(void *context, const char *real_path)
 static void submodules_check(struct walk *walk, const char *real_path)
 {
     if (!checkout_visit_submodules(real_path, submodule_check, walk)) {
-        damage_report(walk, real_path, "cannot read the .gitmodules file of this directory");
+        damage_report(walk, real_path,
+                      "the .gitmodules file of this directory is unreadable or invalid");
     }
 }
 
@@ -269,6 +337,27 @@ static bool ancestor_push(struct walk *walk, const struct stat *info)
     return true;
 }
 
+/* The files of version control, editors and Kubernetes are not worth a message. */
+static void dot_file_report(const struct walk *walk, const char *name)
+{
+    static const char *const usual[] = {".",        "..*",   ".git*",         ".hg*",      ".svn",
+                                        ".*ignore", ".keep", ".editorconfig", ".DS_Store", "*.sw?"};
+    struct stat info;
+
+    for (size_t i = 0; i < sizeof(usual) / sizeof(usual[0]); i++) {
+        if (fnmatch(usual[i], name, 0) == 0) {
+            return;
+        }
+    }
+    if (!exclusions_skip_entry(walk->exclusions, walk->path + walk->name_start,
+                               lstat(walk->path, &info) == 0 && S_ISDIR(info.st_mode))) {
+        key_report(walk->cli, what, output_text(walk->path),
+                   strncmp(name, ".env", 4) == 0
+                       ? "skipped, like every dot-file; to sync it, rename it to NAME.env"
+                       : "skipped, like every dot-file");
+    }
+}
+
 static void child_read(struct walk *walk, const char *name)
 {
     const size_t size = strlen(walk->path);
@@ -280,9 +369,8 @@ static void child_read(struct walk *walk, const char *name)
         fail(walk, "the directory has more than 1000000 entries");
     } else if (name[0] != '.') {
         entry_read(walk);
-    } else if (args_has(walk->args, ARGS_EXPAND) && strcmp(name, ".env") == 0) {
-        key_report(walk->cli, what, output_text(walk->path),
-                   "skipped, like every dot-file; to expand it, rename it to NAME.env");
+    } else {
+        dot_file_report(walk, name);
     }
     walk->path[size] = '\0';
 }
@@ -329,9 +417,10 @@ static void duplicates_report(struct walk *walk)
 }
 
 bool directory_read(const struct cli *cli, const struct args *args, const char *path,
-                    struct exclusions *exclusions, struct key_set *keys)
+                    struct exclusions *exclusions, struct key_set *keys, struct key_set *expanded)
 {
-    struct walk walk = {.cli = cli, .args = args, .exclusions = exclusions, .keys = keys};
+    struct walk walk = {
+        .cli = cli, .args = args, .exclusions = exclusions, .keys = keys, .expanded = expanded};
     struct stat info;
     size_t size = strlen(path);
 

@@ -14,6 +14,18 @@ void exclusions_done(struct exclusions *exclusions)
     key_set_done(&exclusions->documents);
 }
 
+const char *exclusions_negated(const struct exclusions *exclusions)
+{
+    const struct args_list *patterns = &exclusions->args->excludes;
+
+    for (uint32_t i = 0; i < patterns->count; i++) {
+        if (patterns->values[i][0] == '!') {
+            return patterns->values[i];
+        }
+    }
+    return NULL;
+}
+
 static bool skip(const char **text, const char *start)
 {
     const bool is_present = strncmp(*text, start, strlen(start)) == 0;
@@ -22,30 +34,81 @@ static bool skip(const char **text, const char *start)
     return is_present;
 }
 
-/* `key` includes the prefix of the folder. */
-static bool pattern_matches(const char *typed, const struct key_folder *folder, const char *key)
+/* Removes the first component from a path, which becomes NULL after its last one. */
+static void component_take(const char **path, char ret[static TEXT_SIZE])
 {
-    const bool is_rooted = skip(&typed, "/") || skip(&typed, "./");
-    const bool has_any_depth = skip(&typed, "**/");
-    const char *slash = strchr(typed, '/');
-    const bool is_anchored = !has_any_depth && (is_rooted || (slash != NULL && slash[1] != '\0'));
-    const bool is_folder = slash != NULL && typed[strlen(typed) - 1] == '/';
-    const int flags = FNM_LEADING_DIR | (strstr(typed, "**") == NULL ? FNM_PATHNAME : 0);
-    char pattern[TEXT_SIZE];
+    const size_t size = strcspn(*path, "/");
 
-    (void)snprintf(pattern, sizeof(pattern), "%s%s", typed, is_folder ? "*" : "");
-    /* A user who writes the whole key, with the prefix, also means to protect it. */
-    if (is_anchored && strncmp(pattern, folder->text, folder->size) == 0 &&
-        fnmatch(pattern + folder->size, key + folder->size, flags) == 0) {
+    (void)snprintf(ret, TEXT_SIZE, "%.*s", (int)size, *path);
+    *path = (*path)[size] == '/' ? *path + size + 1 : NULL;
+}
+
+/* Compares and removes the first component of both. */
+static bool component_matches(const struct exclusions *exclusions, const char **pattern,
+                              const char **name)
+{
+    char glob[TEXT_SIZE];
+    char text[TEXT_SIZE];
+
+    component_take(pattern, glob);
+    component_take(name, text);
+    const bool is_after_last_slash = *pattern == NULL && glob[0] == '\0';
+    if (is_after_last_slash || fnmatch(glob, text, 0) == 0) {
         return true;
     }
-    for (const char *name = key + folder->size; fnmatch(pattern, name, flags) != 0; name++) {
-        name = strchr(name, '/');
-        if (is_anchored || name == NULL) {
+    text[expand_without_profile(output_text(text)).size] = '\0';
+    return args_has(exclusions->args, ARGS_EXPAND) && *name != NULL && fnmatch(glob, text, 0) == 0;
+}
+
+/* Whether the pattern matches the name or a folder that contains it. */
+static bool path_matches(const struct exclusions *exclusions, const char *pattern, const char *name,
+                         bool is_anchored)
+{
+    /* After a mismatch, the last double star takes one more component. */
+    const char *retry_pattern = is_anchored ? NULL : pattern;
+    const char *retry_name = name;
+
+    while (pattern != NULL) {
+        if (name == NULL) {
             return false;
+        }
+        if (skip(&pattern, "**/")) {
+            retry_pattern = pattern;
+            retry_name = name;
+        } else if (!component_matches(exclusions, &pattern, &name)) {
+            retry_name = strchr(retry_name, '/');
+            if (retry_pattern == NULL || retry_name == NULL) {
+                return false;
+            }
+            pattern = retry_pattern;
+            name = ++retry_name;
         }
     }
     return true;
+}
+
+/* Whether the pattern is the path `top`, a slash, and a pattern that matches the name. */
+static bool matches_below(const struct exclusions *exclusions, const char *top, const char *pattern,
+                          const char *name)
+{
+    (void)(skip(&top, "/") || skip(&top, "./"));
+    return top[0] != '\0' && skip(&pattern, top) && (pattern[-1] == '/' || skip(&pattern, "/")) &&
+           pattern[0] != '\0' && path_matches(exclusions, pattern, name, true);
+}
+
+/* `key` includes the prefix of the folder. */
+static bool pattern_matches(const struct exclusions *exclusions, const char *pattern,
+                            const char *key)
+{
+    const char *name = key + exclusions->folder->size;
+    const bool is_rooted = skip(&pattern, "/") || skip(&pattern, "./");
+    const char *slash = strchr(pattern, '/');
+    const bool is_anchored = is_rooted || (slash != NULL && slash[1] != '\0');
+
+    /* A user who writes the whole key, or the path that the shell completes, also means to exclude it. */
+    return path_matches(exclusions, pattern, name, is_anchored) ||
+           (is_anchored && (matches_below(exclusions, exclusions->folder->text, pattern, name) ||
+                            matches_below(exclusions, exclusions->directory, pattern, name)));
 }
 
 static bool any_pattern_matches(const struct exclusions *exclusions, const char *key)
@@ -53,20 +116,25 @@ static bool any_pattern_matches(const struct exclusions *exclusions, const char 
     const struct args_list *patterns = &exclusions->args->excludes;
 
     for (uint32_t i = 0; i < patterns->count; i++) {
-        if (pattern_matches(patterns->values[i], exclusions->folder, key)) {
+        if (pattern_matches(exclusions, patterns->values[i], key)) {
             return true;
         }
     }
     return false;
 }
 
-/* Removes the extension if --expand reads files that have it. */
+/* Removes the extension if --expand reads files that have it, or if it has a wildcard and so may match such files. */
 static bool extension_strip(const struct exclusions *exclusions, char *name)
 {
-    if (!args_has(exclusions->args, ARGS_EXPAND) || expand_format_of(name) == NULL) {
+    char *extension = strrchr(name, '.');
+
+    if (!args_has(exclusions->args, ARGS_EXPAND) || extension == NULL ||
+        strchr(extension, '/') != NULL ||
+        (settings_format_of(output_text(name)) == SETTINGS_NONE &&
+         strpbrk(extension, "*?[") == NULL)) {
         return false;
     }
-    *strrchr(name, '.') = '\0';
+    *extension = '\0';
     return true;
 }
 
@@ -94,7 +162,7 @@ bool exclusions_match(const struct exclusions *exclusions, struct rk_bytes key)
 
 /* A file such as secrets.yaml is often excluded because only some checkouts have it. A pattern such as *.json names no
  * particular file, and would protect every key. */
-static bool is_named_document(const struct exclusions *exclusions, struct rk_bytes key)
+bool exclusions_name_file_of(const struct exclusions *exclusions, struct rk_bytes key)
 {
     const struct args_list *patterns = &exclusions->args->excludes;
     char text[TEXT_SIZE];
@@ -106,7 +174,7 @@ static bool is_named_document(const struct exclusions *exclusions, struct rk_byt
         const char *slash = strrchr(stem, '/');
         const char *name = slash != NULL ? slash + 1 : stem;
         if (extension_strip(exclusions, stem) && name[strspn(name, "*")] != '\0' &&
-            pattern_matches(stem, exclusions->folder, text)) {
+            pattern_matches(exclusions, stem, text)) {
             return true;
         }
     }
@@ -117,9 +185,10 @@ bool exclusions_protect(const struct exclusions *exclusions, struct rk_bytes key
 {
     for (struct rk_bytes name = key; name.size > exclusions->folder->size;
          name = key_parent(name)) {
-        if (key_set_find(&exclusions->documents, name) != NULL) {
+        if (key_set_find(&exclusions->documents, name) != NULL ||
+            key_set_find(&exclusions->documents, expand_without_profile(name)) != NULL) {
             return true;
         }
     }
-    return exclusions_match(exclusions, key) || is_named_document(exclusions, key);
+    return exclusions_match(exclusions, key);
 }

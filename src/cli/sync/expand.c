@@ -1,47 +1,13 @@
 #include "cli/sync/expand.h"
 
-#include <stdio.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/utf8.h"
 #include "cli/output.h"
-#include "cli/sync/assignments.h"
-#include "schema/document.h"
-
-/* A file to expand may be 16 times as large as a value. */
-static const int64_t budget_steps = INT64_C(64) * SCHEMA_BUDGET_STEPS;
-
-struct expand_format {
-    const char *extension;
-    enum document_format document; /* unless `next` is set */
-    assignments_next *next;
-};
-
-static const struct expand_format formats[] = {
-    {.extension = ".yaml", .document = DOCUMENT_YAML},
-    {.extension = ".yml", .document = DOCUMENT_YAML},
-    {.extension = ".json", .document = DOCUMENT_JSON},
-    {.extension = ".env", .next = assignments_next_env},
-    {.extension = ".properties", .next = assignments_next_property},
-};
-
-const struct expand_format *expand_format_of(const char *file_name)
-{
-    const char *extension = strrchr(file_name, '.');
-
-    for (size_t i = 0; extension != NULL && i < sizeof(formats) / sizeof(formats[0]); i++) {
-        if (strcasecmp(extension, formats[i].extension) == 0) {
-            return &formats[i];
-        }
-    }
-    return NULL;
-}
 
 static bool fail(struct expansion *expansion, uint32_t line, const char *reason)
 {
     expansion->line = line;
-    (void)snprintf(expansion->reason, sizeof(expansion->reason), "%s", reason);
+    expansion->reason = reason;
     return false;
 }
 
@@ -90,50 +56,61 @@ static bool node_expand(struct expansion *expansion, const struct document_node 
     return true;
 }
 
-static bool document_expand(enum document_format format, struct rk_bytes text,
-                            struct expansion *expansion)
+/* A file such as app-prod.yml is already apart from the common settings. */
+static bool is_named_after(struct rk_bytes stem, struct rk_bytes profile)
 {
-    struct schema_budget budget = {.steps = budget_steps};
-    struct schema_violation violation;
-    struct document *document = NULL;
-
-    if (document_parse(text, format, &budget, &document, &violation) != RK_OK) {
-        return fail(expansion, violation.line, violation.message);
+    if (stem.size <= profile.size) {
+        return false;
     }
-    const struct document_node *root = document_root(document);
-    const bool is_empty = root->kind == DOCUMENT_NULL && root->text.size == 0;
-    const bool is_done = is_empty || node_expand(expansion, root);
-    document_free(document);
-    return is_done;
+    const uint8_t *end = stem.data + stem.size - profile.size;
+    return (end[-1] == '-' || end[-1] == ',') && memcmp(end, profile.data, profile.size) == 0;
 }
 
-static bool assignments_expand(assignments_next *next, struct rk_bytes text,
-                               struct expansion *expansion)
+bool expand(const struct settings *settings, struct expansion *expansion)
 {
-    const size_t size = expansion->key->size;
-    struct assignments file;
-    bool is_done = true;
+    struct rk_buf *key = expansion->key;
+    const size_t stem_size = key->size;
 
-    assignments_init(&file, text);
-    while (is_done && next(&file)) {
-        is_done = key_descend(expansion, size, rk_buf_bytes(&file.name), file.start_line) &&
-                  leaf_visit(expansion, rk_buf_bytes(&file.value), file.start_line);
+    for (uint32_t i = 0; i < settings->sections_count; i++) {
+        const struct rk_bytes profile = settings->sections[i].profile;
+        key->size = stem_size;
+        if (profile.size > 0 &&
+            (settings->sections_count > 1 || !is_named_after(rk_buf_bytes(key), profile))) {
+            rk_buf_append_byte(key, ',');
+            rk_buf_append(key, profile.data, profile.size);
+        }
+        if (!node_expand(expansion, &settings->sections[i].root)) {
+            return false;
+        }
     }
-    if (file.fault != NULL) {
-        is_done = fail(expansion, file.start_line, file.fault);
-    }
-    assignments_done(&file);
-    return is_done;
+    return true;
 }
 
-bool expand(const struct expand_format *format, struct rk_bytes text, struct expansion *expansion)
+struct rk_bytes expand_without_profile(struct rk_bytes folder)
 {
-    expansion->key->size -= strlen(format->extension);
-    if (format->next == NULL) {
-        return document_expand(format->document, text, expansion);
+    for (uint32_t i = folder.size; i > 1 && folder.data[i - 1] != '/'; i--) {
+        if (folder.data[i - 1] == ',' && folder.data[i - 2] != '/') {
+            return (struct rk_bytes){.data = folder.data, .size = i - 1};
+        }
     }
-    if (!rk_utf8_is_text(text)) {
-        return fail(expansion, 1, "the file is not UTF-8 text; save it as UTF-8");
+    return folder;
+}
+
+bool expand_is_expected(const char *file_name)
+{
+    static const char *const extensions[] = {".toml", ".ini", ".cfg",    ".conf",  ".config",
+                                             ".xml",  ".hcl", ".tfvars", ".jsonc", ".json5"};
+    const char *extension = strrchr(file_name, '.');
+
+    if (extension == NULL) {
+        return false;
     }
-    return assignments_expand(format->next, text, expansion);
+    for (size_t i = 0; i < sizeof(extensions) / sizeof(extensions[0]); i++) {
+        if (strcasecmp(extension, extensions[i]) == 0) {
+            return true;
+        }
+    }
+    const struct rk_bytes stem = {.data = (const uint8_t *)file_name,
+                                  .size = (uint32_t)(extension - file_name)};
+    return settings_format_of(stem) != SETTINGS_NONE || strncmp(file_name, "env.", 4) == 0;
 }

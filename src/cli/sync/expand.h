@@ -1,4 +1,4 @@
-/* expand.h -- turns a YAML, JSON, .env or .properties file into one key for each leaf.
+/* expand.h -- turns the trees of a settings file into one key for each leaf.
  *
  * Thread: the main one.
  */
@@ -6,30 +6,28 @@
 #define RK_CLI_SYNC_EXPAND_H
 
 #include "base/buf.h"
-
-enum { EXPAND_REASON_SIZE = 512 };
+#include "settings/settings.h"
 
 /* Receives one leaf. Returns NULL, or the reason why the leaf is rejected. */
 typedef const char *expand_visit(void *context, struct rk_bytes key, struct rk_bytes value,
                                  uint32_t line);
 
 struct expansion {
-    struct rk_buf
-        *key; /* initially the key of the whole file, with the extension; it is overwritten */
+    struct rk_buf *key; /* initially the file's stem, which is its key without the extension */
     expand_visit *visit;
     void *context;
     /* Set after an error. */
     uint32_t line;
-    char reason[EXPAND_REASON_SIZE];
+    const char *reason;
 };
 
-struct expand_format;
+/* Visits each leaf, with the key STEM/PATH or STEM,PROFILE/PATH. Returns false after the first error. */
+bool expand(const struct settings *settings, struct expansion *expansion);
 
-/* Returns the format that the file's extension indicates, or NULL. */
-const struct expand_format *expand_format_of(const char *file_name);
+/* Returns `folder` without the ",PROFILE" at its end, if it has one. */
+struct rk_bytes expand_without_profile(struct rk_bytes folder);
 
-/* Visits each leaf. Its key is the file's key without the extension, followed by the path of the leaf.
- * Returns false after the first error. */
-bool expand(const struct expand_format *format, struct rk_bytes text, struct expansion *expansion);
+/* Whether a name that has no settings format, such as app.toml or app.env.prod, still suggests a settings file. */
+bool expand_is_expected(const char *file_name);
 
 #endif

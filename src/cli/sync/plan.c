@@ -6,6 +6,7 @@
 #include "base/text/json_write.h"
 #include "cli/diff.h"
 #include "cli/output.h"
+#include "cli/sync/expand.h"
 
 static const char what[] = "kv sync";
 
@@ -42,6 +43,7 @@ static const char *keep_reason(const struct args *args, const struct key_folder 
         const uint8_t *slash = memchr(key.data + folder->size, '/', key.size - folder->size);
         key.size = slash != NULL && slash > key.data + folder->size ? (uint32_t)(slash - key.data)
                                                                     : key.size;
+        key = expand_without_profile(key);
     } else if (key_set_has_directory(wanted, folder, key) &&
                key_set_has_directory(live, folder, key)) {
         return "other keys need a directory with this name";
@@ -65,7 +67,9 @@ void plan_make(struct plan *plan, const struct cli *cli, const struct args *args
             exclusions_protect(exclusions, record->key)) {
             continue;
         }
-        const char *reason = keep_reason(args, folder, wanted, live, record);
+        const char *reason = exclusions_name_file_of(exclusions, record->key)
+                                 ? "it may come from an excluded file"
+                                 : keep_reason(args, folder, wanted, live, record);
         if (reason == NULL && args_has(args, ARGS_DELETE)) {
             plan->changes[plan->count++] = (struct plan_change){.key = record->key, .live = record};
             plan->deletes_count++;
@@ -93,6 +97,7 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
         for (struct rk_bytes name = key_parent(plan->changes[i].key); name.size > 0;
              name = key_parent(name)) {
             const struct key_item *item = key_set_find(wanted, name);
+            item = item != NULL ? item : key_set_find(wanted, expand_without_profile(name));
             if (item != NULL && item->is_whole_document && item != reported) {
                 key_report(
                     cli, what, output_text(item->origin),

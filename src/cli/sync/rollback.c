@@ -1,6 +1,7 @@
 /* The cluster does not know what a file contained earlier, so the history of its key has to show that. The search goes
- * back from the newest version and ends at the last transaction, which is how a sync writes. A change undoes a revert
- * if it restores one of the states between that revert and the state that the revert restored. */
+ * back from the newest version and ends at the last transaction that was not reverted, because a sync writes with a
+ * transaction. A change undoes a revert if it restores one of the states between that revert and the state that the
+ * revert restored. */
 #include "cli/sync/rollback.h"
 
 #include <stdlib.h>
@@ -34,6 +35,7 @@ struct search {
     enum verdict verdict;
     bool has_record;      /* the history has a write of the key */
     bool is_oldest_known; /* the history has the write of the oldest version so far */
+    bool has_transaction; /* a reverted transaction, probably the last sync, wrote another state */
     json_t *revert;       /* owned: the revert whose replaced states are being examined, or NULL */
 };
 
@@ -84,22 +86,22 @@ static void search_step(struct search *search, json_t *version)
     search->has_record = search->has_record || search->is_oldest_known;
     if (search->revert != NULL) {
         if (json_is_true(json_object_get(version, "ValueMissing"))) {
-            search->verdict = VERDICT_UNKNOWN;
-            return;
-        }
-        if (is_wanted(version, search->change->wanted)) {
-            search->verdict = VERDICT_UNDOES;
+            search->verdict = search->has_transaction ? VERDICT_SAFE : VERDICT_UNKNOWN;
             return;
         }
         if (is_same_state(version, search->revert)) {
             json_decref(search->revert);
             search->revert = NULL;
+        } else if (is_wanted(version, search->change->wanted)) {
+            search->verdict = VERDICT_UNDOES;
+            return;
         }
     }
-    if (search->revert == NULL && has_cause(version, "revert")) {
-        search->revert = json_incref(version);
-    } else if (has_cause(version, "transaction")) {
+    search->has_transaction = search->has_transaction || has_cause(version, "transaction");
+    if (search->revert == NULL && search->has_transaction) {
         search->verdict = VERDICT_SAFE;
+    } else if (search->revert == NULL && has_cause(version, "revert")) {
+        search->revert = json_incref(version);
     }
 }
 
@@ -107,12 +109,12 @@ static void search_step(struct search *search, json_t *version)
  * key. */
 static void search_finish(struct search *search)
 {
-    if (search->verdict != VERDICT_OPEN || search->revert == NULL) {
+    if (search->verdict != VERDICT_OPEN || search->revert == NULL || search->has_transaction) {
         return;
     }
     if (!search->is_oldest_known) {
         search->verdict = VERDICT_UNKNOWN;
-    } else if (search->change->wanted == NULL) {
+    } else if (search->change->wanted == NULL && !is_deleted(search->revert)) {
         search->verdict = VERDICT_UNDOES;
     }
 }

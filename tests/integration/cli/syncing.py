@@ -14,6 +14,7 @@ from pathlib import Path
 
 DATA = Path(sys.argv[1])
 DEADLINE_S = 120
+PROFILE = "\n---\nspring.config.activate.on-profile: prod\n"
 
 
 def run(*words: str, status: int = 0, says: str = "", stdin: bytes = b"") -> str:
@@ -216,6 +217,18 @@ def missing_submodule_deletes_nothing() -> None:
     assert "0 to update, 1 to delete." in sync("--delete", "--yes")
 
 
+def gitmodules_is_read_as_git_reads_it() -> None:
+    write({"a": "1"})
+    for text in (b'[submodule "]"] Path=lib', b"\xef\xbb\xbfpath = ./lib # caf\xe9", b'path = "l"\\\nib  ; c'):
+        Path("conf/.gitmodules").write_bytes(text)
+        sync("--delete", "--yes", status=2, says="conf/lib: the submodule is not checked out")
+    for text in ("\u00a0path = lib".encode(), "path = lib".encode("utf-16"), b'path = "lib'):
+        Path("conf/.gitmodules").write_bytes(text)
+        sync("--delete", "--yes", status=2, says="unreadable or invalid")
+    write({".gitmodules": "; path = lib\nshallow\nurl = x \\\npath = lib"})
+    sync("--delete", "--yes")
+
+
 def placeholder_file_deletes_nothing() -> None:
     files = {"a.json": '{"x": 1}', "m.yaml": "x: 1", "z.yml": "x: [1]", "no.json": "{}", "text": "<<<<<<< a"}
     write(files)
@@ -225,6 +238,7 @@ def placeholder_file_deletes_nothing() -> None:
                              ("z.yml", "Bad Gateway", "no settings"), ("a.json", "[]", "no settings"),
                              ("m.yaml", "---\n# x: 1\n", "defines no keys"),
                              ("text", "version https://git-lfs.github.com/spec/v1\noid sha256:0\n", "LFS"),
+                             ("text", "\ufeff<<<<<<< HEAD\n=======\n>>>>>>> main", "merge conflict"),
                              ("text", "\0GITCRYPT\0x", "encrypted"),
                              ("text", "<<<<<<< HEAD\n1\n=======\n2\n>>>>>>> main\n", "merge conflict"),
                              ("text", "0\r\n<<<<<<< HEAD\r\n=======\r\n2\r\n>>>>>>> main", "merge conflict")):
@@ -270,6 +284,52 @@ def excluded_keys_are_neither_written_nor_deleted() -> None:
     sync("--expand", "--delete", "--check", *flags)
     sync("--delete", "--yes", "--exclude", "*", status=2, says="has no files")
     sync("--delete", "--yes", "--exclude", "", status=2, says="non-empty")
+
+
+def each_spelling_of_a_pattern_protects_the_key() -> None:
+    store({"app/a/secrets/key": "live"})
+    write({"b": "1"})
+    for pattern in ("a/**/secrets", "**/a/**/key", "a/**", "conf/a/secrets.yml", "./conf/a/", "secrets.*"):
+        sync("--expand", "--delete", "--yes", "--exclude", "x", "--exclude", pattern, "--exclude", "y")
+        assert "app/a/secrets/key" in live(), pattern
+    for pattern in ("a/**/ecrets", "*/key", "key/", "confa/secrets", "/secrets.*", "/conf/"):
+        assert "1 to delete" in sync("--expand", "--delete", "--dry-run", "--exclude", pattern), pattern
+    sync("--expand", "--delete", "--yes", "--exclude", "key.json", says="app/a/secrets/key: not deleted")
+    sync("--yes", "--exclude", "x", "--exclude", "!b", status=2, says="negation")
+
+
+def profile_keys_belong_to_their_file() -> None:
+    flags = ("--expand", "--delete", "--yes")
+    long = "n" * 251
+    write({"a": "1", long + ".yml": PROFILE + "x: 1", "web.yml": "x: 1" + PROFILE + "x: 2\npassword: p"})
+    sync(*flags, "--exclude", "web/password")
+    before = live()
+    assert before == {"app/a": "1", f"app/{long},prod/x": "1", "app/web/x": "1", "app/web,prod/x": "2"}
+    sync(*flags, "--exclude", "*.yml")
+    for text, says in (("{}", "no settings"), (PROFILE, "defines no keys")):
+        write({long + ".yml": text})
+        sync(*flags, status=2, says=says)
+    for name in (long, "web"):
+        os.unlink(f"conf/{name}.yml")
+    sync(*flags, "--exclude", "web.yml", "--exclude", "n*.yml")
+    assert live() == before
+    sync(*flags)
+    assert live() == {"app/a": "1"}
+
+
+def doubtful_files_are_named() -> None:
+    write({".env.production": "A=1", ".gitignore": "", ".idea/x": "", "a.env": "A=1\nB=${A}", "b.toml": "",
+           "c.env.prod": "", "d.yml": "a: 1\n/cart: 2", "e.yml": "", "f.txt": "", "g.json": '{"a": 1,}',
+           "h.json": "[1]"})
+    api("PUT", "schema/app/g?format=json", '{"required": ["host"]}')
+    done = subprocess.run(["raftkv", "kv", "sync", "conf", "app", "--expand", "--yes", "--exclude", ".idea/"],
+                          capture_output=True, text=True, check=True, timeout=DEADLINE_S)
+    api("DELETE", "schema/app/g")
+    starts = (".env.production: skipped", "a.env:2: warning: ${NAME}", "b.toml: stored as one key",
+              "c.env.prod: stored as one key", "d.yml:2: warning: the key has an empty component",
+              "e.yml: the file defines no keys", "g.json: warning: with --expand, the file is not validated")
+    for line, start in zip(done.stderr.splitlines(), starts, strict=True):
+        assert line.startswith("raftkv: kv sync: conf/" + start), line
 
 
 def config_map_mount_is_read() -> None:
@@ -433,6 +493,30 @@ def rollback_is_found_behind_other_writes() -> None:
     assert not kept_by_sync()
 
 
+def rollback_is_found_behind_another_transaction() -> None:
+    names = ("pool", "/cart", "../x?y")
+    write({"web.yml": PROFILE + "".join(f"{name}: good\n" for name in names)})
+    assert not kept_by_sync()
+    good = last_index()
+    write({"web.yml": PROFILE + "".join(f"{name}: bad\n" for name in names)})
+    assert not kept_by_sync()
+    store({"app/web,prod/pool": "attempt"})
+    revert(good)
+    assert kept_by_sync() == {"app/web,prod/" + name: "update" for name in names}
+
+
+def return_to_the_restored_state_is_not_kept() -> None:
+    api("PUT", "kv/app/a", "good")
+    good = last_index()
+    for key in ("a", "b"):
+        api("PUT", "kv/app/" + key, "bad")
+    revert(good)
+    for key in ("a", "b"):
+        api("PUT", "kv/app/" + key, "tuned")
+    write({"a": "good"})
+    assert not kept_by_sync() and live() == {"app/a": "good"}
+
+
 def incomplete_history_keeps_a_rollback() -> None:
     api("PUT", "kv/app/a", "good")
     good = last_index()
@@ -511,6 +595,9 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          filtered_listing_deletes_nothing, keys_of_running_programs_are_kept, export_and_sync_lose_no_key,
          export_follows_no_link, expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup,
          grep_prints_matching_lines, delete_asks_only_at_a_terminal, delete_warns_about_neighbors,
+         gitmodules_is_read_as_git_reads_it, each_spelling_of_a_pattern_protects_the_key,
+         profile_keys_belong_to_their_file, doubtful_files_are_named,
+         rollback_is_found_behind_another_transaction, return_to_the_restored_state_is_not_kept,
          schema_violation_names_the_file)
 
 for case in CASES:

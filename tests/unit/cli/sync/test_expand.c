@@ -28,16 +28,25 @@ static const char *leaves_of(const char *name, const char *text)
     struct rk_buf key;
     struct rk_buf leaves;
     struct expansion expansion = {.key = &key, .visit = leaf_append, .context = &leaves};
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct schema_violation violation;
+    struct settings settings;
 
+    if (settings_read(output_text(text), settings_format_of(output_text(name)), &budget, &settings,
+                      &violation) != RK_OK) {
+        (void)snprintf(result, sizeof(result), "error in line %u", violation.line);
+        return result;
+    }
     rk_buf_init(&key, 256);
     rk_buf_init(&leaves, sizeof(result));
-    rk_buf_append_text(&key, name);
-    if (expand(expand_format_of(name), output_text(text), &expansion)) {
+    rk_buf_append(&key, name, (size_t)(strrchr(name, '.') - name));
+    if (expand(&settings, &expansion)) {
         rk_buf_append_byte(&leaves, '\0');
         rk_bytes_copy(result, rk_buf_bytes(&leaves));
     } else {
         (void)snprintf(result, sizeof(result), "error in line %u", expansion.line);
     }
+    settings_done(&settings);
     rk_buf_done(&key);
     rk_buf_done(&leaves);
     return result;
@@ -74,7 +83,10 @@ static const char *const cases[][3] = {
     {"f.yaml", "a: &x {b: 1}\nc: *x\n", "1 f/a/b=1|1 f/c/b=1|"},
     {"f.yaml", "# nothing\n", ""},
     {"f.yaml", "a: 1\na: 2\n", "error in line 2"},
-    {"f.yaml", "a: 1\n---\nb: 2\n", "error in line 2"},
+    {"f.yaml", "a: 1\n---\nspring.profiles: p,q\na: 2\n", "1 f/a=1|4 f,p/a=2|4 f,q/a=2|"},
+    {"f-p.yaml", "a: 1\n---\nspring.profiles: p\na: 2\n", "1 f-p/a=1|4 f-p,p/a=2|"},
+    {"f-p.yaml", "spring.config.activate.on-profile: p\na: 2\n", "2 f-p/a=2|"},
+    {"app.yaml", "spring.config.activate.on-profile: p\na: 2\n", "2 app,p/a=2|"},
     {"a.b.json", "\xef\xbb\xbf[1e3, null,\r\n\"\\n\"]", "1 a.b/0=1e3|1 a.b/1=null|2 a.b/2=\n|"},
     {"f.json", "true", "1 f=true|"},
     {"f.json", "{\"\": 1}", "error in line 1"},
