@@ -206,8 +206,8 @@ bool format_read_properties(struct reading *reading, struct rk_bytes text)
 
     while (is_read && cursor->rest.size > 0) {
         const bool is_indented = cursor_span(cursor, CURSOR_BLANKS).size > 0;
-        if (cursor_is_at_line_end(cursor)) {
-            (void)cursor_take(cursor);
+        if (cursor->rest.size == 0 || cursor_accept(cursor, "\n") ||
+            cursor_accept(cursor, "\\\n")) {
             parser.comment_mark = 0;
         } else {
             is_read = cursor_is_at(cursor, "#!") ? comment_read(&parser, is_indented)

@@ -33,6 +33,10 @@ static bool adjacency_check(const struct scan *scan, const yaml_token_t *token)
 {
     const yaml_token_t *previous = &scan->previous;
 
+    /* libyaml drops the token after a lone question mark. */
+    if (previous->type == YAML_KEY_TOKEN && ends_flow_entry(token)) {
+        return reading_fail(scan->reading, line_of(token), "inside brackets, quote the string ?");
+    }
     if (previous->start_mark.index == previous->end_mark.index ||
         previous->end_mark.index != token->start_mark.index || ends_flow_entry(token) ||
         token->type == YAML_BLOCK_END_TOKEN || token->type == YAML_STREAM_END_TOKEN) {
@@ -120,8 +124,8 @@ static bool token_check(struct scan *scan, const yaml_token_t *token)
     } else if (type == YAML_SCALAR_TOKEN && token->data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
         plain_scalar_check(scan, token);
     }
-    if (type == YAML_KEY_TOKEN || type == YAML_BLOCK_END_TOKEN || ends_flow_entry(token) ||
-        (type == YAML_BLOCK_ENTRY_TOKEN && scan->previous.type == type)) {
+    if (type == YAML_KEY_TOKEN || type == YAML_VALUE_TOKEN || type == YAML_BLOCK_END_TOKEN ||
+        ends_flow_entry(token) || (type == YAML_BLOCK_ENTRY_TOKEN && scan->previous.type == type)) {
         omission_check(scan);
     }
     return adjacency_check(scan, token) && builder_spend(&scan->reading->builder, &at, TOKEN_STEPS);
