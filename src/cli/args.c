@@ -124,6 +124,11 @@ enum args_flag args_other_than(const struct args *args, const enum args_flag *li
     return ARGS_NONE;
 }
 
+const char *args_operand(const struct args *args, uint32_t position)
+{
+    return position + 2 < args->words_count ? args->words[position + 2] : "";
+}
+
 char **args_command(const struct args *args, uint32_t words_before)
 {
     if (args->words_behind == 0 || args->words_count - args->words_behind != words_before) {

@@ -75,6 +75,9 @@ enum args_flag args_other_than(const struct args *args, const enum args_flag *li
 #define args_has_only(args, ...) (args_other_than(args, ARGS_LIST(__VA_ARGS__)) == ARGS_NONE)
 #define args_has_none(args)      args_has_only(args, ARGS_NONE)
 
+/* Returns an operand of a command whose name has two words, or "" if the operand is missing. */
+const char *args_operand(const struct args *args, uint32_t position);
+
 /* Returns the NULL-terminated command line after "--", or NULL unless exactly `words_before` words precede it. */
 char **args_command(const struct args *args, uint32_t words_before);
 

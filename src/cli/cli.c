@@ -109,6 +109,7 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
 static enum cli_exit command_run(struct cli *cli, const char *addr, const struct args *args)
 {
     const struct command *command = command_find(args->words);
+    char name[COMMAND_NAME_SIZE];
 
     if (args->words_count == 0) {
         return usage(cli, "no command", "");
@@ -116,6 +117,9 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
     if (command == NULL) {
         return subcommand_missing(cli, args);
     }
+    (void)snprintf(cli->what, sizeof(cli->what), "%s",
+                   command_name(command, COMMAND_WORDS_MAX, name) + 1);
+    cli->json = args->json;
     const enum cli_exit checked = command_check(cli, command, args);
     if (checked != CLI_DONE) {
         return checked;

@@ -10,7 +10,7 @@
 #include "cli/cli.h"
 #include "cli/flags.h"
 
-enum { COMMAND_WORDS_MAX = 3, COMMAND_NAME_SIZE = 40 };
+enum { COMMAND_WORDS_MAX = 3 };
 
 struct command {
     const char *words[COMMAND_WORDS_MAX + 1]; /* the name; ends with NULL */

@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/call.h"
 #include "cli/entry.h"
 #include "cli/events.h"
 #include "cli/first_read.h"
 #include "cli/output.h"
-#include "cli/reply.h"
 #include "cli/stream_rights.h"
 
 enum {
@@ -84,33 +84,14 @@ static void on_event(void *context, const char *name, struct rk_bytes data)
     fflush(watch->cli->out);
 }
 
-static void url_make(struct rk_buf *url, const char *path, const char *name, const char *query)
-{
-    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(url, path);
-    client_append_key(url, name);
-    rk_buf_append_text(url, query);
-    rk_buf_append_byte(url, '\0');
-}
-
 static bool cluster_has_data(const struct watch *watch, const char *cluster)
 {
-    struct client_response response;
-    struct rk_buf url;
+    struct call call = call_begin(watch->cli, "GET", watch->kind->listing_path, watch->name);
 
-    url_make(&url, watch->kind->listing_path, watch->name, watch->kind->listing_query);
-    client_response_init(&response);
-    if (rk_buf_status(&url) == RK_OK) {
-        client_call(&(struct client_request){.method = "GET",
-                                             .url = (const char *)url.data,
-                                             .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                    &response);
-    }
-    json_t *entries = reply_parse(&response);
-    const bool has_data = json_array_size(entries) > 0 && strcmp(response.cluster, cluster) == 0;
-    json_decref(entries);
-    client_response_done(&response);
-    rk_buf_done(&url);
+    rk_buf_append_text(&call.url, watch->kind->listing_query);
+    const bool has_data = call_send(&call) && json_array_size(call_json(&call)) > 0 &&
+                          strcmp(call.response.cluster, cluster) == 0;
+    call_done(&call);
     return has_data;
 }
 
@@ -275,8 +256,9 @@ enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
                           .rights = {.is_of_service = kind->is_of_service}};
     struct rk_buf url;
 
-    url_make(&url, kind->path, watch.name, kind->query);
-    if (rk_buf_status(&url) != RK_OK) {
+    url_begin(&url, kind->path, watch.name);
+    rk_buf_append_text(&url, kind->query);
+    if (url_text(&url) == NULL) {
         fprintf(cli->err, "raftkv: the %s is too long\n", kind->operand);
         rk_buf_done(&url);
         return CLI_REFUSED;
@@ -284,7 +266,7 @@ enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
     events_init(&watch.events);
     watch.events.on_event = on_event;
     watch.events.context = &watch;
-    const enum cli_exit result = watch_run(&watch, (const char *)url.data, args->timeout_ms);
+    const enum cli_exit result = watch_run(&watch, url_text(&url), args->timeout_ms);
     events_done(&watch.events);
     stream_rights_done(&watch.rights);
     rk_buf_done(&url);

@@ -1,5 +1,4 @@
-/* reply.h -- JSON that a node answered, read with care: what is missing or of another type is "" or
- * 0, and texts are safe to show.
+/* reply.h -- reads and prints the JSON of a response. A field that is missing or has another type reads as "" or 0.
  *
  * Thread: the main one.
  */
@@ -10,15 +9,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cli/client.h"
+#include "cli/cli.h"
 
-/* The body of a 200, owned by the caller; NULL: another status, or no JSON. */
+/* Parses the body, with all numbers as reals. The caller owns the result. Returns NULL unless the response is a 200 with
+ * a JSON array or object. */
 json_t *reply_parse(const struct client_response *response);
 
-/* Copies the text member `name`, "" when it is longer than `ret` holds; control bytes become '?'. */
+/* Returns the exact bytes of a string field, borrowed from `object`. */
+struct rk_bytes reply_bytes(const json_t *object, const char *name);
+
+/* Copies a string field, made safe by output_append_safe(). A string that does not fit reads as "". */
 void reply_take_text(const json_t *object, const char *name, char *ret, size_t ret_size);
 
-/* The number member `name`, exact up to 2^53, which no id passes. */
+/* Returns a numeric field. A number above 2^53 would be inexact, and reads as 0. */
 uint64_t reply_take_number(const json_t *object, const char *name);
+
+/* Appends a string field as a table cell, or "-" if it is empty, and then the separator `end`. */
+void reply_append_cell(struct rk_buf *buf, const json_t *object, const char *name, char end);
+
+/* Prints the tab-separated `titles` and a line for each element of `rows`. An object is one row. Returns CLI_DONE. */
+enum cli_exit reply_print_table(const struct cli *cli, const char *titles, const json_t *rows,
+                                void (*row_append)(struct rk_buf *buf, const json_t *row));
 
 #endif

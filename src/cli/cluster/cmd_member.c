@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/text/json_write.h"
-#include "cli/change.h"
+#include "cli/call.h"
 #include "cli/cluster/exposure.h"
 #include "cli/output.h"
 #include "cli/progress.h"
@@ -23,32 +23,6 @@ enum {
     ANSWER_MIN_MS = 2000,
     WAIT_DEFAULT_MS = 5 * 60 * 1000,
 };
-
-static const char *operand(const struct args *args, uint32_t position)
-{
-    return position + 2 < args->words_count ? args->words[position + 2] : "";
-}
-
-static enum cli_exit operands_check(const struct cli *cli, const struct args *args,
-                                    const char *what)
-{
-    for (uint32_t i = 2; i < args->words_count; i++) {
-        if (args->words[i][0] == '\0') {
-            fprintf(cli->err, "raftkv: %s: a name or address is empty\n", what);
-            return CLI_USAGE;
-        }
-    }
-    return CLI_DONE;
-}
-
-static void members_get(const char *query, uint32_t timeout_ms, struct client_response *response)
-{
-    char url[64];
-
-    (void)snprintf(url, sizeof(url), "/v1/cluster/members%s", query);
-    client_call(&(struct client_request){.method = "GET", .url = url, .timeout_ms = timeout_ms},
-                response);
-}
 
 /* -- list -- */
 
@@ -68,7 +42,7 @@ static void row_take(const json_t *member, char row[COLUMNS][CELL_SIZE])
     snprintf(row[1], CELL_SIZE, "%llu", (unsigned long long)reply_take_number(member, "id"));
 }
 
-static void table_print(const struct cli *cli, const json_t *members)
+static enum cli_exit table_print(const struct cli *cli, const json_t *members)
 {
     static char rows[MEMBERS_MAX + 1][COLUMNS][CELL_SIZE] = {
         {"NODE", "ID", "ROLE", "PEER ADDRESS", "CLIENT ADDRESS", "PROGRESS"}};
@@ -86,28 +60,21 @@ static void table_print(const struct cli *cli, const json_t *members)
     output_table(&buf, cells, rows_count, COLUMNS);
     output_bytes(cli->out, rk_buf_bytes(&buf));
     rk_buf_done(&buf);
+    return CLI_DONE;
 }
 
 enum cli_exit cmd_member_list(struct cli *cli, const struct args *args)
 {
-    const bool is_stale = args_has(args, ARGS_STALE);
-    struct client_response response;
-    enum cli_exit result = CLI_DONE;
+    struct call call = call_begin(cli, "GET", "/v1/cluster/members", NULL);
 
-    client_response_init(&response);
-    members_get(is_stale ? "" : "?consistent", CLIENT_CALL_TIMEOUT_MS, &response);
-    json_t *members = reply_parse(&response);
-    if (!json_is_array(members)) {
-        response.outcome = CLIENT_OUTCOME_NONE; /* no write was asked for */
-        result = cli_refused(cli, "member list", &response);
-    } else if (args->json) {
-        change_print(cli, &response);
-    } else {
-        table_print(cli, members);
+    if (!args_has(args, ARGS_STALE)) {
+        url_query(&call.url, "consistent");
     }
-    json_decref(members);
-    client_response_done(&response);
-    return result;
+    (void)call_send(&call);
+    call.response.outcome = CLIENT_OUTCOME_NONE; /* no write was asked for */
+    const json_t *members = call_json(&call);
+    return call_end(&call,
+                    json_is_array(members) ? call_print(&call, table_print) : call_refused(&call));
 }
 
 /* -- waiting for the vote -- */
@@ -244,20 +211,19 @@ static void exposure_tell(struct watch *watch, const struct client_response *mem
 
 static enum standing watch_look(struct watch *watch)
 {
-    struct client_response response;
+    struct call call = call_begin(watch->cli, "GET", "/v1/cluster/members?consistent", NULL);
 
-    client_response_init(&response);
+    call.request.timeout_ms = LOOK_TIMEOUT_MS;
     request_limit(watch);
-    members_get("?consistent", LOOK_TIMEOUT_MS, &response);
+    (void)call_send(&call);
     client_clear_deadline();
-    json_t *members = reply_parse(&response);
+    const json_t *members = call_json(&call);
     const enum standing standing =
-        json_is_array(members) ? watch_judge(watch, members) : watch_refused(watch, &response);
+        json_is_array(members) ? watch_judge(watch, members) : watch_refused(watch, &call.response);
     if (standing == STANDING_VOTES) {
-        exposure_tell(watch, &response);
+        exposure_tell(watch, &call.response);
     }
-    json_decref(members);
-    client_response_done(&response);
+    call_done(&call);
     return standing;
 }
 
@@ -292,14 +258,12 @@ static enum cli_exit watch_run(struct watch *watch)
 }
 
 /* Who the newcomer is, as the answer to its addition says. */
-static enum cli_exit newcomer_take(struct watch *watch, const struct client_response *response)
+static enum cli_exit newcomer_take(struct watch *watch, const json_t *answer)
 {
-    json_t *answer = reply_parse(response);
     const json_t *member = json_array_get(json_object_get(answer, "members"), 0);
 
     watch->id = reply_take_number(member, "id");
     reply_take_text(member, "name", watch->name, sizeof(watch->name));
-    json_decref(answer);
     if (watch->id == 0) {
         fprintf(watch->cli->err, "raftkv: %s: the response does not name the new member\n",
                 watch->what);
@@ -308,179 +272,128 @@ static enum cli_exit newcomer_take(struct watch *watch, const struct client_resp
     return CLI_DONE;
 }
 
-/* Asks for the change; waits for the vote if `waits`. */
-static enum cli_exit newcomer_run(const struct cli *cli, const struct args *args,
-                                  const struct change *asked, bool waits)
+/* Sends the change and, without --learner, waits until the new member votes. */
+static enum cli_exit newcomer_run(struct call call, const struct args *args)
 {
+    const struct cli *cli = call.cli;
     const uint64_t timeout_ms = args_has(args, ARGS_TIMEOUT) ? args->timeout_ms : WAIT_DEFAULT_MS;
     struct watch watch = {.cli = cli,
-                          .what = asked->what,
+                          .what = call.what,
                           .is_quiet = args->json,
                           .timeout_ms = timeout_ms,
                           .deadline_ms = rk_monotonic_ms() + timeout_ms};
-    struct change change = *asked;
-    struct client_response response;
 
-    change.timeout_ms = CLIENT_CALL_TIMEOUT_MS;
-    client_response_init(&response);
     request_limit(&watch);
-    enum cli_exit result = change_ask(cli, &change, &response);
+    enum cli_exit result = call_require(&call);
     client_clear_deadline();
-    if (result == CLI_DONE && waits) {
-        result = newcomer_take(&watch, &response);
+    if (result == CLI_DONE && !args_has(args, ARGS_LEARNER)) {
+        result = newcomer_take(&watch, call_json(&call));
         result = result == CLI_DONE ? watch_run(&watch) : result;
     } else if (result == CLI_DONE && cli->credentials.token[0] != '\0') {
         fprintf(cli->err,
                 "raftkv: %s: once the learner is up, `raftkv status` warns if it does not enforce "
                 "tokens\n",
-                change.what);
+                call.what);
     }
-    if (result == CLI_DONE && args->json) {
-        change_print(cli, &response);
-    }
-    client_response_done(&response);
-    return result;
+    return call_end(&call, result == CLI_DONE ? call_print(&call, NULL) : result);
 }
 
 /* -- changes -- */
 
-static void put_text(struct rk_json *json, const char *name, const char *text)
+struct change {
+    const char *fields[4][2]; /* names and values of the body, up to the first NULL name */
+    bool has_learner_field;
+    bool adds_member;
+};
+
+static void body_write(const struct args *args, const struct change *change, struct rk_buf *body)
 {
-    rk_json_name(json, name);
-    rk_json_text(json, text);
+    struct rk_json json;
+
+    rk_json_init(&json, body, false);
+    rk_json_object_begin(&json);
+    for (size_t i = 0; change->fields[i][0] != NULL; i++) {
+        rk_json_member_text(&json, change->fields[i][0], change->fields[i][1]);
+    }
+    if (change->has_learner_field) {
+        rk_json_member_bool(&json, "learner", args_has(args, ARGS_LEARNER));
+    }
+    rk_json_object_end(&json);
 }
 
-static enum cli_exit body_check(const struct cli *cli, const char *what, const struct rk_buf *body)
+static enum cli_exit change_run(struct call call, const struct args *args,
+                                const struct change *change)
 {
-    if (rk_buf_status(body) == RK_OK) {
-        return CLI_DONE;
+    enum cli_exit result = CLI_USAGE;
+    bool has_empty = false;
+    struct rk_buf body;
+
+    for (uint32_t i = 2; i < args->words_count; i++) {
+        has_empty = has_empty || args->words[i][0] == '\0';
     }
-    fprintf(cli->err, "raftkv: %s: a name or address is too long\n", what);
-    return CLI_USAGE;
+    rk_buf_init(&body, BODY_SIZE_MAX);
+    if (change->fields[0][0] != NULL) {
+        body_write(args, change, &body);
+    }
+    call.request.body = rk_buf_bytes(&body);
+    if (has_empty || rk_buf_status(&body) != RK_OK) {
+        fprintf(call.cli->err, "raftkv: %s: a name or address is %s\n", call.what,
+                has_empty ? "empty" : "too long");
+        call_done(&call);
+    } else {
+        result = change->adds_member ? newcomer_run(call, args) : call_run(call, NULL);
+    }
+    rk_buf_done(&body);
+    return result;
 }
 
 enum cli_exit cmd_member_add(struct cli *cli, const struct args *args)
 {
-    static const char what[] = "member add";
-    const bool is_learner = args_has(args, ARGS_LEARNER);
-    enum cli_exit result = operands_check(cli, args, what);
-    struct rk_buf body;
-    struct rk_json json;
+    const struct change change = {
+        .fields = {{"name", args->words[2]}, {"peer_address", args->words[3]}},
+        .has_learner_field = true,
+        .adds_member = true};
 
-    rk_buf_init(&body, BODY_SIZE_MAX);
-    rk_json_init(&json, &body, false);
-    rk_json_object_begin(&json);
-    put_text(&json, "name", operand(args, 0));
-    put_text(&json, "peer_address", operand(args, 1));
-    rk_json_name(&json, "learner");
-    rk_json_bool(&json, is_learner);
-    rk_json_object_end(&json);
-    result = result == CLI_DONE ? body_check(cli, what, &body) : result;
-    if (result == CLI_DONE) {
-        const struct change change = {.what = what,
-                                      .method = "POST",
-                                      .path = "/v1/cluster/members",
-                                      .body = rk_buf_bytes(&body)};
-        result = newcomer_run(cli, args, &change, !is_learner);
-    }
-    rk_buf_done(&body);
-    return result;
+    return change_run(call_begin(cli, "POST", "/v1/cluster/members", NULL), args, &change);
 }
 
 enum cli_exit cmd_member_replace(struct cli *cli, const struct args *args)
 {
-    static const char what[] = "member replace";
-    enum cli_exit result = operands_check(cli, args, what);
-    struct rk_buf body;
-    struct rk_json json;
+    const struct change change = {.fields = {{"old", args->words[2]},
+                                             {"name", args->words[3]},
+                                             {"peer_address", args->words[4]}},
+                                  .adds_member = true};
 
-    rk_buf_init(&body, BODY_SIZE_MAX);
-    rk_json_init(&json, &body, false);
-    rk_json_object_begin(&json);
-    put_text(&json, "old", operand(args, 0));
-    put_text(&json, "name", operand(args, 1));
-    put_text(&json, "peer_address", operand(args, 2));
-    rk_json_object_end(&json);
-    result = result == CLI_DONE ? body_check(cli, what, &body) : result;
-    if (result == CLI_DONE) {
-        const struct change change = {.what = what,
-                                      .method = "POST",
-                                      .path = "/v1/cluster/members/replace",
-                                      .body = rk_buf_bytes(&body)};
-        result = newcomer_run(cli, args, &change, true);
-    }
-    rk_buf_done(&body);
-    return result;
+    return change_run(call_begin(cli, "POST", "/v1/cluster/members/replace", NULL), args, &change);
 }
 
 enum cli_exit cmd_member_promote(struct cli *cli, const struct args *args)
 {
-    static const char body[] = "{\"role\":\"voter\"}";
-    const struct change change = {.what = "member promote",
-                                  .method = "PATCH",
-                                  .path = "/v1/cluster/members/",
-                                  .member = operand(args, 0),
-                                  .body = {.data = (const uint8_t *)body, .size = sizeof(body) - 1},
-                                  .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    const enum cli_exit result = operands_check(cli, args, change.what);
+    const struct change change = {.fields = {{"role", "voter"}}};
 
-    return result == CLI_DONE ? change_run(cli, args, &change) : result;
+    return change_run(call_begin(cli, "PATCH", "/v1/cluster/members/", args->words[2]), args,
+                      &change);
 }
 
-/* The member comes up at another address, with its data directory. */
 enum cli_exit cmd_member_update(struct cli *cli, const struct args *args)
 {
-    struct change change = {.what = "member update",
-                            .method = "PATCH",
-                            .path = "/v1/cluster/members/",
-                            .member = operand(args, 0),
-                            .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    enum cli_exit result = operands_check(cli, args, change.what);
-    struct rk_buf body;
-    struct rk_json json;
+    const struct change change = {.fields = {{"peer_address", args->words[3]}}};
 
-    rk_buf_init(&body, BODY_SIZE_MAX);
-    rk_json_init(&json, &body, false);
-    rk_json_object_begin(&json);
-    put_text(&json, "peer_address", operand(args, 1));
-    rk_json_object_end(&json);
-    result = result == CLI_DONE ? body_check(cli, change.what, &body) : result;
-    change.body = rk_buf_bytes(&body);
-    result = result == CLI_DONE ? change_run(cli, args, &change) : result;
-    rk_buf_done(&body);
-    return result;
+    return change_run(call_begin(cli, "PATCH", "/v1/cluster/members/", args->words[2]), args,
+                      &change);
 }
 
 enum cli_exit cmd_member_repair(struct cli *cli, const struct args *args)
 {
-    struct change change = {.what = "member repair",
-                            .method = "POST",
-                            .path = "/v1/cluster/members/repair",
-                            .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    enum cli_exit result = operands_check(cli, args, change.what);
-    struct rk_buf body;
-    struct rk_json json;
+    const struct change change = {.fields = {{"name", args->words[2]}}};
 
-    rk_buf_init(&body, BODY_SIZE_MAX);
-    rk_json_init(&json, &body, false);
-    rk_json_object_begin(&json);
-    put_text(&json, "name", operand(args, 0));
-    rk_json_object_end(&json);
-    result = result == CLI_DONE ? body_check(cli, change.what, &body) : result;
-    change.body = rk_buf_bytes(&body);
-    result = result == CLI_DONE ? change_run(cli, args, &change) : result;
-    rk_buf_done(&body);
-    return result;
+    return change_run(call_begin(cli, "POST", "/v1/cluster/members/repair", NULL), args, &change);
 }
 
 enum cli_exit cmd_member_remove(struct cli *cli, const struct args *args)
 {
-    const struct change change = {.what = "member remove",
-                                  .method = "DELETE",
-                                  .path = "/v1/cluster/members/",
-                                  .member = operand(args, 0),
-                                  .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    const enum cli_exit result = operands_check(cli, args, change.what);
+    const struct change change = {.adds_member = false};
 
-    return result == CLI_DONE ? change_run(cli, args, &change) : result;
+    return change_run(call_begin(cli, "DELETE", "/v1/cluster/members/", args->words[2]), args,
+                      &change);
 }

@@ -1,28 +1,19 @@
-/* raftkv reload. Each node has files of its own, so every one that --addr names is asked, not the first that
- * answers. */
-#include "cli/cli.h"
-
-enum { STATUS_OK = 200 };
+/* raftkv reload. Each node has its own files, so the request goes to every node in --addr. */
+#include "cli/call.h"
 
 static bool reload(const struct cli *cli, const struct args *args, const char *node)
 {
-    char url[NODES_URL_SIZE + 32];
-    struct client_response response;
+    struct call call = call_begin(cli, "PUT", node, "/v1/agent/reload");
+    const bool is_done = call_send(&call);
 
-    (void)snprintf(url, sizeof(url), "%s/v1/agent/reload", node);
-    client_response_init(&response);
-    client_call(
-        &(struct client_request){.method = "PUT", .url = url, .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-        &response);
-    response.node = node;
-    response.outcome = CLIENT_OUTCOME_NONE; /* it may always be repeated */
-    const bool is_done = response.status == STATUS_OK;
+    call.response.node = node;
+    call.response.outcome = CLIENT_OUTCOME_NONE; /* a reload is always safe to repeat */
     if (!is_done) {
-        (void)cli_refused(cli, "reload", &response);
+        (void)call_refused(&call);
     } else if (!args->json) {
         fprintf(cli->out, "%s: reloaded\n", node);
     }
-    client_response_done(&response);
+    call_done(&call);
     return is_done;
 }
 

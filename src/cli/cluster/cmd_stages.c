@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "cli/change.h"
+#include "cli/call.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
@@ -71,16 +71,14 @@ static void busy_append(struct rk_buf *buf, const json_t *span)
     rk_buf_append_text(buf, "\n\n");
 }
 
-static enum cli_exit stages_print(const struct cli *cli, const struct client_response *response)
+static enum cli_exit stages_print(const struct cli *cli, const json_t *stages)
 {
-    json_t *stages = reply_parse(response);
     const json_t *recent = json_object_get(stages, "recent");
     char name[RK_NODE_NAME_SIZE_MAX + 1];
     char role[32];
     struct rk_buf buf;
 
     if (!json_is_object(recent)) {
-        json_decref(stages);
         fputs("raftkv: stages: the response contains no stage timings\n", cli->err);
         return CLI_REFUSED;
     }
@@ -95,25 +93,11 @@ static enum cli_exit stages_print(const struct cli *cli, const struct client_res
     measures_append(&buf, recent, "sizes", "SIZES");
     output_bytes(cli->out, rk_buf_bytes(&buf));
     rk_buf_done(&buf);
-    json_decref(stages);
     return CLI_DONE;
 }
 
 enum cli_exit cmd_stages(struct cli *cli, const struct args *args)
 {
-    const struct change change = {.what = "stages",
-                                  .method = "GET",
-                                  .path = "/v1/status/stages",
-                                  .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    struct client_response response;
-
-    client_response_init(&response);
-    enum cli_exit result = change_ask(cli, &change, &response);
-    if (result == CLI_DONE && args->json) {
-        change_print(cli, &response);
-    } else if (result == CLI_DONE) {
-        result = stages_print(cli, &response);
-    }
-    client_response_done(&response);
-    return result;
+    (void)args;
+    return call_run(call_begin(cli, "GET", "/v1/status/stages", NULL), stages_print);
 }

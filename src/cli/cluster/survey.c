@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/call.h"
 #include "cli/reply.h"
 
 enum { STATUS_FORBIDDEN = 403 };
@@ -287,17 +288,12 @@ bool survey_begin_from(const struct cli *cli, const struct client_response *memb
 
 enum cli_exit survey_begin(const struct cli *cli, const char *what, struct survey *ret)
 {
-    struct client_response response;
+    struct call call = call_begin(cli, "GET", "/v1/cluster/members", NULL);
 
-    client_response_init(&response);
-    client_call(&(struct client_request){.method = "GET",
-                                         .url = "/v1/cluster/members",
-                                         .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                &response);
-    const enum cli_exit result =
-        survey_begin_from(cli, &response, ret) ? CLI_DONE : cli_refused(cli, what, &response);
-    client_response_done(&response);
-    return result;
+    call.what = what;
+    (void)call_send(&call);
+    return call_end(&call,
+                    survey_begin_from(cli, &call.response, ret) ? CLI_DONE : call_refused(&call));
 }
 
 bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPTS_MAX],
@@ -305,18 +301,15 @@ bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPT
 {
     static struct survey next;
     char url[SURVEY_URL_SIZE];
-    const struct client_request request = {.method = "GET",
-                                           .url = url,
-                                           .timeout_ms = CLIENT_STATUS_TIMEOUT_MS,
-                                           .interrupts = {interrupts[0], interrupts[1]}};
-    struct client_response response;
 
     next = *survey;
     survey_url(survey, "/v1/cluster/members", url);
-    client_response_init(&response);
-    client_call(&request, &response);
-    (void)rows_take(cli, &response, &next);
-    client_response_done(&response);
+    struct call call = call_begin(cli, "GET", url, NULL);
+    call.request.timeout_ms = CLIENT_STATUS_TIMEOUT_MS;
+    memcpy(call.request.interrupts, interrupts, sizeof(call.request.interrupts));
+    (void)call_send(&call);
+    (void)rows_take(cli, &call.response, &next);
+    call_done(&call);
     nodes_ask(&cli->nodes, &next, interrupts);
     if (!client_rest(interrupts, 0)) {
         return false;

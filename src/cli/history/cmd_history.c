@@ -4,35 +4,22 @@
 
 #include "base/text/json_write.h"
 #include "base/text/typed.h"
-#include "cli/change.h"
+#include "cli/call.h"
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum { STATUS_OK = 200, BODY_SIZE_MAX = 4 << 20 };
-
-/* Sends `body` with PUT, or a GET if it is NULL. */
-static enum cli_exit config_call(const struct cli *cli, const char *what,
-                                 const struct rk_bytes *body, struct client_response *response)
-{
-    const struct client_request request = {.method = body != NULL ? "PUT" : "GET",
-                                           .url = "/v1/history/config",
-                                           .body = body != NULL ? *body : output_text(NULL),
-                                           .timeout_ms = CLIENT_CALL_TIMEOUT_MS,
-                                           .is_repeatable = true};
-
-    client_call(&request, response);
-    return response->status == STATUS_OK ? CLI_DONE : history_support_refused(cli, what, response);
-}
+enum { BODY_SIZE_MAX = 4 << 20 };
 
 static const char *switch_text(const json_t *config, const char *name)
 {
     return json_is_true(json_object_get(config, name)) ? "on" : "off";
 }
 
-static void config_print(FILE *out, const json_t *config)
+static enum cli_exit config_print(const struct cli *cli, const json_t *config)
 {
+    FILE *out = cli->out;
     const json_t *excluded = json_object_get(config, "Exclude");
     const uint64_t max_versions = reply_take_number(config, "MaxVersions");
     const uint64_t max_size = reply_take_number(config, "MaxSize");
@@ -60,57 +47,40 @@ static void config_print(FILE *out, const json_t *config)
         output_escaped(out, output_text(json_string_value(json_array_get(excluded, i))));
         fputc('\n', out);
     }
-}
-
-static json_t *config_read(const struct cli *cli, const char *what,
-                           struct client_response *response)
-{
-    if (config_call(cli, what, NULL, response) != CLI_DONE) {
-        return NULL;
-    }
-    json_t *config = reply_parse(response);
-    if (!json_is_boolean(json_object_get(config, "Enabled"))) {
-        fprintf(cli->err, "raftkv: %s: the response is not a history configuration\n", what);
-        json_decref(config);
-        return NULL;
-    }
-    return config;
+    return CLI_DONE;
 }
 
 enum cli_exit cmd_history_status(struct cli *cli, const struct args *args)
 {
-    struct client_response response;
+    struct call call = call_begin(cli, "GET", "/v1/history/config", NULL);
 
-    client_response_init(&response);
-    json_t *config = config_read(cli, "history status", &response);
-    const enum cli_exit result = config != NULL ? CLI_DONE : CLI_REFUSED;
-    if (config != NULL && args->json) {
-        change_print(cli, &response);
-    } else if (config != NULL) {
-        config_print(cli->out, config);
+    (void)args;
+    if (!call_send(&call)) {
+        return call_end(&call, history_support_refused(cli, call.what, &call.response));
     }
-    json_decref(config);
-    client_response_done(&response);
-    return result;
+    const json_t *enabled = json_object_get(call_json(&call), "Enabled");
+    if (!json_is_boolean(enabled)) {
+        fprintf(cli->err, "raftkv: %s: the response is not a history configuration\n", call.what);
+        return call_end(&call, CLI_REFUSED);
+    }
+    return call_end(&call, call_print(&call, config_print));
 }
 
-static enum cli_exit config_write(const struct cli *cli, const struct args *args, const char *what,
-                                  struct rk_bytes body)
+static enum cli_exit config_write(const struct cli *cli, struct rk_bytes body)
 {
-    struct client_response response;
+    struct call call = call_begin(cli, "PUT", "/v1/history/config", NULL);
 
-    client_response_init(&response);
-    const enum cli_exit result = config_call(cli, what, &body, &response);
-    if (result == CLI_DONE && args->json) {
-        change_print(cli, &response);
-    }
-    client_response_done(&response);
-    return result;
+    call.request.body = body;
+    call.request.is_repeatable = true;
+    return call_end(&call, call_send(&call)
+                               ? call_print(&call, NULL)
+                               : history_support_refused(cli, call.what, &call.response));
 }
 
 enum cli_exit cmd_history_enable(struct cli *cli, const struct args *args)
 {
-    return config_write(cli, args, "history enable", output_text("{\"Enabled\":true}"));
+    (void)args;
+    return config_write(cli, output_text("{\"Enabled\":true}"));
 }
 
 enum cli_exit cmd_history_disable(struct cli *cli, const struct args *args)
@@ -119,7 +89,7 @@ enum cli_exit cmd_history_disable(struct cli *cli, const struct args *args)
                      "Stop recording, and permanently erase the history of all keys?")) {
         return CLI_REFUSED;
     }
-    return config_write(cli, args, "history disable", output_text("{\"Enabled\":false}"));
+    return config_write(cli, output_text("{\"Enabled\":false}"));
 }
 
 static void settings_write(const struct args *args, struct rk_buf *body)
@@ -172,7 +142,7 @@ enum cli_exit cmd_history_configure(struct cli *cli, const struct args *args)
     rk_buf_init(&body, BODY_SIZE_MAX);
     settings_write(args, &body);
     if (rk_buf_status(&body) == RK_OK) {
-        result = config_write(cli, args, "history configure", rk_buf_bytes(&body));
+        result = config_write(cli, rk_buf_bytes(&body));
     } else {
         fputs("raftkv: history configure: the prefixes are too long\n", cli->err);
     }

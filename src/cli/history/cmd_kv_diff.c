@@ -35,7 +35,7 @@ static void erased_take(struct comparison *comparison, const json_t *change)
 {
     const char *key = json_string_value(json_object_get(change, "Key"));
     json_t *kind = json_object_get(change, "Erased");
-    FILE *err = comparison->call.cli->err;
+    FILE *err = comparison->call.http.cli->err;
 
     if (key != NULL && kind != NULL && json_object_get(comparison->erased, key) == NULL) {
         (void)json_object_set(comparison->erased, key, kind);
@@ -52,17 +52,17 @@ static bool erased_read(struct comparison *comparison, const struct point *point
 
     do {
         history_call_url(call, REVERT_PATH);
-        history_call_parameter(call, "to", point->text);
-        history_call_continue(call);
+        url_parameter(&call->http.url, "to", point->text);
+        call_continue(&call->http);
         if (!history_call_send(call, "GET")) {
             return false;
         }
-        const json_t *changes = json_object_get(call->body, "Changes");
+        const json_t *changes = json_object_get(call->http.json, "Changes");
         for (size_t i = 0; i < json_array_size(changes); i++) {
             erased_take(comparison, json_array_get(changes, i));
         }
-        history_call_take_continuation(call);
-    } while (call->cursor.size > 0);
+        call_cursor_take(&call->http);
+    } while (call->http.cursor.size > 0);
     return true;
 }
 
@@ -70,10 +70,10 @@ static bool side_request(struct history_call *call, const struct point *point, b
 {
     history_call_url(call, "/v1/kv/");
     if (point != NULL) {
-        history_call_parameter(call, "at", point->text);
+        url_parameter(&call->http.url, "at", point->text);
     }
     if (skips_erased) {
-        history_call_parameter(call, "skip-erased", "");
+        url_parameter(&call->http.url, "skip-erased", "");
     }
     return history_call_send(call, "GET") || history_call_is_empty(call);
 }
@@ -84,22 +84,26 @@ static bool side_read(struct comparison *comparison, const struct point *point, 
     struct history_call *call = &comparison->call;
     bool is_read = side_request(call, point, false);
 
-    if (!is_read && call->response.status == STATUS_GONE && call->is_recursive && point != NULL) {
+    if (!is_read && call->http.response.status == STATUS_GONE && call->is_recursive &&
+        point != NULL) {
         is_read = erased_read(comparison, point) && side_request(call, point, true);
     }
     if (!is_read) {
         (void)history_call_refused(call);
         return false;
     }
-    if (point != NULL && !history_support_honors_at(call->cli, call->what, &call->response)) {
+    if (point != NULL &&
+        !history_support_honors_at(call->http.cli, call->http.what, &call->http.response)) {
         return false;
     }
-    if (!history_call_is_empty(call) && (!json_is_array(call->body) || call->response.has_more)) {
-        fputs("raftkv: kv diff: the response is not a complete list of entries\n", call->cli->err);
+    if (!history_call_is_empty(call) &&
+        (!json_is_array(call->http.json) || call->http.response.has_more)) {
+        fputs("raftkv: kv diff: the response is not a complete list of entries\n",
+              call->http.cli->err);
         return false;
     }
-    *ret = (struct side){.entries = json_incref(call->body),
-                         .index = call->response.at_index,
+    *ret = (struct side){.entries = json_incref(call->http.json),
+                         .index = call->http.response.at_index,
                          .is_current = point == NULL};
     return true;
 }
@@ -116,12 +120,12 @@ static bool changed_keys_read(struct comparison *comparison)
         if (!history_call_versions(call, &since, PAGE_SIZE_MAX)) {
             return false;
         }
-        for (size_t i = 0; i < json_array_size(call->body); i++) {
+        for (size_t i = 0; i < json_array_size(call->http.json); i++) {
             const char *key =
-                json_string_value(json_object_get(json_array_get(call->body, i), "Key"));
+                json_string_value(json_object_get(json_array_get(call->http.json, i), "Key"));
             (void)json_object_set_new(comparison->changed_keys, key, json_true());
         }
-    } while (call->cursor.size > 0);
+    } while (call->http.cursor.size > 0);
     return true;
 }
 
@@ -130,13 +134,13 @@ static bool last_change_find(struct history_call *call, struct point *ret)
     if (!history_call_versions(call, NULL, 1)) {
         return false;
     }
-    const json_t *version = json_array_get(call->body, 0);
+    const json_t *version = json_array_get(call->http.json, 0);
     const uint64_t index = reply_take_number(version, "Index");
     const bool has_time = json_is_string(json_object_get(version, "Time"));
     if (index == 0 && has_time) {
         fputs("raftkv: kv diff: the last change comes from a restored backup and cannot be "
               "compared; `raftkv kv log --json` prints its versions\n",
-              call->cli->err);
+              call->http.cli->err);
         return false;
     }
     if (!has_time) {
@@ -193,7 +197,7 @@ static bool member_differs(const json_t *before, const json_t *after, const char
 static void unified_print(const struct comparison *comparison, const json_t *before,
                           const json_t *after)
 {
-    FILE *out = comparison->call.cli->out;
+    FILE *out = comparison->call.http.cli->out;
     struct rk_buf labels[2];
     struct rk_buf values[2];
 
@@ -241,8 +245,8 @@ static void json_print(const struct comparison *comparison, const json_t *before
     json_value_write(&json, "Before", before);
     json_value_write(&json, "After", after);
     rk_json_object_end(&json);
-    fputc(comparison->count == 0 ? '[' : ',', comparison->call.cli->out);
-    output_bytes(comparison->call.cli->out, rk_buf_bytes(&text));
+    fputc(comparison->count == 0 ? '[' : ',', comparison->call.http.cli->out);
+    output_bytes(comparison->call.http.cli->out, rk_buf_bytes(&text));
     rk_buf_done(&key);
     rk_buf_done(&text);
 }
@@ -319,7 +323,7 @@ static void sides_compare(struct comparison *comparison)
         history_call_miss_report(&comparison->call, "at both points, there is no value");
     }
     if (comparison->as_json) {
-        fputs(comparison->count == 0 ? "[]\n" : "]\n", comparison->call.cli->out);
+        fputs(comparison->count == 0 ? "[]\n" : "]\n", comparison->call.http.cli->out);
     }
 }
 
@@ -338,7 +342,7 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
         fputs("raftkv: kv diff: --to with a time or an age requires --from\n", cli->err);
         return CLI_USAGE;
     }
-    if (!history_call_init(call, cli, args, "kv diff")) {
+    if (!history_call_init(call, cli, args)) {
         return CLI_USAGE;
     }
     comparison.erased = json_object();
@@ -346,7 +350,7 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
         sides_read(&comparison, args_has(args, ARGS_FROM, ARGS_SINCE) ? &from : NULL,
                    args_has(args, ARGS_TO) ? &args->to : NULL);
     if (is_read) {
-        cli_omission_tell(cli, call->what, &call->response);
+        cli_omission_tell(cli, call->http.what, &call->http.response);
     }
     const bool is_complete = is_read && (!call->is_recursive || changed_keys_read(&comparison));
     if (is_complete) {
@@ -356,6 +360,6 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
     json_decref(comparison.after.entries);
     json_decref(comparison.changed_keys);
     json_decref(comparison.erased);
-    history_call_done(call);
+    call_done(&call->http);
     return is_complete ? CLI_DONE : CLI_REFUSED;
 }

@@ -1,7 +1,7 @@
 /* raftkv kv forget: erases the history of a key or folder. */
 #include <string.h>
 
-#include "cli/change.h"
+#include "cli/call.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
 #include "cli/kv/key_record.h"
@@ -13,15 +13,15 @@ enum { STATUS_FORBIDDEN = 403 };
 static bool listing_has_entry(struct history_call *call, const char *listing, bool *ret)
 {
     history_call_url(call, "/v1/kv/");
-    history_call_parameter(call, listing, "");
-    history_call_number(call, "limit", 1);
+    url_parameter(&call->http.url, listing, "");
+    url_number(&call->http.url, "limit", 1);
     if (!history_call_send(call, "GET") && !history_call_is_empty(call) &&
-        call->response.status != STATUS_FORBIDDEN &&
-        call->response.readable.extent != CLIENT_READS_NONE) {
+        call->http.response.status != STATUS_FORBIDDEN &&
+        call->http.response.readable.extent != CLIENT_READS_NONE) {
         (void)history_call_refused(call);
         return false;
     }
-    *ret = json_array_size(call->body) > 0;
+    *ret = json_array_size(call->http.json) > 0;
     return true;
 }
 
@@ -55,15 +55,15 @@ static bool scope_check(struct history_call *call)
     bool other_exists = false;
 
     if (is_folder_name) {
-        fprintf(call->cli->err, "raftkv: %s: ", call->what);
-        output_escaped(call->cli->err, output_text(call->key));
-        fputs(" is a folder; add --recurse\n", call->cli->err);
+        fprintf(call->http.cli->err, "raftkv: %s: ", call->http.what);
+        output_escaped(call->http.cli->err, output_text(call->key));
+        fputs(" is a folder; add --recurse\n", call->http.cli->err);
         return false;
     }
     if (!history_call_versions(call, NULL, 1)) {
         return false;
     }
-    if (json_array_size(call->body) > 0) {
+    if (json_array_size(call->http.json) > 0) {
         return true;
     }
     if (!other_scope_exists(call, &other_exists)) {
@@ -80,7 +80,7 @@ static enum cli_exit forget_run(struct history_call *call, const struct args *ar
                                 : "Permanently erase the history of every key in this folder?";
 
     if (!scope_check(call) ||
-        !confirm_ask(call->cli, args, call->what,
+        !confirm_ask(call->http.cli, args, call->http.what,
                      call->is_recursive ? of_folder
                                         : "Permanently erase the history of this key?")) {
         return CLI_REFUSED;
@@ -89,20 +89,17 @@ static enum cli_exit forget_run(struct history_call *call, const struct args *ar
     if (!history_call_send(call, "DELETE")) {
         return history_call_refused(call);
     }
-    if (args->json) {
-        change_print(call->cli, &call->response);
-    }
-    return CLI_DONE;
+    return call_print(&call->http, NULL);
 }
 
 enum cli_exit cmd_kv_forget(struct cli *cli, const struct args *args)
 {
     struct history_call call;
 
-    if (!history_call_init(&call, cli, args, "kv forget")) {
+    if (!history_call_init(&call, cli, args)) {
         return CLI_USAGE;
     }
     const enum cli_exit result = forget_run(&call, args);
-    history_call_done(&call);
+    call_done(&call.http);
     return result;
 }

@@ -118,11 +118,11 @@ static void table_print(const struct history_call *call, bool is_first)
         fprintf(table, "INDEX\tTIME\tCAUSE\t%sVALUE\tAUTHOR\tMESSAGE\n",
                 call->is_recursive ? "KEY\t" : "");
     }
-    for (size_t i = 0; i < json_array_size(call->body); i++) {
-        row_print(table, json_array_get(call->body, i), call->is_recursive);
+    for (size_t i = 0; i < json_array_size(call->http.json); i++) {
+        row_print(table, json_array_get(call->http.json, i), call->is_recursive);
     }
     (void)fclose(table);
-    output_tabbed(call->cli->out,
+    output_tabbed(call->http.cli->out,
                   (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)size});
     free(text);
 }
@@ -130,27 +130,28 @@ static void table_print(const struct history_call *call, bool is_first)
 /* Copies the elements of the page as the node wrote them, which keeps 64-bit flags exact. */
 static void elements_print(const struct history_call *call, bool is_first)
 {
-    const struct rk_bytes array = input_trim(rk_buf_bytes(&call->response.body));
+    const struct rk_bytes array = input_trim(rk_buf_bytes(&call->http.response.body));
 
-    fputc(is_first ? '[' : ',', call->cli->out);
-    output_bytes(call->cli->out, (struct rk_bytes){.data = array.data + 1, .size = array.size - 2});
+    fputc(is_first ? '[' : ',', call->http.cli->out);
+    output_bytes(call->http.cli->out,
+                 (struct rk_bytes){.data = array.data + 1, .size = array.size - 2});
 }
 
 static enum cli_exit log_finish(const struct history_call *call, const struct args *args,
                                 uint64_t count)
 {
-    FILE *err = call->cli->err;
+    FILE *err = call->http.cli->err;
 
-    cli_omission_tell(call->cli, call->what, &call->response);
+    cli_omission_tell(call->http.cli, call->http.what, &call->http.response);
     if (count == 0 && !call->is_recursive && !args_has(args, ARGS_SINCE)) {
         history_call_miss_report(call, "no history");
         return CLI_REFUSED;
     }
     if (args->json) {
-        fputs(count == 0 ? "[]\n" : "]\n", call->cli->out);
+        fputs(count == 0 ? "[]\n" : "]\n", call->http.cli->out);
     }
-    if (call->cursor.size > 0) {
-        (void)fflush(call->cli->out);
+    if (call->http.cursor.size > 0) {
+        (void)fflush(call->http.cli->out);
         fputs("raftkv: kv log: older versions follow; raise --limit, or use --limit 0 for all\n",
               err);
     }
@@ -168,11 +169,11 @@ static enum cli_exit log_print(struct history_call *call, const struct args *arg
         if (!history_call_versions(call, since, rk_min_u64(limit - count, PAGE_SIZE_MAX))) {
             return CLI_REFUSED;
         }
-        if (json_array_size(call->body) > 0) {
+        if (json_array_size(call->http.json) > 0) {
             (args->json ? elements_print : table_print)(call, count == 0);
         }
-        count += json_array_size(call->body);
-    } while (call->cursor.size > 0 && count < limit && ferror(call->cli->out) == 0);
+        count += json_array_size(call->http.json);
+    } while (call->http.cursor.size > 0 && count < limit && ferror(call->http.cli->out) == 0);
     return log_finish(call, args, count);
 }
 
@@ -180,10 +181,10 @@ enum cli_exit cmd_kv_log(struct cli *cli, const struct args *args)
 {
     struct history_call call;
 
-    if (!history_call_init(&call, cli, args, "kv log")) {
+    if (!history_call_init(&call, cli, args)) {
         return CLI_USAGE;
     }
     const enum cli_exit result = log_print(&call, args);
-    history_call_done(&call);
+    call_done(&call.http);
     return result;
 }

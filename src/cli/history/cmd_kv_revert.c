@@ -31,10 +31,10 @@ static bool allows_batches(const struct revert *revert)
     return args_has(revert->args, ARGS_BATCHES) && revert->call.is_recursive;
 }
 
-static void url_begin(struct revert *revert)
+static void revert_url_begin(struct revert *revert)
 {
     history_call_url(&revert->call, REVERT_PATH);
-    history_call_parameter(&revert->call, "to", revert->progress.to.text);
+    url_parameter(&revert->call.http.url, "to", revert->progress.to.text);
 }
 
 static bool is_erased(const json_t *change)
@@ -56,7 +56,7 @@ static enum action action_of(const json_t *change)
 
 static bool page_take(struct revert *revert)
 {
-    const json_t *changes = json_object_get(revert->call.body, "Changes");
+    const json_t *changes = json_object_get(revert->call.http.json, "Changes");
 
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const enum action action = action_of(json_array_get(changes, i));
@@ -68,7 +68,7 @@ static bool page_take(struct revert *revert)
         revert->erased_count += is_erased(json_array_get(changes, i));
         (void)json_array_append(revert->changes, json_array_get(changes, i));
     }
-    return json_is_array(changes) && json_is_number(json_object_get(revert->call.body, "To"));
+    return json_is_array(changes) && json_is_number(json_object_get(revert->call.http.json, "To"));
 }
 
 /* The guard of the first page covers all batches, so no batch can overwrite a write that the plan did not show. */
@@ -76,29 +76,29 @@ static bool plan_read(struct revert *revert)
 {
     struct history_call *call = &revert->call;
 
-    for (bool is_first = true; is_first || call->cursor.size > 0; is_first = false) {
-        url_begin(revert);
-        history_call_continue(call);
+    for (bool is_first = true; is_first || call->http.cursor.size > 0; is_first = false) {
+        revert_url_begin(revert);
+        call_continue(&call->http);
         if (!history_call_send(call, "GET")) {
             (void)history_call_refused(call);
             return false;
         }
         if (!page_take(revert)) {
-            fputs("raftkv: kv revert: the response is not a plan\n", call->cli->err);
+            fputs("raftkv: kv revert: the response is not a plan\n", call->http.cli->err);
             return false;
         }
-        history_call_take_continuation(call);
-        revert->has_pages = revert->has_pages || call->cursor.size > 0;
+        call_cursor_take(&call->http);
+        revert->has_pages = revert->has_pages || call->http.cursor.size > 0;
         if (revert->has_pages && !allows_batches(revert)) {
             fputs("raftkv: kv revert: too large for one atomic revert, which can examine 65,536 "
                   "keys with 8 MiB of old and current values and change 16,384; pass --batches to "
                   "revert in several steps\n",
-                  call->cli->err);
+                  call->http.cli->err);
             return false;
         }
         if (is_first) {
-            revert->progress.to = point_of_index(reply_take_number(call->body, "To"));
-            revert->progress.guard = reply_take_number(call->body, "Index");
+            revert->progress.to = point_of_index(reply_take_number(call->http.json, "To"));
+            revert->progress.guard = reply_take_number(call->http.json, "Index");
         }
     }
     return true;
@@ -152,25 +152,25 @@ static bool folder_has_keys(struct history_call *call, size_t size_min, bool *re
     enum { VERSIONS_COUNT = 16 };
 
     history_call_url(call, "/v1/kv/");
-    history_call_parameter(call, "keys", "");
-    history_call_number(call, "limit", 2);
+    url_parameter(&call->http.url, "keys", "");
+    url_number(&call->http.url, "limit", 2);
     if (!history_call_send(call, "GET") && !history_call_is_empty(call)) {
         (void)history_call_refused(call);
         return false;
     }
     *ret = false;
-    for (size_t i = 0; i < json_array_size(call->body); i++) {
-        *ret = *ret || json_string_length(json_array_get(call->body, i)) > size_min;
+    for (size_t i = 0; i < json_array_size(call->http.json); i++) {
+        *ret = *ret || json_string_length(json_array_get(call->http.json, i)) > size_min;
     }
-    rk_buf_reset(&call->cursor);
+    rk_buf_reset(&call->http.cursor);
     if (!*ret && !history_call_versions(call, NULL, VERSIONS_COUNT)) {
         return false;
     }
-    for (size_t i = 0; i < json_array_size(call->body); i++) {
-        *ret = *ret ||
-               json_string_length(json_object_get(json_array_get(call->body, i), "Key")) > size_min;
+    for (size_t i = 0; i < json_array_size(call->http.json); i++) {
+        *ret = *ret || json_string_length(
+                           json_object_get(json_array_get(call->http.json, i), "Key")) > size_min;
     }
-    rk_buf_reset(&call->cursor);
+    rk_buf_reset(&call->http.cursor);
     return true;
 }
 
@@ -187,9 +187,9 @@ static bool names_no_folder(struct history_call *call)
     const bool is_read = folder_has_keys(call, size, &has_keys);
     call->is_recursive = false;
     if (has_keys) {
-        fputs("raftkv: kv revert: ", call->cli->err);
-        output_escaped(call->cli->err, output_text(call->key));
-        fputs(" is a folder; add --recurse\n", call->cli->err);
+        fputs("raftkv: kv revert: ", call->http.cli->err);
+        output_escaped(call->http.cli->err, output_text(call->key));
+        fputs(" is a folder; add --recurse\n", call->http.cli->err);
     }
     return is_read && !has_keys;
 }
@@ -203,7 +203,7 @@ static bool empty_plan_is_valid(struct history_call *call)
                            : !history_call_versions(call, NULL, 1)) {
         return false;
     }
-    exists = call->is_recursive ? exists : json_array_size(call->body) > 0;
+    exists = call->is_recursive ? exists : json_array_size(call->http.json) > 0;
     if (!exists) {
         history_call_miss_report(call, "no value and no history");
     }
@@ -214,7 +214,7 @@ static bool plan_is_valid(const struct revert *revert)
 {
     struct precheck check;
 
-    precheck_begin(&check, revert->call.cli, revert->call.what);
+    precheck_begin(&check, revert->call.http.cli, revert->call.http.what);
     for (size_t i = 0; i < json_array_size(revert->changes); i++) {
         const json_t *change = json_array_get(revert->changes, i);
         const enum action action = action_of(change);
@@ -236,28 +236,28 @@ static bool plan_apply(struct revert *revert)
     if (revert->has_pages) {
         return revert_batches_apply(call, &revert->progress);
     }
-    url_begin(revert);
-    history_call_number(call, "cas", revert->progress.guard);
+    revert_url_begin(revert);
+    url_number(&call->http.url, "cas", revert->progress.guard);
     if (history_call_send(call, "PUT")) {
-        revert->progress.changed = reply_take_number(call->body, "Changed");
-        revert->progress.index = reply_take_number(call->body, "Index");
+        revert->progress.changed = reply_take_number(call->http.json, "Changed");
+        revert->progress.index = reply_take_number(call->http.json, "Index");
         return true;
     }
-    const bool is_too_large = call->response.status == STATUS_TOO_LARGE;
+    const bool is_too_large = call->http.response.status == STATUS_TOO_LARGE;
     if (is_too_large && allows_batches(revert)) {
         return revert_batches_apply(call, &revert->progress);
     }
     (void)history_call_refused(call);
     if (is_too_large && call->is_recursive) {
         fputs("raftkv: pass --batches to revert in several steps, which are not atomic together\n",
-              call->cli->err);
+              call->http.cli->err);
     }
     return false;
 }
 
 static void result_print(const struct revert *revert, bool is_applied)
 {
-    FILE *out = revert->call.cli->out;
+    FILE *out = revert->call.http.cli->out;
 
     if (revert->args->json) {
         fprintf(out, "{\"To\":%s,\"Changes\":", revert->progress.to.text);
@@ -276,7 +276,7 @@ static void result_print(const struct revert *revert, bool is_applied)
 static enum cli_exit revert_run(struct revert *revert)
 {
     const struct args *args = revert->args;
-    const struct cli *cli = revert->call.cli;
+    const struct cli *cli = revert->call.http.cli;
 
     if (!names_no_folder(&revert->call) || !plan_read(revert) ||
         (json_array_size(revert->changes) == 0 && !empty_plan_is_valid(&revert->call))) {
@@ -321,12 +321,12 @@ enum cli_exit cmd_kv_revert(struct cli *cli, const struct args *args)
     if (!args_has(args, ARGS_TO)) {
         return cli_usage(cli, args);
     }
-    if (!history_call_init(&revert.call, cli, args, "kv revert")) {
+    if (!history_call_init(&revert.call, cli, args)) {
         return CLI_USAGE;
     }
     revert.changes = json_array();
     const enum cli_exit result = revert_run(&revert);
     json_decref(revert.changes);
-    history_call_done(&revert.call);
+    call_done(&revert.call.http);
     return result;
 }

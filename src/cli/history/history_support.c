@@ -1,5 +1,7 @@
 #include "cli/history/history_support.h"
 
+#include "cli/call.h"
+
 enum { STATUS_OK = 200, STATUS_BAD_REQUEST = 400, STATUS_NOT_FOUND = 404 };
 
 static void old_node_report(const struct cli *cli, const char *what, const char *node)
@@ -12,19 +14,16 @@ static void old_node_report(const struct cli *cli, const char *what, const char 
 
 bool history_support_require(const struct cli *cli, const char *what)
 {
-    const struct client_request request = {
-        .method = "GET", .url = "/v1/history/config", .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    struct client_response response;
+    struct call call = call_begin(cli, "GET", "/v1/history/config", NULL);
 
-    client_response_init(&response);
-    client_call(&request, &response);
-    const uint32_t status = response.status; /* even a 403 shows that the route exists */
+    (void)call_send(&call);
+    const uint32_t status = call.response.status; /* even a 403 shows that the route exists */
     if (status == STATUS_NOT_FOUND) {
-        old_node_report(cli, what, response.node);
+        old_node_report(cli, what, call.response.node);
     } else if (status == 0) {
-        (void)cli_refused(cli, what, &response);
+        (void)cli_refused(cli, what, &call.response);
     }
-    client_response_done(&response);
+    call_done(&call);
     return status != STATUS_NOT_FOUND && status != 0;
 }
 

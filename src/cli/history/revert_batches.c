@@ -37,15 +37,15 @@ struct batches {
 static void page_url(const struct batches *batches)
 {
     history_call_url(batches->call, REVERT_PATH);
-    history_call_parameter(batches->call, "to", batches->progress->to.text);
-    history_call_number(batches->call, "cas", batches->progress->guard);
-    history_call_number(batches->call, "limit", batches->size);
-    history_call_continue(batches->call);
+    url_parameter(&batches->call->http.url, "to", batches->progress->to.text);
+    url_number(&batches->call->http.url, "cas", batches->progress->guard);
+    url_number(&batches->call->http.url, "limit", batches->size);
+    call_continue(&batches->call->http);
 }
 
 static void page_take(struct batches *batches)
 {
-    const json_t *changes = json_object_get(batches->call->body, "Changes");
+    const json_t *changes = json_object_get(batches->call->http.json, "Changes");
 
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const json_t *change = json_array_get(changes, i);
@@ -60,14 +60,14 @@ static void page_take(struct batches *batches)
 
 static bool has_room(const struct batches *batches)
 {
-    const json_t *room = json_object_get(batches->call->body, "Room");
+    const json_t *room = json_object_get(batches->call->http.json, "Room");
     char missing[RK_SIZE_TEXT_SIZE];
 
     if (room == NULL || json_array_size(batches->growing) == 0 ||
         batches->growth <= json_number_value(room)) {
         return true;
     }
-    fprintf(batches->call->cli->err,
+    fprintf(batches->call->http.cli->err,
             "raftkv: kv revert: the old values would exceed max-state-size by %s; delete data, or "
             "raise the limit on every voter\n",
             rk_size_text((uint64_t)(batches->growth - json_number_value(room)), missing));
@@ -82,24 +82,24 @@ static bool values_read(struct batches *batches, bool *ret_is_supported)
 
     do {
         page_url(batches);
-        history_call_parameter(call, "restores", "");
+        url_parameter(&call->http.url, "restores", "");
         if (!history_call_send(call, "GET")) {
             (void)history_call_refused(call);
             return false;
         }
-        const json_t *conflict = json_object_get(call->body, "Conflict");
+        const json_t *conflict = json_object_get(call->http.json, "Conflict");
         *ret_is_supported = conflict != NULL;
         if (conflict == NULL) {
             return true;
         }
         is_conflict = json_is_true(conflict);
         page_take(batches);
-        history_call_take_continuation(call);
-    } while (call->cursor.size > 0 && !is_conflict);
+        call_cursor_take(&call->http);
+    } while (call->http.cursor.size > 0 && !is_conflict);
     if (is_conflict || json_array_size(batches->shrinking) + json_array_size(batches->growing) !=
                            batches->progress->planned) {
         fputs("raftkv: kv revert: a key was written or erased after the revert was planned\n",
-              call->cli->err);
+              call->http.cli->err);
         return false;
     }
     return has_room(batches);
@@ -116,7 +116,7 @@ static bool is_stopped(struct batches *batches)
         if (++batches->signals_count == 1) {
             fputs(
                 "raftkv: kv revert: finishing the revert; interrupt again to leave it incomplete\n",
-                batches->call->cli->err);
+                batches->call->http.cli->err);
         }
     }
     return batches->signals_count > 1;
@@ -145,13 +145,14 @@ static bool batch_send(struct batches *batches, struct rk_bytes body)
 
     for (;;) {
         history_call_url(call, REVERT_PATH);
-        history_call_number(call, "cas", batches->progress->guard);
-        if (history_call_send_body(call, "PUT", body)) {
+        url_number(&call->http.url, "cas", batches->progress->guard);
+        call->http.request.body = body;
+        if (history_call_send(call, "PUT")) {
             batches->is_in_doubt = false;
             return true;
         }
-        batches->is_in_doubt = batches->is_in_doubt || may_have_written(&call->response);
-        if (!client_may_pass(&call->response) || lacks_feature_level(&call->response) ||
+        batches->is_in_doubt = batches->is_in_doubt || may_have_written(&call->http.response);
+        if (!client_may_pass(&call->http.response) || lacks_feature_level(&call->http.response) ||
             rk_monotonic_ms() >= deadline_ms || is_stopped(batches)) {
             return false;
         }
@@ -161,15 +162,15 @@ static bool batch_send(struct batches *batches, struct rk_bytes body)
 
 static void skipped_report(const struct history_call *call)
 {
-    const json_t *keys = json_object_get(call->body, "SkippedKeys");
+    const json_t *keys = json_object_get(call->http.json, "SkippedKeys");
 
     for (size_t i = 0; i < json_array_size(keys); i++) {
         struct rk_buf key;
         history_key_take(json_array_get(keys, i), &key);
         fputs("raftkv: kv revert: skipped, because it was written during the revert: ",
-              call->cli->err);
-        output_escaped(call->cli->err, rk_buf_bytes(&key));
-        fputc('\n', call->cli->err);
+              call->http.cli->err);
+        output_escaped(call->http.cli->err, rk_buf_bytes(&key));
+        fputc('\n', call->http.cli->err);
         rk_buf_done(&key);
     }
 }
@@ -195,7 +196,7 @@ static size_t body_make(const struct batches *batches, const json_t *restores, s
 /* Halves the batch size after a 413, which means that the batch takes too much work to validate or apply. */
 static bool batch_shrink(struct batches *batches, uint64_t rejected_count)
 {
-    if (batches->call->response.status != STATUS_TOO_LARGE || rejected_count < 2) {
+    if (batches->call->http.response.status != STATUS_TOO_LARGE || rejected_count < 2) {
         return false;
     }
     batches->size = rejected_count / 2;
@@ -214,8 +215,8 @@ static bool values_write(struct batches *batches, const json_t *restores)
         if (batch_send(batches, rk_buf_bytes(&body))) {
             /* The response to a repeated request does not count the keys that the first one changed. */
             batches->progress->changed +=
-                count - rk_min_u64(count, reply_take_number(call->body, "Skipped"));
-            batches->progress->index = reply_take_number(call->body, "Index");
+                count - rk_min_u64(count, reply_take_number(call->http.json, "Skipped"));
+            batches->progress->index = reply_take_number(call->http.json, "Index");
             skipped_report(call);
             done += count;
         } else if (!batch_shrink(batches, count)) {
@@ -237,22 +238,22 @@ static bool history_write(struct batches *batches)
 
     fputs("raftkv: kv revert: warning: until all members are upgraded, a revert in batches can "
           "stop half way if the history is full\n",
-          call->cli->err);
+          call->http.cli->err);
     rk_buf_init(&start, CLIENT_URL_SIZE_MAX);
     while (!is_done && !is_stopped(batches)) {
-        rk_buf_reset(&call->cursor);
-        rk_buf_append(&call->cursor, start.data, start.size);
+        rk_buf_reset(&call->http.cursor);
+        rk_buf_append(&call->http.cursor, start.data, start.size);
         page_url(batches);
         if (history_call_send(call, "PUT")) {
-            progress->changed += reply_take_number(call->body, "Changed");
-            progress->index = reply_take_number(call->body, "Index");
-            history_call_take_continuation(call);
+            progress->changed += reply_take_number(call->http.json, "Changed");
+            progress->index = reply_take_number(call->http.json, "Index");
+            call_cursor_take(&call->http);
             rk_buf_reset(&start);
-            rk_buf_append(&start, call->cursor.data, call->cursor.size);
+            rk_buf_append(&start, call->http.cursor.data, call->http.cursor.size);
             is_done = start.size == 0;
         } else if (!batch_shrink(
                        batches, rk_min_u64(batches->size, progress->planned - progress->changed))) {
-            batches->is_in_doubt = may_have_written(&call->response);
+            batches->is_in_doubt = may_have_written(&call->http.response);
             break;
         }
     }
@@ -269,7 +270,7 @@ static bool batches_write(struct batches *batches, bool has_values)
         return true;
     }
     return batches->progress->index == 0 && !batches->is_in_doubt &&
-           lacks_feature_level(&batches->call->response) && history_write(batches);
+           lacks_feature_level(&batches->call->http.response) && history_write(batches);
 }
 
 /* Asks whether the history still has the versions that a second run would need. */
@@ -279,18 +280,18 @@ static void remedy_report(struct batches *batches)
     const char *to = batches->progress->to.text;
 
     history_call_url(call, REVERT_PATH);
-    history_call_parameter(call, "to", to);
-    history_call_number(call, "limit", 1);
+    url_parameter(&call->http.url, "to", to);
+    url_number(&call->http.url, "limit", 1);
     if (history_call_send(call, "GET")) {
-        fprintf(call->cli->err, "raftkv: run the command again with --to %s to plan the rest\n",
-                to);
-    } else if (call->response.status == STATUS_GONE) {
-        fprintf(call->cli->err,
+        fprintf(call->http.cli->err,
+                "raftkv: run the command again with --to %s to plan the rest\n", to);
+    } else if (call->http.response.status == STATUS_GONE) {
+        fprintf(call->http.cli->err,
                 "raftkv: the history no longer reaches back to index %s; recover the remaining "
                 "keys from a backup\n",
                 to);
     } else {
-        fprintf(call->cli->err,
+        fprintf(call->http.cli->err,
                 "raftkv: run the command again with --to %s; if the history no longer reaches back "
                 "that far, recover the remaining keys from a backup\n",
                 to);
@@ -300,9 +301,9 @@ static void remedy_report(struct batches *batches)
 static void failure_report(struct batches *batches)
 {
     const struct revert_progress *progress = batches->progress;
-    FILE *err = batches->call->cli->err;
+    FILE *err = batches->call->http.cli->err;
 
-    if (batches->call->response.status != STATUS_OK) {
+    if (batches->call->http.response.status != STATUS_OK) {
         (void)history_call_refused(batches->call);
     }
     if (progress->changed == 0 && !batches->is_in_doubt) {
@@ -328,9 +329,10 @@ bool revert_batches_apply(struct history_call *call, struct revert_progress *pro
     bool is_done = false;
 
     if (!values_read(&batches, &has_values)) {
-        fputs("raftkv: kv revert: nothing was written\n", call->cli->err);
+        fputs("raftkv: kv revert: nothing was written\n", call->http.cli->err);
     } else if (signals_take(&batches.signals) != RK_OK) {
-        fputs("raftkv: kv revert: cannot handle signals; nothing was written\n", call->cli->err);
+        fputs("raftkv: kv revert: cannot handle signals; nothing was written\n",
+              call->http.cli->err);
     } else {
         is_done = batches_write(&batches, has_values);
         if (!is_done) {

@@ -7,11 +7,11 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/text/json_read.h"
+#include "cli/call.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
 #include "cli/input.h"
-#include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "cli/readable.h"
 #include "cli/terminal.h"
@@ -32,42 +32,20 @@ static enum rk_status value_read(const struct cli *cli, const char *text, struct
 }
 
 /* The body of a write is `true`, or `false` when its condition did not hold. */
-static enum cli_exit write_answer(const struct cli *cli, const struct args *args, const char *what,
-                                  const struct client_response *response)
+static enum cli_exit write_run(struct call call, const struct args *args)
 {
-    const struct rk_bytes body = rk_buf_bytes(&response->body);
-    const bool is_true = body.size >= 4 && memcmp(body.data, "true", 4) == 0;
-
-    if (response->status != STATUS_OK) {
-        return cli_refused(cli, what, response);
+    url_flags(&call.url, args);
+    if (!call_send(&call)) {
+        return call_end(&call, call_refused(&call));
     }
-    if (args->json) {
-        output_bytes(cli->out, body);
-        fputc('\n', cli->out);
+    (void)call_print(&call, NULL);
+    if (!rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), output_text("true"))) {
+        fprintf(call.cli->err,
+                "raftkv: %s: nothing was written: the modify index of %s is not %llu\n", call.what,
+                call.name, (unsigned long long)args->cas);
+        return call_end(&call, CLI_REFUSED);
     }
-    if (!is_true) {
-        fprintf(cli->err, "raftkv: %s: nothing was written: the modify index of %s is not %llu\n",
-                what, kv_operand(args, 0), (unsigned long long)args->cas);
-        return CLI_REFUSED;
-    }
-    return CLI_DONE;
-}
-
-static enum cli_exit put_value(const struct cli *cli, const struct args *args,
-                               struct rk_bytes value)
-{
-    struct client_response response;
-    struct rk_buf url;
-    enum cli_exit result = CLI_REFUSED;
-
-    client_response_init(&response);
-    kv_url_begin(&url, kv_operand(args, 0));
-    kv_url_flags(&url, args);
-    if (kv_ask(cli, "PUT", &url, value, &response) == RK_OK) {
-        result = write_answer(cli, args, "kv put", &response);
-    }
-    client_response_done(&response);
-    return result;
+    return call_end(&call, CLI_DONE);
 }
 
 /* `echo x | raftkv kv put k` stores nothing of it, so that a loop which reads its keys from there goes
@@ -89,7 +67,7 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
     struct rk_buf value;
     enum cli_exit result = CLI_USAGE;
 
-    if (kv_operand(args, 0)[0] == '\0') {
+    if (args_operand(args, 0)[0] == '\0') {
         fputs("raftkv: kv put: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
@@ -97,8 +75,10 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
         unread_input_warn(cli);
     }
     rk_buf_init(&value, INPUT_SIZE_MAX);
-    if (value_read(cli, kv_operand(args, 1), &value) == RK_OK) {
-        result = put_value(cli, args, rk_buf_bytes(&value));
+    if (value_read(cli, args_operand(args, 1), &value) == RK_OK) {
+        struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
+        call.request.body = rk_buf_bytes(&value);
+        result = write_run(call, args);
     }
     rk_buf_done(&value);
     return result;
@@ -113,20 +93,15 @@ static bool is_empty(const char *key)
 /* The number of keys that the token can see under a prefix, or -1 if they cannot be listed. */
 static long long keys_count(const struct cli *cli, const char *prefix)
 {
-    struct client_response response;
+    struct call call = call_begin(cli, "GET", "/v1/kv/", prefix);
     struct rk_json_value list;
     struct rk_json_fault fault;
-    struct rk_buf url;
     long long count = -1;
 
-    client_response_init(&response);
-    kv_url_begin(&url, prefix);
-    kv_url_flag(&url, "keys");
-    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK &&
-        response.status == STATUS_NOT_FOUND) {
-        count = 0;
-    } else if (response.status == STATUS_OK &&
-               rk_json_read(rk_buf_bytes(&response.body), &list, &fault) == RK_OK &&
+    url_query(&call.url, "keys");
+    if (!call_send(&call)) {
+        count = call.response.status == STATUS_NOT_FOUND ? 0 : -1;
+    } else if (rk_json_read(rk_buf_bytes(&call.response.body), &list, &fault) == RK_OK &&
                list.kind == RK_JSON_ARRAY) {
         struct rk_json_walk walk;
         struct rk_json_value key;
@@ -135,7 +110,7 @@ static long long keys_count(const struct cli *cli, const char *prefix)
             count++;
         }
     }
-    client_response_done(&response);
+    call_done(&call);
     return count;
 }
 
@@ -164,29 +139,23 @@ static void neighbors_print(const struct cli *cli, const char *prefix, const jso
 static bool neighbors_warn(const struct cli *cli, const char *typed)
 {
     const char *prefix = typed + strspn(typed, "/");
-    struct client_response response;
-    struct rk_buf url;
 
     if (*prefix == '\0' || prefix[strlen(prefix) - 1] == '/') {
         return true;
     }
-    client_response_init(&response);
-    kv_url_begin(&url, prefix);
-    kv_url_flag(&url, "keys&separator=/&limit=10");
-    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK &&
-        response.status == 0) {
-        (void)cli_refused(cli, "kv delete", &response);
-    } else if (response.status == STATUS_OK) {
-        json_t *names = json_loadb((const char *)response.body.data, response.body.size, 0, NULL);
-        neighbors_print(cli, prefix, names, response.has_more);
-        json_decref(names);
-    } else if (response.status != STATUS_NOT_FOUND && response.status != 0) {
+    struct call call = call_begin(cli, "GET", "/v1/kv/", prefix);
+    url_query(&call.url, "keys&separator=/&limit=10");
+    if (call_send(&call)) {
+        neighbors_print(cli, prefix, call_json(&call), call.response.has_more);
+    } else if (call.response.status == 0) {
+        (void)call_refused(&call);
+    } else if (call.response.status != STATUS_NOT_FOUND) {
         fputs("raftkv: kv delete: warning: cannot list what else starts with the prefix; to delete "
               "only a folder, end the prefix with a slash\n",
               cli->err);
     }
-    const bool has_responded = response.status != 0;
-    client_response_done(&response);
+    const bool has_responded = call.response.status != 0;
+    call_done(&call);
     return has_responded;
 }
 
@@ -203,58 +172,39 @@ static bool whole_store_confirm(const struct cli *cli, const struct args *args, 
 
 enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
 {
-    struct client_response response;
-    struct rk_buf url;
-    enum cli_exit result = CLI_REFUSED;
-
-    if (kv_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
+    if (args_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
         fputs("raftkv: kv delete: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
-    if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, kv_operand(args, 0))) {
+    if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, args_operand(args, 0))) {
         return CLI_REFUSED;
     }
     /* A script that redirects its input or its errors gets no count and no question. */
     const bool is_interactive = args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) &&
                                 terminal_behind(cli->err) != NULL;
-    const long long count = is_interactive ? keys_count(cli, kv_operand(args, 0)) : -1;
-    if (is_interactive && is_empty(kv_operand(args, 0)) && !whole_store_confirm(cli, args, count)) {
+    const long long count = is_interactive ? keys_count(cli, args_operand(args, 0)) : -1;
+    if (is_interactive && is_empty(args_operand(args, 0)) &&
+        !whole_store_confirm(cli, args, count)) {
         return CLI_REFUSED;
     }
-    client_response_init(&response);
-    kv_url_begin(&url, kv_operand(args, 0));
-    kv_url_flags(&url, args);
-    if (kv_ask(cli, "DELETE", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
-        result = write_answer(cli, args, "kv delete", &response);
-    }
+    const enum cli_exit result =
+        write_run(call_begin(cli, "DELETE", "/v1/kv/", args_operand(args, 0)), args);
     if (result == CLI_DONE && count >= 0) {
         fprintf(cli->err, "Deleted %lld key%s.\n", count, count == 1 ? "" : "s");
     }
-    client_response_done(&response);
     return result;
 }
 
 enum cli_exit cmd_kv_rename(struct cli *cli, const struct args *args)
 {
-    struct client_response response;
-    struct rk_buf url;
-    enum cli_exit result = CLI_REFUSED;
-
-    if (is_empty(kv_operand(args, 0)) || is_empty(kv_operand(args, 1))) {
+    if (is_empty(args_operand(args, 0)) || is_empty(args_operand(args, 1))) {
         fprintf(cli->err, "raftkv: kv rename: the %skey is empty\n",
-                is_empty(kv_operand(args, 0)) ? "" : "new ");
+                is_empty(args_operand(args, 0)) ? "" : "new ");
         return CLI_USAGE;
     }
-    client_response_init(&response);
-    kv_url_begin(&url, kv_operand(args, 0));
-    kv_url_flag(&url, "rename=");
-    client_append_key(&url, kv_operand(args, 1));
-    kv_url_flags(&url, args);
-    if (kv_ask(cli, "PUT", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
-        result = write_answer(cli, args, "kv rename", &response);
-    }
-    client_response_done(&response);
-    return result;
+    struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
+    url_parameter(&call.url, "rename", args_operand(args, 1));
+    return write_run(call, args);
 }
 
 /* What was asked for is not all that there is. */
@@ -271,12 +221,9 @@ static void more_print(const struct cli *cli, const json_t *last)
 }
 
 /* A key a line. */
-static enum cli_exit keys_print(const struct cli *cli, struct rk_bytes body, bool has_more)
+static enum cli_exit keys_print(const struct cli *cli, const json_t *keys, bool has_more)
 {
-    json_t *keys = json_loadb((const char *)body.data, body.size, JSON_ALLOW_NUL, NULL);
-
     if (!json_is_array(keys)) {
-        json_decref(keys);
         fputs("raftkv: kv list: the response is not a list of keys\n", cli->err);
         return CLI_REFUSED;
     }
@@ -290,14 +237,14 @@ static enum cli_exit keys_print(const struct cli *cli, struct rk_bytes body, boo
     if (has_more) {
         more_print(cli, json_array_get(keys, json_array_size(keys) - 1));
     }
-    json_decref(keys);
     return CLI_DONE;
 }
 
 /* Nothing below a prefix is an answer too, and the empty list says it. */
-static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
-                                 const struct client_response *response)
+static enum cli_exit list_answer(const struct cli *cli, const struct args *args, struct call *call)
 {
+    const struct client_response *response = &call->response;
+
     if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, "kv list", response)) {
         return CLI_REFUSED;
     }
@@ -308,31 +255,21 @@ static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
     if (response->status != STATUS_OK) {
         return cli_refused(cli, "kv list", response);
     }
-    if (!args->json) {
-        return keys_print(cli, rk_buf_bytes(&response->body), response->has_more);
-    }
-    output_bytes(cli->out, rk_buf_bytes(&response->body));
-    fputc('\n', cli->out);
-    return CLI_DONE;
+    return args->json ? call_print(call, NULL)
+                      : keys_print(cli, call_json(call), response->has_more);
 }
 
 enum cli_exit cmd_kv_list(struct cli *cli, const struct args *args)
 {
-    struct client_response response;
-    struct rk_buf url;
-    enum cli_exit result = CLI_REFUSED;
+    struct call call = call_begin(cli, "GET", "/v1/kv/", args_operand(args, 0));
 
-    client_response_init(&response);
-    kv_url_begin(&url, kv_operand(args, 0));
-    kv_url_flag(&url, "keys");
-    kv_url_flags(&url, args);
-    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
-        (void)readable_require(cli, kv_operand(args, 0), &response);
-        result = list_answer(cli, args, &response);
-    }
+    url_query(&call.url, "keys");
+    url_flags(&call.url, args);
+    (void)call_send(&call);
+    (void)readable_require(cli, call.name, &call.response);
+    const enum cli_exit result = list_answer(cli, args, &call);
     if (result == CLI_DONE) {
-        cli_omission_tell(cli, "kv list", &response);
+        cli_omission_tell(cli, call.what, &call.response);
     }
-    client_response_done(&response);
-    return result;
+    return call_end(&call, result);
 }

@@ -1,17 +1,17 @@
-/* raftkv kv get: one value as it is, or all below a prefix, a line each. */
+/* raftkv kv get: prints one value, or a line for each key under a prefix. */
 #include <jansson.h>
 
+#include "cli/call.h"
 #include "cli/entry.h"
 #include "cli/history/history_support.h"
 #include "cli/kv/kv_file.h"
-#include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "cli/readable.h"
 #include "cli/terminal.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
 
-/* The prompt of a shell would stand behind the value. What is no terminal gets the bare bytes. */
+/* On a terminal, the shell prompt would follow the value on the same line. Other output gets the exact bytes. */
 static bool lacks_line_end(struct rk_bytes value)
 {
     return terminal_is_output() && (value.size == 0 || value.data[value.size - 1] != '\n');
@@ -21,7 +21,7 @@ static bool entry_print(void *context, struct rk_bytes element)
 {
     const struct cli *cli = context;
     struct rk_buf line;
-    /* As reals: no number is looked at, and flags may be past what an integer of jansson's holds. */
+    /* Numbers are read as reals, because flags may exceed the range of jansson's integers. */
     json_t *object = json_loadb((const char *)element.data, element.size,
                                 JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 
@@ -40,7 +40,7 @@ static bool entry_print(void *context, struct rk_bytes element)
     return true;
 }
 
-/* Key and value of each, with a tab between. */
+/* Prints each key and its value, separated by a tab. */
 static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
 {
     struct kv_split split;
@@ -65,10 +65,10 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
     }
     if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
         if (args_has(args, ARGS_RECURSE)) {
-            fputs(args->json ? "[]\n" : "", cli->out); /* nothing below it is an answer too */
+            fputs(args->json ? "[]\n" : "", cli->out); /* an empty prefix is not an error */
             return CLI_DONE;
         }
-        fprintf(cli->err, "raftkv: kv get: no such key: %s\n", kv_operand(args, 0));
+        fprintf(cli->err, "raftkv: kv get: no such key: %s\n", args_operand(args, 0));
         return CLI_REFUSED;
     }
     if (response->status != STATUS_OK) {
@@ -86,27 +86,20 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
 
 enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
 {
-    struct client_response response;
-    struct rk_buf url;
-    enum cli_exit result = CLI_REFUSED;
-
-    if (kv_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
+    if (args_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
         fputs("raftkv: kv get: the key is empty\n", cli->err);
         return CLI_USAGE;
     }
-    client_response_init(&response);
-    kv_url_begin(&url, kv_operand(args, 0));
-    kv_url_flags(&url, args);
+    struct call call = call_begin(cli, "GET", "/v1/kv/", args_operand(args, 0));
+    url_flags(&call.url, args);
     if (!args->json && !args_has(args, ARGS_RECURSE)) {
-        kv_url_flag(&url, "raw");
+        url_query(&call.url, "raw");
     }
-    if (kv_ask(cli, "GET", &url, (struct rk_bytes){.size = 0}, &response) == RK_OK) {
-        (void)readable_require(cli, kv_operand(args, 0), &response);
-        result = get_answer(cli, args, &response);
-    }
+    (void)call_send(&call);
+    (void)readable_require(cli, call.name, &call.response);
+    const enum cli_exit result = get_answer(cli, args, &call.response);
     if (result == CLI_DONE && args_has(args, ARGS_RECURSE)) {
-        cli_omission_tell(cli, "kv get", &response);
+        cli_omission_tell(cli, call.what, &call.response);
     }
-    client_response_done(&response);
-    return result;
+    return call_end(&call, result);
 }

@@ -5,7 +5,6 @@
 #include "base/text/json_write.h"
 #include "base/utf8.h"
 #include "cli/kv/key_source.h"
-#include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "filter/regexp.h"
 
@@ -105,7 +104,7 @@ static struct regexp *pattern_compile(const struct cli *cli, const struct args *
     const char *reason = NULL;
 
     (void)snprintf(pattern, sizeof(pattern), "%s%s", args_has(args, ARGS_IGNORE_CASE) ? "(?i)" : "",
-                   kv_operand(args, 0));
+                   args_operand(args, 0));
     struct regexp *regexp = regexp_new(output_text(pattern), &reason);
     if (regexp == NULL) {
         fprintf(cli->err, "raftkv: kv grep: invalid regular expression: %s\n", reason);
@@ -117,7 +116,7 @@ enum cli_exit cmd_kv_grep(struct cli *cli, const struct args *args)
 {
     struct search search = {.cli = cli, .args = args, .regexp = pattern_compile(cli, args)};
     struct key_source source = {
-        .what = "kv grep", .prefix = kv_operand(args, 1), .on_key = on_key, .context = &search};
+        .what = "kv grep", .prefix = args_operand(args, 1), .on_key = on_key, .context = &search};
 
     if (search.regexp == NULL) {
         return failed;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text/json_usage.h"
+#include "cli/call.h"
 #include "cli/input.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/kv/kv_file.h"
@@ -13,7 +14,6 @@
 #include "cli/warning.h"
 
 enum {
-    STATUS_OK = 200,
     FILE_SIZE_MAX = 1 << 30,
     EMPTIED_SHOWN_MAX = 10,
     KEY_SHOWN_SIZE_MAX = 200,
@@ -141,31 +141,26 @@ static enum cli_exit batch_write(struct importing *importing)
 {
     const struct kv_file_position start = kv_file_tell(&importing->file);
     struct kv_batch *batch = &importing->batch;
-    struct client_response response;
     enum cli_exit result = CLI_DONE;
 
     if (!batch_fill(importing)) {
         return bad_file(importing);
     }
-    client_response_init(&response);
-    client_call_paced(&(struct client_request){.method = "PUT",
-                                               .url = "/v1/txn",
-                                               .body = kv_batch_finish(batch),
-                                               .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                      &response);
-    if (response.status == STATUS_OK) {
+    struct call call = call_begin(importing->cli, "PUT", "/v1/txn", NULL);
+    call.is_paced = true;
+    call.request.body = kv_batch_finish(batch);
+    if (call_send(&call)) {
         importing->written += batch->ops_count;
         progress_show(&importing->progress, importing->written);
-    } else if (kv_batch_was_too_large(&response) && batch->ops_count > 1) {
+    } else if (kv_batch_was_too_large(&call.response) && batch->ops_count > 1) {
         batch->ops_max = batch->ops_count / 2;
         kv_file_seek(&importing->file, start);
     } else {
         progress_end(&importing->progress);
-        result = cli_refused(importing->cli, "kv import", &response);
+        result = call_refused(&call);
     }
-    client_response_done(&response);
     kv_batch_reset(batch);
-    return result;
+    return call_end(&call, result);
 }
 
 static enum cli_exit write_all(struct importing *importing, struct rk_bytes document)

@@ -43,7 +43,7 @@ static bool is_signalled(struct waiting *waiting)
 /* A node names the TTL in nanoseconds, and its bounds, of which the least is a setting of the cluster. */
 static int session_refused(const struct waiting *waiting)
 {
-    const struct client_response *answer = &waiting->lock.answer;
+    const struct client_response *answer = &waiting->lock.call.response;
     char words[128];
     char least[32];
     char most[32];
@@ -121,18 +121,18 @@ static int lock_await(struct waiting *waiting)
         if (alive == LOCK_NO) {
             return (int)cli_refused(waiting->cli,
                                     "lock: the session was invalidated while waiting for the lock",
-                                    &lock->answer);
+                                    &lock->call.response);
         }
         if (answer == LOCK_NO && (waiting->is_try || is_late)) {
             fprintf(waiting->cli->err, "raftkv: lock: another session holds %s\n", lock->name);
             return CLI_BUSY;
         }
-        const bool is_denied = lock->answer.is_denied;
+        const bool is_denied = lock->call.response.is_denied;
         const bool is_rotating =
             is_denied && has_waited &&
             credentials_may_be_rotating(&waiting->cli->credentials, &denied_since_ms);
         if (((answer == LOCK_REFUSED || is_denied) && !is_rotating) || is_late) {
-            return (int)cli_refused(waiting->cli, "lock", &lock->answer);
+            return (int)cli_refused(waiting->cli, "lock", &lock->call.response);
         }
         denied_since_ms = is_denied ? denied_since_ms : 0;
         has_waited = true;
@@ -221,7 +221,7 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
         fprintf(cli->err, "raftkv: lock: %s\n", strerror(errno));
         return CLI_REFUSED;
     }
-    lock_init(&waiting.lock, args->words[1],
+    lock_init(&waiting.lock, cli, args->words[1],
               args_has(args, ARGS_TTL) ? args->ttl_ms : TTL_DEFAULT_MS);
     waiting.lock.interrupts[0] = waiting.signals.fd;
     const int result = lock_run(&waiting, variable, argv);

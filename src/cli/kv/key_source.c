@@ -7,10 +7,10 @@
 #include "backup/consul_snapshot.h"
 #include "cli/cluster/backup_disk.h"
 #include "cli/kv/kv_file.h"
-#include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/readable.h"
+#include "cli/url.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, SILENCE_S = 30 };
 
@@ -96,11 +96,10 @@ static enum cli_exit listing_read(struct reading *reading, const struct args *ar
     struct client_response response;
     struct rk_buf url;
 
-    kv_url_begin(&url, reading->source->prefix);
-    kv_url_flag(&url, "recurse");
-    kv_url_flags(&url, args);
-    rk_buf_append_byte(&url, '\0');
-    if (rk_buf_status(&url) != RK_OK) {
+    url_begin(&url, "/v1/kv/", reading->source->prefix);
+    url_query(&url, "recurse");
+    url_flags(&url, args);
+    if (url_text(&url) == NULL) {
         rk_buf_done(&url);
         fputs("raftkv: the prefix is too long\n", reading->cli->err);
         return CLI_USAGE;
@@ -110,7 +109,7 @@ static enum cli_exit listing_read(struct reading *reading, const struct args *ar
     reading->split.context = reading;
     key_decoder_init(&reading->decoder, reading->split.element.size_max);
     client_response_init(&response);
-    client_stream(&(struct client_stream){.url = (const char *)url.data,
+    client_stream(&(struct client_stream){.url = url_text(&url),
                                           .last_event_id = "",
                                           .silence_s = SILENCE_S,
                                           .on_bytes = on_bytes,

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/text/json_write.h"
@@ -24,42 +23,31 @@ enum {
 /* That of the stock clients' locks, so that they know it for one. */
 static const uint64_t LOCK_FLAGS = 3304740253564472344;
 
-void lock_init(struct lock *lock, const char *name, uint64_t ttl_ms)
+void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint64_t ttl_ms)
 {
     *lock = (struct lock){.name = name, .ttl_ms = ttl_ms};
     (void)snprintf(lock->token, sizeof(lock->token), "raftkv-lock-%016llx%016llx",
                    (unsigned long long)rk_random_u64(), (unsigned long long)rk_random_u64());
-    client_response_init(&lock->answer);
+    lock->call = call_begin(cli, "GET", "", NULL);
 }
 
 void lock_done(struct lock *lock)
 {
-    client_response_done(&lock->answer);
+    call_done(&lock->call);
 }
 
-static void url_begin(struct rk_buf *url, const char *path, const char *rest)
+/* Sends lock->call with `options`. Every request is safe to repeat: locking a key again has no effect, and a session
+ * cannot unlock the key of another. */
+static void request_send(struct lock *lock, struct client_request options)
 {
-    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(url, path);
-    client_append_key(url, rest);
-}
-
-/* Asks, and frees `url`; the answer is in the lock. Whatever is asked may be asked twice: who holds the key
- * takes it again to no effect, and who does not lets nobody's go. */
-static void call(struct lock *lock, struct client_request request, struct rk_buf *url)
-{
-    client_response_done(&lock->answer);
-    client_response_init(&lock->answer);
-    rk_buf_append_byte(url, '\0');
-    RK_ASSERT(rk_buf_status(url) == RK_OK);
-    request.url = (const char *)url->data;
-    request.timeout_ms += !request.is_blocking && lock->ttl_ms / RENEWALS > ANSWER_MS
+    options.method = lock->call.request.method;
+    options.timeout_ms += !options.is_blocking && lock->ttl_ms / RENEWALS > ANSWER_MS
                               ? (uint32_t)(lock->ttl_ms / RENEWALS)
                               : ANSWER_MS;
-    request.is_repeatable = true;
-    memcpy(request.interrupts, lock->interrupts, sizeof(request.interrupts));
-    client_call(&request, &lock->answer);
-    rk_buf_done(url);
+    options.is_repeatable = true;
+    memcpy(options.interrupts, lock->interrupts, sizeof(options.interrupts));
+    lock->call.request = options;
+    (void)call_send(&lock->call);
 }
 
 /* Of an answer that is no 200. */
@@ -70,7 +58,6 @@ static enum lock_answer answer_of(const struct client_response *answer)
 
 enum lock_answer lock_open(struct lock *lock)
 {
-    struct rk_buf url;
     char body[256];
     const uint64_t sent_ms = rk_boottime_ms();
     const int size = snprintf(body, sizeof(body),
@@ -78,21 +65,17 @@ enum lock_answer lock_open(struct lock *lock)
                               "\"Checks\":[]}",
                               (unsigned long long)lock->ttl_ms);
 
-    url_begin(&url, "/v1/session/create", "");
-    call(lock,
-         (struct client_request){
-             .method = "PUT",
-             .body = {.data = (const uint8_t *)body, .size = (uint32_t)size},
-             .token = lock->token,
-         },
-         &url);
-    json_t *answer = reply_parse(&lock->answer);
+    call_next(&lock->call, "PUT", "/v1/session/create", NULL);
+    request_send(lock, (struct client_request){
+                           .body = {.data = (const uint8_t *)body, .size = (uint32_t)size},
+                           .token = lock->token});
+    const json_t *answer = call_json(&lock->call);
     reply_take_text(answer, "ID", lock->session, sizeof(lock->session));
-    json_decref(answer);
     if (lock->session[0] == '\0') {
-        return lock->answer.outcome == CLIENT_OUTCOME_NOT_DONE && lock->answer.status == 0
+        return lock->call.response.outcome == CLIENT_OUTCOME_NOT_DONE &&
+                       lock->call.response.status == 0
                    ? LOCK_REFUSED /* nobody is there */
-                   : answer_of(&lock->answer);
+                   : answer_of(&lock->call.response);
     }
     lock->renewed_ms = sent_ms;
     return LOCK_YES;
@@ -105,16 +88,15 @@ uint64_t lock_renewal_due_ms(const struct lock *lock)
 
 enum lock_answer lock_renew(struct lock *lock)
 {
-    struct rk_buf url;
     const uint64_t sent_ms = rk_boottime_ms();
 
-    url_begin(&url, "/v1/session/renew/", lock->session);
-    call(lock, (struct client_request){.method = "PUT"}, &url);
-    if (lock->answer.status == STATUS_OK) {
+    call_next(&lock->call, "PUT", "/v1/session/renew/", lock->session);
+    request_send(lock, (struct client_request){0});
+    if (lock->call.response.status == STATUS_OK) {
         lock->renewed_ms = sent_ms;
         return LOCK_YES;
     }
-    return lock->answer.status == STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
+    return lock->call.response.status == STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
 }
 
 /* What the key holds beside the lock. */
@@ -126,20 +108,18 @@ struct content {
 
 static enum lock_answer content_read(struct lock *lock, struct content *ret)
 {
-    const struct client_response *answer = &lock->answer;
+    const struct client_response *answer = &lock->call.response;
     struct kv_file file;
     struct kv_file_entry entry;
-    struct rk_buf url;
     bool has = false;
 
-    url_begin(&url, "/v1/kv/", lock->name);
-    call(lock, (struct client_request){.method = "GET"}, &url);
+    call_next(&lock->call, "GET", "/v1/kv/", lock->name);
+    request_send(lock, (struct client_request){0});
     if (answer->status == STATUS_NOT_FOUND && answer->body.size == 0) {
         return LOCK_YES;
     }
-    json_t *entries = reply_parse(answer);
+    const json_t *entries = call_json(&lock->call);
     ret->index = reply_take_number(json_array_get(entries, 0), "ModifyIndex");
-    json_decref(entries);
     if (ret->index == 0) {
         return answer->status == STATUS_OK ? LOCK_UNCLEAR : answer_of(answer);
     }
@@ -208,7 +188,6 @@ static enum lock_answer ops_answer(const struct client_response *answer)
 static enum lock_answer key_write_once(struct lock *lock, const char *verb)
 {
     struct content content = {.flags = LOCK_FLAGS};
-    struct rk_buf url;
     struct rk_buf body;
 
     rk_buf_init(&content.value, RK_VALUE_SIZE_MAX);
@@ -216,9 +195,9 @@ static enum lock_answer key_write_once(struct lock *lock, const char *verb)
     enum lock_answer answer = content_read(lock, &content);
     if (answer == LOCK_YES) {
         ops_make(lock, verb, &content, &body);
-        url_begin(&url, "/v1/txn", "");
-        call(lock, (struct client_request){.method = "PUT", .body = rk_buf_bytes(&body)}, &url);
-        answer = ops_answer(&lock->answer);
+        call_next(&lock->call, "PUT", "/v1/txn", NULL);
+        request_send(lock, (struct client_request){.body = rk_buf_bytes(&body)});
+        answer = ops_answer(&lock->call.response);
     }
     rk_buf_done(&body);
     rk_buf_done(&content.value);
@@ -231,7 +210,8 @@ static enum lock_answer key_write(struct lock *lock, const char *verb)
     enum lock_answer answer = key_write_once(lock, verb);
 
     for (uint32_t i = 0;
-         i < OUTRUN_MAX && answer == LOCK_UNCLEAR && lock->answer.status == STATUS_CONFLICT; i++) {
+         i < OUTRUN_MAX && answer == LOCK_UNCLEAR && lock->call.response.status == STATUS_CONFLICT;
+         i++) {
         answer = key_write_once(lock, verb);
     }
     return answer;
@@ -241,26 +221,24 @@ static enum lock_answer key_write(struct lock *lock, const char *verb)
 enum lock_answer lock_take(struct lock *lock)
 {
     const enum lock_answer answer = key_write(lock, "lock");
-    json_t *done = reply_parse(&lock->answer);
+    const json_t *done = call_json(&lock->call);
     const json_t *results = json_object_get(done, "Results");
     const json_t *last = json_array_get(results, json_array_size(results) - 1);
 
     lock->fence = reply_take_number(json_object_get(last, "KV"), "ModifyIndex");
-    json_decref(done);
     return answer;
 }
 
 static enum lock_answer look_read(struct lock *lock)
 {
     char holder[LOCK_ID_SIZE];
-    json_t *entries = reply_parse(&lock->answer);
+    const json_t *entries = call_json(&lock->call);
     const json_t *entry = json_array_get(entries, 0);
     const bool is_there = json_is_object(entry);
 
     reply_take_text(entry, "Session", holder, sizeof(holder));
     lock->index = reply_take_number(entry, "ModifyIndex");
     lock->is_free = holder[0] == '\0';
-    json_decref(entries);
     if (!is_there) {
         return LOCK_UNCLEAR;
     }
@@ -269,19 +247,13 @@ static enum lock_answer look_read(struct lock *lock)
 
 enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
 {
-    struct rk_buf url;
-
-    url_begin(&url, "/v1/kv/", lock->name);
-    rk_buf_append_text(&url, "?index=");
-    rk_buf_append_u64(&url, lock->index);
-    rk_buf_append_text(&url, "&wait=");
-    rk_buf_append_u64(&url, wait_ms);
-    rk_buf_append_text(&url, "ms");
-    call(lock,
-         (struct client_request){
-             .method = "GET", .timeout_ms = (uint32_t)wait_ms, .is_blocking = true},
-         &url);
-    if (lock->answer.status == STATUS_NOT_FOUND && lock->answer.body.size == 0) {
+    call_next(&lock->call, "GET", "/v1/kv/", lock->name);
+    url_number(&lock->call.url, "index", lock->index);
+    url_number(&lock->call.url, "wait", wait_ms);
+    rk_buf_append_text(&lock->call.url, "ms");
+    request_send(lock,
+                 (struct client_request){.timeout_ms = (uint32_t)wait_ms, .is_blocking = true});
+    if (lock->call.response.status == STATUS_NOT_FOUND && lock->call.response.body.size == 0) {
         lock->index = 0;
         lock->is_free = true;
         return LOCK_NO;
@@ -296,11 +268,9 @@ bool lock_rest(const struct lock *lock, uint64_t rest_ms)
 
 static enum lock_answer session_end(struct lock *lock)
 {
-    struct rk_buf url;
-
-    url_begin(&url, "/v1/session/destroy/", lock->session);
-    call(lock, (struct client_request){.method = "PUT"}, &url);
-    return lock->answer.status == STATUS_OK ? LOCK_YES : answer_of(&lock->answer);
+    call_next(&lock->call, "PUT", "/v1/session/destroy/", lock->session);
+    request_send(lock, (struct client_request){0});
+    return lock->call.response.status == STATUS_OK ? LOCK_YES : answer_of(&lock->call.response);
 }
 
 /* First the key: what a session's end lets go of is nobody's for its lock-delay. */

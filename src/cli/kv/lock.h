@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cli/client.h"
+#include "cli/call.h"
 
 enum { LOCK_ID_SIZE = 64 };
 
@@ -19,7 +19,7 @@ enum lock_answer {
     LOCK_YES,
     LOCK_NO,
     LOCK_UNCLEAR, /* nobody can say just now: ask again */
-    LOCK_REFUSED, /* that will not change: lock->answer says why */
+    LOCK_REFUSED, /* that will not change: lock->call.response says why */
 };
 
 struct lock {
@@ -29,13 +29,13 @@ struct lock {
     char token[CLIENT_TOKEN_SIZE];
     char session[LOCK_ID_SIZE];
     uint64_t fence;
-    uint64_t renewed_ms;           /* when the last renewal that was answered was sent */
-    uint64_t index;                /* of the key, when it was looked at last; 0: there is none */
-    bool is_free;                  /* nobody held it then */
-    struct client_response answer; /* the last one */
+    uint64_t renewed_ms; /* when the last renewal that was answered was sent */
+    uint64_t index;      /* of the key, when it was looked at last; 0: there is none */
+    bool is_free;        /* nobody held it then */
+    struct call call;    /* the last request and its response */
 };
 
-void lock_init(struct lock *lock, const char *name, uint64_t ttl_ms);
+void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint64_t ttl_ms);
 void lock_done(struct lock *lock);
 
 /* Makes the session. Asked again after LOCK_UNCLEAR it makes no second one. Never LOCK_NO. */

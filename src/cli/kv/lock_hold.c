@@ -72,8 +72,8 @@ static void keep(struct holding *holding)
     const enum lock_answer answer =
         now_ms >= due_ms ? lock_renew(lock) : lock_look(lock, due_ms - now_ms);
 
-    if (answer == LOCK_YES || lock->answer.advice != NULL) {
-        holding->advice = lock->answer.advice;
+    if (answer == LOCK_YES || lock->call.response.advice != NULL) {
+        holding->advice = lock->call.response.advice;
     }
     if (answer == LOCK_NO) {
         lose(holding);

@@ -8,6 +8,7 @@
 #include "base/text/parse.h"
 #include "cli/first_read.h"
 #include "cli/readable.h"
+#include "cli/url.h"
 
 enum {
     DEBOUNCE_DEFAULT_MS = 500,
@@ -38,33 +39,22 @@ void listing_watch_done(struct listing_watch *watch)
     client_response_done(&watch->answer);
 }
 
-static void url_make(const struct listing_watch *watch, uint32_t wait_ms, struct rk_buf *url)
-{
-    const struct listing_source *source = &watch->source;
-    const char *query = source->is_of_service ? source->query : "?recurse";
-
-    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(url, source->is_of_service ? "/v1/health/service/" : "/v1/kv/");
-    client_append_key(url, source->name);
-    rk_buf_append_text(url, query);
-    if (wait_ms > 0) {
-        rk_buf_append_text(url, *query == '\0' ? "?index=" : "&index=");
-        rk_buf_append_u64(url, watch->index);
-        rk_buf_append_text(url, "&wait=");
-        rk_duration_append(wait_ms, url);
-    }
-    rk_buf_append_byte(url, '\0');
-    RK_ASSERT(rk_buf_status(url) == RK_OK);
-}
-
 static void ask(struct listing_watch *watch, uint32_t wait_ms)
 {
     struct client_request request = {
         .method = "GET", .timeout_ms = ANSWER_MS + wait_ms, .is_blocking = wait_ms > 0};
     struct rk_buf url;
 
-    url_make(watch, wait_ms, &url);
-    request.url = (const char *)url.data;
+    url_begin(&url, watch->source.is_of_service ? "/v1/health/service/" : "/v1/kv/",
+              watch->source.name);
+    rk_buf_append_text(&url, watch->source.is_of_service ? watch->source.query : "?recurse");
+    if (wait_ms > 0) {
+        url_number(&url, "index", watch->index);
+        url_query(&url, "wait=");
+        rk_duration_append(wait_ms, &url);
+    }
+    request.url = url_text(&url);
+    RK_ASSERT(request.url != NULL);
     memcpy(request.interrupts, watch->child->interrupts, sizeof(request.interrupts));
     client_call(&request, &watch->answer);
     rk_buf_done(&url);

@@ -1,42 +1,14 @@
 /* raftkv schema: manages the schemas of key prefixes, and checks values against them. */
-#include "cli/change.h"
+#include "cli/call.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/violation.h"
 
-enum { STATUS_VIOLATION = 422, QUERY_SIZE = CLIENT_URL_SIZE_MAX };
+enum { STATUS_VIOLATION = 422 };
 
 static const char schema_path[] = "/v1/schema/";
 static const char check_path[] = "/v1/schema-check/";
-
-static struct change request_of(const char *what, const char *method, const char *path,
-                                const struct args *args)
-{
-    return (struct change){.what = what,
-                           .method = method,
-                           .path = path,
-                           .member = args->words[2],
-                           .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-}
-
-/* Returns the parsed response, or NULL after reporting the failure. */
-static json_t *ask(const struct cli *cli, const struct change *request)
-{
-    struct client_response response;
-    json_t *reply = NULL;
-
-    client_response_init(&response);
-    if (change_ask(cli, request, &response) == CLI_DONE) {
-        /* reply_parse() turns integers into reals, which --json would print as 1.0. */
-        reply = json_loadb((const char *)response.body.data, response.body.size, 0, NULL);
-        if (reply == NULL) {
-            fprintf(cli->err, "raftkv: %s: the response is not JSON\n", request->what);
-        }
-    }
-    client_response_done(&response);
-    return reply;
-}
 
 static void json_line_print(FILE *file, const json_t *value)
 {
@@ -47,8 +19,6 @@ static void json_line_print(FILE *file, const json_t *value)
 /* -- checking stored keys -- */
 
 struct scan {
-    struct change request;
-    char query[QUERY_SIZE];
     uint64_t checked_count;
     uint64_t violations_count;
     bool is_filtered;
@@ -67,25 +37,22 @@ static void page_print(const struct cli *cli, const struct args *args, const jso
     scan->is_filtered = json_is_true(json_object_get(page, "Filtered"));
 }
 
-/* Repeats the request for each page. Its query must not be empty. With `expects_keys`, warns if no key was checked. */
-static enum cli_exit keys_check(const struct cli *cli, const struct args *args,
-                                const struct change *request, bool expects_keys)
+/* Repeats the request for each page. With `expects_keys`, warns if no key was checked. */
+static enum cli_exit keys_check(const struct cli *cli, const struct args *args, struct call *call,
+                                bool expects_keys)
 {
-    struct scan scan = {.request = *request};
+    const size_t url_size = call->url.size;
+    struct scan scan = {.checked_count = 0};
 
-    for (bool has_more = true; has_more;) {
-        json_t *page = ask(cli, &scan.request);
-        if (page == NULL) {
+    do {
+        call->url.size = url_size;
+        call_continue(call);
+        if (call_fetch(call) == NULL) {
             return CLI_REFUSED;
         }
-        page_print(cli, args, page, &scan);
-        const char *after = json_string_value(json_object_get(page, "ContinueAfter"));
-        has_more = after != NULL;
-        (void)snprintf(scan.query, sizeof(scan.query), "%s&start-after=%s", request->query,
-                       has_more ? after : "");
-        scan.request.query = scan.query;
-        json_decref(page);
-    }
+        page_print(cli, args, call->json, &scan);
+        call_cursor_take(call);
+    } while (call->cursor.size > 0);
     (void)fflush(cli->out);
     fprintf(cli->err, "Keys checked: %llu. Violations: %llu.\n",
             (unsigned long long)scan.checked_count, (unsigned long long)scan.violations_count);
@@ -95,18 +62,18 @@ static enum cli_exit keys_check(const struct cli *cli, const struct args *args,
     }
     if (scan.is_filtered) {
         fprintf(cli->err, "raftkv: %s: keys that this token may not read were not checked\n",
-                request->what);
+                call->what);
     }
     return scan.violations_count > 0 || scan.is_filtered ? CLI_INCOMPLETE : CLI_DONE;
 }
 
 static enum cli_exit stored_schemas_check(const struct cli *cli, const struct args *args,
-                                          const char *what, bool expects_keys)
+                                          bool expects_keys)
 {
-    struct change request = request_of(what, "GET", check_path, args);
+    struct call call = call_begin(cli, "GET", check_path, args->words[2]);
 
-    request.query = "?consistent";
-    return keys_check(cli, args, &request, expects_keys);
+    url_query(&call.url, "consistent");
+    return call_end(&call, keys_check(cli, args, &call, expects_keys));
 }
 
 /* -- commands -- */
@@ -114,24 +81,20 @@ static enum cli_exit stored_schemas_check(const struct cli *cli, const struct ar
 static enum cli_exit schema_put(const struct cli *cli, const struct args *args,
                                 struct rk_bytes schema)
 {
-    struct change request = request_of("schema set", "PUT", schema_path, args);
-    char query[64];
+    struct call call = call_begin(cli, "PUT", schema_path, args->words[2]);
 
-    (void)snprintf(query, sizeof(query), "?format=%s%s",
-                   args->format != NULL ? args->format : "json",
-                   args_has(args, ARGS_DRY_RUN) ? "&dry-run" : "");
-    request.query = query;
-    request.body = schema;
+    url_parameter(&call.url, "format", args->format != NULL ? args->format : "json");
+    call.request.body = schema;
     if (args_has(args, ARGS_DRY_RUN)) {
-        return keys_check(cli, args, &request, false);
+        url_query(&call.url, "dry-run");
+        return call_end(&call, keys_check(cli, args, &call, false));
     }
-    json_t *report = ask(cli, &request);
-    if (report == NULL) {
-        return CLI_REFUSED;
+    if (call_fetch(&call) == NULL) {
+        return call_end(&call, CLI_REFUSED);
     }
-    json_decref(report);
+    call_done(&call);
     /* The report in the response is only the first page, and misses writes that raced with the change. */
-    if (stored_schemas_check(cli, args, request.what, false) == CLI_REFUSED) {
+    if (stored_schemas_check(cli, args, false) == CLI_REFUSED) {
         fputs("raftkv: schema set: the schema is set, but the existing keys were not checked\n",
               cli->err);
     }
@@ -153,11 +116,11 @@ enum cli_exit cmd_schema_set(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_schema_get(struct cli *cli, const struct args *args)
 {
-    const struct change request = request_of("schema get", "GET", schema_path, args);
-    json_t *schema = ask(cli, &request);
+    struct call call = call_begin(cli, "GET", schema_path, args->words[2]);
+    const json_t *schema = call_fetch(&call);
 
     if (schema == NULL) {
-        return CLI_REFUSED;
+        return call_end(&call, CLI_REFUSED);
     }
     const struct rk_bytes text = output_text(json_string_value(json_object_get(schema, "Schema")));
     if (args->json) {
@@ -166,8 +129,7 @@ enum cli_exit cmd_schema_get(struct cli *cli, const struct args *args)
         output_bytes(cli->out, text);
         fputs(text.data[text.size - 1] == '\n' ? "" : "\n", cli->out);
     }
-    json_decref(schema);
-    return CLI_DONE;
+    return call_end(&call, CLI_DONE);
 }
 
 static void schemas_print(FILE *file, const json_t *schemas)
@@ -197,48 +159,41 @@ static void schemas_print(FILE *file, const json_t *schemas)
 
 enum cli_exit cmd_schema_list(struct cli *cli, const struct args *args)
 {
-    const struct change request = request_of("schema list", "GET", "/v1/schemas", args);
-    json_t *schemas = ask(cli, &request);
+    struct call call = call_begin(cli, "GET", "/v1/schemas", args->words[2]);
+    const json_t *schemas = call_fetch(&call);
 
     if (schemas == NULL) {
-        return CLI_REFUSED;
+        return call_end(&call, CLI_REFUSED);
     }
     (args->json ? json_line_print : schemas_print)(cli->out, schemas);
-    json_decref(schemas);
-    return CLI_DONE;
+    return call_end(&call, CLI_DONE);
 }
 
 enum cli_exit cmd_schema_delete(struct cli *cli, const struct args *args)
 {
-    const struct change request = request_of("schema delete", "DELETE", schema_path, args);
-
-    return change_run(cli, args, &request);
+    return call_run(call_begin(cli, "DELETE", schema_path, args->words[2]), NULL);
 }
 
 static enum cli_exit value_check(const struct cli *cli, const struct args *args,
                                  struct rk_bytes value)
 {
-    struct change request = request_of("schema check", "POST", check_path, args);
-    struct client_response response;
+    struct call call = call_begin(cli, "POST", check_path, args->words[2]);
 
-    request.body = value;
-    client_response_init(&response);
-    enum cli_exit result = change_ask(cli, &request, &response);
-    json_t *reply = reply_parse(&response);
+    call.request.body = value;
+    enum cli_exit result = call_require(&call);
+    const json_t *reply = call_json(&call);
     if (json_is_false(json_object_get(reply, "HasSchema"))) {
         /* A misspelt key must not pass a check in a pipeline. */
         fputs("raftkv: schema check: no schema applies to this key\n", cli->err);
         result = CLI_REFUSED;
     }
-    if (response.status == STATUS_VIOLATION) {
+    if (call.response.status == STATUS_VIOLATION) {
         result = CLI_INCOMPLETE;
     }
-    if (args->json && result != CLI_REFUSED) {
-        change_print(cli, &response);
+    if (result != CLI_REFUSED) {
+        (void)call_print(&call, NULL);
     }
-    json_decref(reply);
-    client_response_done(&response);
-    return result;
+    return call_end(&call, result);
 }
 
 enum cli_exit cmd_schema_check(struct cli *cli, const struct args *args)
@@ -246,7 +201,7 @@ enum cli_exit cmd_schema_check(struct cli *cli, const struct args *args)
     struct rk_buf value;
 
     if (args->words_count < 4) {
-        return stored_schemas_check(cli, args, "schema check", true);
+        return stored_schemas_check(cli, args, true);
     }
     rk_buf_init(&value, INPUT_SIZE_MAX);
     const enum cli_exit result = input_read(cli, "schema check", args->words[3], &value) == RK_OK

@@ -4,25 +4,21 @@
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum { STATUS_OK = 200, STATUS_VIOLATION = 422, VIOLATIONS_MAX = 20 };
+enum { STATUS_VIOLATION = 422, VIOLATIONS_MAX = 20 };
 
-/* A check sends one request for each key, so it can reach the server's rate limit. */
-static void request_send(const struct precheck *check, const char *method, const char *url,
-                         struct rk_bytes body, struct client_response *response)
+static struct call *request_begin(struct precheck *check, const char *method, const char *path,
+                                  struct rk_bytes key)
 {
-    const struct client_request request = {.method = method,
-                                           .url = url,
-                                           .body = body,
-                                           .is_repeatable = true,
-                                           .pool = check->pool,
-                                           .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-
-    client_call_paced(&request, response);
-    response->outcome = CLIENT_OUTCOME_NONE; /* the client takes every POST for a write */
+    call_next(&check->call, method, path, NULL);
+    rk_percent_encode(key, "/", &check->call.url);
+    return &check->call;
 }
 
-static void fail(struct precheck *check, const struct client_response *response)
+static void fail(struct precheck *check)
 {
+    struct client_response *response = &check->call.response;
+
+    response->outcome = CLIENT_OUTCOME_NONE; /* the client takes every POST for a write */
     progress_end(&check->progress);
     (void)cli_refused(check->cli, check->what, response);
     check->faults_count++;
@@ -32,13 +28,16 @@ static void fail(struct precheck *check, const struct client_response *response)
 
 void precheck_begin(struct precheck *check, const struct cli *cli, const char *what)
 {
-    *check = (struct precheck){.cli = cli, .what = what, .pool = client_pool_new()};
-    client_response_init(&check->response);
+    *check = (struct precheck){.cli = cli, .what = what};
+    check->call = call_begin(cli, "GET", "/v1/schemas", NULL);
+    check->call.is_paced = true; /* there is one request for each key */
+    check->call.request.is_repeatable = true;
+    check->call.request.pool = client_pool_new();
     progress_begin(&check->progress, cli->err, "validating", "keys", 0);
-    request_send(check, "GET", "/v1/schemas", (struct rk_bytes){0}, &check->response);
-    check->schemas = reply_parse(&check->response);
-    if (client_may_pass(&check->response)) {
-        fail(check, &check->response);
+    (void)call_send(&check->call);
+    check->schemas = reply_parse(&check->call.response);
+    if (client_may_pass(&check->call.response)) {
+        fail(check);
     }
 }
 
@@ -54,47 +53,34 @@ bool precheck_wants(const struct precheck *check, struct rk_bytes key)
     return false;
 }
 
-static void url_make(struct rk_buf *url, const char *path, struct rk_bytes key, const char *at)
-{
-    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(url, path);
-    rk_percent_encode(key, "/", url);
-    if (at != NULL) {
-        rk_buf_append_text(url, "?raw&at=");
-        rk_buf_append_text(url, at);
-    }
-    rk_buf_append_byte(url, '\0');
-}
-
 bool precheck_rejects(struct precheck *check, struct rk_bytes key, struct rk_bytes value)
 {
-    struct rk_buf url;
+    struct call *call = request_begin(check, "POST", "/v1/schema-check/", key);
 
-    url_make(&url, "/v1/schema-check/", key, NULL);
-    request_send(check, "POST", (const char *)url.data, value, &check->response);
-    rk_buf_done(&url);
+    call->request.body = value;
+    const bool is_valid = call_send(call);
     progress_show(&check->progress, ++check->checked_count);
-    if (check->response.status != STATUS_OK) {
-        fail(check, &check->response);
+    if (!is_valid) {
+        fail(check);
     }
-    return check->response.status == STATUS_VIOLATION;
+    return call->response.status == STATUS_VIOLATION;
 }
 
 void precheck_old_value(struct precheck *check, struct rk_bytes key, const struct point *at)
 {
-    struct client_response response;
-    struct rk_buf url;
+    struct call *call = request_begin(check, "GET", "/v1/kv/", key);
 
-    url_make(&url, "/v1/kv/", key, at->text);
-    client_response_init(&response);
-    request_send(check, "GET", (const char *)url.data, (struct rk_bytes){0}, &response);
-    if (response.status == STATUS_OK) {
-        (void)precheck_rejects(check, key, rk_buf_bytes(&response.body));
-    } else {
-        fail(check, &response);
+    url_query(&call->url, "raw");
+    url_parameter(&call->url, "at", at->text);
+    if (!call_send(call)) {
+        fail(check);
+        return;
     }
-    client_response_done(&response);
-    rk_buf_done(&url);
+    /* Take the value out of the response, which the next request overwrites. */
+    struct rk_buf value = call->response.body;
+    client_response_init(&call->response);
+    (void)precheck_rejects(check, key, rk_buf_bytes(&value));
+    rk_buf_done(&value);
 }
 
 bool precheck_end(struct precheck *check)
@@ -104,7 +90,7 @@ bool precheck_end(struct precheck *check)
         fprintf(check->cli->err, "raftkv: %s: nothing was written\n", check->what);
     }
     json_decref(check->schemas);
-    client_response_done(&check->response);
-    client_pool_free(check->pool);
+    client_pool_free(check->call.request.pool);
+    call_done(&check->call);
     return check->faults_count == 0;
 }

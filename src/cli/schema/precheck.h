@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "cli/cli.h"
+#include "cli/call.h"
 #include "cli/point.h"
 #include "cli/progress.h"
 
@@ -15,8 +15,7 @@ struct precheck {
     const struct cli *cli;
     const char *what; /* the command, for messages */
     json_t *schemas;
-    struct client_response response;
-    struct client_pool *pool;
+    struct call call;
     struct progress progress;
     uint64_t checked_count;
     uint32_t faults_count;

@@ -25,17 +25,17 @@ static bool config_set(const struct cli *cli, const char *what, const char *path
     return config != NULL && json_object_set_new(method, "Config", config) == 0;
 }
 
-/* Sends call->body with the changes that the command line specifies. */
-static enum cli_exit method_put(const struct cli *cli, const struct args *args,
-                                const struct acl_call *call)
+/* Applies the command line to `method`, sends it and frees it. */
+static enum cli_exit method_put(const struct cli *cli, const struct args *args, const char *path,
+                                const char *name, json_t *method)
 {
-    if (args->words[4] != NULL && !config_set(cli, call->what, args->words[4], call->body)) {
-        json_decref(call->body);
+    if (args->words[4] != NULL && !config_set(cli, cli->what, args->words[4], method)) {
+        json_decref(method);
         return CLI_USAGE;
     }
-    acl_set_text(call->body, "Description", args->description);
-    acl_set_text(call->body, "MaxTokenTTL", args->max_token_ttl);
-    return acl_run(cli, args, call);
+    acl_set_text(method, "Description", args->description);
+    acl_set_text(method, "MaxTokenTTL", args->max_token_ttl);
+    return acl_run(call_begin(cli, "PUT", path, name), method, NULL);
 }
 
 static enum cli_exit config_print(const struct cli *cli, const json_t *method)
@@ -48,74 +48,50 @@ static enum cli_exit config_print(const struct cli *cli, const json_t *method)
 
 static void row_append(struct rk_buf *buf, const json_t *method)
 {
-    acl_append_cell(buf, method, "Name", '\t');
-    acl_append_cell(buf, method, "Type", '\t');
-    acl_append_cell(buf, method, "MaxTokenTTL", '\t');
-    acl_append_cell(buf, method, "Description", '\n');
+    reply_append_cell(buf, method, "Name", '\t');
+    reply_append_cell(buf, method, "Type", '\t');
+    reply_append_cell(buf, method, "MaxTokenTTL", '\t');
+    reply_append_cell(buf, method, "Description", '\n');
 }
 
 static enum cli_exit methods_print(const struct cli *cli, const json_t *methods)
 {
-    return acl_print_table(cli, "NAME\tTYPE\tMAX-TOKEN-TTL\tDESCRIPTION\n", methods, row_append);
+    return reply_print_table(cli, "NAME\tTYPE\tMAX-TOKEN-TTL\tDESCRIPTION\n", methods, row_append);
 }
 
 enum cli_exit cmd_acl_auth_method_create(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl auth-method create",
-                                  .method = "PUT",
-                                  .path = "/v1/acl/auth-method",
-                                  .body =
-                                      json_pack("{ssss}", "Name", args->words[3], "Type", "jwt")};
+    json_t *method = acl_object_new(cli, args->words[3]);
 
-    if (call.body == NULL) {
-        fprintf(cli->err, "raftkv: %s: the name is not UTF-8\n", call.what);
+    if (method == NULL) {
         return CLI_USAGE;
     }
-    return method_put(cli, args, &call);
+    acl_set_text(method, "Type", "jwt");
+    return method_put(cli, args, "/v1/acl/auth-method", NULL, method);
 }
 
 enum cli_exit cmd_acl_auth_method_list(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl auth-method list",
-                                  .method = "GET",
-                                  .path = "/v1/acl/auth-methods",
-                                  .print = methods_print};
-
-    return acl_run(cli, args, &call);
+    (void)args;
+    return acl_run(call_begin(cli, "GET", "/v1/acl/auth-methods", NULL), NULL, methods_print);
 }
 
 enum cli_exit cmd_acl_auth_method_read(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl auth-method read",
-                                  .method = "GET",
-                                  .path = method_path,
-                                  .name = args->words[3],
-                                  .print = config_print};
-
-    return acl_run(cli, args, &call);
+    return acl_run(call_begin(cli, "GET", method_path, args->words[3]), NULL, config_print);
 }
 
 enum cli_exit cmd_acl_auth_method_update(struct cli *cli, const struct args *args)
 {
-    struct acl_call call = {.what = "acl auth-method update",
-                            .method = "GET",
-                            .path = method_path,
-                            .name = args->words[3]};
-
     if (args_has_none(args) && args->words[4] == NULL) {
         return cli_usage(cli, args);
     }
-    call.body = acl_ask(cli, &call);
-    call.method = "PUT";
-    return call.body != NULL ? method_put(cli, args, &call) : CLI_REFUSED;
+    json_t *method = acl_fetch(call_begin(cli, "GET", method_path, args->words[3]));
+    return method != NULL ? method_put(cli, args, method_path, args->words[3], method)
+                          : CLI_REFUSED;
 }
 
 enum cli_exit cmd_acl_auth_method_delete(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl auth-method delete",
-                                  .method = "DELETE",
-                                  .path = method_path,
-                                  .name = args->words[3]};
-
-    return acl_run(cli, args, &call);
+    return acl_run(call_begin(cli, "DELETE", method_path, args->words[3]), NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* raftkv acl policy. What `read` prints is what `create` and `update` take. */
+/* raftkv acl policy. `read` prints the rules in the form that `create` and `update` take. */
 
 #include "cli/input.h"
 #include "cli/output.h"
@@ -6,10 +6,9 @@
 
 enum { RULES_SIZE_MAX = 1 << 20 };
 
-static const struct acl_kind policy_kind = {.id_path = "/v1/acl/policy/",
-                                            .name_path = "/v1/acl/policy/name/"};
+static const char policy_path[] = "/v1/acl/policy/";
 
-/* Empty rules are most often a pipe whose writer failed, and would take all rights away. */
+/* Empty rules usually come from a failed command in a pipeline, and would revoke all permissions. */
 static bool rules_set(const struct cli *cli, const char *what, const char *path, json_t *policy)
 {
     struct rk_buf rules;
@@ -29,16 +28,16 @@ static bool rules_set(const struct cli *cli, const char *what, const char *path,
     return has_rules;
 }
 
-/* Sends call->body, with the rules and the description that were given. */
-static enum cli_exit policy_put(const struct cli *cli, const struct args *args,
-                                const struct acl_call *call)
+/* Applies the command line to `policy`, sends it and frees it. */
+static enum cli_exit policy_put(const struct cli *cli, const struct args *args, const char *path,
+                                const char *id, json_t *policy)
 {
-    if (args->words[4] != NULL && !rules_set(cli, call->what, args->words[4], call->body)) {
-        json_decref(call->body);
+    if (args->words[4] != NULL && !rules_set(cli, cli->what, args->words[4], policy)) {
+        json_decref(policy);
         return CLI_USAGE;
     }
-    acl_set_text(call->body, "Description", args->description);
-    return acl_run(cli, args, call);
+    acl_set_text(policy, "Description", args->description);
+    return acl_run(call_begin(cli, "PUT", path, id), policy, NULL);
 }
 
 static enum cli_exit rules_print(const struct cli *cli, const json_t *policy)
@@ -54,62 +53,45 @@ static enum cli_exit rules_print(const struct cli *cli, const json_t *policy)
 
 static void row_append(struct rk_buf *buf, const json_t *policy)
 {
-    acl_append_cell(buf, policy, "Name", '\t');
-    acl_append_cell(buf, policy, "ID", '\t');
-    acl_append_cell(buf, policy, "Description", '\n');
+    reply_append_cell(buf, policy, "Name", '\t');
+    reply_append_cell(buf, policy, "ID", '\t');
+    reply_append_cell(buf, policy, "Description", '\n');
 }
 
 static enum cli_exit policies_print(const struct cli *cli, const json_t *policies)
 {
-    return acl_print_table(cli, "NAME\tID\tDESCRIPTION\n", policies, row_append);
+    return reply_print_table(cli, "NAME\tID\tDESCRIPTION\n", policies, row_append);
 }
 
 enum cli_exit cmd_acl_policy_create(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl policy create",
-                                  .method = "PUT",
-                                  .path = "/v1/acl/policy",
-                                  .body = json_pack("{ss}", "Name", args->words[3])};
+    json_t *policy = acl_object_new(cli, args->words[3]);
 
-    if (call.body == NULL) {
-        fprintf(cli->err, "raftkv: %s: the name is not UTF-8\n", call.what);
-        return CLI_USAGE;
-    }
-    return policy_put(cli, args, &call);
+    return policy != NULL ? policy_put(cli, args, "/v1/acl/policy", NULL, policy) : CLI_USAGE;
 }
 
 enum cli_exit cmd_acl_policy_list(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl policy list",
-                                  .method = "GET",
-                                  .path = "/v1/acl/policies",
-                                  .print = policies_print};
-
-    return acl_run(cli, args, &call);
+    (void)args;
+    return acl_run(call_begin(cli, "GET", "/v1/acl/policies", NULL), NULL, policies_print);
 }
 
 enum cli_exit cmd_acl_policy_read(struct cli *cli, const struct args *args)
 {
-    struct acl_call call = acl_read_call(&policy_kind, "acl policy read", args->words[3]);
-
-    call.print = rules_print;
-    return acl_run(cli, args, &call);
+    return acl_print(cli, acl_object_find(cli, policy_path, args->words[3]), rules_print);
 }
 
 enum cli_exit cmd_acl_policy_update(struct cli *cli, const struct args *args)
 {
-    char id[ACL_ID_SIZE];
-    struct acl_call call = {
-        .what = "acl policy update", .method = "PUT", .path = policy_kind.id_path, .name = id};
-
     if (args_has_none(args) && args->words[4] == NULL) {
         return cli_usage(cli, args);
     }
-    call.body = acl_ask_id(cli, &policy_kind, call.what, args->words[3], id);
-    return call.body != NULL ? policy_put(cli, args, &call) : CLI_REFUSED;
+    json_t *policy = acl_object_find(cli, policy_path, args->words[3]);
+    return policy != NULL ? policy_put(cli, args, policy_path, acl_object_id(policy), policy)
+                          : CLI_REFUSED;
 }
 
 enum cli_exit cmd_acl_policy_delete(struct cli *cli, const struct args *args)
 {
-    return acl_run_delete(cli, args, &policy_kind, "acl policy delete", args->words[3]);
+    return acl_object_delete(cli, policy_path, args->words[3]);
 }

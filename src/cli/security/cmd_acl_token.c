@@ -1,5 +1,5 @@
-/* raftkv acl bootstrap, raftkv acl token. A new secret stands alone on standard output, ready for a file or
- * a variable. */
+/* raftkv acl bootstrap, raftkv acl token. A new secret is the only text on standard output, so that scripts can
+ * capture it. */
 #include <string.h>
 
 #include "cli/reply.h"
@@ -33,18 +33,18 @@ static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
 
 static void row_append(struct rk_buf *buf, const json_t *token)
 {
-    acl_append_cell(buf, token, "AccessorID", '\t');
+    reply_append_cell(buf, token, "AccessorID", '\t');
     acl_grants_append(buf, token);
-    acl_append_cell(buf, token, "ExpirationTime", '\t');
-    acl_append_cell(buf, token, "Description", '\n');
+    reply_append_cell(buf, token, "ExpirationTime", '\t');
+    reply_append_cell(buf, token, "Description", '\n');
 }
 
 static enum cli_exit tokens_print(const struct cli *cli, const json_t *tokens)
 {
-    return acl_print_table(cli, "ACCESSOR\tPOLICIES\tEXPIRES\tDESCRIPTION\n", tokens, row_append);
+    return reply_print_table(cli, "ACCESSOR\tPOLICIES\tEXPIRES\tDESCRIPTION\n", tokens, row_append);
 }
 
-/* What no flag names stays. Returns `token`. */
+/* Changes only the fields for which a flag was given. Returns `token`. */
 static json_t *flags_apply(const struct args *args, json_t *token)
 {
     char ttl[32];
@@ -58,24 +58,18 @@ static json_t *flags_apply(const struct args *args, json_t *token)
 
 enum cli_exit cmd_acl_bootstrap(struct cli *cli, const struct args *args)
 {
-    const bool is_insecure = args_has(args, ARGS_INSECURE_PEERS);
-    const struct acl_call call = {.what = "acl bootstrap",
-                                  .method = "PUT",
-                                  .path = is_insecure ? "/v1/acl/bootstrap?insecure-peers"
-                                                      : "/v1/acl/bootstrap",
-                                  .print = secret_print};
+    struct call call = call_begin(cli, "PUT", "/v1/acl/bootstrap", NULL);
 
-    return acl_run(cli, args, &call);
+    if (args_has(args, ARGS_INSECURE_PEERS)) {
+        url_query(&call.url, "insecure-peers");
+    }
+    return acl_run(call, NULL, secret_print);
 }
 
 enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl token create",
-                                  .method = "PUT",
-                                  .path = "/v1/acl/token",
-                                  .body = flags_apply(args, json_object()),
-                                  .print = secret_print};
-    const enum cli_exit result = acl_run(cli, args, &call);
+    const enum cli_exit result = acl_run(call_begin(cli, "PUT", "/v1/acl/token", NULL),
+                                         flags_apply(args, json_object()), secret_print);
 
     if (result == CLI_DONE && args_has_only(args, ARGS_DESCRIPTION, ARGS_EXPIRES_IN)) {
         fputs("raftkv: acl token create: without --policy the token grants nothing; `raftkv acl "
@@ -87,81 +81,63 @@ enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_acl_token_clone(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl token clone",
-                                  .method = "PUT",
-                                  .path = token_path,
-                                  .name = accessor_of(args),
-                                  .suffix = "/clone",
-                                  .body = flags_apply(args, json_object()),
-                                  .print = secret_print};
+    struct call call = call_begin(cli, "PUT", token_path, accessor_of(args));
 
-    return acl_run(cli, args, &call);
+    rk_buf_append_text(&call.url, "/clone");
+    return acl_run(call, flags_apply(args, json_object()), secret_print);
 }
 
 enum cli_exit cmd_acl_token_list(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {
-        .what = "acl token list", .method = "GET", .path = "/v1/acl/tokens", .print = tokens_print};
+    (void)args;
+    return acl_run(call_begin(cli, "GET", "/v1/acl/tokens", NULL), NULL, tokens_print);
+}
 
-    return acl_run(cli, args, &call);
+/* Removes the secret, which the response includes if it describes the caller's own token. */
+static json_t *token_read(const struct cli *cli, const struct args *args)
+{
+    json_t *token = acl_fetch(call_begin(cli, "GET", token_path, accessor_of(args)));
+
+    (void)json_object_del(token, "SecretID");
+    return token;
 }
 
 enum cli_exit cmd_acl_token_read(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl token read",
-                                  .method = "GET",
-                                  .path = token_path,
-                                  .name = accessor_of(args),
-                                  .print = tokens_print,
-                                  .hides_secret = true};
-
-    return acl_run(cli, args, &call);
+    return acl_print(cli, token_read(cli, args), tokens_print);
 }
 
-/* The API replaces a token whole, so it is read first. */
+/* The API replaces all fields of a token, so the token is read first. */
 enum cli_exit cmd_acl_token_update(struct cli *cli, const struct args *args)
 {
-    struct acl_call call = {
-        .what = "acl token update", .method = "GET", .path = token_path, .name = accessor_of(args)};
-
     if (args_has_none(args)) {
         return cli_usage(cli, args);
     }
-    json_t *token = acl_ask(cli, &call);
+    json_t *token = token_read(cli, args);
     if (token == NULL) {
         return CLI_REFUSED;
     }
-    (void)json_object_del(token, "SecretID");
-    call.method = "PUT";
-    call.body = flags_apply(args, token);
-    return acl_run(cli, args, &call);
+    return acl_run(call_begin(cli, "PUT", token_path, accessor_of(args)), flags_apply(args, token),
+                   NULL);
 }
 
-/* False also if no node says: that is no reason not to delete it. */
-static bool is_in_use(const char *accessor)
+/* A failed lookup counts as false, because the result only selects a warning. */
+static bool is_in_use(const struct cli *cli, const char *accessor)
 {
-    const struct client_request request = {
-        .method = "GET", .url = "/v1/acl/token/self", .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    struct client_response response;
+    struct call call = call_begin(cli, "GET", token_path, "self");
     char own[64];
 
-    client_response_init(&response);
-    client_call(&request, &response);
-    json_t *token = reply_parse(&response);
-    reply_take_text(token, "AccessorID", own, sizeof(own));
-    json_decref(token);
-    client_response_done(&response);
+    (void)call_send(&call);
+    reply_take_text(call_json(&call), "AccessorID", own, sizeof(own));
+    call_done(&call);
     return strcasecmp(own, accessor) == 0;
 }
 
 enum cli_exit cmd_acl_token_delete(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "acl token delete",
-                                  .method = "DELETE",
-                                  .path = token_path,
-                                  .name = accessor_of(args)};
-    const bool is_own = cli->credentials.token[0] != '\0' && is_in_use(call.name);
-    const enum cli_exit result = acl_run(cli, args, &call);
+    const struct call call = call_begin(cli, "DELETE", token_path, accessor_of(args));
+    const bool is_own = cli->credentials.token[0] != '\0' && is_in_use(cli, call.name);
+    const enum cli_exit result = acl_run(call, NULL, NULL);
 
     if (result == CLI_DONE && is_own) {
         fputs("raftkv: acl token delete: that was the token in use; if you have no other, see "

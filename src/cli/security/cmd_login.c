@@ -65,8 +65,7 @@ static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
 enum cli_exit cmd_login(struct cli *cli, const struct args *args)
 {
     const char *path = args->words[2];
-    struct acl_call call = {
-        .what = "login", .method = "POST", .path = "/v1/acl/login", .print = secret_print};
+    json_t *body = NULL;
     struct rk_buf jwt;
 
     /* The error for a missing file would copy the JWT to the terminal or a log. */
@@ -76,16 +75,17 @@ enum cli_exit cmd_login(struct cli *cli, const struct args *args)
         return CLI_USAGE;
     }
     rk_buf_init(&jwt, JWT_FILE_SIZE_MAX);
-    if (input_read_text(cli, call.what, path + (path[0] == '@'), &jwt) == RK_OK) {
-        call.body = request_make(cli, args, input_trim(rk_buf_bytes(&jwt)));
+    if (input_read_text(cli, cli->what, path + (path[0] == '@'), &jwt) == RK_OK) {
+        body = request_make(cli, args, input_trim(rk_buf_bytes(&jwt)));
     }
     rk_buf_done(&jwt);
-    return call.body != NULL ? acl_run(cli, args, &call) : CLI_USAGE;
+    return body != NULL
+               ? acl_run(call_begin(cli, "POST", "/v1/acl/login", NULL), body, secret_print)
+               : CLI_USAGE;
 }
 
 enum cli_exit cmd_logout(struct cli *cli, const struct args *args)
 {
-    const struct acl_call call = {.what = "logout", .method = "POST", .path = "/v1/acl/logout"};
-
-    return acl_run(cli, args, &call);
+    (void)args;
+    return acl_run(call_begin(cli, "POST", "/v1/acl/logout", NULL), NULL, NULL);
 }

@@ -25,10 +25,11 @@ struct running {
 
 static void failure_say(struct running *running, const char *what)
 {
-    running->instance.answer.outcome = CLIENT_OUTCOME_NONE; /* nobody has to look or repeat */
-    (void)cli_refused(running->child.cli, what, &running->instance.answer);
+    running->instance.call.response.outcome =
+        CLIENT_OUTCOME_NONE; /* nobody has to look or repeat */
+    (void)cli_refused(running->child.cli, what, &running->instance.call.response);
     running->is_failing = true;
-    running->is_denied = running->instance.answer.is_denied;
+    running->is_denied = running->instance.call.response.is_denied;
 }
 
 static void loss_say(struct running *running)
@@ -45,7 +46,7 @@ static void address_follow(struct running *running)
 {
     struct instance *instance = &running->instance;
 
-    if (!source_address_has_changed(&instance->source, instance->answer.source)) {
+    if (!source_address_has_changed(&instance->source, instance->call.response.source)) {
         return;
     }
     if (instance_move(instance)) {
@@ -53,11 +54,11 @@ static void address_follow(struct running *running)
                 "raftkv: service run: this host's address changed, so %s is registered again\n",
                 instance->id);
         running->is_move_refused = false;
-    } else if (!client_may_pass(&instance->answer) && !running->is_move_refused) {
+    } else if (!client_may_pass(&instance->call.response) && !running->is_move_refused) {
         (void)cli_refused(
             running->child.cli,
             "service run: this host's address changed, but the catalog node could not be updated",
-            &instance->answer);
+            &instance->call.response);
         running->is_move_refused = true;
     }
 }
@@ -87,7 +88,7 @@ static void heartbeat(struct running *running)
     const bool was_replaced = running->instance.is_replaced;
     const bool is_taken = instance_heartbeat(&running->instance);
     const bool is_news =
-        !running->is_failing || (running->instance.answer.is_denied && !running->is_denied);
+        !running->is_failing || (running->instance.call.response.is_denied && !running->is_denied);
 
     running->due_ms = is_taken ? sent_ms + running->instance.ttl_ms / HEARTBEATS_IN_TTL
                                : rk_boottime_ms() + RETRY_MS;
@@ -150,7 +151,7 @@ static int register_and_run(struct running *running)
     if (child_signal_take(&running->child)) {
         return child_signal_status(&running->child);
     }
-    if (!is_registered && !client_may_pass(&running->instance.answer)) {
+    if (!is_registered && !client_may_pass(&running->instance.call.response)) {
         failure_say(running, "service run");
         return CLI_REFUSED;
     }

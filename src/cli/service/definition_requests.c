@@ -1,6 +1,8 @@
 #include "cli/service/definition_requests.h"
 
-#include "cli/change.h"
+#include <stdlib.h>
+
+#include "cli/call.h"
 #include "cli/output.h"
 #include "cli/service/definition_files.h"
 #include "cli/service/registration.h"
@@ -28,27 +30,19 @@ struct run {
     json_t *report; /* for --json */
 };
 
-static int body_append(const char *data, size_t size, void *body)
-{
-    rk_buf_append(body, data, size);
-    return 0;
-}
-
 /* Uses the definition's own token, if it has one. */
-static bool change_send(struct run *run, const struct change *change, const char *token)
+static bool change_send(struct run *run, struct call *call, const char *token)
 {
     struct credentials credentials = run->cli->credentials;
-    struct client_response response;
 
     if (*token != '\0') {
         credentials.token_file = NULL;
         (void)snprintf(credentials.token, sizeof(credentials.token), "%s", token);
         client_choose(&run->cli->nodes, &credentials);
     }
-    client_response_init(&response);
-    const bool is_done = change_ask(run->cli, change, &response) == CLI_DONE;
-    run->is_stopped = !is_done && (response.status == 0 || client_is_turned_away(&response));
-    client_response_done(&response);
+    const bool is_done = call_require(call) == CLI_DONE;
+    run->is_stopped =
+        !is_done && (call->response.status == 0 || client_is_turned_away(&call->response));
     client_choose(&run->cli->nodes, &run->cli->credentials);
     return is_done;
 }
@@ -57,28 +51,19 @@ static bool request_send(struct run *run, const struct kind *kind, const json_t 
                          const json_t *request)
 {
     char what[DEFINITION_MESSAGE_SIZE];
-    struct change change = {.what = what, .method = "PUT", .timeout_ms = CLIENT_CALL_TIMEOUT_MS};
-    struct rk_buf query;
-    struct rk_buf body;
+    char *body = run->is_registering ? json_dumps(request, JSON_COMPACT) : NULL;
+    struct call call = run->is_registering ? call_begin(run->cli, "PUT", kind->register_path, NULL)
+                                           : call_begin(run->cli, "PUT", kind->deregister_path,
+                                                        definition_text(definition, kind->id_name));
 
     (void)snprintf(what, sizeof(what), "%s: %s", run->what, definition_text(definition, "Source"));
-    rk_buf_init(&query, UINT32_MAX); /* one argument, which the system bounds */
-    rk_buf_init(&body, UINT32_MAX);  /* the size of the files bounds it */
-    registration_node_append(run->args, &query);
-    if (run->is_registering) {
-        change.path = kind->register_path;
-        rk_buf_append_text(&query, kind->register_query);
-        (void)json_dump_callback(request, body_append, &body, JSON_COMPACT);
-    } else {
-        change.path = kind->deregister_path;
-        change.member = definition_text(definition, kind->id_name);
-    }
-    rk_buf_append_byte(&query, '\0');
-    change.query = (const char *)query.data;
-    change.body = rk_buf_bytes(&body);
-    const bool is_done = change_send(run, &change, definition_text(definition, "Token"));
-    rk_buf_done(&query);
-    rk_buf_done(&body);
+    call.what = what;
+    call.request.body = output_text(body);
+    url_parameter(&call.url, "node", registration_node(run->args));
+    rk_buf_append_text(&call.url, run->is_registering ? kind->register_query : "");
+    const bool is_done = change_send(run, &call, definition_text(definition, "Token"));
+    call_done(&call);
+    free(body);
     return is_done;
 }
 

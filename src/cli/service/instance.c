@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/text/json_write.h"
 #include "cli/reply.h"
@@ -71,7 +70,7 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
 {
     *instance = (struct instance){.args = args};
     rk_buf_init(&instance->body, REGISTRATION_SIZE_MAX);
-    client_response_init(&instance->answer);
+    instance->call = call_begin(cli, "GET", "", NULL);
     const char *fault = args_take(instance, args);
     if (fault != NULL) {
         fprintf(cli->err, "raftkv: service run: %s\n", fault);
@@ -88,7 +87,7 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
 void instance_done(struct instance *instance)
 {
     rk_buf_done(&instance->body);
-    client_response_done(&instance->answer);
+    call_done(&instance->call);
 }
 
 static uint32_t timeout_ms(const struct instance *instance)
@@ -101,37 +100,23 @@ static uint32_t timeout_ms(const struct instance *instance)
     return share_ms < ANSWER_MAX_MS ? (uint32_t)share_ms : ANSWER_MAX_MS;
 }
 
-static void url_begin(const struct instance *instance, const char *path, const char *id,
-                      struct rk_buf *url)
+/* Prepares instance->call for a request about the instance's catalog node. */
+static struct call *request_begin(struct instance *instance, const char *method, const char *path,
+                                  const char *id)
 {
-    rk_buf_init(url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(url, path);
-    client_append_key(url, id);
-    registration_node_append(instance->args, url);
-}
+    struct call *call = &instance->call;
 
-/* Asks, and frees `url`. */
-static bool ask(struct instance *instance, const char *method, struct rk_buf *url,
-                struct rk_bytes body)
-{
-    struct client_request request = {
-        .method = method, .body = body, .timeout_ms = timeout_ms(instance), .is_repeatable = true};
-
-    rk_buf_append_byte(url, '\0');
-    RK_ASSERT(rk_buf_status(url) == RK_OK);
-    request.url = (const char *)url->data;
-    memcpy(request.interrupts, instance->interrupts, sizeof(request.interrupts));
-    client_call(&request, &instance->answer);
-    rk_buf_done(url);
-    return instance->answer.status == STATUS_OK;
+    call_next(call, method, path, id);
+    url_parameter(&call->url, "node", registration_node(instance->args));
+    call->request.timeout_ms = timeout_ms(instance);
+    call->request.is_repeatable = true;
+    memcpy(call->request.interrupts, instance->interrupts, sizeof(call->request.interrupts));
+    return call;
 }
 
 static bool put_empty(struct instance *instance, const char *path, const char *id)
 {
-    struct rk_buf url;
-
-    url_begin(instance, path, id, &url);
-    return ask(instance, "PUT", &url, (struct rk_bytes){.size = 0});
+    return call_send(request_begin(instance, "PUT", path, id));
 }
 
 static struct observation observe(struct instance *instance)
@@ -139,16 +124,15 @@ static struct observation observe(struct instance *instance)
     struct observation seen = {.owner = OWNER_UNKNOWN};
     char notes[sizeof(instance->notes)];
     char status[16];
-    struct rk_buf url;
 
-    url_begin(instance, "/v1/agent/checks", "", &url);
+    struct call *call = request_begin(instance, "GET", "/v1/agent/checks", NULL);
     if (strchr(instance->id, '`') == NULL) { /* a filter cannot quote it */
-        rk_buf_append_text(&url, "&filter=ServiceID%3D%3D%60");
-        client_append_key(&url, instance->id);
-        rk_buf_append_text(&url, "%60");
+        rk_buf_append_text(&call->url, "&filter=ServiceID%3D%3D%60");
+        client_append_key(&call->url, instance->id);
+        rk_buf_append_text(&call->url, "%60");
     }
-    (void)ask(instance, "GET", &url, (struct rk_bytes){.size = 0});
-    json_t *checks = reply_parse(&instance->answer);
+    (void)call_send(call);
+    const json_t *checks = call_json(call);
     const json_t *heartbeat = json_object_get(checks, instance->heartbeat_id);
     if (heartbeat != NULL) {
         reply_take_text(heartbeat, "Notes", notes, sizeof(notes));
@@ -162,7 +146,6 @@ static struct observation observe(struct instance *instance)
     } else if (checks != NULL) {
         seen.owner = OWNER_NONE;
     }
-    json_decref(checks);
     return seen;
 }
 
@@ -176,7 +159,6 @@ void instance_announce(struct instance *instance)
 {
     struct rk_json json;
     struct rk_buf body;
-    struct rk_buf url;
 
     rk_buf_init(&body, REGISTRATION_SIZE_MAX);
     rk_json_init(&json, &body, false);
@@ -187,8 +169,9 @@ void instance_announce(struct instance *instance)
     rk_json_member_text(&json, "TTL", "87600h");
     rk_json_member_text(&json, "Status", "passing");
     rk_json_object_end(&json);
-    url_begin(instance, "/v1/agent/check/register", "", &url);
-    instance->is_announced = ask(instance, "PUT", &url, rk_buf_bytes(&body));
+    struct call *call = request_begin(instance, "PUT", "/v1/agent/check/register", NULL);
+    call->request.body = rk_buf_bytes(&body);
+    instance->is_announced = call_send(call);
     rk_buf_done(&body);
 }
 
@@ -200,33 +183,29 @@ bool instance_is_released(struct instance *instance)
            (!seen.is_passing || (instance->is_announced && !seen.has_successor));
 }
 
-/* Frees `url`. */
-static bool registration_send(struct instance *instance, struct rk_buf *url)
+static bool registration_send(struct instance *instance, const char *query)
 {
-    const bool is_done = ask(instance, "PUT", url, rk_buf_bytes(&instance->body));
+    struct call *call = request_begin(instance, "PUT", REGISTRATION_PATH, NULL);
 
+    rk_buf_append_text(&call->url, query);
+    call->request.body = rk_buf_bytes(&instance->body);
+    const bool is_done = call_send(call);
     if (is_done) {
-        source_address_registered(&instance->source, instance->answer.source);
+        source_address_registered(&instance->source, instance->call.response.source);
     }
     return is_done;
 }
 
 bool instance_move(struct instance *instance)
 {
-    struct rk_buf url;
-
-    url_begin(instance, REGISTRATION_PATH, "", &url);
-    return registration_send(instance, &url);
+    return registration_send(instance, "");
 }
 
 bool instance_register(struct instance *instance)
 {
-    const struct client_response *answer = &instance->answer;
-    struct rk_buf url;
+    const struct client_response *answer = &instance->call.response;
 
-    url_begin(instance, REGISTRATION_PATH, "", &url);
-    rk_buf_append_text(&url, REGISTRATION_QUERY);
-    instance->is_registered = registration_send(instance, &url);
+    instance->is_registered = registration_send(instance, REGISTRATION_QUERY);
     if (instance->is_registered) {
         instance->has_owned = true;
         instance->is_announced = false; /* the registration has removed the successor check */
@@ -243,8 +222,8 @@ static bool pass(struct instance *instance)
 {
     const bool has_passed = put_empty(instance, "/v1/agent/check/pass/", instance->heartbeat_id);
 
-    instance->is_registered = has_passed || client_may_pass(&instance->answer);
-    instance->was_lost = instance->was_lost || instance->answer.status == STATUS_NOT_FOUND;
+    instance->is_registered = has_passed || client_may_pass(&instance->call.response);
+    instance->was_lost = instance->was_lost || instance->call.response.status == STATUS_NOT_FOUND;
     return has_passed;
 }
 
@@ -267,8 +246,8 @@ static bool owner_update(struct instance *instance)
 bool instance_heartbeat(struct instance *instance)
 {
     /* If the owner is unknown, a heartbeat is harmless, but a registration could overwrite a successor's. */
-    const bool may_register =
-        !instance->has_owned || owner_update(instance) || !client_may_pass(&instance->answer);
+    const bool may_register = !instance->has_owned || owner_update(instance) ||
+                              !client_may_pass(&instance->call.response);
 
     if (instance->is_replaced) {
         return may_register;
@@ -303,9 +282,8 @@ static struct observation hand_over(struct instance *instance)
  * and a cluster rejects it while some members are too old. */
 static bool deregister_own(struct instance *instance)
 {
-    const struct client_response *answer = &instance->answer;
+    const struct client_response *answer = &instance->call.response;
     struct observation seen = observe(instance);
-    struct rk_buf url;
 
     if (seen.owner == OWNER_SELF && seen.has_successor) {
         seen = hand_over(instance);
@@ -313,10 +291,9 @@ static bool deregister_own(struct instance *instance)
     if (seen.owner == OWNER_OTHER || (seen.owner == OWNER_UNKNOWN && client_may_pass(answer))) {
         return seen.owner == OWNER_OTHER;
     }
-    url_begin(instance, DEREGISTRATION_PATH, instance->id, &url);
-    rk_buf_append_text(&url, "&check-notes=");
-    rk_buf_append_text(&url, instance->notes);
-    (void)ask(instance, "PUT", &url, (struct rk_bytes){.size = 0});
+    struct call *call = request_begin(instance, "PUT", DEREGISTRATION_PATH, instance->id);
+    url_parameter(&call->url, "check-notes", instance->notes);
+    (void)call_send(call);
     if (seen.owner == OWNER_SELF && answer->status == STATUS_FAILED && !client_may_pass(answer)) {
         (void)put_empty(instance, DEREGISTRATION_PATH, instance->id);
     }
@@ -333,7 +310,7 @@ bool instance_deregister(struct instance *instance)
         successor_check_remove(instance);
     }
     while (instance->may_be_registered && !deregister_own(instance)) {
-        if (!client_may_pass(&instance->answer) || rk_boottime_ms() >= until_ms ||
+        if (!client_may_pass(&instance->call.response) || rk_boottime_ms() >= until_ms ||
             !client_rest(instance->interrupts, RETRY_MS)) {
             return false;
         }

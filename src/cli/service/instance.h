@@ -9,7 +9,7 @@
 #ifndef RK_CLI_SERVICE_INSTANCE_H
 #define RK_CLI_SERVICE_INSTANCE_H
 
-#include "cli/cli.h"
+#include "cli/call.h"
 #include "cli/service/source_address.h"
 
 enum { INSTANCE_NAME_SIZE = 256 }; /* of an id or a node that a cluster takes, with its NUL */
@@ -30,7 +30,7 @@ struct instance {
     bool has_owned;         /* a registration of this run has succeeded */
     bool is_replaced;       /* another run has taken the registration over */
     bool is_announced;      /* this run has added the successor check */
-    struct client_response answer; /* the last one */
+    struct call call;       /* the last request and its response */
 };
 
 /* False: the command line cannot be used, which is said. instance_done() follows in any case. */
@@ -46,7 +46,7 @@ void instance_announce(struct instance *instance);
 /* Whether the owner has handed the instance over, or is gone. */
 bool instance_is_released(struct instance *instance);
 
-/* Of these, false means that it is not known to be done; instance->answer says why. */
+/* Of these, false means that it is not known to be done; instance->call.response says why. */
 bool instance_register(struct instance *instance);
 /* Registers it first where the cluster does not know it. Sends nothing while another run owns it. */
 bool instance_heartbeat(struct instance *instance);

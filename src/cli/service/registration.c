@@ -16,12 +16,6 @@ const char *registration_node(const struct args *args)
     return args->node != NULL ? args->node : host.nodename;
 }
 
-void registration_node_append(const struct args *args, struct rk_buf *url)
-{
-    rk_buf_append_text(url, "?node=");
-    client_append_key(url, registration_node(args));
-}
-
 bool registration_tag_next(const char **rest, struct rk_bytes *ret)
 {
     const char *tag = *rest != NULL ? *rest + strspn(*rest, ", \t") : "";

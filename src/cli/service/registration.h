@@ -31,7 +31,5 @@ bool registration_tag_next(const char **rest, struct rk_bytes *ret);
 
 /* --node, or this host's name: its address may change, and it may have several. */
 const char *registration_node(const struct args *args);
-/* Appends "?node=" and that. */
-void registration_node_append(const struct args *args, struct rk_buf *url);
 
 #endif

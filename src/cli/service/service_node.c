@@ -2,42 +2,22 @@
 
 #include <string.h>
 
-#include "cli/reply.h"
+#include "cli/call.h"
 #include "cli/service/registration.h"
 
-enum { SHOWN_MAX = 5, NAME_SIZE = 256, ANSWER_MS = 5000, STATUS_OK = 200 };
+enum { SHOWN_MAX = 5, NAME_SIZE = 256, ANSWER_MS = 5000 };
 
-/* `filter` may be NULL. What is too long is not asked. The caller frees *ret. */
-static void ask(const char *path, const char *name, const char *filter, struct client_response *ret)
+/* Returns the response, which the caller owns, or NULL after a failure. `filter` may be NULL. */
+static json_t *fetch(const struct cli *cli, const char *path, const char *name, const char *filter)
 {
-    struct client_request request = {.method = "GET", .timeout_ms = ANSWER_MS};
-    struct rk_buf url;
+    struct call call = call_begin(cli, "GET", path, name);
 
-    rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
-    rk_buf_append_text(&url, path);
-    client_append_key(&url, name);
-    if (filter != NULL) {
-        rk_buf_append_text(&url, "?filter=");
-        client_append_key(&url, filter);
-    }
-    rk_buf_append_byte(&url, '\0');
-    client_response_init(ret);
-    if (rk_buf_status(&url) == RK_OK) {
-        request.url = (const char *)url.data;
-        client_call(&request, ret);
-    }
-    rk_buf_done(&url);
-}
-
-/* Owned; NULL: no usable answer came. */
-static json_t *fetch(const char *path, const char *name, const char *filter)
-{
-    struct client_response response;
-
-    ask(path, name, filter, &response);
-    json_t *answer = reply_parse(&response);
-    client_response_done(&response);
-    return answer;
+    call.request.timeout_ms = ANSWER_MS;
+    url_parameter(&call.url, "filter", filter);
+    (void)call_send(&call);
+    json_t *response = reply_parse(&call.response);
+    call_done(&call);
+    return response;
 }
 
 /* Frees `rows`. */
@@ -56,15 +36,15 @@ static void nodes_print(const struct cli *cli, const char *lead, json_t *rows)
     json_decref(rows);
 }
 
-/* No call lists the instances of all services, so the names of those that match are asked for first. */
-static json_t *instances_fetch(const char *filter)
+/* No route lists the instances of all services, so the matching service names are requested first. */
+static json_t *instances_fetch(const struct cli *cli, const char *filter)
 {
-    json_t *services = fetch("/v1/catalog/services", "", filter);
+    json_t *services = fetch(cli, "/v1/catalog/services", "", filter);
     json_t *rows = json_array();
     void *at = json_object_iter(services);
 
     for (uint32_t i = 0; at != NULL && i < SHOWN_MAX; i++) {
-        json_t *more = fetch("/v1/catalog/service/", json_object_iter_key(at), filter);
+        json_t *more = fetch(cli, "/v1/catalog/service/", json_object_iter_key(at), filter);
         (void)json_array_extend(rows, more);
         json_decref(more);
         at = json_object_iter_next(services, at);
@@ -73,28 +53,29 @@ static json_t *instances_fetch(const char *filter)
     return rows;
 }
 
-void service_node_hint(const struct cli *cli, const struct args *args, const char *what,
-                       const char *id)
+void service_node_hint(const struct cli *cli, const struct args *args, const char *id)
 {
     char filter[NAME_SIZE + 16];
 
     (void)snprintf(filter, sizeof(filter), "ServiceID==`%s`", id);
-    json_t *rows = strchr(id, '`') == NULL ? instances_fetch(filter) : NULL;
-    fprintf(cli->err, "raftkv: %s: looked for %s on node %s", what, id, registration_node(args));
+    json_t *rows = strchr(id, '`') == NULL ? instances_fetch(cli, filter) : NULL;
+    fprintf(cli->err, "raftkv: %s: looked for %s on node %s", cli->what, id,
+            registration_node(args));
     nodes_print(cli, ", but it is on ", rows);
 }
 
-bool service_node_is_unknown(const struct cli *cli, const struct args *args, const char *what)
+bool service_node_is_unknown(const struct cli *cli, const struct args *args)
 {
-    struct client_response response;
+    struct call call = call_begin(cli, "GET", "/v1/catalog/node/", registration_node(args));
 
-    ask("/v1/catalog/node/", registration_node(args), NULL, &response);
-    const bool is_unknown = response.status == STATUS_OK && response.omission == NULL &&
-                            response.body.size >= 4 && memcmp(response.body.data, "null", 4) == 0;
-    client_response_done(&response);
+    call.request.timeout_ms = ANSWER_MS;
+    const bool is_unknown = call_send(&call) && call.response.omission == NULL &&
+                            call.response.body.size >= 4 &&
+                            memcmp(call.response.body.data, "null", 4) == 0;
+    call_done(&call);
     if (is_unknown) {
-        json_t *rows = fetch("/v1/catalog/nodes", "", NULL);
-        fprintf(cli->err, "raftkv: %s: nothing is registered on node %s", what,
+        json_t *rows = fetch(cli, "/v1/catalog/nodes", "", NULL);
+        fprintf(cli->err, "raftkv: %s: nothing is registered on node %s", cli->what,
                 registration_node(args));
         nodes_print(cli, ", but on ", rows);
     }

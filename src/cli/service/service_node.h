@@ -1,17 +1,16 @@
-/* service_node.h -- help for who looks on the wrong node: other clients register under a member's name or an
- * address, and raftkv under the host's name.
+/* service_node.h -- hints for a command that names the wrong catalog node. raftkv registers instances under the host
+ * name, whereas other clients use the name of a member or an address.
  *
- * Thread: the main one. Both ask the cluster, and speak on cli->err; `what` is the command.
+ * Thread: the main one. Both functions query the cluster and print on cli->err.
  */
 #ifndef RK_CLI_SERVICE_SERVICE_NODE_H
 #define RK_CLI_SERVICE_SERVICE_NODE_H
 
 #include "cli/cli.h"
 
-/* Says on which node `id` was looked for in vain, and a few that have it. */
-void service_node_hint(const struct cli *cli, const struct args *args, const char *what,
-                       const char *id);
-/* True: the catalog is known to lack the node, which is said, with a few that it has. */
-bool service_node_is_unknown(const struct cli *cli, const struct args *args, const char *what);
+/* Reports the node on which instance `id` was not found, and a few nodes that have it. */
+void service_node_hint(const struct cli *cli, const struct args *args, const char *id);
+/* Returns true, and lists a few existing nodes, if the catalog is known not to contain the node. */
+bool service_node_is_unknown(const struct cli *cli, const struct args *args);
 
 #endif

@@ -4,13 +4,12 @@
 
 #include "base/assert.h"
 #include "base/text/json_write.h"
+#include "cli/call.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/output.h"
 #include "cli/progress.h"
-#include "cli/reply.h"
 
 enum {
-    STATUS_OK = 200,
     STATUS_CONFLICT = 409,
     STATUS_VIOLATION = 422,
     TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
@@ -90,7 +89,7 @@ static void operation_write(struct rk_json *json, const struct plan_change *chan
     rk_json_object_end(json);
 }
 
-static void batch_send(struct batch batch, struct client_response *response)
+static bool batch_send(struct batch batch, struct call *call)
 {
     struct rk_buf body;
     struct rk_json json;
@@ -103,13 +102,10 @@ static void batch_send(struct batch batch, struct client_response *response)
     }
     rk_json_array_end(&json);
     RK_ASSERT(rk_buf_status(&body) == RK_OK); /* a byte of a key takes at most 7.4 bytes */
-    client_response_reset(response);
-    client_call_paced(&(struct client_request){.method = "PUT",
-                                               .url = "/v1/txn",
-                                               .body = rk_buf_bytes(&body),
-                                               .timeout_ms = CLIENT_CALL_TIMEOUT_MS},
-                      response);
+    call->request.body = rk_buf_bytes(&body);
+    const bool is_applied = call_send(call);
     rk_buf_done(&body);
+    return is_applied;
 }
 
 static void conflicts_report(const struct cli *cli, struct batch batch, const json_t *errors)
@@ -187,29 +183,28 @@ static void failure_report(const struct cli *cli, const struct plan *plan, struc
 
 uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct plan *plan)
 {
-    struct client_response response;
+    struct call call = call_begin(cli, "PUT", "/v1/txn", NULL);
     struct progress progress;
     uint32_t count_max = RK_TXN_OPS_MAX;
     uint32_t applied = 0;
 
-    client_response_init(&response);
+    call.is_paced = true;
     progress_begin(&progress, cli->err, "writing", "keys", plan->count);
     while (applied < plan->count) {
         const struct batch batch = batch_at(plan, applied, count_max);
-        batch_send(batch, &response);
-        if (response.status == STATUS_OK) {
+        if (batch_send(batch, &call)) {
             applied += batch.count;
             progress_show(&progress, applied);
-        } else if (args_has(args, ARGS_BATCHES) && kv_batch_was_too_large(&response) &&
+        } else if (args_has(args, ARGS_BATCHES) && kv_batch_was_too_large(&call.response) &&
                    batch.count > 1) {
             count_max = batch.count / 2;
         } else {
             progress_end(&progress);
-            failure_report(cli, plan, batch, &response);
+            failure_report(cli, plan, batch, &call.response);
             break;
         }
     }
     progress_end(&progress);
-    client_response_done(&response);
+    call_done(&call);
     return applied;
 }

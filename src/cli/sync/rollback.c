@@ -8,8 +8,9 @@
 #include <string.h>
 
 #include "base/heap.h"
+#include "base/text/parse.h"
+#include "cli/call.h"
 #include "cli/history/history_call.h"
-#include "cli/kv/kv_request.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
@@ -42,9 +43,7 @@ struct search {
 struct reader {
     struct search *searches; /* in key order */
     uint32_t count;
-    struct client_pool *pool;
-    struct client_response response;
-    struct rk_buf cursor;
+    struct call call;
 };
 
 /* -- one key -- */
@@ -150,34 +149,17 @@ static uint32_t version_take(const struct reader *reader, struct search *only, j
 /* Returns the next page of versions, or NULL after a failure. */
 static json_t *page_fetch(struct reader *reader, struct rk_bytes key, const char *query)
 {
-    struct client_response *response = &reader->response;
-    char name[RK_KEY_SIZE_MAX + 1];
-    struct rk_buf url;
+    const struct client_response *response = &reader->call.response;
 
-    (void)snprintf(name, sizeof(name), "%.*s", (int)key.size, (const char *)key.data);
-    kv_url_begin(&url, name);
-    kv_url_flag(&url, query);
-    if (reader->cursor.size > 0) {
-        kv_url_flag(&url, "start-after=");
-        rk_buf_append(&url, reader->cursor.data, reader->cursor.size);
-    }
-    rk_buf_append_byte(&url, '\0');
-    client_response_reset(response);
-    if (rk_buf_status(&url) == RK_OK) {
-        client_call_paced(&(struct client_request){.method = "GET",
-                                                   .url = (const char *)url.data,
-                                                   .timeout_ms = CLIENT_CALL_TIMEOUT_MS,
-                                                   .pool = reader->pool},
-                          response);
-    }
-    rk_buf_done(&url);
+    call_next(&reader->call, "GET", "/v1/kv/", NULL);
+    rk_percent_encode(key, "/", &reader->call.url);
+    url_query(&reader->call.url, query);
+    call_continue(&reader->call);
+    (void)call_send(&reader->call);
     if (response->status == STATUS_NOT_FOUND && response->index != 0) {
         return json_array();
     }
-    json_t *page = response->status != STATUS_OK
-                       ? NULL
-                       : json_loadb((const char *)response->body.data, response->body.size,
-                                    JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *page = reply_parse(response);
     /* A node that has no history ignores the parameter, and responds with the live keys. */
     if (!json_is_array(page) ||
         (json_array_size(page) > 0 && json_object_get(json_array_get(page, 0), "Cause") == NULL)) {
@@ -192,7 +174,7 @@ static bool history_read(struct reader *reader, struct rk_bytes key, struct sear
 {
     uint32_t open_count = only != NULL ? 1 : reader->count;
 
-    rk_buf_reset(&reader->cursor);
+    rk_buf_reset(&reader->call.cursor);
     do {
         json_t *page =
             page_fetch(reader, key, only != NULL ? "history&limit=20" : "history&recurse");
@@ -203,7 +185,7 @@ static bool history_read(struct reader *reader, struct rk_bytes key, struct sear
             open_count -= version_take(reader, only, json_array_get(page, i));
         }
         json_decref(page);
-    } while (open_count > 0 && reader->cursor.size > 0);
+    } while (open_count > 0 && reader->call.cursor.size > 0);
     return true;
 }
 
@@ -301,28 +283,26 @@ bool rollback_check(const struct cli *cli, const struct args *args, const struct
     const bool keeps = args_has(args, ARGS_KEEP_ROLLBACKS);
     struct reader reader = {.searches = rk_heap_zalloc(plan->count + 1, sizeof(struct search)),
                             .count = plan->count,
-                            .pool = client_pool_new()};
+                            .call = call_begin(cli, "GET", "", NULL)};
 
     for (uint32_t i = 0; i < plan->count; i++) {
         reader.searches[i].change = &plan->changes[i];
     }
     qsort(reader.searches, reader.count, sizeof(struct search), search_compare);
-    rk_buf_init(&reader.cursor, CLIENT_URL_SIZE_MAX);
-    client_response_init(&reader.response);
-    reader.response.cursor = &reader.cursor;
+    reader.call.is_paced = true;
+    reader.call.request.pool = client_pool_new();
     const bool is_read = searches_run(&reader, folder);
     if (is_read) {
         searches_conclude(&reader, cli, keeps);
         plan_set_aside_kept(plan);
     } else {
-        failure_report(cli, &reader.response, keeps);
+        failure_report(cli, &reader.call.response, keeps);
     }
     for (uint32_t i = 0; i < reader.count; i++) {
         json_decref(reader.searches[i].revert);
     }
-    client_response_done(&reader.response);
-    rk_buf_done(&reader.cursor);
-    client_pool_free(reader.pool);
+    client_pool_free(reader.call.request.pool);
+    call_done(&reader.call);
     rk_heap_free(reader.searches);
     return is_read || !keeps;
 }

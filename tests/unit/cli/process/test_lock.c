@@ -380,7 +380,7 @@ START_TEST(renewal_counts_from_when_it_was_sent)
 
     ck_assert_int_eq(nodes_parse(addr, false, &nodes), RK_OK);
     client_choose(&nodes, &no_credentials);
-    lock_init(&lock, "job", 10000);
+    lock_init(&lock, &(struct cli){.what = "lock"}, "job", 10000);
     ck_assert_int_eq(lock_open(&lock), LOCK_YES);
     ck_assert_uint_le(lock.renewed_ms, received_ms);
     const uint64_t now_ms = rk_boottime_ms();
@@ -406,7 +406,7 @@ START_TEST(renewal_goes_on_to_the_next_node)
                    http_stub_port(node));
     ck_assert_int_eq(nodes_parse(addr, false, &nodes), RK_OK);
     client_choose(&nodes, &no_credentials);
-    lock_init(&lock, "job", 10000);
+    lock_init(&lock, &(struct cli){.what = "lock"}, "job", 10000);
     ck_assert_int_eq(lock_look(&lock, 50), LOCK_UNCLEAR);
     ck_assert_uint_eq(nodes.current, 1);
     nodes.current = 0;
