@@ -38,7 +38,7 @@ struct node *node_new(const struct node_start_options *start)
     history_upkeep_open(&node->history_upkeep, &node->proposals, &node->log.time,
                         start->new_cluster_path);
     node->token_purge.proposals = &node->proposals;
-    check_expiry_open(&node->check_expiry, &node->proposals);
+    check_expiry_open(&node->check_expiry, &node->proposals, &node->log.time);
     blocking_queries_open(&node->blocking_queries, context);
     reads_open(&node->reads, &node->consensus, &node->blocking_queries);
     writes_open(&node->writes, &node->proposals, &node->reads, &node->check_expiry);

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/min.h"
+
 enum health {
     HEALTH_UNKNOWN, /* it has no check, and neither has its host */
     HEALTH_PASSING,
@@ -135,6 +137,7 @@ static bool service_step(struct outage_survey *survey, const struct registry_roo
         return false;
     }
     instance_count(service, &instance, instance_verdict(root, &instance));
+    service->new_count += service->is_second_pass && instance.create_index >= survey->recent_index;
     name_set(&service->node, instance.node);
     name_set(&service->id, instance.id);
     return true;
@@ -148,21 +151,27 @@ static bool is_replaced(const struct outage_service *service)
            (has_survivor ? 1 : 2) * service->replacements_count >= service->recent_count;
 }
 
+static void tally_add(struct registry_tally *sum, struct registry_tally tally, uint64_t left_out)
+{
+    sum->checked += tally.checked - left_out;
+    sum->critical += tally.critical - left_out;
+}
+
 static void service_add(struct outage_survey *survey, const struct outage_service *service)
 {
-    const bool has_enough_passing =
-        service->passing_count > 0 && 2 * service->passing_count >= service->recent_count;
+    const uint64_t deployed_count = rk_min_u64(service->passing_count, service->new_count);
+    const bool is_deployed = deployed_count > 0 && 2 * deployed_count >= service->recent_count;
     const bool are_older_replaced =
-        has_enough_passing && 2 * service->older_count > service->tally.critical;
-    const uint64_t left_out = are_older_replaced ? service->older_count : 0;
+        is_deployed && 2 * service->older_count > service->tally.critical;
 
-    if (!is_replaced(service)) {
-        survey->tally.checked += service->tally.checked - left_out;
-        survey->tally.critical += service->tally.critical - left_out;
+    if (is_replaced(service)) {
+        return;
     }
-    if (!has_enough_passing) {
-        survey->unordered_tally.checked += service->tally.checked;
-        survey->unordered_tally.critical += service->tally.critical;
+    tally_add(&survey->tally, service->tally, 0);
+    tally_add(&survey->ordered_tally, service->tally,
+              are_older_replaced ? service->older_count : 0);
+    if (!is_deployed) {
+        tally_add(&survey->unordered_tally, service->tally, 0);
     }
 }
 

@@ -7,19 +7,19 @@
  * Instances that a deployment stopped are silent too, and are left out. The losses of a service are the instances
  * that fell silent since its newest silent one registered. That count can span two deployments.
  *
- *   - A service is left out if it has a replacement for each loss. Replacements are passing instances that registered
- *     after every silent one. Half as many are enough if no older instance passes.
- *   - Otherwise, as when one of the new instances has died, the silent instances that are older than every passing
- *     one are left out. They must be the majority, because a partition may include the oldest by chance, and the
- *     service must have a passing instance for every two losses.
+ * The survey has three tallies, which leave out more and more:
  *
- * Other deployments, such as a rollback to older instances, look like a partition. A second tally therefore leaves
- * out every service that has a passing instance for every two losses, whatever the order of the registrations.
+ *   - `tally` leaves out a service that has a replacement for each loss. Replacements are passing instances that
+ *     registered after every silent one. Half as many are enough if no older instance passes.
+ *   - `ordered_tally` also leaves out the silent instances of a deployed service that are older than every passing one,
+ *     as when one of the new instances has died. They must be the majority, because a partition may include the oldest
+ *     by chance.
+ *   - `unordered_tally` leaves out every deployed service, as after a rollback to older instances.
  *
- * The survey depends on replicated state alone, so a new leader reaches the same result. It can be continued at a
- * later root.
+ * A service counts as deployed if it has a passing instance and a recent registration for every two losses. Without
+ * the second condition, a partition would remove instances that have been running for months.
  *
- * Thread: the owner's, on a root that it holds.
+ * A survey can be continued at a later root.
  */
 #ifndef RK_REGISTRY_OUTAGE_H
 #define RK_REGISTRY_OUTAGE_H
@@ -41,15 +41,18 @@ struct outage_service {
     raft_index oldest_passing; /* the lowest create index among the passing instances; 0: none */
     uint64_t older_count;      /* the silent instances that registered before that index */
     uint64_t passing_count;
+    uint64_t new_count; /* the instances that registered recently */
     uint64_t replacements_count;
 };
 
-/* Zeroed: at the beginning. */
+/* To begin a survey, set `recent_index` and zero the rest. */
 struct outage_survey {
+    raft_index recent_index; /* registrations from this index on are recent */
     /* `checked`: instances whose health is known; `critical`: the silent ones among them. */
     struct registry_tally tally;
-    struct registry_tally unordered_tally; /* the second tally */
-    struct outage_name name;               /* of the service in progress */
+    struct registry_tally ordered_tally;
+    struct registry_tally unordered_tally;
+    struct outage_name name; /* of the service in progress */
     struct outage_service service;
 };
 

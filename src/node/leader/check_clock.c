@@ -1,6 +1,7 @@
 #include "node/leader/check_clock.h"
 
 #include "base/log.h"
+#include "base/min.h"
 
 enum { STEP_MS_MAX = 2 * CHECK_CLOCK_TICK_MS, SURVEY_SLICE = 1024 };
 
@@ -55,12 +56,28 @@ static void set_outage(struct check_clock *clock, bool is_outage)
     clock->outage_ms = is_outage ? clock->outage_ms : 0;
 }
 
-void check_clock_count(struct check_clock *clock, const struct registry_root *root)
+static enum outage_age age_of(const struct check_clock *clock)
+{
+    if (clock->outage_ms >= CHECK_CLOCK_ABANDONED_MS) {
+        return OUTAGE_ABANDONED;
+    }
+    return clock->outage_ms >= CHECK_CLOCK_OUTAGE_MS ? OUTAGE_LONG : OUTAGE_NEW;
+}
+
+static raft_index recent_index(const struct check_clock *clock, uint64_t cluster_ms)
+{
+    const uint64_t ago_ms = rk_min_u64(clock->outage_ms + CHECK_CLOCK_DEPLOYMENT_MS, cluster_ms);
+
+    return age_of(clock) == OUTAGE_ABANDONED
+               ? 0
+               : registration_times_first_since(&clock->registrations, cluster_ms - ago_ms);
+}
+
+void check_clock_count(struct check_clock *clock, const struct registry_root *root,
+                       uint64_t cluster_ms)
 {
     const raft_index index = omap_total(root->rows).index_max;
-    const bool is_outage_long = clock->outage_ms >= CHECK_CLOCK_OUTAGE_MS;
-    const bool is_counted =
-        index == clock->counted_index && is_outage_long == clock->is_outage_long;
+    const bool is_counted = index == clock->counted_index && age_of(clock) == clock->surveyed_age;
 
     if ((is_counted && !clock->is_surveying) || clock->now_ms < clock->survey_due_ms) {
         return;
@@ -69,16 +86,19 @@ void check_clock_count(struct check_clock *clock, const struct registry_root *ro
     const struct registry_tally hosts = registry_tally(root, REGISTRY_NODE);
     if (!clock->is_surveying) {
         clock->counted_index = index;
-        clock->is_outage_long = is_outage_long;
-        clock->survey = (struct outage_survey){.tally = {.checked = 0}};
+        clock->surveyed_age = age_of(clock);
     }
     if (is_many(instances) || is_many(hosts)) {
+        if (!clock->is_surveying) {
+            clock->survey = (struct outage_survey){.recent_index = recent_index(clock, cluster_ms)};
+        }
         clock->survey_due_ms = clock->now_ms + CHECK_CLOCK_TICK_MS;
         clock->is_surveying = !outage_survey_continue(&clock->survey, root, SURVEY_SLICE);
         if (!clock->is_surveying) {
             set_outage(clock, is_many(clock->survey.tally));
             clock->is_network_cleared =
-                !clock->is_outage || (is_outage_long && !is_many(clock->survey.unordered_tally));
+                !is_many(clock->survey.ordered_tally) ||
+                (clock->surveyed_age != OUTAGE_NEW && !is_many(clock->survey.unordered_tally));
         }
     } else {
         clock->is_surveying = false;

@@ -9,6 +9,7 @@
 #ifndef RK_NODE_LEADER_CHECK_CLOCK_H
 #define RK_NODE_LEADER_CHECK_CLOCK_H
 
+#include "node/leader/registration_times.h"
 #include "registry/outage.h"
 
 enum {
@@ -18,7 +19,13 @@ enum {
     CHECK_CLOCK_MANY = 3,        /* halts removals if this many, and over a third, are critical */
     /* After a halt this long, the order of registrations no longer matters (registry/outage.h). */
     CHECK_CLOCK_OUTAGE_MS = 15 * 60 * 1000,
+    /* A registration is recent if it precedes the outage by at most this time. */
+    CHECK_CLOCK_DEPLOYMENT_MS = 60 * 60 * 1000,
+    /* After a halt this long, the time of registrations no longer matters either. */
+    CHECK_CLOCK_ABANDONED_MS = 72 * 60 * 60 * 1000,
 };
+
+enum outage_age { OUTAGE_NEW, OUTAGE_LONG, OUTAGE_ABANDONED };
 
 struct removal_clock {
     uint64_t now_ms;
@@ -34,13 +41,13 @@ struct check_clock {
     struct removal_clock of_instances;
     struct removal_clock of_hosts;
     raft_index counted_index; /* the registry's index when the last survey began */
+    struct registration_times registrations;
     struct outage_survey survey;
     bool is_surveying;
-    uint64_t survey_due_ms;  /* when the survey continues */
-    bool is_network_cleared; /* the last survey found no reason to halt removals */
-    bool is_outage;          /* the last survey's first tally points to a network fault */
-    bool
-        is_outage_long; /* `outage_ms` had reached CHECK_CLOCK_OUTAGE_MS when the last survey began */
+    uint64_t survey_due_ms;       /* when the survey continues */
+    bool is_network_cleared;      /* the last survey found no reason to halt removals */
+    bool is_outage;               /* the last survey's first tally points to a network fault */
+    enum outage_age surveyed_age; /* when the last survey began */
     uint64_t outage_ms; /* for how long `is_outage` has held, also under earlier leaders */
 };
 
@@ -49,7 +56,8 @@ void check_clock_advance(struct check_clock *clock, uint64_t real_ms);
 void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms);
 /* Halts removals while many instances or hosts are critical, unless a survey (registry/outage.h) finds that few of
  * them are unreachable. Logs each change. Call it at least once per tick. */
-void check_clock_count(struct check_clock *clock, const struct registry_root *root);
+void check_clock_count(struct check_clock *clock, const struct registry_root *root,
+                       uint64_t cluster_ms);
 const struct removal_clock *check_clock_of_removal(const struct check_clock *clock,
                                                    const struct registry_item *check);
 

@@ -15,10 +15,12 @@ enum {
     REMOVAL_CLOCK_LEVEL = 9,
 };
 
-void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals)
+void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals,
+                       const struct cluster_time *time)
 {
     expiry->context = proposals->context;
     expiry->proposals = proposals;
+    expiry->time = time;
     check_timers_open(&expiry->timers);
     check_silence_open(&expiry->silence);
 }
@@ -212,6 +214,9 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
 {
     struct sm_command decoded;
 
+    if (id.index != expiry->silence.applied.index + 1) { /* a snapshot may hide a restore */
+        memset(&expiry->clock.registrations, 0, sizeof(expiry->clock.registrations));
+    }
     check_silence_applied(&expiry->silence, id);
     if (command.size == 0 || !decode_relevant(sm_command_unguarded(command), &decoded)) {
         return;
@@ -222,6 +227,8 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
                decoded.type == SM_COMMAND_REGISTER_DISPLACING ||
                decoded.type == SM_COMMAND_CATALOG_REGISTER) {
         registration_applied(expiry, &decoded.registration);
+        registration_times_add(&expiry->clock.registrations, id.index,
+                               sm_view(expiry->context->sm).time_ms);
     } else if (decoded.type == SM_COMMAND_CHECK_REPORT) {
         reports_applied(expiry, decoded.reports);
     } else if (decoded.type == SM_COMMAND_REMOVAL_CLOCK) {
@@ -230,6 +237,7 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
         check_silence_elapsed(&expiry->silence, decoded.ttl_clock_ms);
     } else {
         check_silence_forget(&expiry->silence);
+        memset(&expiry->clock.registrations, 0, sizeof(expiry->clock.registrations));
     }
 }
 
@@ -422,7 +430,7 @@ void check_expiry_turn(struct check_expiry *expiry)
         schedule_clock_entry(expiry);
     }
     const bool had_outage = expiry->clock.outage_ms > 0;
-    check_clock_count(&expiry->clock, &root);
+    check_clock_count(&expiry->clock, &root, cluster_time_ms(expiry->time, context->now_ms));
     if (had_outage && expiry->clock.outage_ms == 0) {
         expiry->clock_entry_ms = expiry->clock.now_ms; /* the next leader must not continue it */
     }

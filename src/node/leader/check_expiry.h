@@ -14,6 +14,7 @@
 #include "node/leader/check_timers.h"
 #include "node/propose/proposals.h"
 #include "registry/changes.h"
+#include "statemachine/cluster_time.h"
 #include "statemachine/sm.h"
 
 enum {
@@ -22,8 +23,9 @@ enum {
 };
 
 struct check_expiry {
-    const struct node_context *context; /* borrowed, like `proposals` */
+    const struct node_context *context; /* borrowed, like the next two */
     struct proposals *proposals;
+    const struct cluster_time *time;
 
     struct check_timers timers;
     struct check_clock clock;
@@ -38,7 +40,8 @@ struct check_expiry {
     uint64_t clock_entry_ms; /* on `clock`: when the next entry with the clocks is due */
 };
 
-void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals); /* zeroed */
+void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals,
+                       const struct cluster_time *time); /* zeroed */
 void check_expiry_close(struct check_expiry *expiry);
 
 /* On the leader: restarts the check's TTL. Returns true if the TTL update also needs a log entry. Otherwise

@@ -9,6 +9,7 @@ bool is_refusing;
 bool is_committing;
 
 static struct proposals proposals = {.context = &context};
+static const struct cluster_time cluster_time = {.is_running = true}; /* equals context.now_ms */
 static struct rk_buf entry; /* proposed, and not committed yet */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines this name */
@@ -136,7 +137,7 @@ void setup(void)
         .view = {.role = RAFT_LEADER, .hard_state = {.term = 1}, .is_term_committed = true},
     };
     is_committing = true;
-    check_expiry_open(&expiry, &proposals);
+    check_expiry_open(&expiry, &proposals, &cluster_time);
     rk_buf_init(&entry, RK_COMMAND_SIZE_MAX);
 }
 

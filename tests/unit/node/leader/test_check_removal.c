@@ -248,19 +248,81 @@ static const struct {
     {"10000111", false}, {"11110000", false}, {"110000", false},
 };
 
-static uint32_t deploy(const char *order)
+/* The harness applies registrations without telling `expiry`, so this reports the start of a deployment. */
+static void deployment_begin(void)
+{
+    harness.time_ms = context.now_ms;
+    enroll("first", PASSING);
+    catch_up();
+    note_registration("first");
+    expect("PUT", "/v1/agent/service/deregister/first?node=h", "", 200, "");
+}
+
+static void cut_off(const char *order)
+{
+    for (uint32_t i = 0; order[i] != '\0'; i++) {
+        instances_set("web", "i", i, order[i] == '0', SILENT);
+    }
+}
+
+/* Returns the number of instances that still pass. */
+static uint32_t deploy_and_fail_after(const char *order, uint32_t ms)
 {
     uint32_t passing_count = 0;
 
+    deployment_begin();
     for (uint32_t i = 0; order[i] != '\0'; i++) {
         instances_set("web", "i", i, 1, "");
         passing_count += order[i] == '1';
     }
-    for (uint32_t i = 0; order[i] != '\0'; i++) {
-        instances_set("web", "i", i, order[i] == '0', SILENT);
-    }
+    pass_ms(ms);
+    cut_off(order);
     return passing_count;
 }
+
+static uint32_t deploy(const char *order)
+{
+    return deploy_and_fail_after(order, 0);
+}
+
+/* The first two orders count as a replacement at any time. The deployment of another service does not matter. */
+START_TEST(partition_keeps_instances_that_registered_long_ago_for_three_days)
+{
+    const char *order = deployments[_i].order;
+    const uint32_t passing_count = deploy_and_fail_after(order, 71 * MINUTE_MS);
+
+    deployment_begin();
+    instances_set("db", "new", 0, 1, "");
+    pass_ms(2 * CHECK_CLOCK_OUTAGE_MS);
+    ck_assert_uint_eq(instances_count(), strlen(order) + 1);
+    apply(
+        &(struct sm_command){.type = SM_COMMAND_REMOVAL_CLOCK,
+                             .removal_clock.outage_ms = CHECK_CLOCK_ABANDONED_MS - 5 * MINUTE_MS});
+    context.now_ms += CHECK_CLOCK_ABANDONED_MS;
+    begin_term();
+    pass_ms(4 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), strlen(order) + 1);
+    pass_ms(3 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), passing_count + 1);
+}
+END_TEST
+
+/* The new instances fail after 59 minutes, and the halt does not make their registrations any older. */
+START_TEST(rollback_needs_a_recent_registration_for_every_two_losses)
+{
+    const uint32_t new_count = (uint32_t)_i;
+
+    deployment_begin();
+    instances_set("web", "i", 0, 8 - new_count, "");
+    pass_ms(30 * MINUTE_MS);
+    deployment_begin();
+    instances_set("web", "i", 8 - new_count, new_count, "");
+    pass_ms(59 * MINUTE_MS);
+    cut_off("11110000");
+    pass_ms(CHECK_CLOCK_OUTAGE_MS + 2 * MINUTE_MS);
+    ck_assert_uint_eq(instances_count(), new_count >= 2 ? 4 : 8);
+}
+END_TEST
 
 START_TEST(dead_instances_leave_in_whatever_order_their_replacements_registered)
 {
@@ -498,6 +560,9 @@ TEST_SUITE(check_removal)
     tcase_add_test(tcase, partition_that_spares_the_two_newest_of_six_halts_removals);
     tcase_add_loop_test(tcase, dead_instances_leave_in_whatever_order_their_replacements_registered,
                         0, sizeof(deployments) / sizeof(deployments[0]));
+    tcase_add_loop_test(tcase, partition_keeps_instances_that_registered_long_ago_for_three_days, 2,
+                        sizeof(deployments) / sizeof(deployments[0]));
+    tcase_add_loop_test(tcase, rollback_needs_a_recent_registration_for_every_two_losses, 1, 3);
     tcase_add_loop_test(tcase, loss_of_over_two_thirds_halts_removals_indefinitely, 0, 4);
     tcase_add_test(tcase, expired_ttls_halt_removals_until_their_host_answers);
     tcase_add_test(tcase, dead_host_loses_the_instances_that_have_no_check);
