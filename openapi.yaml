@@ -1019,7 +1019,7 @@ paths:
             text/plain; charset=utf-8:
               schema:
                 type: string
-              example: "The revert is too large to be atomic: the limits are 16,384 changes, 65,536 keys written since and 8 MiB of old and current values. Revert a smaller prefix, or use batches"
+              example: "The revert is too large to be atomic: the limits are 16,384 changes, 65,536 keys written since and 32 MiB. Revert a smaller prefix, or use batches"
         "422":
           $ref: "#/components/responses/Violation"
         "429":

@@ -11,6 +11,13 @@
 #include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"
 
+enum { SLICE_BYTES = 2 << 20 };
+
+struct sm_paused {
+    struct sm_root before;
+    struct sm_result result;
+};
+
 struct omap *sm_map(struct sm *sm, uint32_t i)
 {
     struct omap *const maps[SM_MAPS_COUNT] = {
@@ -62,6 +69,11 @@ void sm_free(struct sm *sm)
     if (sm == NULL) {
         return;
     }
+    if (sm->paused != NULL) {
+        sm_result_done(&sm->paused->result);
+        rk_heap_free(sm->paused);
+    }
+    rk_heap_free(sm->revert);
     sm_restore_discard(sm);
     sm_free(sm->discarded);
     sm_free(sm->successor);
@@ -103,8 +115,8 @@ void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct 
     kind->apply(sm, place, command, ret);
 }
 
-enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_bytes command,
-                        struct sm_result *ret)
+static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
+                                  struct rk_bytes command, struct sm_result *ret)
 {
     struct sm_command decoded;
 
@@ -118,6 +130,46 @@ enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_b
     sm_restore_pass(sm, place, &decoded);
     sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
     sm_apply_command(sm, place, &decoded, ret);
+    return RK_OK;
+}
+
+/* Publishing first keeps the old state intact, and with it the keys and values that the revert has planned. */
+bool sm_apply_slice(struct sm *sm, const struct sm_place *place, struct rk_bytes command)
+{
+    if (sm->paused == NULL) {
+        struct sm_paused paused = {.before = sm_publish(sm)};
+        if (entry_begin(sm, place, command, &paused.result) != RK_OK) {
+            return false; /* sm_apply() reports it */
+        }
+        sm->paused = rk_heap_alloc(sizeof(paused));
+        *sm->paused = paused;
+    }
+    struct sm_paused *entry = sm->paused;
+    if (sm->revert != NULL) {
+        sm->paused = NULL; /* the writes must see each other */
+        sm_revert_write(sm, place, SLICE_BYTES);
+        sm->paused = entry;
+    }
+    return sm->revert != NULL;
+}
+
+enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_bytes command,
+                        struct sm_result *ret)
+{
+    if (sm->paused != NULL) {
+        RK_ASSERT(sm->versions.entry.place.index == place->index);
+        *ret = sm->paused->result;
+        rk_heap_free(sm->paused);
+        sm->paused = NULL;
+    } else {
+        const enum rk_status status = entry_begin(sm, place, command, ret);
+        if (status != RK_OK) {
+            return status;
+        }
+    }
+    if (sm->revert != NULL) {
+        sm_revert_write(sm, place, UINT64_MAX);
+    }
     sm_ties_end_lost(sm, place);
     sm_versions_end_entry(&sm->versions);
     registry_entry_end(&sm->registry);
@@ -148,6 +200,9 @@ struct sm_root sm_publish(struct sm *sm)
 
 struct sm_root sm_view(const struct sm *sm)
 {
+    if (sm->paused != NULL) {
+        return sm->paused->before;
+    }
     return (struct sm_root){
         .kv = sm->kv.root,
         .locks = sm->locks.root,

@@ -50,6 +50,11 @@ struct sm_place {
 RK_MUST_USE enum rk_status sm_apply(struct sm *sm, const struct sm_place *place,
                                     struct rk_bytes command, struct sm_result *ret);
 
+/* Applies one slice of the revert at `place`, and returns true if more remain. Pass the same entry to sm_apply() next,
+ * which applies whatever remains. Until then, sm_view() and sm_publish() return the state before the entry, so calling
+ * this only spreads the work. */
+bool sm_apply_slice(struct sm *sm, const struct sm_place *place, struct rk_bytes command);
+
 /* Speeds up applying these commands next, by overlapping their cache misses. It changes no state, and ignores invalid
  * commands. */
 enum { SM_PREFETCH_MAX = 32 };

@@ -48,6 +48,8 @@ struct sm {
     struct sm_restore *restore;      /* under way; NULL: none */
     struct sm *successor;            /* made by an end, not taken yet */
     struct sm *discarded;            /* gathered in vain, not taken yet */
+    struct sm_revert_writes *revert; /* that the current entry has yet to make; NULL: none */
+    struct sm_paused *paused;        /* the entry that sm_apply_slice() has begun; NULL: none */
     uint8_t cause;                   /* of what the entry under way changes */
 
     /* Follow from the maps above, and are in no root and no image. `held` and `deadlines` may name a
@@ -85,6 +87,9 @@ void sm_kv_apply_delete(struct sm *sm, raft_index index, const struct sm_command
                         struct sm_result *ret);
 void sm_kv_apply_delete_prefix(struct sm *sm, raft_index index,
                                const struct sm_command_delete_prefix *command);
+
+/* command_revert.c: makes the writes in sm->revert until about `budget` bytes are copied, and frees it after the last. */
+void sm_revert_write(struct sm *sm, const struct sm_place *place, uint64_t budget);
 
 /* sm_ttl.c: keys that end by themselves. */
 /* The key's time to live, 0: it has none. */

@@ -195,9 +195,8 @@ static void answer_too_large(struct http_response *response)
     rk_buf_append_text(text, " changes, ");
     answer_append_grouped(text, SM_REVERT_KEYS_MAX);
     rk_buf_append_text(text, " keys written since and ");
-    rk_buf_append_u64(text, SM_REVERT_DATA_MAX >> 20);
-    rk_buf_append_text(text,
-                       " MiB of old and current values. Revert a smaller prefix, or use batches");
+    rk_buf_append_u64(text, SM_REVERT_BYTES_MAX >> 20);
+    rk_buf_append_text(text, " MiB. Revert a smaller prefix, or use batches");
 }
 
 static void answer_rejected(enum sm_reason reason, struct http_response *response)
@@ -213,10 +212,8 @@ static void answer_rejected(enum sm_reason reason, struct http_response *respons
     }
 }
 
-/* Below SM_REVERT_LEVEL, the state machine would overwrite a new lock or TTL key, and accept a revert that takes long
- * enough to cause an election. Returns false after it has rejected the revert. */
-static bool strict_rules_apply(const struct sm_root *root, struct sm_command_revert *revert,
-                               struct http_response *response)
+/* Below SM_REVERT_LEVEL, the state machine would overwrite a new lock or TTL key. */
+static bool has_conflict(const struct sm_root *root, const struct sm_command_revert *revert)
 {
     struct sm_revert_change change;
     struct sm_revert_plan plan;
@@ -224,16 +221,7 @@ static bool strict_rules_apply(const struct sm_root *root, struct sm_command_rev
     plan_init(&plan, root, revert);
     while (sm_revert_plan_next(&plan, &change)) {
     }
-    if (plan.has_more && revert->limit > 0) {
-        revert->limit = plan.changes_count > 0 ? plan.changes_count : 1;
-    } else if (plan.has_more) {
-        answer_rejected(SM_RESULT_TOO_LARGE, response);
-        return false;
-    }
-    if (plan.is_conflict) {
-        answer_rejected(SM_STALE_INDEX, response);
-    }
-    return !plan.is_conflict;
+    return plan.is_conflict;
 }
 
 /* Decodes a body with one Restore field of a plan on each line. */
@@ -310,8 +298,8 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
         return API_RESPOND;
     }
     revert->guard = guard_of(call, call->root);
-    if (call->root->feature_level < SM_REVERT_LEVEL &&
-        !strict_rules_apply(call->root, revert, response)) {
+    if (call->root->feature_level < SM_REVERT_LEVEL && has_conflict(call->root, revert)) {
+        answer_rejected(SM_STALE_INDEX, response);
         return API_RESPOND;
     }
     return validator_propose(call, &command, bytes_size, response);
@@ -337,6 +325,10 @@ static void revert_finish(struct api_call *call, const struct sm_result *result,
     struct sm_revert_outcome outcome;
     struct rk_json json;
 
+    if (result->reason == SM_RESULT_TOO_LARGE && call->parameters.to == NULL) {
+        answer_text(response, 413, "The batch changes too much data: send fewer changes");
+        return;
+    }
     if (!result->accepted) {
         answer_rejected(result->reason, response);
         return;

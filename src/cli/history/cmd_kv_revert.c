@@ -91,7 +91,7 @@ static bool plan_read(struct revert *revert)
         revert->has_pages = revert->has_pages || call->http.cursor.size > 0;
         if (revert->has_pages && !allows_batches(revert)) {
             fputs("raftkv: kv revert: too large for one atomic revert, which can examine 65,536 "
-                  "keys with 8 MiB of old and current values and change 16,384; pass --batches to "
+                  "keys, change 16,384 and write 32 MiB; pass --batches to "
                   "revert in several steps\n",
                   call->http.cli->err);
             return false;

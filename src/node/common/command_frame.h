@@ -43,4 +43,22 @@ static inline uint8_t command_frame_type(const struct rk_buf *frame)
     return *sm_command_unguarded(rk_frame_body(rk_buf_bytes(frame))).data;
 }
 
+/* Returns the type of the encoded command inside all of its wrappers. The bytes need not be a valid command. */
+static inline uint8_t command_inner_type(struct rk_bytes command)
+{
+    struct rk_bytes inner = sm_command_unannotated(command);
+    struct sm_command once;
+
+    if (inner.size > SM_GUARDED_FIXED_SIZE && *inner.data == SM_COMMAND_GUARDED) {
+        inner = sm_command_unguarded(inner);
+    }
+    if (inner.size == 0) {
+        return 0;
+    }
+    if (*inner.data == SM_COMMAND_ONCE && sm_command_decode(inner, &once) == RK_OK) {
+        return *once.once.command.data;
+    }
+    return *inner.data;
+}
+
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/min.h"
+#include "node/common/command_frame.h"
 #include "node/common/fatal.h"
 #include "node/common/root.h"
 #include "node/log/log.h"
@@ -121,23 +122,47 @@ static bool next_from_memory(struct node_applier *applier, struct apply_run *run
     return true;
 }
 
-bool apply_next(struct node_applier *applier, struct apply_run *run, struct rk_frame *ret)
+static bool next_from_disk(const struct node_context *context, struct apply_run *run,
+                           struct rk_frame *ret)
 {
-    /* Otherwise a write could be resolved against the entry that replaced it. */
-    RK_ASSERT(applier->consensus->results.truncated_from == 0);
-    if (sm_restore_prepare(applier->consensus->context->sm)) {
-        applier->is_due = true; /* a later run fetches the remaining entries again */
-        return false;
-    }
-    if (!run->is_from_disk) {
-        return next_from_memory(applier, run, ret);
-    }
     if (run->frames.size == 0) {
         return false;
     }
-    const uint32_t size = decode(applier->consensus->context, run->frames, ret);
+    const uint32_t size = decode(context, run->frames, ret);
     run->frames.data += size;
     run->frames.size -= size;
+    return true;
+}
+
+static struct sm_place place_of(const struct rk_frame *frame)
+{
+    return (struct sm_place){.term = frame->term, .index = frame->index, .time_ms = frame->time_ms};
+}
+
+bool apply_next(struct node_applier *applier, struct apply_run *run, struct rk_frame *ret)
+{
+    const struct node_context *context = applier->consensus->context;
+
+    /* Otherwise a write could be resolved against the entry that replaced it. */
+    RK_ASSERT(applier->consensus->results.truncated_from == 0);
+    if (sm_restore_prepare(context->sm)) {
+        applier->is_due = true; /* a later run fetches the remaining entries again */
+        return false;
+    }
+    if (!(run->is_from_disk ? next_from_disk(context, run, ret)
+                            : next_from_memory(applier, run, ret))) {
+        return false;
+    }
+    const uint8_t type = ret->type == RAFT_ENTRY_COMMAND ? command_inner_type(ret->body) : 0;
+    const struct sm_place place = place_of(ret);
+    if (type == SM_COMMAND_KV_REVERT && sm_apply_slice(context->sm, &place, ret->body)) {
+        applier->is_due = true;
+        return false;
+    }
+    /* Only a put takes time in proportion to its size. A recursive delete, for example, is small and slow. */
+    if (ret->type == RAFT_ENTRY_COMMAND && type != SM_COMMAND_KV_PUT) {
+        run->unclocked_size = APPLY_CLOCK_BYTES;
+    }
     return true;
 }
 
@@ -153,8 +178,7 @@ void apply_set(struct node_context *context, struct raft_entry_id id, uint64_t c
 void apply_entry(struct node_applier *applier, const struct rk_frame *frame, struct sm_result *ret)
 {
     struct node_context *context = applier->consensus->context;
-    const struct sm_place place = {
-        .term = frame->term, .index = frame->index, .time_ms = frame->time_ms};
+    const struct sm_place place = place_of(frame);
 
     ret->index = frame->index;
     if (frame->type != RAFT_ENTRY_COMMAND) {

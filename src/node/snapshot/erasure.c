@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/min.h"
+#include "node/common/command_frame.h"
 #include "node/common/fatal.h"
 #include "statemachine/command.h"
 
@@ -40,20 +41,10 @@ void erasure_request(struct erasure *erasure)
     erasure->requested_ms = erasure->env->context->now_ms;
 }
 
-static bool is_forget(struct rk_bytes command)
-{
-    const struct rk_bytes inner = sm_command_unguarded(command);
-    struct sm_command once;
-
-    if (*inner.data == SM_COMMAND_ONCE && sm_command_decode(inner, &once) == RK_OK) {
-        return *once.once.command.data == SM_COMMAND_KV_FORGET;
-    }
-    return *inner.data == SM_COMMAND_KV_FORGET;
-}
-
 void erasure_applied(struct erasure *erasure, const struct rk_frame *frame)
 {
-    if (frame->type == RAFT_ENTRY_COMMAND && is_forget(frame->body)) {
+    if (frame->type == RAFT_ENTRY_COMMAND &&
+        command_inner_type(frame->body) == SM_COMMAND_KV_FORGET) {
         erasure_request(erasure);
     }
 }

@@ -23,6 +23,13 @@ enum {
     OUTCOME_FIXED_SIZE = 8,
     OPTION_IS_PREFIX = 1,
     SKIPPED_KEYS_SIZE_MAX = 16 << 10,
+    WRITE_COST = 4 << 10, /* any write takes about as long as copying this many bytes */
+};
+
+struct sm_revert_writes {
+    uint32_t count;
+    uint32_t done_count;
+    struct sm_revert_change changes[SM_REVERT_CHANGES_MAX];
 };
 
 _Static_assert(SM_REVERT_CHANGE_FIXED_SIZE + RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX <=
@@ -227,6 +234,22 @@ static void apply_change(struct sm *sm, const struct sm_place *place,
     }
 }
 
+void sm_revert_write(struct sm *sm, const struct sm_place *place, uint64_t budget)
+{
+    struct sm_revert_writes *writes = sm->revert;
+
+    for (uint64_t cost = 0; cost < budget && writes->done_count < writes->count;) {
+        const struct sm_revert_change *change = &writes->changes[writes->done_count++];
+        cost += (uint64_t)WRITE_COST + change->value.size + change->replaced_size;
+        apply_change(sm, place, change);
+    }
+    if (writes->done_count == writes->count) {
+        rk_heap_free(writes);
+        sm->revert = NULL;
+    }
+}
+
+/* Decides the result, and leaves the writes to sm_revert_write(). */
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
@@ -238,12 +261,15 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     struct sm_revert_outcome outcome = {.changes_count = 0};
     const enum sm_versions_status status = sm_revert_plan_init(&plan, &root, revert);
 
+    (void)place;
     if (status != SM_VERSIONS_AVAILABLE) {
         ret->reason = status == SM_VERSIONS_DISABLED ? SM_HISTORY_DISABLED : SM_HISTORY_GONE;
         return;
     }
     /* A write invalidates `root`, but not the keys and values that were read from it. */
-    struct sm_revert_change *changes = rk_heap_alloc(SM_REVERT_CHANGES_MAX * sizeof(*changes));
+    sm->revert = rk_heap_alloc(sizeof(*sm->revert));
+    sm->revert->count = 0;
+    sm->revert->done_count = 0;
     rk_buf_init(&skipped, SKIPPED_KEYS_SIZE_MAX);
     while (sm_revert_plan_next(&plan, &change)) {
         if (change.action == SM_REVERT_SKIP) {
@@ -252,7 +278,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
                 skipped_key_add(&skipped, change.key);
             }
         } else {
-            changes[outcome.changes_count++] = change;
+            sm->revert->changes[outcome.changes_count++] = change;
         }
     }
     if (plan.has_more && revert->limit == 0) {
@@ -260,9 +286,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     } else if (plan.is_conflict) {
         ret->reason = SM_STALE_INDEX;
     } else {
-        for (uint32_t i = 0; i < outcome.changes_count; i++) {
-            apply_change(sm, place, &changes[i]);
-        }
+        sm->revert->count = outcome.changes_count;
         if (plan.has_more) {
             outcome.continue_after = plan.last_key;
         }
@@ -270,7 +294,6 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         outcome_encode(&outcome, &ret->body);
     }
     rk_buf_done(&skipped);
-    rk_heap_free(changes);
 }
 
 static void show(const struct sm_command *command, struct rk_json *json)

@@ -26,7 +26,6 @@ struct finding {
     struct sm_revert_change change;
     bool differs;
     bool is_conflict;
-    uint64_t data_size; /* see SM_REVERT_DATA_MAX */
 };
 
 static bool has_value(const struct sm_kv_entry *live, struct rk_bytes value, uint64_t flags,
@@ -120,7 +119,7 @@ static void examine_record(const struct sm_revert_plan *plan, const struct undo_
 
     (void)sm_kv_get(plan->root, record->key, &live);
     ret->differs = decide(plan, record, &live, &ret->change);
-    ret->data_size = (uint64_t)record->key.size + record->before.value.size + live.value.size;
+    ret->change.replaced_size = live.value.size;
     /* Locks and keys with a TTL leave no records, so only their indexes show a write. A skipped key counts only if it
      * is new, because the holder of a lock may write it all the time. */
     const raft_index written =
@@ -144,8 +143,7 @@ static bool examine_history(const struct sm_revert_plan *plan, struct finding *r
                                            .key = erased.key,
                                            .is_erased = true,
                                            .is_prefix = erased.is_prefix},
-                                .differs = true,
-                                .data_size = erased.key.size};
+                                .differs = true};
         return true;
     }
     if (has_record) {
@@ -171,12 +169,10 @@ static bool examine_batch(struct sm_revert_plan *plan, struct finding *ret)
                        ? exists
                        : !exists || !has_value(&live, change->value, change->flags, 0);
     ret->is_conflict = plan->root->versions.state.restored_index > plan->revert.guard;
-    ret->data_size = (uint64_t)change->key.size + change->value.size;
+    change->replaced_size = live.value.size;
     if (live.modify_index > plan->revert.guard || live.is_locked ||
         exists == (change->action == SM_REVERT_CREATE)) {
         change->action = SM_REVERT_SKIP;
-    } else {
-        ret->data_size += live.value.size;
     }
     return true;
 }
@@ -187,19 +183,19 @@ bool sm_revert_plan_step(struct sm_revert_plan *plan, struct sm_revert_change *r
                          bool *ret_differs)
 {
     const uint32_t limit = plan->revert.limit > 0 ? plan->revert.limit : SM_REVERT_CHANGES_MAX;
+    const bool is_batch = plan->revert.changes.size > 0;
     struct finding found;
 
-    if (!(plan->revert.changes.size > 0 ? examine_batch(plan, &found)
-                                        : examine_history(plan, &found))) {
+    if (!(is_batch ? examine_batch(plan, &found) : examine_history(plan, &found))) {
         return false;
     }
     *ret = found.change;
     *ret_differs = found.differs;
     const bool writes = found.differs && ret->action != SM_REVERT_SKIP;
-    const uint64_t written_size = writes ? (uint64_t)ret->key.size + ret->value.size : 0;
-    const uint64_t bytes = plan->bytes + (plan->is_strict ? found.data_size : written_size);
+    const uint32_t size = ret->key.size + ret->value.size + (is_batch ? ret->replaced_size : 0);
+    const uint64_t bytes = plan->bytes + (writes ? size : 0);
     if (plan->keys_count == SM_REVERT_KEYS_MAX || (writes && plan->changes_count == limit) ||
-        bytes > (plan->is_strict ? SM_REVERT_DATA_MAX : SM_REVERT_WRITTEN_MAX)) {
+        bytes > (is_batch ? SM_REVERT_BATCH_BYTES_MAX : SM_REVERT_BYTES_MAX)) {
         plan->has_more = true;
         return false;
     }

@@ -10,14 +10,13 @@
 
 #include "statemachine/versions/versions.h"
 
-/* The limits of one revert, which is applied in one event-loop iteration. They are part of the command's effect. */
+/* The limits of one revert. They are part of the command's effect. */
 enum {
     SM_REVERT_CHANGES_MAX = 16384,
-    SM_REVERT_KEYS_MAX = 65536, /* keys that were written since, even if they need no change */
-    /* Of those keys and their old and current values. The current values are copied to the history. */
-    SM_REVERT_DATA_MAX = 8 << 20,
-    SM_REVERT_WRITTEN_MAX =
-        32 << 20, /* instead, below SM_REVERT_LEVEL: of the keys and values to write */
+    SM_REVERT_KEYS_MAX = 65536,     /* keys that were written since, even if they need no change */
+    SM_REVERT_BYTES_MAX = 32 << 20, /* of the keys and values to write */
+    /* A batch is applied in one event-loop iteration. Its limit includes the values that it copies to the history. */
+    SM_REVERT_BATCH_BYTES_MAX = 8 << 20,
 };
 
 /* The first three values are part of the encoding of a change. */
@@ -35,9 +34,10 @@ struct sm_revert_change {
     struct rk_bytes key;
     struct rk_bytes value; /* to write, for SM_REVERT_CREATE and SM_REVERT_UPDATE */
     uint64_t flags;
-    raft_index index; /* at which that value was written; 0 if unknown */
-    bool is_erased;   /* the reason for SM_REVERT_SKIP */
-    bool is_prefix;   /* `key` is an erased prefix */
+    raft_index index;       /* at which that value was written; 0 if unknown */
+    uint32_t replaced_size; /* of the current value; set by a plan */
+    bool is_erased;         /* the reason for SM_REVERT_SKIP */
+    bool is_prefix;         /* `key` is an erased prefix */
 };
 
 struct sm_revert_plan {

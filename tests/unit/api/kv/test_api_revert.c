@@ -108,18 +108,23 @@ START_TEST(oversized_revert_is_rejected_with_the_limit)
 }
 END_TEST
 
-START_TEST(large_current_values_need_batches_at_any_feature_level)
+/* Scripts for version 0.2.0 rely on this limit. The values that the revert replaces do not count. */
+START_TEST(atomic_revert_writes_up_to_32_mib)
 {
     static const uint8_t zeros[RK_VALUE_SIZE_MAX];
-    char target[64];
+    char target[96];
 
-    for (uint32_t i = 0; i < SM_REVERT_DATA_MAX / sizeof(zeros); i++) {
-        snprintf(target, sizeof(target), "/v1/kv/app/large/%02u", i);
+    level_raise();
+    expect("PUT", "/v1/history/config", "{\"MaxSize\":134217728}", 200, "true");
+    for (uint32_t i = 0; i < 128; i++) {
+        snprintf(target, sizeof(target), "/v1/kv/large/%02u?flags=%u", i % 64, i);
         send_bytes("PUT", target, (struct rk_bytes){zeros, sizeof(zeros)});
     }
-    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5", "", 413, "8 MiB");
-    expect_containing("PUT", "/v1/history/revert/app/?recurse&to=5&limit=100", "", 200,
-                      "\"ContinueAfter\":\"app%2Flarge%2F14\"");
+    const uint32_t good = (uint32_t)harness.index - 64;
+    snprintf(target, sizeof(target), "/v1/history/revert/large/?recurse&to=%u", good);
+    expect_containing("PUT", target, "", 413, "32 MiB");
+    snprintf(target, sizeof(target), "/v1/history/revert/large/?recurse&to=%u", good + 1);
+    expect_containing("PUT", target, "", 200, "\"Changed\":63");
 }
 END_TEST
 
@@ -224,7 +229,7 @@ TEST_SUITE(api_revert)
     tcase_add_test(tcase, revert_does_what_its_plan_shows);
     tcase_add_test(tcase, revert_without_recurse_changes_one_key);
     tcase_add_loop_test(tcase, write_after_the_plan_fails_the_revert, 0, 4);
-    tcase_add_test(tcase, large_current_values_need_batches_at_any_feature_level);
+    tcase_add_test(tcase, atomic_revert_writes_up_to_32_mib);
     tcase_add_test(tcase, batch_restores_the_values_of_its_plan);
     tcase_add_loop_test(tcase, bad_batch_is_rejected_with_the_cause, 0, COUNT(bad_batches));
     tcase_add_test(tcase, erased_key_is_skipped_by_a_revert_and_on_request_by_a_listing);

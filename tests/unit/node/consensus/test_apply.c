@@ -2,6 +2,7 @@
 #include "node/consensus/apply.h"
 
 #include "node/common/command_frame.h"
+#include "statemachine/sm_internal.h"
 #include "support/run.h"
 #include "unit/node/node_fixture.h"
 
@@ -113,6 +114,58 @@ START_TEST(run_stops_at_its_time_limit_and_the_next_is_due)
     fixture_apply();
     ck_assert_uint_eq(node->context.last_applied, FIRST + 2);
     ck_assert(!node->applier.is_due);
+}
+END_TEST
+
+static void append(const struct sm_command *command)
+{
+    ck_assert_uint_ne(proposals_add_own(&node->proposals, command).index, 0);
+    fixture_persist();
+}
+
+START_TEST(time_limit_applies_after_each_small_command_that_may_be_slow)
+{
+    append(&(struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX});
+    append(&(struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX});
+    commit_all();
+    fixture.look_us = NODE_APPLY_TURN_US + 1;
+    fixture_apply();
+    ck_assert_uint_eq(node->context.last_applied, FIRST);
+    ck_assert(node->applier.is_due);
+}
+END_TEST
+
+static uint64_t keys_count(void)
+{
+    return omap_total(sm_view(node->context.sm).kv).count;
+}
+
+/* In the first case, the node stops during the revert. */
+START_TEST(large_revert_takes_several_runs_and_later_entries_wait)
+{
+    static const uint8_t value[1 << 19];
+
+    node->context.sm->feature_level = RK_FEATURE_LEVEL_MAX;
+    append(&(struct sm_command){
+        .type = SM_COMMAND_VERSIONS_CONFIG,
+        .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}});
+    for (uint8_t key = 'a'; key < 'g'; key++) {
+        append(&(struct sm_command){.type = SM_COMMAND_KV_PUT,
+                                    .put = {.key = {&key, 1}, .value = {value, sizeof(value)}}});
+    }
+    const raft_index before = node->log.tail.last;
+    append(&(struct sm_command){.type = SM_COMMAND_KV_REVERT,
+                                .revert = {.is_prefix = true, .to = FIRST, .guard = before}});
+    append_puts(1, 10);
+    commit_all();
+    fixture_apply();
+    ck_assert_uint_eq(node->context.published_index, before);
+    ck_assert(node->applier.is_due && keys_count() == 6);
+    if (_i == 1) {
+        fixture_apply();
+        ck_assert_uint_eq(node->context.published_index, before + 2);
+        ck_assert(!node->applier.is_due && keys_count() == 1);
+    }
 }
 END_TEST
 
@@ -273,6 +326,8 @@ TEST_SUITE(apply)
     tcase_add_test(tcase, run_applies_more_entries_than_are_prefetched_at_once);
     tcase_add_test(tcase, applied_configuration_commits_the_cluster_id);
     tcase_add_test(tcase, run_stops_at_its_time_limit_and_the_next_is_due);
+    tcase_add_test(tcase, time_limit_applies_after_each_small_command_that_may_be_slow);
+    tcase_add_loop_test(tcase, large_revert_takes_several_runs_and_later_entries_wait, 0, 2);
     tcase_add_test(tcase, entries_that_are_not_in_memory_are_read_from_disk_once);
     tcase_add_test(tcase, read_is_ignored_if_a_snapshot_was_installed_meanwhile);
     tcase_add_test(tcase, core_is_told_the_last_applied_index);

@@ -188,11 +188,6 @@ START_TEST(lower_level_keeps_its_rules)
 {
     open_at_level(SM_REVERT_LEVEL - 1);
     operate(SM_KV_DELETE, keys[0]);
-    for (uint32_t i = 0; i <= SM_REVERT_DATA_MAX / sizeof(zeros); i++) {
-        char key[32];
-        (void)snprintf(key, sizeof(key), "app/large%u", i);
-        put_bytes(key, (struct rk_bytes){zeros, sizeof(zeros)}, 0);
-    }
     const raft_index guard = replica.index;
     put_bytes(keys[0], bytes_of("theirs"), 60000);
     ck_assert_int_eq(revert(guard), SM_DONE);
@@ -202,21 +197,70 @@ START_TEST(lower_level_keeps_its_rules)
 }
 END_TEST
 
-/* -- limits -- */
+/* -- slices -- */
 
-/* The values that a revert deletes are copied to the history, which takes longer than anything else. */
-START_TEST(current_values_count_towards_the_limit)
+static void put_large(uint32_t count)
 {
     char key[32];
 
-    for (uint32_t i = 0; i < SM_REVERT_DATA_MAX / sizeof(zeros); i++) {
-        (void)snprintf(key, sizeof(key), "app/large%u", i);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)snprintf(key, sizeof(key), "app/b%u", i);
         put_bytes(key, (struct rk_bytes){zeros, sizeof(zeros)}, 0);
     }
-    ck_assert_int_eq(revert(replica.index), SM_RESULT_TOO_LARGE);
-    expect_values(0, "bad", "bad");
-    put(key, "small");
-    ck_assert_int_eq(revert(replica.index), SM_DONE);
+}
+
+/* Applies at most `slices_max` slices of a revert before sm_apply(), and returns the digest of the result. */
+static uint64_t revert_in_slices(bool deletes, uint32_t slices_max, uint32_t *ret_slices)
+{
+    struct sm_revert_outcome outcome;
+    struct sm_result result;
+    struct rk_buf encoded;
+
+    open_at_level(SM_REVERT_LEVEL);
+    put_large(12);
+    if (!deletes) {
+        const raft_index with_large = replica.index;
+        ck_assert_int_eq(revert(replica.index), SM_DONE);
+        good = with_large;
+    }
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&(struct sm_command){.type = SM_COMMAND_ANNOTATED,
+                                           .annotated.wall_ms = replica_wall_ms(&replica) + 10},
+                      &encoded);
+    sm_command_encode(
+        &(struct sm_command){.type = SM_COMMAND_KV_REVERT, .revert = revert_of(replica.index)},
+        &encoded);
+    const struct sm_place place = {
+        .term = 1, .index = replica.index + 2, .time_ms = replica.time_ms};
+    (void)sm_do(
+        replica.sm, replica.index + 1,
+        &(struct sm_command){.type = SM_COMMAND_KV_PUT, .put.key = bytes_of("unpublished")});
+    const uint64_t before = sm_digest_now(replica.sm);
+    for (*ret_slices = 0;
+         *ret_slices < slices_max && sm_apply_slice(replica.sm, &place, rk_buf_bytes(&encoded));
+         ++*ret_slices) {
+        const struct sm_root root = sm_publish(replica.sm);
+        (void)sm_reclaim(replica.sm, root.version, UINT32_MAX);
+        ck_assert(sm_digest(&root) == before && root.last_applied == place.index - 1);
+        ck_assert(holds(keys[0], deletes ? "bad" : "good"));
+    }
+    ck_assert_int_eq(sm_apply(replica.sm, &place, rk_buf_bytes(&encoded), &result), RK_OK);
+    ck_assert_int_eq(sm_revert_outcome_decode(rk_buf_bytes(&result.body), &outcome), RK_OK);
+    ck_assert(result.accepted && outcome.changes_count == 12 + KEYS_COUNT);
+    ck_assert(holds(keys[2], deletes ? "good" : "bad"));
+    sm_result_done(&result);
+    rk_buf_done(&encoded);
+    return sm_digest_now(replica.sm);
+}
+
+START_TEST(slices_are_invisible_and_do_not_change_the_result)
+{
+    uint32_t slices = 0;
+    const uint64_t digest = revert_in_slices(_i == 0, 0, &slices);
+
+    ck_assert_uint_eq(revert_in_slices(_i == 0, 1, &slices), digest);
+    ck_assert_uint_eq(revert_in_slices(_i == 0, UINT32_MAX, &slices), digest);
+    ck_assert_uint_eq(slices, 3);
 }
 END_TEST
 
@@ -287,6 +331,20 @@ START_TEST(batch_leaves_later_writes_alone)
     for (int i = 0; i < KEYS_COUNT; i++) {
         ck_assert(holds(keys[i], "good") == (i != deciding));
     }
+    rk_buf_done(&changes);
+}
+END_TEST
+
+START_TEST(current_values_count_towards_the_limit_of_a_batch)
+{
+    struct rk_buf changes;
+
+    put_large(SM_REVERT_BATCH_BYTES_MAX / sizeof(zeros));
+    const struct sm_command batch = batch_plan(&changes);
+    ck_assert_int_eq(replica_apply(&replica, &batch, ""), SM_RESULT_TOO_LARGE);
+    expect_values(0, "bad", "bad");
+    operate(SM_KV_DELETE, "app/b0");
+    ck_assert_int_eq(replica_apply(&replica, &batch, ""), SM_DONE);
     rk_buf_done(&changes);
 }
 END_TEST
@@ -417,7 +475,8 @@ TEST_SUITE(revert)
     tcase_add_loop_test(tcase, unrecorded_write_after_the_plan_fails_the_revert, 0, 3 * KEYS_COUNT);
     tcase_add_loop_test(tcase, lock_that_the_plan_skips_may_change_hands, 0, KEYS_COUNT);
     tcase_add_test(tcase, lower_level_keeps_its_rules);
-    tcase_add_test(tcase, current_values_count_towards_the_limit);
+    tcase_add_loop_test(tcase, slices_are_invisible_and_do_not_change_the_result, 0, 2);
+    tcase_add_test(tcase, current_values_count_towards_the_limit_of_a_batch);
     tcase_add_loop_test(tcase, batch_needs_no_history_and_is_recorded_as_a_revert, 0, KEYS_COUNT);
     tcase_add_loop_test(tcase, batch_leaves_later_writes_alone, 0, 2 * KEYS_COUNT);
     tcase_add_test(tcase, batch_is_rejected_after_a_restore);
