@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/frame.h"
+#include "node/common/command_frame.h"
 #include "node/peer/member_health.h"
 #include "statemachine/feature.h"
 
@@ -97,18 +98,19 @@ static uint32_t best_versions_level(const struct node_context *context,
     return level;
 }
 
-/* Whether the command enables key history or changes its settings without disabling it. */
-static bool configures_history(struct rk_bytes command)
+/* Whether the command enables key history, changes its settings without disabling it, or erases a part of it. At a
+ * lower level, an erasure would block the rollback of the enclosing folders for good. */
+static bool wants_best_versions_level(struct rk_bytes command)
 {
-    const struct rk_bytes inner = sm_command_unguarded(command);
+    const uint8_t type = command_inner_type(command);
     struct sm_command decoded;
 
-    if ((*inner.data != SM_COMMAND_VERSIONS_CONFIG && *inner.data != SM_COMMAND_ONCE) ||
-        sm_command_decode(inner, &decoded) != RK_OK) {
-        return false;
+    if (type != SM_COMMAND_VERSIONS_CONFIG ||
+        sm_command_decode(sm_command_unguarded(command), &decoded) != RK_OK) {
+        return type == SM_COMMAND_KV_FORGET;
     }
     if (decoded.type == SM_COMMAND_ONCE) {
-        return configures_history(decoded.once.command);
+        return wants_best_versions_level(decoded.once.command);
     }
     return decoded.versions_config.is_enabled ||
            (decoded.versions_config.fields & SM_VERSIONS_FIELD_ENABLED) == 0;
@@ -135,7 +137,7 @@ enum rk_status feature_admit(struct node_feature *feature, const struct node_con
                              uint32_t *ret_raise)
 {
     const uint32_t level =
-        sm_feature_level(context->sm) >= SM_VERSIONS_LEVEL && configures_history(command)
+        sm_feature_level(context->sm) >= SM_VERSIONS_LEVEL && wants_best_versions_level(command)
             ? best_versions_level(context, peers)
             : feature_level_of_command(command);
     uint32_t member_level = 0;

@@ -97,11 +97,12 @@ START_TEST(old_member_is_named_rather_than_an_unreachable_one)
 END_TEST
 
 static const struct sm_command level_7_commands[] = {
-    /* The first two also raise a cluster that is already at level 7. */
+    /* The first three also raise a cluster that is already at level 7. */
     {.type = SM_COMMAND_VERSIONS_CONFIG,
      .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}},
     {.type = SM_COMMAND_VERSIONS_CONFIG,
      .versions_config = {.fields = SM_VERSIONS_FIELD_VERSIONS, .max_versions = 5}},
+    {.type = SM_COMMAND_KV_FORGET, .forget.is_prefix = true},
     {.type = SM_COMMAND_VERSIONS_CONFIG, .versions_config.fields = SM_VERSIONS_FIELD_ENABLED},
     {.type = SM_COMMAND_VERSIONS_TRIM},
     {.type = SM_COMMAND_SCHEMA,
@@ -135,13 +136,14 @@ START_TEST(highest_common_level_is_chosen_instead_of_7)
 }
 END_TEST
 
-START_TEST(only_configuring_history_raises_the_level_further)
+START_TEST(only_configuring_or_erasing_history_raises_the_level_further)
 {
+    fixture.node->snaps.erasure.is_requested = true; /* so that it submits no disk job */
     ck_assert_uint_eq(level_after(&level_7_commands[0], SM_VERSIONS_LEVEL), SM_VERSIONS_LEVEL);
     ck_assert_uint_eq(level_after(&level_7_commands[_i], SM_EVICTION_LEVEL),
-                      _i < 2 ? SM_EVICTION_LEVEL : SM_VERSIONS_LEVEL);
+                      _i < 3 ? SM_EVICTION_LEVEL : SM_VERSIONS_LEVEL);
     ck_assert_uint_eq(level_after(&level_7_commands[_i], RK_FEATURE_LEVEL_MAX),
-                      _i < 2 ? RK_FEATURE_LEVEL_MAX : SM_VERSIONS_LEVEL);
+                      _i < 3 ? RK_FEATURE_LEVEL_MAX : SM_VERSIONS_LEVEL);
 }
 END_TEST
 
@@ -213,7 +215,7 @@ TEST_SUITE(feature_level)
     tcase_add_test(tcase, old_member_is_named_rather_than_an_unreachable_one);
     tcase_add_loop_test(tcase, highest_common_level_is_chosen_instead_of_7, 0,
                         HISTORY_LEVELS * LEVEL_7_COMMANDS);
-    tcase_add_loop_test(tcase, only_configuring_history_raises_the_level_further, 0,
+    tcase_add_loop_test(tcase, only_configuring_or_erasing_history_raises_the_level_further, 0,
                         LEVEL_7_COMMANDS);
     tcase_add_loop_test(tcase, history_is_configured_at_level_7_while_a_member_is_older_or_absent,
                         0, 2);
