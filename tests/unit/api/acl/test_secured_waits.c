@@ -112,20 +112,23 @@ static const struct {
     {"a/open/", "a/hidden/", false}, {"", "a/open/secret/", false},
 };
 
-/* The deleted tree is below, above or beside the watched prefix. */
+/* The deleted tree is below, above or beside the watched prefix. Only a large tree is deleted with a single event. */
 START_TEST(stream_shows_the_deletion_of_a_tree_only_if_a_watched_part_is_readable)
 {
     const struct uuid secret = secured_token(
         "key_prefix `a/open/` {policy=read} key_prefix `a/open/secret/` {policy=deny}");
+    const bool is_large = _i % 2 == 1;
     bool is_streamed = false;
     struct rk_buf events;
 
-    secured_do("PUT kv/a/hidden/x/key", "1");
-    secured_do("PUT kv/a/open/x/key", "1");
-    secured_do("PUT kv/a/open/secret/key", "1");
-    const char *path = formatted("watch/%s?since=%llu", tree_deletions[_i].watched,
+    for (int i = 0; i < (is_large ? 513 : 1); i++) {
+        secured_do(formatted("PUT kv/a/hidden/x/%d", i), "1");
+        secured_do(formatted("PUT kv/a/open/x/%d", i), "1");
+        secured_do(formatted("PUT kv/a/open/secret/%d", i), "1");
+    }
+    const char *path = formatted("watch/%s?since=%llu", tree_deletions[_i / 2].watched,
                                  (unsigned long long)harness.index);
-    secured_do(formatted("DELETE kv/%s?recurse", tree_deletions[_i].deleted), "");
+    secured_do(formatted("DELETE kv/%s?recurse", tree_deletions[_i / 2].deleted), "");
     ck_assert_int_eq(begin(HTTP_GET, path, secret.text), API_READ);
     api_finish_read(&call, &root, &harness.node, &response, &is_streamed);
     ck_assert_ptr_nonnull(call.events);
@@ -133,8 +136,10 @@ START_TEST(stream_shows_the_deletion_of_a_tree_only_if_a_watched_part_is_readabl
     while (api_events_render(call.events, &root, &events) == API_EVENTS_MORE) {
     }
     rk_buf_append_byte(&events, '\0');
+    ck_assert((strstr((const char *)events.data, "event: delete-prefix") != NULL) ==
+              (is_large && tree_deletions[_i / 2].is_shown));
     ck_assert_msg((strstr((const char *)events.data, "delete") != NULL) ==
-                      tree_deletions[_i].is_shown,
+                      tree_deletions[_i / 2].is_shown,
                   "%s", (const char *)events.data);
     rk_buf_done(&events);
 }
@@ -150,5 +155,5 @@ TEST_SUITE(secured_waits)
     tcase_add_test(tcase, anonymous_token_cannot_be_read_before_the_bootstrap);
     tcase_add_loop_test(tcase,
                         stream_shows_the_deletion_of_a_tree_only_if_a_watched_part_is_readable, 0,
-                        sizeof(tree_deletions) / sizeof(tree_deletions[0]));
+                        2 * (sizeof(tree_deletions) / sizeof(tree_deletions[0])));
 }
