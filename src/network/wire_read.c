@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/equal.h"
 #include "network/wire_line.h"
 
 /* ---- Taking a line apart ---- */
@@ -167,15 +168,10 @@ static void scan_value(struct scan *scan, struct wire_member *member)
     }
 }
 
-static bool is_same(struct rk_bytes a, struct rk_bytes b)
-{
-    return a.size == b.size && memcmp(a.data, b.data, a.size) == 0;
-}
-
 static bool has_member(const struct wire_line *line, struct rk_bytes name)
 {
     for (uint32_t i = 0; i < line->members_count; i++) {
-        if (is_same(line->members[i].name, name)) {
+        if (rk_bytes_equal(line->members[i].name, name)) {
             return true;
         }
     }
@@ -255,7 +251,7 @@ static const struct wire_member *find(struct wire_line *line, const char *name)
     const uint32_t count = line->reason == NULL ? line->members_count : 0;
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t at = (line->next + i) % count;
-        if (is_same(line->members[at].name, wanted)) {
+        if (rk_bytes_equal(line->members[at].name, wanted)) {
             line->next = at + 1;
             return &line->members[at];
         }
@@ -354,7 +350,7 @@ bool wire_line_is(struct wire_line *line, const char *type)
     const struct rk_bytes wanted = {.data = (const uint8_t *)type, .size = (uint32_t)strlen(type)};
 
     line->next = next;
-    return member->kind == WIRE_STRING && is_same(member->value, wanted);
+    return member->kind == WIRE_STRING && rk_bytes_equal(member->value, wanted);
 }
 
 void wire_line_expect(struct wire_line *line, const char *type)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/log.h"
 #include "node/peer/member_health.h"
 #include "node/peer/peers.h"
@@ -31,11 +32,6 @@ static struct rk_bytes bytes_of(const char *text)
     return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
 }
 
-static bool bytes_equal_text(struct rk_bytes bytes, const char *text)
-{
-    return bytes.size == strlen(text) && memcmp(bytes.data, text, bytes.size) == 0;
-}
-
 static struct sm_command_node *change_add(struct scan *scan, enum sm_command_type type,
                                           struct rk_bytes name)
 {
@@ -58,7 +54,7 @@ static const struct member *member_of(const struct membership *membership, struc
 
     for (uint32_t i = 0; i < membership->members_count; i++) {
         const struct member *member = &membership->members[i];
-        if (member->incarnation != 0 && bytes_equal_text(name, member->name) &&
+        if (member->incarnation != 0 && rk_bytes_equal_text(name, member->name) &&
             (found == NULL || member->replaces == found->id)) {
             found = member;
         }
@@ -137,7 +133,7 @@ static void scan_member(struct scan *scan, const struct member *member)
         return; /* it may pass again only after its sessions are invalidated */
     }
     if (!is_known || known.status != status || known.id != member->id ||
-        !bytes_equal_text(known.address, member->peer_address)) {
+        !rk_bytes_equal_text(known.address, member->peer_address)) {
         struct sm_command_node *set = change_add(scan, SM_COMMAND_NODE_SET, name);
         set->status = status;
         set->id = member->id;
@@ -182,7 +178,7 @@ static void remove_former_member(struct scan *scan, const struct sm_node *known)
 static bool is_name_of_member(const struct membership *membership, struct rk_bytes name)
 {
     for (uint32_t i = 0; i < membership->members_count; i++) {
-        if (bytes_equal_text(name, membership->members[i].name)) {
+        if (rk_bytes_equal_text(name, membership->members[i].name)) {
             return true;
         }
     }
