@@ -39,6 +39,7 @@ void node_log_turn(struct node_log *log)
 void node_log_space_measured(struct node_log *log, const struct disk_job *job)
 {
     log->is_measuring_space = false;
+    log->is_space_known = true;
     if (job->status != RK_OK) { /* this is how an idle node learns of a failed checkpoint */
         node_fatal(log->context, job->status, "storage_failed", log->context->view.last.index);
     }

@@ -25,6 +25,7 @@ struct node_log {
     struct tail tail;
     struct cluster_time time; /* follows the timestamps of the entries */
 
+    bool is_space_known; /* the free space has been measured since the start */
     bool is_nearly_full;
     bool is_measuring_space;
     uint64_t measure_due_ms;

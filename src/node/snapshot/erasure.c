@@ -73,9 +73,12 @@ static void end_round(struct erasure *erasure)
     }
 }
 
+/* Scrubbing writes several megabytes. On a full disk that would end the process, and again after each restart. */
 static bool is_scrub_wanted(const struct erasure *erasure)
 {
-    return !erasure->is_busy &&
+    const struct node_log *log = erasure->env->log;
+
+    return !erasure->is_busy && log->is_space_known && !log->is_nearly_full &&
            (erasure->phase == ERASURE_PREPARING || erasure->phase == ERASURE_FINISHING);
 }
 

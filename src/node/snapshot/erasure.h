@@ -13,8 +13,8 @@
 #include "node/snapshot/create.h"
 
 enum {
-    ERASURE_INTERVAL_MS =
-        5000, /* between the starts of two rounds; requests in between share one */
+    /* Between the starts of two rounds. The requests in between share one round. */
+    ERASURE_INTERVAL_MS = 5000,
     ERASURE_PATIENCE_MS = 20000, /* how long a request waits for peers that are catching up */
 };
 

@@ -4,9 +4,16 @@
 
 enum { LAST = 20 };
 
+static void measure_space(bool is_nearly_full)
+{
+    node_log_space_measured(&fixture.node->log,
+                            &(struct disk_job){.space.is_nearly_full = is_nearly_full});
+}
+
 static void setup(void)
 {
     open_leader();
+    measure_space(false);
     compaction_open(&snaps->compaction, &(struct log_bounds){.base = {.index = 0}});
     fixture.options.snapshot_entries = 1000;
     fixture.options.trailing_entries = 1000;
@@ -71,6 +78,22 @@ START_TEST(mark_is_removed_only_after_all_steps)
     finish_scrub(LOG_SCRUB_DONE);
     expect_mark(false);
     ck_assert(!snaps->list.keeps_only_newest && snaps->compaction.urgency == COMPACTION_ROUTINE);
+}
+END_TEST
+
+START_TEST(scrubbing_waits_until_the_disk_is_known_to_have_room)
+{
+    request();
+    if (_i == 0) {
+        fixture.node->log.is_space_known = false;
+    } else {
+        measure_space(true);
+    }
+    turn();
+    ck_assert_ptr_null(last_disk_job(DISK_SCRUB));
+    ck_assert_uint_eq(erasure_deadline_ms(&snaps->erasure), UINT64_MAX);
+    measure_space(false);
+    finish_scrub(LOG_SCRUB_REWRITTEN);
 }
 END_TEST
 
@@ -192,6 +215,7 @@ TEST_SUITE(node_erasure)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
     tcase_add_test(tcase, mark_is_removed_only_after_all_steps);
+    tcase_add_loop_test(tcase, scrubbing_waits_until_the_disk_is_known_to_have_room, 0, 2);
     tcase_add_test(tcase, entries_on_reused_pages_are_compacted_too);
     tcase_add_test(tcase, request_during_a_round_keeps_the_mark_for_a_later_round);
     tcase_add_test(tcase, restart_waits_until_the_whole_log_is_applied);
