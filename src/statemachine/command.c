@@ -33,12 +33,17 @@ const struct sm_command_kind *sm_command_kind(uint8_t type)
     return type < sizeof(kinds) / sizeof(kinds[0]) ? kinds[type] : NULL;
 }
 
-void sm_command_encode(const struct sm_command *command, struct rk_buf *buf)
+const struct sm_command_kind *sm_kind_of(const struct sm_command *command)
 {
     const struct sm_command_kind *kind = sm_command_kind((uint8_t)command->type);
 
     RK_ASSERT(kind != NULL);
-    kind->encode(command, buf);
+    return kind;
+}
+
+void sm_command_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    sm_kind_of(command)->encode(command, buf);
 }
 
 enum rk_status sm_command_decode(struct rk_bytes bytes, struct sm_command *ret)

@@ -1,5 +1,5 @@
-/* command_kind.h -- all that a type of command is, in one struct. Each stands at the end of the file that
- * has the command's layout and what it does, command_*.c; SM_COMMAND_TABLE in command.h lists them.
+/* command_kind.h -- the description of a type of command. Each is defined in the command's file in command/, and is
+ * listed in SM_COMMAND_TABLE (command.h). test_command_kind.c fails if a member is missing.
  */
 #ifndef RK_STATEMACHINE_COMMAND_KIND_H
 #define RK_STATEMACHINE_COMMAND_KIND_H
@@ -11,7 +11,13 @@
 #include "statemachine/result.h"
 #include "statemachine/sm.h"
 
-/* What is released stays as it is: a command is applied again at every start, and by every member. */
+struct sm_authorizer;
+struct sm_value_visitor;
+
+/* What a client's command does to keys. The history records the author of a command that deletes or stores them. */
+enum sm_key_effect { SM_KEYS_UNTOUCHED = 1, SM_KEYS_DELETED, SM_KEYS_STORED };
+
+/* A released command must not change, because every member applies it again at each startup. */
 struct sm_command_kind {
     const char *name;      /* in `raftkv inspect` */
     uint8_t feature_level; /* that its reader needs (feature.h) */
@@ -30,10 +36,21 @@ struct sm_command_kind {
                   struct sm_result *ret);
     /* Adds members to the object that shows it. */
     void (*show)(const struct sm_command *command, struct rk_json *json);
+
+    /* Marks wrappers and the commands that only the cluster proposes, which have none of the members below. */
+    bool is_internal;
+    enum sm_key_effect keys;
+    /* Returns whether the token may run the command (access/authorize.h). */
+    bool (*authorize)(const struct sm_authorizer *auth, const struct sm_command *command);
+    /* Appends the items that it changes, for the audit log (access/subjects.h). */
+    void (*audit)(const struct sm_command *command, struct rk_buf *texts);
+    /* Only with SM_KEYS_STORED: visits each value that it may store, for validation (schemas.h). */
+    bool (*visit_values)(const struct sm_value_visitor *visitor, const struct sm_command *command);
 };
 
 /* NULL: no type that this version knows. */
 const struct sm_command_kind *sm_command_kind(uint8_t type);
+const struct sm_command_kind *sm_kind_of(const struct sm_command *command); /* never NULL */
 
 /* The head that all have: u8 type, u8 version, u16 options. */
 enum { SM_COMMAND_VERSION = 1, SM_COMMAND_HEAD_SIZE = 4, SM_COMMAND_SIZE_MIN = 8 };

@@ -1,7 +1,7 @@
 #include "statemachine/schemas.h"
 
 #include "omap/omap.h"
-#include "statemachine/versions/revert.h"
+#include "statemachine/command_kind.h"
 
 static bool schema_read(const struct omap_item *item, struct sm_schema *ret)
 {
@@ -75,95 +75,28 @@ bool sm_schema_next_of(const struct sm_root *root, const struct sm_schema_value 
     return true;
 }
 
-struct visitor {
-    bool (*visit)(void *context, const struct sm_schema_value *value);
-    void *context;
-};
-
-static bool value_visit(const struct visitor *visitor, struct rk_bytes key, struct rk_bytes value)
+bool sm_visit_value(const struct sm_value_visitor *visitor, struct rk_bytes key,
+                    struct rk_bytes value)
 {
     return visitor->visit(visitor->context, &(struct sm_schema_value){.key = key, .value = value});
 }
 
-static bool op_visit(const struct visitor *visitor, const struct sm_kv_op *op)
+bool sm_visit_op(const struct sm_value_visitor *visitor, const struct sm_kv_op *op)
 {
     const bool stores = op->verb == SM_KV_SET || op->verb == SM_KV_CAS || op->verb == SM_KV_LOCK ||
                         op->verb == SM_KV_UNLOCK;
 
-    return !stores || value_visit(visitor, op->key, op->value);
-}
-
-static bool txn_visit(const struct visitor *visitor, struct rk_bytes ops)
-{
-    struct sm_kv_op op;
-
-    while (sm_kv_op_next(&ops, &op)) {
-        if (!op_visit(visitor, &op)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool revert_visit(const struct visitor *visitor, const struct sm_root *root,
-                         const struct sm_command_revert *revert)
-{
-    struct sm_revert_plan plan;
-    struct sm_revert_change change;
-
-    if (sm_revert_plan_init(&plan, root, revert) != SM_VERSIONS_AVAILABLE) {
-        return true;
-    }
-    while (sm_revert_plan_next(&plan, &change)) {
-        const struct sm_schema_value value = {
-            .key = change.key, .value = change.value, .written_index = change.index};
-        const bool stores = change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE;
-        if (stores && !visitor->visit(visitor->context, &value)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool revert_batch_visit(const struct visitor *visitor, struct rk_bytes changes)
-{
-    struct sm_revert_change change;
-
-    while (sm_revert_change_next(&changes, &change)) {
-        if (change.action != SM_REVERT_DELETE && !value_visit(visitor, change.key, change.value)) {
-            return false;
-        }
-    }
-    return true;
+    return !stores || sm_visit_value(visitor, op->key, op->value);
 }
 
 bool sm_command_visit_values(const struct sm_root *root, const struct sm_command *command,
                              bool (*visit)(void *context, const struct sm_schema_value *value),
                              void *context)
 {
-    const struct visitor visitor = {.visit = visit, .context = context};
-    struct sm_kv_entry source;
+    const struct sm_value_visitor visitor = {.root = root, .visit = visit, .context = context};
+    const struct sm_command_kind *kind = sm_kind_of(command);
 
-    switch ((uint8_t)command->type) {
-    case SM_COMMAND_KV_PUT:
-    case SM_COMMAND_KV_PUT_TTL:
-        return value_visit(&visitor, command->put.key, command->put.value);
-    case SM_COMMAND_KV_OP:
-        return op_visit(&visitor, &command->op);
-    case SM_COMMAND_TXN:
-    case SM_COMMAND_TXN_REGISTRY:
-    case SM_COMMAND_TXN_NODES:
-        return txn_visit(&visitor, command->txn.ops);
-    case SM_COMMAND_KV_RENAME:
-        return !sm_kv_get(root, command->rename.key, &source) ||
-               value_visit(&visitor, command->rename.new_key, source.value);
-    case SM_COMMAND_KV_REVERT:
-        return revert_visit(&visitor, root, &command->revert);
-    case SM_COMMAND_KV_REVERT_BATCH:
-        return revert_batch_visit(&visitor, command->revert.changes);
-    default:
-        return true;
-    }
+    return kind->keys != SM_KEYS_STORED || kind->visit_values(&visitor, command);
 }
 
 struct validation {

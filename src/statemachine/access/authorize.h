@@ -22,6 +22,16 @@ struct sm_authorizer {
 
 /* Also returns false for the commands that only the cluster itself proposes. */
 bool sm_authorize_command(const struct sm_authorizer *auth, const struct sm_command *command);
+
+/* Rules that several kinds of command share. */
+bool sm_authorize_nobody(const struct sm_authorizer *auth, const struct sm_command *command);
+bool sm_authorize_operator(const struct sm_authorizer *auth, const struct sm_command *command);
+bool sm_authorize_op(const struct sm_authorizer *auth, const struct sm_kv_op *op);
+bool sm_authorize_write(const struct sm_authorizer *auth, enum acl_resource resource,
+                        struct rk_bytes name);
+bool sm_authorize_write_all(const struct sm_authorizer *auth, enum acl_resource resource,
+                            struct rk_bytes prefix);
+bool sm_authorize_write_keys(const struct sm_authorizer *auth, struct rk_bytes key, bool is_prefix);
 bool sm_authorize_name(const struct sm_authorizer *auth, enum acl_resource resource,
                        struct rk_bytes name, enum acl_level level);
 /* For a name that was looked up by the ID `asked`. If the caller may not read the name, the denial shows the ID. */
@@ -38,12 +48,12 @@ void sm_authorize_result(const struct acl_rights *rights, struct sm_result *resu
 bool sm_authorize_next_key(const struct acl_rights *rights, struct sm_kv_cursor *cursor,
                            struct sm_kv_entry *ret);
 
-/* authorize_registry.c: the parts of sm_authorize_command() for catalog nodes, service instances and checks. */
+/* authorize_registry.c: the rules for catalog nodes, service instances and checks. */
 bool sm_authorize_registration(const struct sm_authorizer *auth, const struct sm_command *command);
 bool sm_authorize_registered(const struct sm_authorizer *auth, enum registry_kind kind,
                              struct rk_bytes node, struct rk_bytes id);
 bool sm_authorize_deregistration(const struct sm_authorizer *auth,
-                                 const struct sm_command_deregister *it);
+                                 const struct sm_command *command);
 bool sm_authorize_registry_op(const struct sm_authorizer *auth, const struct sm_kv_op *op);
 /* For an operation on a node in a transaction in which IDs identify nodes. */
 bool sm_authorize_node_op(const struct sm_authorizer *auth, const struct sm_kv_op *op);

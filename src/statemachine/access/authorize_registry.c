@@ -211,9 +211,9 @@ bool sm_authorize_registration(const struct sm_authorizer *auth, const struct sm
                             sm_lookup_claimed_id(auth->root, it->node, it->node_record));
 }
 
-bool sm_authorize_deregistration(const struct sm_authorizer *auth,
-                                 const struct sm_command_deregister *it)
+bool sm_authorize_deregistration(const struct sm_authorizer *auth, const struct sm_command *command)
 {
+    const struct sm_command_deregister *it = &command->deregister;
     struct registry_item sidecar;
 
     return sm_authorize_registered(auth, it->kind, it->node, it->id) &&

@@ -8,6 +8,8 @@
  *    4 u64 wall_ms       12 accessors
  */
 #include "registry/check.h"
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
@@ -257,19 +259,43 @@ static void show(const struct sm_command *command, struct rk_json *json)
         id);
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    const bool is_logout = command->type == SM_COMMAND_ACL_REMOVE &&
+                           command->acl.table == ACL_TOKENS &&
+                           rk_uuid_equal(&command->acl.id, &auth->rights->accessor) &&
+                           !rk_uuid_equal(&command->acl.id, &acl_anonymous_id);
+
+    return is_logout || sm_authorize_write(auth, ACL_ACL, REGISTRY_BYTES(""));
+}
+
+/* The name in the audit log must not depend on the feature level. */
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    const char *what = command->acl.record.size > 0 ? "acl-set" : "acl-delete";
+
+    if (command->type == SM_COMMAND_ACL_BOOTSTRAP || command->type == SM_COMMAND_ACL_LOGIN) {
+        what = sm_kind_of(command)->name;
+    }
+    sm_audit_id(texts, what, &command->acl.id, REGISTRY_BYTES(""));
+}
+
 #define KIND(name_, level, apply_)                                                 \
     .name = (name_), .feature_level = (level), .encode = encode, .decode = decode, \
-    .apply = (apply_), .show = show
+    .apply = (apply_), .show = show, .keys = SM_KEYS_UNTOUCHED, .audit = audit
+#define EDIT(name_, level, apply_) KIND(name_, level, apply_), .authorize = authorize
 
-const struct sm_command_kind sm_kind_acl_bootstrap = {KIND("acl-bootstrap", 4, bootstrap_apply)};
-const struct sm_command_kind sm_kind_acl_set = {KIND("acl-set", 4, set_apply)};
-const struct sm_command_kind sm_kind_acl_delete = {KIND("acl-delete", 4, delete_apply)};
-const struct sm_command_kind sm_kind_acl_put_basic = {KIND("acl-put-basic", 6, put_apply),
+const struct sm_command_kind sm_kind_acl_bootstrap = {KIND("acl-bootstrap", 4, bootstrap_apply),
+                                                      .authorize = sm_authorize_nobody};
+const struct sm_command_kind sm_kind_acl_login = {KIND("acl-login", 6, put_apply),
+                                                  .authorize = sm_authorize_nobody};
+const struct sm_command_kind sm_kind_acl_set = {EDIT("acl-set", 4, set_apply)};
+const struct sm_command_kind sm_kind_acl_delete = {EDIT("acl-delete", 4, delete_apply)};
+const struct sm_command_kind sm_kind_acl_put_basic = {EDIT("acl-put-basic", 6, put_apply),
                                                       .fallback = SM_COMMAND_ACL_SET};
-const struct sm_command_kind sm_kind_acl_put = {KIND("acl-put", 6, put_apply)};
-const struct sm_command_kind sm_kind_acl_put_templated = {KIND("acl-put-templated", 9, put_apply)};
-const struct sm_command_kind sm_kind_acl_login = {KIND("acl-login", 6, put_apply)};
-const struct sm_command_kind sm_kind_acl_remove = {KIND("acl-remove", 6, delete_apply)};
+const struct sm_command_kind sm_kind_acl_put = {EDIT("acl-put", 6, put_apply)};
+const struct sm_command_kind sm_kind_acl_put_templated = {EDIT("acl-put-templated", 9, put_apply)};
+const struct sm_command_kind sm_kind_acl_remove = {EDIT("acl-remove", 6, delete_apply)};
 
 /* --- ACL_PURGE --- */
 
@@ -331,4 +357,5 @@ const struct sm_command_kind sm_kind_acl_purge = {
     .decode = purge_decode,
     .apply = purge_apply,
     .show = purge_show,
+    .is_internal = true,
 };

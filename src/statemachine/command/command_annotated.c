@@ -114,23 +114,9 @@ bool sm_annotation_correct_time(uint8_t *command, uint64_t wall_ms, uint64_t ske
 
 bool sm_command_may_be_annotated(enum sm_command_type type)
 {
-    switch ((uint8_t)type) {
-    case SM_COMMAND_KV_PUT:
-    case SM_COMMAND_KV_PUT_TTL:
-    case SM_COMMAND_KV_DELETE:
-    case SM_COMMAND_KV_DELETE_PREFIX:
-    case SM_COMMAND_KV_OP:
-    case SM_COMMAND_KV_RENAME:
-    case SM_COMMAND_KV_REVERT:
-    case SM_COMMAND_KV_REVERT_BATCH:
-    case SM_COMMAND_TXN:
-    case SM_COMMAND_TXN_REGISTRY:
-    case SM_COMMAND_TXN_NODES:
-    case SM_COMMAND_SESSION_DESTROY:
-        return true;
-    default:
-        return false;
-    }
+    const struct sm_command_kind *kind = sm_command_kind((uint8_t)type);
+
+    return kind != NULL && (kind->keys == SM_KEYS_DELETED || kind->keys == SM_KEYS_STORED);
 }
 
 /* The node routes some commands by their type and does not expect a wrapper around those. */
@@ -192,4 +178,5 @@ const struct sm_command_kind sm_kind_annotated = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

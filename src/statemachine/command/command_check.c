@@ -3,6 +3,8 @@
  *    4 u8 status, u8[3] 0
  *    8 node, ID, output: each u32 size and its bytes
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -65,6 +67,16 @@ static void show(const struct sm_command *command, struct rk_json *json)
     sm_show_bytes(json, "output", command->check.output);
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_registered(auth, REGISTRY_CHECK, command->check.node, command->check.id);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit_on(texts, "check-set", command->check.id, command->check.node);
+}
+
 const struct sm_command_kind sm_kind_check_set = {
     .name = "check-set",
     .feature_level = 4,
@@ -74,4 +86,7 @@ const struct sm_command_kind sm_kind_check_set = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = authorize,
+    .audit = audit,
 };

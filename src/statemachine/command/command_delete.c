@@ -5,6 +5,8 @@
  *    8 u64 cas; 0 without it      8 prefix
  *   16 key
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -71,6 +73,16 @@ static void show(const struct sm_command *command, struct rk_json *json)
     }
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write(auth, ACL_KEY, command->delete.key);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, "delete", command->delete.key);
+}
+
 const struct sm_command_kind sm_kind_kv_delete = {
     .name = "delete",
     .feature_level = 1,
@@ -81,6 +93,9 @@ const struct sm_command_kind sm_kind_kv_delete = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_DELETED,
+    .authorize = authorize,
+    .audit = audit,
 };
 
 /* --- all keys with a prefix --- */
@@ -134,6 +149,16 @@ static void prefix_show(const struct sm_command *command, struct rk_json *json)
     rk_json_member_bytes(json, "prefix", "prefix_bytes", command->delete_prefix.prefix);
 }
 
+static bool prefix_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write_all(auth, ACL_KEY, command->delete_prefix.prefix);
+}
+
+static void prefix_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, "delete-prefix", command->delete_prefix.prefix);
+}
+
 const struct sm_command_kind sm_kind_kv_delete_prefix = {
     .name = "delete-prefix",
     .feature_level = 1,
@@ -143,4 +168,7 @@ const struct sm_command_kind sm_kind_kv_delete_prefix = {
     .decode = prefix_decode,
     .apply = prefix_apply,
     .show = prefix_show,
+    .keys = SM_KEYS_DELETED,
+    .authorize = prefix_authorize,
+    .audit = prefix_audit,
 };

@@ -100,6 +100,7 @@ const struct sm_command_kind sm_kind_expire = {
     .decode = sessions_decode,
     .apply = sessions_apply,
     .show = show,
+    .is_internal = true,
 };
 
 /* --- keys --- */
@@ -198,4 +199,5 @@ const struct sm_command_kind sm_kind_expire_keys = {
     .decode = keys_decode,
     .apply = keys_apply,
     .show = show,
+    .is_internal = true,
 };

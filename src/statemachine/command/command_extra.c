@@ -9,6 +9,8 @@
  * Each of these is u32 size and its bytes. Records: src/registry/record.h.
  */
 #include "registry/extra.h"
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -63,6 +65,15 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    const struct registry_record record = record_of(command);
+
+    sm_audit(texts, sm_kind_of(command)->name,
+             record.kind == REGISTRY_EVENT ? registry_text(&record, REGISTRY_EVENT_NAME)
+                                           : command->extra.name);
+}
+
 /* --- events --- */
 
 static void event_apply(struct sm *sm, const struct sm_place *place,
@@ -79,6 +90,14 @@ static void event_show(const struct sm_command *command, struct rk_json *json)
     sm_show_bytes(json, "id", command->extra.name);
     sm_show_bytes(json, "name", registry_text(&event, REGISTRY_EVENT_NAME));
     sm_show_value(json, registry_text(&event, REGISTRY_EVENT_PAYLOAD));
+}
+
+static bool event_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    struct registry_record event;
+
+    return record_read(command, &event) &&
+           sm_authorize_write(auth, ACL_EVENT, registry_text(&event, REGISTRY_EVENT_NAME));
 }
 
 /* --- coordinates --- */
@@ -130,6 +149,11 @@ static void coordinate_apply(struct sm *sm, const struct sm_place *place,
 static void coordinate_show(const struct sm_command *command, struct rk_json *json)
 {
     sm_show_bytes(json, "node", command->extra.name);
+}
+
+static bool coordinate_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write(auth, ACL_NODE, command->extra.name);
 }
 
 /* --- queries --- */
@@ -241,6 +265,43 @@ static void query_show(const struct sm_command *command, struct rk_json *json)
     }
 }
 
+/* A query template matches every name that starts with its own name. `id` is NULL for a definition from the
+ * caller. Otherwise it is the ID by which a stored query was found, and a denial must not reveal that
+ * query's name. */
+static bool authorize_definition(const struct sm_authorizer *auth,
+                                 const struct registry_record *query, const struct rk_bytes *id)
+{
+    uint8_t room[REGISTRY_NAME_SIZE_MAX];
+    const struct rk_bytes name = acl_query_name(registry_text(query, REGISTRY_QUERY_NAME), room);
+
+    if (id != NULL && !sm_authorize_found(auth, ACL_QUERY, name, *id, ACL_WRITE)) {
+        return false;
+    }
+    return registry_text(query, REGISTRY_QUERY_TEMPLATE).size > 0
+               ? sm_authorize_write_all(auth, ACL_QUERY, name)
+               : sm_authorize_write(auth, ACL_QUERY, name);
+}
+
+static bool query_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    struct registry_record query;
+    struct registry_extra old;
+
+    if (command->type != SM_COMMAND_QUERY_DELETE &&
+        !(registry_record_read(REGISTRY_QUERY, command->extra.record, &query) &&
+          authorize_definition(auth, &query, NULL))) {
+        return false;
+    }
+    /* Keeping the token in a new definition is as good as knowing its secret. */
+    if (command->type == SM_COMMAND_QUERY_UPDATE_EXTENDED && registry_query_keeps_token(&query) &&
+        !sm_authorize_write(auth, ACL_ACL, nothing)) {
+        return false;
+    }
+    return registry_extra_get(&auth->root->registry, REGISTRY_QUERY, command->extra.name, &old)
+               ? authorize_definition(auth, &old.record, &command->extra.name)
+               : sm_authorize_unknown(auth, ACL_QUERY, command->extra.name);
+}
+
 void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
 {
     char text[RK_UUID_TEXT_SIZE];
@@ -255,22 +316,20 @@ void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
     }
 }
 
-#define KIND(name_, level, apply_, show_)                                                 \
-    {                                                                                     \
-        .name = (name_), .feature_level = (level), .may_be_once = true, .encode = encode, \
-        .decode = decode, .apply = (apply_), .show = (show_)                              \
+#define KIND(name_, level, apply_, table)                                                     \
+    {                                                                                         \
+        .name = (name_), .feature_level = (level), .may_be_once = true, .encode = encode,     \
+        .decode = decode, .apply = (apply_), .show = table##_show, .keys = SM_KEYS_UNTOUCHED, \
+        .authorize = table##_authorize, .audit = audit                                        \
     }
 
-const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", 4, event_apply, event_show);
+const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", 4, event_apply, event);
 const struct sm_command_kind sm_kind_coordinate_set =
-    KIND("coordinate-set", 4, coordinate_apply, coordinate_show);
-const struct sm_command_kind sm_kind_query_create =
-    KIND("query-create", 4, query_create, query_show);
-const struct sm_command_kind sm_kind_query_update =
-    KIND("query-update", 4, query_change, query_show);
-const struct sm_command_kind sm_kind_query_delete =
-    KIND("query-delete", 4, query_change, query_show);
+    KIND("coordinate-set", 4, coordinate_apply, coordinate);
+const struct sm_command_kind sm_kind_query_create = KIND("query-create", 4, query_create, query);
+const struct sm_command_kind sm_kind_query_update = KIND("query-update", 4, query_change, query);
+const struct sm_command_kind sm_kind_query_delete = KIND("query-delete", 4, query_change, query);
 const struct sm_command_kind sm_kind_query_create_extended =
-    KIND("query-create", 6, query_create, query_show);
+    KIND("query-create", 6, query_create, query);
 const struct sm_command_kind sm_kind_query_update_extended =
-    KIND("query-update", 6, query_change, query_show);
+    KIND("query-update", 6, query_change, query);

@@ -51,4 +51,5 @@ const struct sm_command_kind sm_kind_feature_level = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

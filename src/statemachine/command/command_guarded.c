@@ -165,4 +165,5 @@ const struct sm_command_kind sm_kind_guarded = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

@@ -3,7 +3,10 @@
  *
  *    4 the operation: kv_op.c; its verb is lock or unlock
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -72,6 +75,21 @@ static void show(const struct sm_command *command, struct rk_json *json)
     sm_kv_op_show(&command->op, json);
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_op(auth, &command->op);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit_op(texts, &command->op);
+}
+
+static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+{
+    return sm_visit_op(visitor, &command->op);
+}
+
 const struct sm_command_kind sm_kind_kv_op = {
     .name = "operation",
     .feature_level = 1,
@@ -81,4 +99,8 @@ const struct sm_command_kind sm_kind_kv_op = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_STORED,
+    .authorize = authorize,
+    .audit = audit,
+    .visit_values = visit_values,
 };

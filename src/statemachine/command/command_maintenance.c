@@ -2,6 +2,8 @@
  *
  *    4 service, record of its check (empty: it ends): each u32 size and its bytes
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -48,6 +50,17 @@ static void show(const struct sm_command *command, struct rk_json *json)
     rk_json_member_bool(json, "enable", command->maintenance.record.size > 0);
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write(auth, ACL_SERVICE, command->maintenance.service);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, command->maintenance.record.size > 0 ? "maintenance" : "maintenance-end",
+             command->maintenance.service);
+}
+
 const struct sm_command_kind sm_kind_maintenance = {
     .name = "maintenance",
     .feature_level = 4,
@@ -57,4 +70,7 @@ const struct sm_command_kind sm_kind_maintenance = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = authorize,
+    .audit = audit,
 };

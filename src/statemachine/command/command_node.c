@@ -169,7 +169,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
 #define NODE(verb)                                                                            \
     {                                                                                         \
         .name = "node-" #verb, .feature_level = 2, .cause = SM_CAUSE_CHECK, .encode = encode, \
-        .decode = decode, .apply = (verb), .show = show                                       \
+        .decode = decode, .apply = (verb), .show = show, .is_internal = true                  \
     }
 const struct sm_command_kind sm_kind_node_set = NODE(set);
 const struct sm_command_kind sm_kind_node_clear = NODE(clear);

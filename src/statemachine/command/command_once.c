@@ -198,4 +198,5 @@ const struct sm_command_kind sm_kind_once = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

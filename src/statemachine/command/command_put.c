@@ -5,7 +5,10 @@
  */
 #include <string.h>
 
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 28, TTL_SIZE = 8 };
@@ -121,11 +124,27 @@ static void show(const struct sm_command *command, struct rk_json *json)
     }
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write(auth, ACL_KEY, command->put.key);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, "put", command->put.key);
+}
+
+static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+{
+    return sm_visit_value(visitor, command->put.key, command->put.value);
+}
+
 #define PUT(level)                                                                      \
     {                                                                                   \
         .name = "put", .feature_level = (level), .options = SM_OPTION_HAS_CAS,          \
         .may_be_once = true, .cause = SM_CAUSE_PUT, .encode = encode, .decode = decode, \
-        .apply = apply, .show = show                                                    \
+        .apply = apply, .show = show, .keys = SM_KEYS_STORED, .authorize = authorize,   \
+        .audit = audit, .visit_values = visit_values                                    \
     }
 const struct sm_command_kind sm_kind_kv_put = PUT(1);
 const struct sm_command_kind sm_kind_kv_put_ttl = PUT(2);

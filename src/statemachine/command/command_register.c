@@ -14,6 +14,8 @@
  * Each of these is u32 size and its bytes. Records: src/registry/record.h.
  */
 #include "registry/sidecar.h"
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command/displace.h"
 #include "statemachine/command_kind.h"
@@ -261,6 +263,23 @@ static void register_show(const struct sm_command *command, struct rk_json *json
     rk_json_array_end(json);
 }
 
+static void register_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    struct registry_registration it = command->registration;
+    struct rk_bytes id;
+    struct rk_bytes record;
+
+    if (it.service_id.size > 0 || it.checks.size == 0) {
+        sm_audit_on(texts, "register", it.service_id, it.node);
+    }
+    if (it.sidecar.id.size > 0) {
+        sm_audit_on(texts, "register", it.sidecar.id, it.node);
+    }
+    while (registry_check_next(&it.checks, &id, &record)) {
+        sm_audit_on(texts, "register-check", id, it.node);
+    }
+}
+
 /* --- deregister --- */
 
 static void deregister_encode(const struct sm_command *command, struct rk_buf *buf)
@@ -377,74 +396,43 @@ static void deregister_show(const struct sm_command *command, struct rk_json *js
     }
 }
 
-const struct sm_command_kind sm_kind_register = {
-    .name = "register",
-    .feature_level = 4,
-    .options = REGISTER_OPTIONS,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = register_encode,
-    .decode = register_decode,
-    .apply = register_apply,
-    .show = register_show,
-};
-const struct sm_command_kind sm_kind_deregister = {
-    .name = "deregister",
-    .feature_level = 4,
-    .options = MUST_EXIST,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = deregister_encode,
-    .decode = deregister_decode,
-    .apply = deregister_apply,
-    .show = deregister_show,
-};
+static bool catalog_deregister_authorize(const struct sm_authorizer *auth,
+                                         const struct sm_command *command)
+{
+    return acl_allows(auth->rights, ACL_NODE, command->deregister.node, ACL_WRITE) ||
+           sm_authorize_deregistration(auth, command);
+}
+
+static void deregister_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit_on(texts,
+                command->deregister.kind == REGISTRY_CHECK ? "deregister-check" : "deregister",
+                command->deregister.id, command->deregister.node);
+}
+
+#define KIND(name_, level, apply_)                                                           \
+    .name = (name_), .feature_level = (level), .may_be_once = true, .cause = SM_CAUSE_CHECK, \
+    .apply = (apply_), .keys = SM_KEYS_UNTOUCHED
+#define REGISTER                                                                       \
+    .options = REGISTER_OPTIONS, .encode = register_encode, .decode = register_decode, \
+    .show = register_show, .authorize = sm_authorize_registration, .audit = register_audit
+#define DEREGISTER(authorize_)                                                       \
+    .options = MUST_EXIST, .encode = deregister_encode, .decode = deregister_decode, \
+    .show = deregister_show, .authorize = (authorize_), .audit = deregister_audit
+
+const struct sm_command_kind sm_kind_register = {KIND("register", 4, register_apply), REGISTER};
+const struct sm_command_kind sm_kind_deregister = {KIND("deregister", 4, deregister_apply),
+                                                   DEREGISTER(sm_authorize_deregistration)};
 const struct sm_command_kind sm_kind_register_displacing = {
-    .name = "register-displacing",
-    .feature_level = 5,
-    .fallback = SM_COMMAND_REGISTER,
-    .options = REGISTER_OPTIONS,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = register_encode,
-    .decode = register_decode,
-    .apply = register_displacing_apply,
-    .show = register_show,
-};
-const struct sm_command_kind sm_kind_deregister_if = {
-    .name = "deregister-if",
-    .feature_level = 5,
-    .options = MUST_EXIST,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = deregister_encode,
-    .decode = deregister_decode,
-    .apply = deregister_if_apply,
-    .show = deregister_show,
-};
+    KIND("register-displacing", 5, register_displacing_apply), REGISTER,
+    .fallback = SM_COMMAND_REGISTER};
+const struct sm_command_kind sm_kind_deregister_if = {KIND("deregister-if", 5, deregister_if_apply),
+                                                      DEREGISTER(sm_authorize_deregistration)};
 /* Node IDs identify nodes, and a missing node is created even without the option HAS_NODE. */
 const struct sm_command_kind sm_kind_catalog_register = {
-    .name = "catalog-register",
-    .feature_level = 6,
-    .fallback = SM_COMMAND_REGISTER_DISPLACING,
-    .options = REGISTER_OPTIONS,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = register_encode,
-    .decode = register_decode,
-    .apply = catalog_register_apply,
-    .show = register_show,
-};
+    KIND("catalog-register", 6, catalog_register_apply), REGISTER,
+    .fallback = SM_COMMAND_REGISTER_DISPLACING};
 /* The sessions of a node end with it, and write access to the node authorizes any deregistration on it. */
 const struct sm_command_kind sm_kind_catalog_deregister = {
-    .name = "catalog-deregister",
-    .feature_level = 6,
-    .fallback = SM_COMMAND_DEREGISTER,
-    .options = MUST_EXIST,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = deregister_encode,
-    .decode = deregister_decode,
-    .apply = catalog_deregister_apply,
-    .show = deregister_show,
-};
+    KIND("catalog-deregister", 6, catalog_deregister_apply),
+    DEREGISTER(catalog_deregister_authorize), .fallback = SM_COMMAND_DEREGISTER};

@@ -57,4 +57,5 @@ const struct sm_command_kind sm_kind_removal_clock = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

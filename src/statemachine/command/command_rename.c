@@ -4,7 +4,10 @@
  *    4 u32 key_size         12 u64 cas; 0 without it
  *    8 u32 new_key_size     20 key, new key
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 20 };
@@ -110,6 +113,26 @@ static void show(const struct sm_command *command, struct rk_json *json)
     }
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write(auth, ACL_KEY, command->rename.key) &&
+           sm_authorize_write(auth, ACL_KEY, command->rename.new_key);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, "rename-from", command->rename.key);
+    sm_audit(texts, "rename-to", command->rename.new_key);
+}
+
+static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+{
+    struct sm_kv_entry source;
+
+    return !sm_kv_get(visitor->root, command->rename.key, &source) ||
+           sm_visit_value(visitor, command->rename.new_key, source.value);
+}
+
 const struct sm_command_kind sm_kind_kv_rename = {
     .name = "rename",
     .feature_level = 3,
@@ -120,4 +143,8 @@ const struct sm_command_kind sm_kind_kv_rename = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_STORED,
+    .authorize = authorize,
+    .audit = audit,
+    .visit_values = visit_values,
 };

@@ -84,4 +84,5 @@ const struct sm_command_kind sm_kind_check_report = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

@@ -112,10 +112,10 @@ static void show(const struct sm_command *command, struct rk_json *json)
 }
 
 /* They make no events: the history begins anew. */
-#define RESTORE(part, level)                                                          \
-    {                                                                                 \
-        .name = "restore-" #part, .feature_level = (level), .cause = SM_CAUSE_EXPIRE, \
-        .encode = encode, .decode = decode, .apply = (part), .show = show             \
+#define RESTORE(part, level)                                                                   \
+    {                                                                                          \
+        .name = "restore-" #part, .feature_level = (level), .cause = SM_CAUSE_EXPIRE,          \
+        .encode = encode, .decode = decode, .apply = (part), .show = show, .is_internal = true \
     }
 const struct sm_command_kind sm_kind_restore_begin = RESTORE(begin, 2);
 const struct sm_command_kind sm_kind_restore_begin_registry = RESTORE(begin, 4);

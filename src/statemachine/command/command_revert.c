@@ -13,7 +13,10 @@
  * The result's body: u32 changes_count, u32 skipped_count, continue_after, skipped_keys.
  */
 #include "base/heap.h"
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/revert.h"
 
@@ -319,6 +322,50 @@ static void batch_show(const struct sm_command *command, struct rk_json *json)
     rk_json_member_u64(json, "changes_size", command->revert.changes.size);
 }
 
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write_keys(auth, command->revert.key, command->revert.is_prefix);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, command->revert.is_prefix ? "revert-prefix" : "revert", command->revert.key);
+}
+
+static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+{
+    struct sm_revert_plan plan;
+    struct sm_revert_change change;
+
+    if (sm_revert_plan_init(&plan, visitor->root, &command->revert) != SM_VERSIONS_AVAILABLE) {
+        return true;
+    }
+    while (sm_revert_plan_next(&plan, &change)) {
+        const struct sm_schema_value value = {
+            .key = change.key, .value = change.value, .written_index = change.index};
+        const bool stores = change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE;
+        if (stores && !visitor->visit(visitor->context, &value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool batch_visit_values(const struct sm_value_visitor *visitor,
+                               const struct sm_command *command)
+{
+    struct rk_bytes changes = command->revert.changes;
+    struct sm_revert_change change;
+
+    while (sm_revert_change_next(&changes, &change)) {
+        if (change.action != SM_REVERT_DELETE &&
+            !sm_visit_value(visitor, change.key, change.value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 const struct sm_command_kind sm_kind_kv_revert = {
     .name = "revert",
     .feature_level = SM_VERSIONS_LEVEL,
@@ -329,6 +376,10 @@ const struct sm_command_kind sm_kind_kv_revert = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_STORED,
+    .authorize = authorize,
+    .audit = audit,
+    .visit_values = visit_values,
 };
 
 const struct sm_command_kind sm_kind_kv_revert_batch = {
@@ -340,4 +391,8 @@ const struct sm_command_kind sm_kind_kv_revert_batch = {
     .decode = batch_decode,
     .apply = apply,
     .show = batch_show,
+    .keys = SM_KEYS_STORED,
+    .authorize = authorize,
+    .audit = audit,
+    .visit_values = batch_visit_values,
 };

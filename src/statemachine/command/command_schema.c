@@ -3,6 +3,8 @@
  *    2 u16 options; bit 0: has_cas; bit 1: is_yaml
  *    4 u32 prefix_size      8 u64 cas      16 prefix, then the schema; empty for a deletion
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
@@ -73,6 +75,12 @@ static void show(const struct sm_command *command, struct rk_json *json)
     sm_show_value(json, command->schema.text);
 }
 
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, command->schema.text.size > 0 ? "schema-set" : "schema-delete",
+             command->schema.prefix);
+}
+
 const struct sm_command_kind sm_kind_schema = {
     .name = "schema",
     .feature_level = 7,
@@ -82,4 +90,7 @@ const struct sm_command_kind sm_kind_schema = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = sm_authorize_operator,
+    .audit = audit,
 };

@@ -6,6 +6,8 @@
  */
 #include <string.h>
 
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
@@ -142,35 +144,39 @@ static void show(const struct sm_command *command, struct rk_json *json)
     sm_show_session(json, &command->session.id);
 }
 
-#define SESSION(verb)                                                                           \
-    {                                                                                           \
-        .name = "session-" #verb, .feature_level = 1, .may_be_once = true,                      \
-        .cause = SM_CAUSE_SESSION_DESTROY, .encode = encode, .decode = decode, .apply = (verb), \
-        .show = show                                                                            \
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    char text[RK_UUID_TEXT_SIZE];
+    const struct rk_bytes asked = {.data = (const uint8_t *)text, .size = sizeof(text) - 1};
+    struct sm_session session;
+
+    if (creates(command->type)) {
+        return sm_authorize_write(auth, ACL_SESSION, command->session.record.node);
     }
-const struct sm_command_kind sm_kind_session_create = SESSION(create);
-const struct sm_command_kind sm_kind_session_destroy = SESSION(destroy);
-const struct sm_command_kind sm_kind_session_renew = SESSION(renew);
-const struct sm_command_kind sm_kind_session_create_tied = {
-    .name = "session-create-tied",
-    .feature_level = 4,
-    .options = NEEDS_NODE,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = encode,
-    .decode = decode,
-    .apply = create_tied,
-    .show = show,
-};
+    rk_uuid_format(&command->session.id, text);
+    return sm_session_get(auth->root, &command->session.id, &session)
+               ? sm_authorize_found(auth, ACL_SESSION, session.record.node, asked, ACL_WRITE)
+               : sm_authorize_unknown(auth, ACL_SESSION, asked);
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit_id(texts, creates(command->type) ? "session-create" : sm_kind_of(command)->name,
+                &command->session.id, command->session.record.node);
+}
+
+#define KIND(name_, level, apply_, cause_, keys_)                                         \
+    .name = (name_), .feature_level = (level), .may_be_once = true, .cause = (cause_),    \
+    .encode = encode, .decode = decode, .apply = (apply_), .show = show, .keys = (keys_), \
+    .authorize = authorize, .audit = audit
+#define PLAIN(verb, keys_) KIND("session-" #verb, 1, verb, SM_CAUSE_SESSION_DESTROY, keys_)
+#define TIED(name_, level) KIND(name_, level, create_tied, SM_CAUSE_CHECK, SM_KEYS_UNTOUCHED)
+
+const struct sm_command_kind sm_kind_session_create = {PLAIN(create, SM_KEYS_UNTOUCHED)};
+const struct sm_command_kind sm_kind_session_destroy = {PLAIN(destroy, SM_KEYS_DELETED)};
+const struct sm_command_kind sm_kind_session_renew = {PLAIN(renew, SM_KEYS_UNTOUCHED)};
+const struct sm_command_kind sm_kind_session_create_tied = {TIED("session-create-tied", 4),
+                                                            .options = NEEDS_NODE};
 /* For a caller on another host, whose checks take precedence over those of the member that took the request. */
 const struct sm_command_kind sm_kind_session_create_remote = {
-    .name = "session-create-remote",
-    .feature_level = 5,
-    .fallback = SM_COMMAND_SESSION_CREATE_TIED,
-    .may_be_once = true,
-    .cause = SM_CAUSE_CHECK,
-    .encode = encode,
-    .decode = decode,
-    .apply = create_tied,
-    .show = show,
-};
+    TIED("session-create-remote", 5), .fallback = SM_COMMAND_SESSION_CREATE_TIED};

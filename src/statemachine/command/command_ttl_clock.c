@@ -48,4 +48,5 @@ const struct sm_command_kind sm_kind_ttl_clock = {
     .decode = decode,
     .apply = apply,
     .show = show,
+    .is_internal = true,
 };

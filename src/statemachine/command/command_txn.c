@@ -4,9 +4,12 @@
  *    8 the operations: kv_op.c
  */
 #include "base/heap.h"
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command/txn_check.h"
 #include "statemachine/command/txn_registry.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/schemas.h"
 
 enum { FIXED_SIZE = 8 };
 
@@ -225,10 +228,50 @@ static void show(const struct sm_command *command, struct rk_json *json)
     rk_json_array_end(json);
 }
 
-#define TXN(name_, level, older)                                                                \
-    {                                                                                           \
-        .name = (name_), .feature_level = (level), .fallback = (older), .may_be_once = true,    \
-        .cause = SM_CAUSE_TXN, .encode = encode, .decode = decode, .apply = apply, .show = show \
+static bool authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    struct rk_bytes ops = command->txn.ops;
+    struct sm_kv_op op;
+
+    while (sm_kv_op_next(&ops, &op)) {
+        const bool may_use_id = command->txn.identifies_nodes && op.verb >= SM_REGISTRY_GET &&
+                                *op.key.data == REGISTRY_ROW_NODE;
+        if (!(may_use_id ? sm_authorize_node_op(auth, &op) : sm_authorize_op(auth, &op))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    struct rk_bytes ops = command->txn.ops;
+    struct sm_kv_op op;
+
+    while (sm_kv_op_next(&ops, &op)) {
+        sm_audit_op(texts, &op);
+    }
+}
+
+static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+{
+    struct rk_bytes ops = command->txn.ops;
+    struct sm_kv_op op;
+
+    while (sm_kv_op_next(&ops, &op)) {
+        if (!sm_visit_op(visitor, &op)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+#define TXN(name_, level, older)                                                                 \
+    {                                                                                            \
+        .name = (name_), .feature_level = (level), .fallback = (older), .may_be_once = true,     \
+        .cause = SM_CAUSE_TXN, .encode = encode, .decode = decode, .apply = apply, .show = show, \
+        .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit,                          \
+        .visit_values = visit_values                                                             \
     }
 const struct sm_command_kind sm_kind_txn = TXN("txn", 1, 0);
 /* With operations on nodes, services and checks too. */

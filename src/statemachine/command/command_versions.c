@@ -9,6 +9,8 @@
  *
  * `switches` has the bits of SM_VERSIONS_FIELD_ENABLED, SM_VERSIONS_FIELD_LOCKS and SM_VERSIONS_FIELD_TTL.
  */
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/erased.h"
@@ -155,6 +157,9 @@ const struct sm_command_kind sm_kind_versions_config = {
     .decode = config_decode,
     .apply = config_apply,
     .show = config_show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = sm_authorize_operator,
+    .audit = sm_audit_kind,
 };
 
 /* -- trim -- */
@@ -202,6 +207,7 @@ const struct sm_command_kind sm_kind_versions_trim = {
     .decode = trim_decode,
     .apply = trim_apply,
     .show = trim_show,
+    .is_internal = true,
 };
 
 /* -- forget -- */
@@ -257,6 +263,16 @@ static void forget_show(const struct sm_command *command, struct rk_json *json)
     rk_json_member_bool(json, "recurse", command->forget.is_prefix);
 }
 
+static bool forget_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write_keys(auth, command->forget.key, command->forget.is_prefix);
+}
+
+static void forget_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, command->forget.is_prefix ? "forget-prefix" : "forget", command->forget.key);
+}
+
 const struct sm_command_kind sm_kind_kv_forget = {
     .name = "forget",
     .feature_level = SM_VERSIONS_LEVEL,
@@ -266,4 +282,7 @@ const struct sm_command_kind sm_kind_kv_forget = {
     .decode = forget_decode,
     .apply = forget_apply,
     .show = forget_show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = forget_authorize,
+    .audit = forget_audit,
 };
