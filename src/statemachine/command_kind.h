@@ -12,6 +12,7 @@
 #include "statemachine/sm.h"
 
 struct sm_authorizer;
+struct sm_growth;
 struct sm_value_visitor;
 
 /* What a client's command does to keys. The history records the author of a command that deletes or stores them. */
@@ -44,6 +45,8 @@ struct sm_command_kind {
     bool (*authorize)(const struct sm_authorizer *auth, const struct sm_command *command);
     /* Appends the items that it changes, for the audit log (access/subjects.h). */
     void (*audit)(const struct sm_command *command, struct rk_buf *texts);
+    /* Reports the rows that it writes and removes, for max-state-size (growth.h). */
+    void (*measure)(struct sm_growth *growth, const struct sm_command *command);
     /* Only with SM_KEYS_STORED: visits each value that it may store, for validation (schemas.h). */
     bool (*visit_values)(const struct sm_value_visitor *visitor, const struct sm_command *command);
 };

@@ -1,4 +1,4 @@
-/* size.h -- the size of the state as max-state-size counts it, and how much a command adds.
+/* size.h -- the size of the state as max-state-size counts it.
  *
  * The size estimates memory from the replicated tables alone. So it is the same on all replicas and
  * for a backup, and it falls as soon as a deletion is applied. Applying a command never depends on
@@ -11,7 +11,6 @@
 
 #include <stdint.h>
 
-#include "base/bytes.h"
 #include "omap/omap.h"
 #include "statemachine/query.h"
 
@@ -25,9 +24,10 @@ uint64_t sm_size(const struct sm_root *root);
 /* Returns the size after a restore of an image. `totals` is indexed by enum sm_image_type. */
 uint64_t sm_size_of_image(const struct omap_total *totals);
 
-/* Estimates how much a valid encoded command would add to the state at `root`. Returns 0 if it adds
- * nothing, and for the commands that must work in a full cluster: deletions, renewals, lock
- * releases, check results, ACL changes and the leader's own commands. */
-uint64_t sm_size_growth(const struct sm_root *root, struct rk_bytes command);
+/* The part of sm_size() that sessions, locks and lock delays take, without the locked keys. */
+uint64_t sm_size_of_locks(const struct sm_root *root);
+
+/* How many times the rows of a table count. `type` is an enum sm_image_type. */
+uint64_t sm_size_weight(uint32_t type);
 
 #endif

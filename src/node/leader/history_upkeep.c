@@ -1,5 +1,6 @@
 #include "node/leader/history_upkeep.h"
 
+#include "base/min.h"
 #include "node/common/fatal.h"
 #include "statemachine/versions/versions.h"
 #include "storage/files.h"
@@ -94,13 +95,15 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
 static uint64_t next_size_cap(const struct node_context *context, const struct sm_root *root)
 {
     const struct sm_versions_state *state = &root->versions.state;
+    const uint64_t reserve = quota_history_reserve(context);
     uint64_t target = SM_VERSIONS_SIZE_MAX;
 
     if (context->state_limit > 0) {
-        const uint64_t room = context->data_size < context->state_limit
-                                  ? context->state_limit - context->data_size
-                                  : 0;
-        target = room / ROOM_DIVISOR < target ? room / ROOM_DIVISOR : target;
+        const uint64_t share = quota_room(context) / ROOM_DIVISOR;
+        target = rk_min_u64(target, share > reserve ? share : reserve);
+    }
+    if (target == reserve && reserve < state->max_size) {
+        return reserve;
     }
     const uint64_t limit = state->size_cap < state->max_size ? state->size_cap : state->max_size;
     const bool is_high = limit > target + target / 2;

@@ -205,9 +205,10 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
                              struct origin origin)
 {
     struct node_context *context = proposals->context;
+    struct quota_charge charge;
     enum rk_status status =
         quota_admit(&proposals->quota, context, proposals->growth + proposals->outcomes.growth,
-                    rk_frame_body(rk_buf_bytes(frame)), &origin.growth);
+                    rk_frame_body(rk_buf_bytes(frame)), &charge);
 
     if (status != RK_OK) {
         return status;
@@ -221,7 +222,14 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
         return RK_BUSY;
     }
     status = admit_feature_level(proposals, frame);
-    return status == RK_OK ? enqueue(proposals, frame, origin) : status;
+    origin.growth = charge.growth;
+    status = status == RK_OK ? enqueue(proposals, frame, origin) : status;
+    if (status == RK_OK && charge.is_exchange) {
+        proposals->quota.exchange =
+            (struct raft_entry_id){.term = context->view.hard_state.term,
+                                   .index = context->view.last.index + proposals->count};
+    }
+    return status;
 }
 
 struct raft_entry_id proposals_add_own(struct proposals *proposals,

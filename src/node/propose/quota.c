@@ -3,7 +3,9 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "base/min.h"
 #include "base/text/typed.h"
+#include "statemachine/growth.h"
 #include "statemachine/size.h"
 #include "statemachine/versions/versions.h"
 
@@ -12,6 +14,9 @@ enum {
     AMPLE_BYTES = 64 << 20,
     /* A full state ends slightly above the limit, and its backup must still be restorable. */
     RESTORE_MARGIN_DIVISOR = 8,
+    RESERVE_DIVISOR = 16,
+    /* The value of a new lock may later grow to SM_LOCK_VALUE_SIZE, which is less than this multiple of its size. */
+    NEW_LOCK_WEIGHT = 8,
     REARM_PERCENT = 90, /* a state that hovers at the limit is logged once */
 };
 
@@ -47,6 +52,24 @@ static void update_limit(struct node_context *context, const struct node_peers *
     }
 }
 
+uint64_t quota_history_reserve(const struct node_context *context)
+{
+    return context->state_limit / RESERVE_DIVISOR;
+}
+
+uint64_t quota_room(const struct node_context *context)
+{
+    return context->state_limit - rk_min_u64(context->state_limit, context->data_size);
+}
+
+/* The write that fills the state exceeds the limit, which must not use up the reserve. */
+static uint64_t lock_reserve(const struct node_context *context)
+{
+    const uint64_t share = context->state_limit / RESERVE_DIVISOR;
+
+    return share > RK_COMMAND_SIZE_MAX ? share : RK_COMMAND_SIZE_MAX;
+}
+
 /* -- the size -- */
 
 static void update_size(struct node_quota *quota, struct node_context *context)
@@ -55,7 +78,7 @@ static void update_size(struct node_quota *quota, struct node_context *context)
         const struct sm_root root = sm_view(context->sm);
         quota->measured_index = context->last_applied;
         context->data_size = sm_size(&root);
-        context->state_size = context->data_size + sm_versions_usage(&root).size;
+        quota->history_size = sm_versions_usage(&root).size;
     }
 }
 
@@ -77,17 +100,63 @@ void quota_turn(struct node_quota *quota, struct node_context *context,
 {
     update_limit(context, peers);
     update_size(quota, context);
+    /* The history's reserve must not make a state look full while it accepts data. */
+    context->state_size =
+        context->data_size + (quota->history_size > quota_history_reserve(context)
+                                  ? quota->history_size
+                                  : rk_min_u64(quota->history_size, quota_room(context) / 2));
     log_change(quota, context);
 }
 
 /* -- admission -- */
 
+/* Whether a full state of `used` bytes accepts a command with this balance. */
+static bool fits(const struct node_context *context, const struct sm_root *root, uint64_t used,
+                 uint64_t pending_growth, const struct sm_balance *balance)
+{
+    const int64_t data = balance->bytes[SM_USAGE_DATA];
+    const int64_t new_locks = balance->bytes[SM_USAGE_NEW_LOCK];
+    const int64_t total = data + new_locks + balance->bytes[SM_USAGE_HANDOVER];
+    const uint64_t added = total > 0 ? (uint64_t)total : 0;
+
+    if (used + added <= context->state_limit + lock_reserve(context)) {
+        return added == 0 || data <= 0;
+    }
+    /* Far above the limit, as after it was lowered, only the existing locks have a reserve. */
+    return data + (new_locks > 0 ? NEW_LOCK_WEIGHT : 1) * new_locks <= 0 &&
+           (added == 0 || sm_size_of_locks(root) + pending_growth + added <= lock_reserve(context));
+}
+
+static enum rk_status admit_when_full(const struct node_quota *quota,
+                                      const struct node_context *context, uint64_t pending_growth,
+                                      struct rk_bytes command, struct quota_charge *charge)
+{
+    const struct sm_root root = sm_view(context->sm);
+    /* Idempotency records expire and have a limit of their own, so they do not take from the reserve. */
+    const uint64_t used = context->data_size + pending_growth -
+                          sm_size_weight(SM_IMAGE_TOKENS) * omap_total(root.tokens).size;
+    /* A pending exchange may have spent the rows that this command expects to replace. Half of the reserve covers that risk. */
+    const bool must_wait = pending_growth > 0 && context_is_under_way(context, quota->exchange) &&
+                           used + charge->growth > context->state_limit + lock_reserve(context) / 2;
+
+    if (charge->growth == 0 && !must_wait) {
+        return RK_OK;
+    }
+    const struct sm_balance balance = sm_size_balance(&root, command);
+    if (must_wait && balance.writes) {
+        return RK_NOT_LEADER;
+    }
+    charge->is_exchange = charge->growth > 0 && balance.frees;
+    return fits(context, &root, used, pending_growth, &balance) ? RK_OK : RK_QUOTA;
+}
+
 enum rk_status quota_admit(struct node_quota *quota, struct node_context *context,
-                           uint64_t pending_growth, struct rk_bytes command, uint64_t *ret_growth)
+                           uint64_t pending_growth, struct rk_bytes command,
+                           struct quota_charge *ret)
 {
     static const struct sm_root empty;
 
-    *ret_growth = 0;
+    *ret = (struct quota_charge){.growth = 0};
     if (context->state_limit == 0) {
         return RK_OK;
     }
@@ -95,15 +164,14 @@ enum rk_status quota_admit(struct node_quota *quota, struct node_context *contex
     const uint64_t used = context->data_size + pending_growth;
     const struct sm_root root =
         used + AMPLE_BYTES < context->state_limit ? empty : sm_view(context->sm);
-    *ret_growth = sm_size_growth(&root, command);
-    if (*ret_growth == 0) {
-        return RK_OK;
-    }
+    ret->growth = sm_size_growth(&root, command);
     /* After a restart, most of the state may still be in the log. */
-    if (!context_has_applied_earlier_terms(context)) {
+    if (ret->growth > 0 && !context_has_applied_earlier_terms(context)) {
         return RK_NOT_LEADER;
     }
-    return used < context->state_limit ? RK_OK : RK_QUOTA;
+    return used < context->state_limit
+               ? RK_OK
+               : admit_when_full(quota, context, pending_growth, command, ret);
 }
 
 const char *quota_reason(struct node_quota *quota, const struct node_context *context)

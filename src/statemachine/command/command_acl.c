@@ -11,6 +11,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
@@ -280,9 +281,19 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit_id(texts, what, &command->acl.id, REGISTRY_BYTES(""));
 }
 
+/* Only logins count: the operator of a full cluster must be able to grant the right to delete data. */
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    if (command->type == SM_COMMAND_ACL_LOGIN) {
+        sm_growth_write(growth, SM_IMAGE_REGISTRY,
+                        (struct rk_bytes){command->acl.id.bytes, RK_UUID_SIZE},
+                        growth->encoded_size);
+    }
+}
+
 #define KIND(name_, level, apply_)                                                 \
     .name = (name_), .feature_level = (level), .encode = encode, .decode = decode, \
-    .apply = (apply_), .show = show, .keys = SM_KEYS_UNTOUCHED, .audit = audit
+    .apply = (apply_), .show = show, .keys = SM_KEYS_UNTOUCHED, .audit = audit, .measure = measure
 #define EDIT(name_, level, apply_) KIND(name_, level, apply_), .authorize = authorize
 
 const struct sm_command_kind sm_kind_acl_bootstrap = {KIND("acl-bootstrap", 4, bootstrap_apply),

@@ -6,6 +6,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 8 };
@@ -89,4 +90,5 @@ const struct sm_command_kind sm_kind_check_set = {
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,
+    .measure = sm_measure_nothing,
 };

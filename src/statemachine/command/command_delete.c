@@ -8,6 +8,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 16, PREFIX_FIXED_SIZE = 8 };
@@ -96,6 +97,7 @@ const struct sm_command_kind sm_kind_kv_delete = {
     .keys = SM_KEYS_DELETED,
     .authorize = authorize,
     .audit = audit,
+    .measure = sm_measure_nothing,
 };
 
 /* --- all keys with a prefix --- */
@@ -171,4 +173,5 @@ const struct sm_command_kind sm_kind_kv_delete_prefix = {
     .keys = SM_KEYS_DELETED,
     .authorize = prefix_authorize,
     .audit = prefix_audit,
+    .measure = sm_measure_nothing,
 };

@@ -12,6 +12,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
@@ -72,6 +73,21 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit(texts, sm_kind_of(command)->name,
              record.kind == REGISTRY_EVENT ? registry_text(&record, REGISTRY_EVENT_NAME)
                                            : command->extra.name);
+}
+
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    const struct registry_root *root = &growth->root->registry;
+    const enum registry_kind kind = record_of(command).kind;
+    struct registry_extra row = {.name = command->extra.name};
+
+    /* In a full table, a new event replaces the oldest one. */
+    if (kind == REGISTRY_EVENT && registry_extras_count(root, kind) >= REGISTRY_EVENTS_MAX) {
+        (void)registry_extra_next(root, kind, nothing, &row);
+    }
+    if (command->type != SM_COMMAND_QUERY_DELETE) {
+        sm_growth_register(growth, kind, row.name, nothing, command->extra.record.size);
+    }
 }
 
 /* --- events --- */
@@ -320,7 +336,7 @@ void sm_queries_drop(struct sm *sm, raft_index index, const struct rk_uuid *id)
     {                                                                                         \
         .name = (name_), .feature_level = (level), .may_be_once = true, .encode = encode,     \
         .decode = decode, .apply = (apply_), .show = table##_show, .keys = SM_KEYS_UNTOUCHED, \
-        .authorize = table##_authorize, .audit = audit                                        \
+        .authorize = table##_authorize, .audit = audit, .measure = measure                    \
     }
 
 const struct sm_command_kind sm_kind_event_fire = KIND("event-fire", 4, event_apply, event);

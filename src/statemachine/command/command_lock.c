@@ -6,6 +6,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
@@ -85,6 +86,13 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit_op(texts, &command->op);
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    if (command->op.verb == SM_KV_LOCK || command->op.value.size > SM_LOCK_VALUE_SIZE) {
+        sm_growth_op(growth, &command->op);
+    }
+}
+
 static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
 {
     return sm_visit_op(visitor, &command->op);
@@ -102,5 +110,6 @@ const struct sm_command_kind sm_kind_kv_op = {
     .keys = SM_KEYS_STORED,
     .authorize = authorize,
     .audit = audit,
+    .measure = measure,
     .visit_values = visit_values,
 };

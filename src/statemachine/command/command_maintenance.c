@@ -5,6 +5,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -61,6 +62,18 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
              command->maintenance.service);
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    struct registry_key key;
+
+    if (command->maintenance.record.size > 0) {
+        registry_key_begin(&key, REGISTRY_ROW_MAINTENANCE);
+        registry_key_add(&key, command->maintenance.service);
+        sm_growth_write(growth, SM_IMAGE_REGISTRY, registry_key_bytes(&key),
+                        command->maintenance.record.size);
+    }
+}
+
 const struct sm_command_kind sm_kind_maintenance = {
     .name = "maintenance",
     .feature_level = 4,
@@ -73,4 +86,5 @@ const struct sm_command_kind sm_kind_maintenance = {
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,
+    .measure = measure,
 };

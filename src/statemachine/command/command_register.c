@@ -13,12 +13,14 @@
  * catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each of these is u32 size and its bytes. Records: src/registry/record.h.
  */
+#include "registry/check.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command/displace.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/lookup.h"
 #include "statemachine/sm_internal.h"
 
@@ -280,6 +282,73 @@ static void register_audit(const struct sm_command *command, struct rk_buf *text
     }
 }
 
+/* Returns the size of the record that a check has after the registration. */
+static uint32_t check_size(const struct registry_root *root, const struct registry_registration *it,
+                           struct rk_bytes id, struct rk_bytes record)
+{
+    struct registry_item old;
+    struct registry_record joined;
+    struct rk_buf stored;
+
+    if (!(it->adds_only || it->keeps_status) ||
+        !registry_get(root, REGISTRY_CHECK, it->node, id, &old) ||
+        !registry_record_read(REGISTRY_CHECK, record, &joined)) {
+        return record.size;
+    }
+    joined.fields[REGISTRY_CHECK_STATUS] = old.record.fields[REGISTRY_CHECK_STATUS];
+    joined.fields[REGISTRY_CHECK_OUTPUT] = old.record.fields[REGISTRY_CHECK_OUTPUT];
+    rk_buf_init(&stored, REGISTRY_RECORD_SIZE_MAX);
+    registry_record_write(it->adds_only ? &old.record : &joined, &stored);
+    const uint32_t size = (uint32_t)stored.size;
+    rk_buf_done(&stored);
+    return size;
+}
+
+static void instance_measure(struct sm_growth *growth, struct registry_registration it)
+{
+    const struct registry_root *root = &growth->root->registry;
+    struct registry_walk walk;
+    struct registry_item old;
+    struct rk_bytes id;
+    struct rk_bytes record;
+
+    if (it.service_id.size > 0) {
+        sm_growth_register(growth, REGISTRY_SERVICE, it.node, it.service_id,
+                           it.service_record.size);
+    }
+    registry_walk_checks(&walk, root, it.node, it.service_id);
+    while (it.replaces_checks && registry_walk_next(&walk, &old)) {
+        if (!registry_check_is_maintenance(&old)) {
+            sm_growth_deregister(growth, REGISTRY_CHECK, it.node, old.id);
+        }
+    }
+    while (registry_check_next(&it.checks, &id, &record)) {
+        sm_growth_register(growth, REGISTRY_CHECK, it.node, id, check_size(root, &it, id, record));
+    }
+}
+
+/* A registration that leaves its node as it is, or only moves a host, is not charged for the node. */
+static void register_measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    const struct sm_root *root = growth->root;
+    const struct sm_node_claim claim = sm_lookup_claim(root, command);
+    const struct registry_registration *it = &claim.registration;
+    const struct rk_bytes none = {.size = 0};
+    struct registry_item node;
+
+    if (claim.renamed.size > 0 && root->feature_level >= sm_kind_of(command)->feature_level) {
+        sm_growth_deregister(growth, REGISTRY_NODE, claim.renamed, none);
+    }
+    if (!registry_get(&root->registry, REGISTRY_NODE, it->node, none, &node) ||
+        registry_defines_node(&root->registry, it)) {
+        sm_growth_register(growth, REGISTRY_NODE, it->node, none, it->node_record.size);
+    }
+    instance_measure(growth, *it);
+    if (it->sidecar.id.size > 0) {
+        instance_measure(growth, registry_sidecar_of(it));
+    }
+}
+
 /* --- deregister --- */
 
 static void deregister_encode(const struct sm_command *command, struct rk_buf *buf)
@@ -413,12 +482,14 @@ static void deregister_audit(const struct sm_command *command, struct rk_buf *te
 #define KIND(name_, level, apply_)                                                           \
     .name = (name_), .feature_level = (level), .may_be_once = true, .cause = SM_CAUSE_CHECK, \
     .apply = (apply_), .keys = SM_KEYS_UNTOUCHED
-#define REGISTER                                                                       \
-    .options = REGISTER_OPTIONS, .encode = register_encode, .decode = register_decode, \
-    .show = register_show, .authorize = sm_authorize_registration, .audit = register_audit
+#define REGISTER                                                                            \
+    .options = REGISTER_OPTIONS, .encode = register_encode, .decode = register_decode,      \
+    .show = register_show, .authorize = sm_authorize_registration, .audit = register_audit, \
+    .measure = register_measure
 #define DEREGISTER(authorize_)                                                       \
     .options = MUST_EXIST, .encode = deregister_encode, .decode = deregister_decode, \
-    .show = deregister_show, .authorize = (authorize_), .audit = deregister_audit
+    .show = deregister_show, .authorize = (authorize_), .audit = deregister_audit,   \
+    .measure = sm_measure_nothing
 
 const struct sm_command_kind sm_kind_register = {KIND("register", 4, register_apply), REGISTER};
 const struct sm_command_kind sm_kind_deregister = {KIND("deregister", 4, deregister_apply),

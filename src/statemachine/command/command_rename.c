@@ -7,6 +7,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
@@ -125,6 +126,17 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit(texts, "rename-to", command->rename.new_key);
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    struct sm_kv_entry source = {.ttl_ms = 0};
+
+    (void)sm_kv_get(growth->root, command->rename.key, &source);
+    sm_growth_delete(growth, command->rename.key);
+    sm_growth_put(growth, &(struct sm_command_put){.key = command->rename.new_key,
+                                                   .value = source.value,
+                                                   .ttl_ms = source.ttl_ms});
+}
+
 static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
 {
     struct sm_kv_entry source;
@@ -146,5 +158,6 @@ const struct sm_command_kind sm_kind_kv_rename = {
     .keys = SM_KEYS_STORED,
     .authorize = authorize,
     .audit = audit,
+    .measure = measure,
     .visit_values = visit_values,
 };

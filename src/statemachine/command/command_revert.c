@@ -16,6 +16,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/revert.h"
@@ -332,6 +333,24 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit(texts, command->revert.is_prefix ? "revert-prefix" : "revert", command->revert.key);
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    struct sm_revert_plan plan;
+    struct sm_revert_change change;
+
+    if (sm_revert_plan_init(&plan, growth->root, &command->revert) != SM_VERSIONS_AVAILABLE) {
+        return;
+    }
+    while (sm_revert_plan_next(&plan, &change)) {
+        if (change.action == SM_REVERT_DELETE) {
+            sm_growth_delete(growth, change.key);
+        } else if (change.action != SM_REVERT_SKIP) {
+            sm_growth_put(growth,
+                          &(struct sm_command_put){.key = change.key, .value = change.value});
+        }
+    }
+}
+
 static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
 {
     struct sm_revert_plan plan;
@@ -379,6 +398,7 @@ const struct sm_command_kind sm_kind_kv_revert = {
     .keys = SM_KEYS_STORED,
     .authorize = authorize,
     .audit = audit,
+    .measure = measure,
     .visit_values = visit_values,
 };
 
@@ -394,5 +414,6 @@ const struct sm_command_kind sm_kind_kv_revert_batch = {
     .keys = SM_KEYS_STORED,
     .authorize = authorize,
     .audit = audit,
+    .measure = measure,
     .visit_values = batch_visit_values,
 };

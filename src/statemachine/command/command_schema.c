@@ -6,6 +6,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
@@ -81,6 +82,14 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
              command->schema.prefix);
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    if (command->schema.text.size > 0) {
+        sm_growth_write(growth, SM_IMAGE_SCHEMAS, command->schema.prefix,
+                        command->schema.text.size);
+    }
+}
+
 const struct sm_command_kind sm_kind_schema = {
     .name = "schema",
     .feature_level = 7,
@@ -93,4 +102,5 @@ const struct sm_command_kind sm_kind_schema = {
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = sm_authorize_operator,
     .audit = audit,
+    .measure = measure,
 };

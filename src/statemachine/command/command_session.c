@@ -9,6 +9,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + RK_UUID_SIZE, NEEDS_NODE = 1 };
@@ -165,10 +166,19 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
                 &command->session.id, command->session.record.node);
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    if (creates(command->type)) {
+        sm_growth_write(growth, SM_IMAGE_SESSIONS,
+                        (struct rk_bytes){command->session.id.bytes, RK_UUID_SIZE},
+                        growth->encoded_size - FIXED_SIZE);
+    }
+}
+
 #define KIND(name_, level, apply_, cause_, keys_)                                         \
     .name = (name_), .feature_level = (level), .may_be_once = true, .cause = (cause_),    \
     .encode = encode, .decode = decode, .apply = (apply_), .show = show, .keys = (keys_), \
-    .authorize = authorize, .audit = audit
+    .authorize = authorize, .audit = audit, .measure = measure
 #define PLAIN(verb, keys_) KIND("session-" #verb, 1, verb, SM_CAUSE_SESSION_DESTROY, keys_)
 #define TIED(name_, level) KIND(name_, level, create_tied, SM_CAUSE_CHECK, SM_KEYS_UNTOUCHED)
 

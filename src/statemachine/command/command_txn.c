@@ -9,6 +9,7 @@
 #include "statemachine/command/txn_check.h"
 #include "statemachine/command/txn_registry.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/schemas.h"
 
 enum { FIXED_SIZE = 8 };
@@ -253,6 +254,16 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     }
 }
 
+static void measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    struct rk_bytes ops = command->txn.ops;
+    struct sm_kv_op op;
+
+    while (sm_kv_op_next(&ops, &op)) {
+        sm_growth_op(growth, &op);
+    }
+}
+
 static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
 {
     struct rk_bytes ops = command->txn.ops;
@@ -270,7 +281,7 @@ static bool visit_values(const struct sm_value_visitor *visitor, const struct sm
     {                                                                                            \
         .name = (name_), .feature_level = (level), .fallback = (older), .may_be_once = true,     \
         .cause = SM_CAUSE_TXN, .encode = encode, .decode = decode, .apply = apply, .show = show, \
-        .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit,                          \
+        .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit, .measure = measure,      \
         .visit_values = visit_values                                                             \
     }
 const struct sm_command_kind sm_kind_txn = TXN("txn", 1, 0);

@@ -12,6 +12,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/erased.h"
 #include "statemachine/versions/evict.h"
@@ -160,6 +161,7 @@ const struct sm_command_kind sm_kind_versions_config = {
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = sm_authorize_operator,
     .audit = sm_audit_kind,
+    .measure = sm_measure_nothing,
 };
 
 /* -- trim -- */
@@ -285,4 +287,5 @@ const struct sm_command_kind sm_kind_kv_forget = {
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = forget_authorize,
     .audit = forget_audit,
+    .measure = sm_measure_nothing,
 };

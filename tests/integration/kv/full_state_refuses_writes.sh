@@ -53,7 +53,7 @@ for n in 1 2 3; do
     refused "$n" kv/new -d 1
     log_comes_to_say "$n" 'event=state_full'
 done
-refused 1 session/create
+call 200 PUT 1 session/create
 refused 1 agent/service/register -d '{"Name": "other"}'
 call 404 GET 2 kv/new
 call 200 PUT 1 agent/service/register -d "$SERVICE"

@@ -1,8 +1,12 @@
 /* The leader's admission of writes under max-state-size. */
 #include "unit/node/node_fixture.h"
 
+#include <stdio.h>
+
 #include "base/frame.h"
+#include "statemachine/size.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 
 enum { LIMIT = 10000, VALUE_SIZE = 4000 };
 
@@ -90,6 +94,130 @@ START_TEST(deletion_makes_room)
     ck_assert_int_eq(propose((struct sm_command){.type = SM_COMMAND_KV_DELETE_PREFIX}), RK_OK);
     commit();
     ck_assert_int_eq(propose(put("d")), RK_OK);
+}
+END_TEST
+
+static const uint8_t zeros[RK_VALUE_SIZE_MAX];
+
+static enum rk_status session_create(uint32_t number)
+{
+    struct sm_command command = {.type = SM_COMMAND_SESSION_CREATE,
+                                 .session.record.node = bytes_of("n1")};
+
+    memcpy(command.session.id.bytes, &number, sizeof(number));
+    return propose(command);
+}
+
+static enum rk_status lock(enum sm_kv_verb verb, const char *key, uint32_t session, uint32_t size)
+{
+    struct sm_command command = {
+        .type = SM_COMMAND_KV_OP,
+        .op = {.verb = verb, .key = bytes_of(key), .value = {zeros, size}, .has_session = true}};
+
+    memcpy(command.op.session.bytes, &session, sizeof(session));
+    return propose(command);
+}
+
+/* Fills the state and more than the reserve, as if the limit had been lowered. */
+static void overfill(void)
+{
+    fixture.node->context.state_limit = 0;
+    fill();
+    for (const char *key = "XYZ"; *key != 0; key++) {
+        struct sm_command command = put(key);
+        command.put.value = (struct rk_bytes){zeros, 400000};
+        ck_assert_int_eq(propose(command), RK_OK);
+        commit();
+    }
+    ck_assert_uint_eq(limit(), LIMIT);
+}
+
+/* Deletes one key and creates another in a transaction. */
+static enum rk_status swap(const char *from, const char *to, uint32_t size)
+{
+    struct rk_buf ops;
+
+    rk_buf_init(&ops, RK_COMMAND_SIZE_MAX);
+    sm_kv_op_append(
+        &(struct sm_kv_op){.verb = SM_KV_SET, .key = bytes_of(to), .value = {zeros, size}}, &ops);
+    sm_kv_op_append(&(struct sm_kv_op){.verb = SM_KV_DELETE, .key = bytes_of(from)}, &ops);
+    const enum rk_status status = propose((struct sm_command){
+        .type = SM_COMMAND_TXN, .txn = {.count = 2, .ops = rk_buf_bytes(&ops)}});
+    rk_buf_done(&ops);
+    return status;
+}
+
+START_TEST(full_state_accepts_concurrent_exchanges)
+{
+    fill();
+    commit();
+    ck_assert_int_eq(swap("a", "d", VALUE_SIZE + 1), RK_QUOTA);
+    ck_assert_int_eq(swap("a", "d", VALUE_SIZE), RK_OK);
+    ck_assert_int_eq(swap("b", "e", VALUE_SIZE), RK_OK);
+    ck_assert_int_eq(propose(put("c")), RK_OK);
+}
+END_TEST
+
+START_TEST(space_is_not_spent_twice_beyond_the_reserve)
+{
+    overfill();
+    ck_assert_int_eq(swap("a", "d", VALUE_SIZE), RK_OK);
+    if (_i == 1) {
+        fixture_writes_turn();
+    }
+    ck_assert_int_eq(swap("a", "e", VALUE_SIZE), RK_NOT_LEADER);
+    ck_assert_int_eq(propose(put("a")), RK_NOT_LEADER);
+    ck_assert_int_eq(
+        propose((struct sm_command){.type = SM_COMMAND_KV_DELETE, .delete.key = bytes_of("c")}),
+        RK_OK);
+    commit();
+    ck_assert_int_eq(swap("a", "e", VALUE_SIZE), RK_QUOTA);
+    ck_assert_int_eq(propose(put("a")), RK_QUOTA);
+    ck_assert_int_eq(swap("b", "e", VALUE_SIZE), RK_OK);
+}
+END_TEST
+
+START_TEST(new_locks_stop_at_the_end_of_the_reserve)
+{
+    enum rk_status status = RK_OK;
+    char key[16];
+
+    fill();
+    ck_assert_int_eq(session_create(1), RK_OK);
+    ck_assert_int_eq(lock(SM_KV_LOCK, "data", 1, 1025), RK_QUOTA);
+    for (uint32_t i = 0; i < 1000 && status == RK_OK; i++) {
+        (void)snprintf(key, sizeof(key), "lock/%u", i);
+        status = lock(SM_KV_LOCK, key, 1, 1024);
+        if (i % 50 == 0 || status != RK_OK) {
+            commit();
+        }
+    }
+    const struct sm_root root = sm_view(fixture.node->context.sm);
+    ck_assert_int_eq(status, RK_QUOTA);
+    ck_assert_uint_le(sm_size(&root), LIMIT + (1 << 20));
+    ck_assert_uint_gt(sm_size(&root), LIMIT + (1 << 20) - 2000);
+}
+END_TEST
+
+START_TEST(lock_changes_hands_far_above_the_limit)
+{
+    enum rk_status status = RK_OK;
+
+    ck_assert_int_eq(session_create(1), RK_OK);
+    ck_assert_int_eq(lock(SM_KV_LOCK, "lock", 1, 0), RK_OK);
+    overfill();
+    ck_assert_int_eq(lock(SM_KV_UNLOCK, "lock", 1, 0), RK_OK);
+    commit();
+    ck_assert_int_eq(session_create(2), RK_OK);
+    ck_assert_int_eq(lock(SM_KV_LOCK, "lock", 2, 100), RK_OK);
+    ck_assert_int_eq(lock(SM_KV_LOCK, "new", 2, 0), RK_QUOTA);
+    for (uint32_t i = 3; i < 10000 && status == RK_OK; i++) {
+        status = session_create(i);
+        if (i % 50 == 0) {
+            commit();
+        }
+    }
+    ck_assert_int_eq(status, RK_QUOTA);
 }
 END_TEST
 
@@ -194,6 +322,10 @@ TEST_SUITE(node_quota)
     tcase_add_checked_fixture(tcase, lead, fixture_close);
     tcase_add_test(tcase, writes_count_before_they_are_applied);
     tcase_add_test(tcase, deletion_makes_room);
+    tcase_add_test(tcase, full_state_accepts_concurrent_exchanges);
+    tcase_add_test(tcase, new_locks_stop_at_the_end_of_the_reserve);
+    tcase_add_test(tcase, lock_changes_hands_far_above_the_limit);
+    tcase_add_loop_test(tcase, space_is_not_spent_twice_beyond_the_reserve, 0, 2);
     tcase_add_loop_test(tcase, abandoned_writes_stop_counting, 0, 2);
     tcase_add_test(tcase, new_leader_adds_nothing_until_it_has_applied_the_log);
     tcase_add_test(tcase, smallest_limit_of_the_voters_is_in_force);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "statemachine/growth.h"
 #include "support/registrations.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -226,6 +227,101 @@ START_TEST(idempotency_key_blocks_neither_a_deletion_nor_a_retry)
 }
 END_TEST
 
+static struct sm_balance balance(struct sm_command command)
+{
+    const struct sm_root root = sm_view(sm);
+    struct rk_buf buf;
+
+    rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&command, &buf);
+    const struct sm_balance result = sm_size_balance(&root, rk_buf_bytes(&buf));
+    rk_buf_done(&buf);
+    return result;
+}
+
+static void apply_as_predicted(struct sm_command command)
+{
+    const struct sm_balance it = balance(command);
+    const int64_t before = (int64_t)size();
+
+    apply(command);
+    ck_assert_int_eq((int64_t)size() - before, it.bytes[SM_USAGE_DATA] +
+                                                   it.bytes[SM_USAGE_NEW_LOCK] +
+                                                   it.bytes[SM_USAGE_HANDOVER]);
+}
+
+/* Every sequence of three operations on keys that overlap, of which one has a TTL and one a lock. */
+START_TEST(balance_of_a_transaction_is_exact)
+{
+    static const struct {
+        enum sm_kv_verb verb;
+        const char *key;
+        uint32_t size;
+    } ops[] = {{SM_KV_SET, "k", 5},         {SM_KV_SET, "ka", 500},     {SM_KV_SET, "kab", 50},
+               {SM_KV_SET, "z", 0},         {SM_KV_DELETE, "k", 0},     {SM_KV_DELETE, "ka", 0},
+               {SM_KV_DELETE, "kab", 0},    {SM_KV_DELETE_TREE, "", 0}, {SM_KV_DELETE_TREE, "k", 0},
+               {SM_KV_DELETE_TREE, "ka", 0}};
+    const uint32_t count = sizeof(ops) / sizeof(ops[0]);
+
+    apply_as_predicted(session(SM_COMMAND_SESSION_CREATE, 1));
+    for (uint32_t n = 0; n < count * count * count; n++) {
+        apply(txn(SM_KV_DELETE_TREE, ""));
+        apply_as_predicted(lock(SM_KV_LOCK, 100));
+        apply_as_predicted(put("ka", 200, 1000));
+        apply(put("z", 300, 0));
+        rk_buf_reset(&inner);
+        for (uint32_t i = 0, rest = n; i < 3; i++, rest /= count) {
+            const uint32_t at = rest % count;
+            sm_kv_op_append(&(struct sm_kv_op){.verb = ops[at].verb,
+                                               .key = bytes_of(ops[at].key),
+                                               .value = {zeros, ops[at].size}},
+                            &inner);
+        }
+        apply_as_predicted((struct sm_command){.type = SM_COMMAND_TXN,
+                                               .txn = {.count = 3, .ops = rk_buf_bytes(&inner)}});
+    }
+}
+END_TEST
+
+START_TEST(rename_adds_only_what_the_name_gains)
+{
+    const struct sm_command rename = {.type = SM_COMMAND_KV_RENAME,
+                                      .rename = {.key = bytes_of("a"), .new_key = bytes_of("bc")}};
+
+    apply(put("a", 100, _i == 0 ? 0 : 1000));
+    ck_assert_int_eq(balance(once("t", rename)).bytes[SM_USAGE_DATA], _i == 0 ? 1 : 3);
+    apply_as_predicted(rename);
+}
+END_TEST
+
+START_TEST(replaced_checks_pay_for_new_ones)
+{
+    static const char *const ids[] = {"first", "2nd", "the-third"};
+
+    apply(registration("a"));
+    apply((struct sm_command){
+        .type = SM_COMMAND_DEREGISTER,
+        .deregister = {.kind = REGISTRY_CHECK, .node = bytes_of("host"), .id = bytes_of("a")}});
+    for (size_t i = 0; i < 3; i++) {
+        struct sm_command command = registration("a");
+        registration_check(&parts, &command.registration, ids[i], "a", REGISTRY_PASSING);
+        command.registration.replaces_checks = true;
+        command.registration.keeps_status = true;
+        apply_as_predicted(command);
+    }
+}
+END_TEST
+
+/* Otherwise each handover could pay for a new key. */
+START_TEST(space_of_a_lock_is_not_freed_for_data)
+{
+    apply(session(SM_COMMAND_SESSION_CREATE, 1));
+    apply(lock(SM_KV_LOCK, 1000));
+    ck_assert_int_eq(balance(put("k", 0, 0)).bytes[SM_USAGE_HANDOVER], -1000);
+    ck_assert_int_eq(balance(put("k", 0, 0)).bytes[SM_USAGE_DATA], 0);
+}
+END_TEST
+
 static void overwrite_all(uint32_t value_size)
 {
     char key[16];
@@ -270,5 +366,9 @@ TEST_SUITE(sm_size)
     tcase_add_test(tcase, repeated_registration_adds_nothing);
     tcase_add_test(tcase, transaction_adds_what_its_operations_add);
     tcase_add_test(tcase, idempotency_key_blocks_neither_a_deletion_nor_a_retry);
+    tcase_add_test(tcase, balance_of_a_transaction_is_exact);
+    tcase_add_test(tcase, replaced_checks_pay_for_new_ones);
+    tcase_add_test(tcase, space_of_a_lock_is_not_freed_for_data);
+    tcase_add_loop_test(tcase, rename_adds_only_what_the_name_gains, 0, 2);
     tcase_add_test(tcase, pinned_root_keeps_its_own_nodes_and_no_newer_ones);
 }

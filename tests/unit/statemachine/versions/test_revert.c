@@ -2,7 +2,7 @@
  * three keys, so that the deciding key is the first, the middle and the last one. */
 #include <stdio.h>
 
-#include "statemachine/size.h"
+#include "statemachine/growth.h"
 #include "support/run.h"
 #include "versions_fixture.h"
 
@@ -297,7 +297,7 @@ START_TEST(batch_needs_no_history_and_is_recorded_as_a_revert)
     struct sm_root root = view_of(&replica);
     rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
     sm_command_encode(&batch, &encoded);
-    ck_assert_uint_eq(sm_size_growth(&root, rk_buf_bytes(&encoded)), 1);
+    ck_assert_int_eq(sm_size_balance(&root, rk_buf_bytes(&encoded)).bytes[SM_USAGE_DATA], 1);
 
     for (int attempt = 0; attempt < 2; attempt++) {
         ck_assert_int_eq(replica_apply(&replica, &batch, "undo"), SM_DONE);

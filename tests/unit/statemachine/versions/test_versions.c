@@ -3,7 +3,7 @@
 
 #include "base/heap.h"
 #include "statemachine/feature.h"
-#include "statemachine/size.h"
+#include "statemachine/growth.h"
 #include "support/run.h"
 #include "versions_fixture.h"
 
