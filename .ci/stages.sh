@@ -7,6 +7,7 @@
 declare tmp source counts
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
+gcc_flags=CFLAGS=-O2 # generates the same code as the default, -g -O2, in less time
 
 # Unit tests of code that uses threads.
 tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests
@@ -49,7 +50,7 @@ build() { # MAKE_ARGUMENT...
 }
 
 gcc_build() { # TARGET...
-    configure_in "$source/build" && build "$@"
+    configure_in "$source/build" "$gcc_flags" && build "$@"
 }
 
 # The tests and the fuzzers share this build. libFuzzer gets edge coverage only, because tracing adds a call to
@@ -94,7 +95,8 @@ make_reporting() {
 
 stage_check() {
     local status=0
-    CONFIGURE_FLAGS=--enable-werror scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
+    CONFIGURE_FLAGS="--enable-werror --disable-dependency-tracking $gcc_flags" \
+        scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
     sed 's/^/  /' "$tmp/check.log"
     counts_in "$tmp/check.log" | tail -n 1 >>"$counts"
     return $status
