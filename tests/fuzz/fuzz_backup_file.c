@@ -8,27 +8,16 @@
 #include "base/buf.h"
 #include "fuzz/fuzz.h"
 #include "support/backup_bytes.h"
+#include "support/bytes.h"
 
 enum { UNPACKED_MAX = 1 << 20 };
-
-static enum rk_status read_bytes(void *context, uint64_t offset, uint8_t *to, size_t size,
-                                 size_t *ret_size)
-{
-    const struct rk_bytes *from = context;
-    const size_t left = offset < from->size ? from->size - (size_t)offset : 0;
-
-    *ret_size = size < left ? size : left;
-    if (*ret_size > 0) {
-        memcpy(to, from->data + offset, *ret_size);
-    }
-    return RK_OK;
-}
 
 static void try(struct rk_bytes bytes)
 {
     struct backup_summary summary;
     const char *why = NULL;
-    const enum rk_status status = backup_verify(read_bytes, &bytes, UNPACKED_MAX, &summary, &why);
+    const enum rk_status status =
+        backup_verify(read_from_bytes, &bytes, UNPACKED_MAX, &summary, &why);
 
     RK_ASSERT(status == RK_OK || status == RK_INVALID || status == RK_CORRUPT ||
               status == RK_TOO_LARGE);

@@ -5,19 +5,7 @@
 #include "base/assert.h"
 #include "fuzz/fuzz.h"
 #include "storage/snap_file.h"
-
-static enum rk_status read_bytes(void *context, uint64_t offset, uint8_t *to, size_t size,
-                                 size_t *ret_size)
-{
-    const struct rk_bytes *from = context;
-    const size_t left = offset < from->size ? from->size - (size_t)offset : 0;
-
-    *ret_size = size < left ? size : left;
-    if (*ret_size > 0) {
-        memcpy(to, from->data + offset, *ret_size);
-    }
-    return RK_OK;
-}
+#include "support/bytes.h"
 
 static void copy_record(struct rk_buf *copy, struct snap_sum *sum, uint8_t type,
                         struct rk_bytes body)
@@ -37,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct rk_buf copy;
     uint8_t type = 0;
 
-    enum rk_status status = snap_reader_open(read_bytes, &bytes, &reader);
+    enum rk_status status = snap_reader_open(read_from_bytes, &bytes, &reader);
     if (status != RK_OK) {
         RK_ASSERT(status == RK_CORRUPT && reader == NULL);
         return 0;

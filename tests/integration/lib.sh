@@ -245,6 +245,13 @@ node_start() {
     PID[$1]=$!
 }
 
+nodes_start() {
+    local i
+    for i in "$@"; do
+        node_start "$i"
+    done
+}
+
 node_runs() {
     [ -n "${PID[$1]:-}" ] && kill -0 "${PID[$1]}" 2>/dev/null
 }
@@ -330,6 +337,13 @@ with open(path, "r+b") as file:
     file.seek(0)
     file.write(struct.pack("<Q", used))
 END
+}
+
+# small_disk_mount SIZE: mounts a file system of that size at WORK/disk, or skips the test.
+small_disk_mount() {
+    mkdir "$WORK/disk"
+    mount -t tmpfs -o "size=$1" raftkv-it "$WORK/disk" || skip "needs permission to mount a tmpfs"
+    MOUNTS+=("$WORK/disk")
 }
 
 cluster_start() {

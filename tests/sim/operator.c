@@ -2,7 +2,7 @@
  * made a voter only when it has begun to follow, and whoever leads leaves a joint configuration. */
 #include "sim/sim.h"
 
-static bool list_has(const raft_node_id *ids, uint32_t count, raft_node_id id)
+bool list_has(const raft_node_id *ids, uint32_t count, raft_node_id id)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (ids[i] == id) {

@@ -2,16 +2,6 @@
  * core's own arithmetic: majorities and comparisons of logs are written anew. */
 #include "sim/sim.h"
 
-static bool list_has(const raft_node_id *ids, uint32_t count, raft_node_id id)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_voter(const struct raft_config *config, raft_node_id id)
 {
     return list_has(config->voters, config->voters_count, id) ||

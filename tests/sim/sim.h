@@ -502,6 +502,7 @@ raft_index sim_log_config_index(const struct sim_log *log);
 bool sim_log_has(const struct sim_log *log, raft_index index, const struct sim_entry *entry);
 /* 3.6.1, written anew: a log that ends in `a` is at least as up to date as one that ends in `b`. */
 bool sim_as_new(struct raft_entry_id a, struct raft_entry_id b);
+bool list_has(const raft_node_id *ids, uint32_t count, raft_node_id id);
 uint32_t sim_payload_new(struct sim *sim, enum raft_entry_type type);
 struct sim_entry *sim_pool_take(struct sim *sim, uint32_t count); /* count > 0 */
 void sim_pool_give(struct sim *sim, struct sim_entry *entries, uint32_t count);

@@ -9,12 +9,8 @@
 #include "base/limits.h"
 #include "statemachine/command.h"
 #include "statemachine/sm.h"
+#include "support/bytes.h"
 #include "support/quick.h"
-
-static inline struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 /* Cluster time of what is applied next. */
 static uint64_t sm_now_ms;

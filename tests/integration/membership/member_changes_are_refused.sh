@@ -14,9 +14,7 @@ refused() {
 members=/v1/cluster/members
 cluster_new 4
 INITIAL=n1=${PEER[1]},n2=${PEER[2]},n3=${PEER[3]}
-for i in 1 2 3; do
-    node_start "$i"
-done
+nodes_start 1 2 3
 cluster_wait
 wait_for 10 "every voter answers" all_answer 1
 before=$(member_list 1 'map([.id, .name, .role])')

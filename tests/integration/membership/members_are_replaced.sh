@@ -16,9 +16,7 @@ names_are() {
 
 cluster_new 6
 INITIAL=n1=${PEER[1]},n2=${PEER[2]},n3=${PEER[3]}
-for i in 1 2 3; do
-    node_start "$i"
-done
+nodes_start 1 2 3
 cluster_wait
 for i in 4 5 6; do
     JOIN[$i]=${PEER[1]}
@@ -81,9 +79,7 @@ note "replaced and handed over: $LOAD"
 
 # All of it is there after a start from the disks.
 nodes_kill 1 5 6
-for i in 1 5 6; do
-    node_start "$i"
-done
+nodes_start 1 5 6
 cluster_wait
 names_are 1 "n1 n5 n6" || fail "other members after a start: $(member_list 1 .)"
 load_verify_all replace

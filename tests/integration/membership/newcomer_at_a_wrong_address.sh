@@ -6,9 +6,7 @@
 
 cluster_new 4
 INITIAL=n1=${PEER[1]},n2=${PEER[2]},n3=${PEER[3]}
-for i in 1 2 3; do
-    node_start $i
-done
+nodes_start 1 2 3
 cluster_wait
 JOIN[4]=${PEER[1]}
 node_start 4

@@ -8,10 +8,7 @@
 . "$TESTS_DIR/metrics/lib.sh"
 
 command -v prometheus >/dev/null || skip "needs prometheus"
-[ "$(id -u)" -eq 0 ] || skip "mounting a small file system needs root"
-mkdir "$WORK/disk"
-mount -t tmpfs -o size=32m raftkv-it "$WORK/disk" || skip "cannot mount a tmpfs here"
-MOUNTS+=("$WORK/disk")
+small_disk_mount 32m
 
 cluster_new 3
 EXTRA[3]="--data-dir $WORK/disk/data"

@@ -14,9 +14,7 @@ for ((round = 1; round <= rounds; round++)); do
     writers_start "round-$round" 16 0
     writers_advance "round-$round" $((RANDOM % 1000))
     nodes_kill 1 2 3
-    for i in 1 2 3; do
-        node_start $i
-    done
+    nodes_start 1 2 3
     writers_stop "round-$round"
     load_verify_all "round-$round"
     checked=$((checked + LOAD_COUNT[acknowledged]))

@@ -49,9 +49,7 @@ export RAFTKV_ADDR=api.test:${CLIENT[1]#*:},api.test:${CLIENT[2]#*:}
 
 note "lookups take 5 s: the cluster forms and forwards writes"
 zone_set delay 5
-for i in 1 2 3 4; do
-    node_start "$i"
-done
+nodes_start 1 2 3 4
 for i in 1 2 3; do
     wait_for 20 "node $i is ready" node_is_ready "$i"
 done

@@ -8,9 +8,7 @@
 cluster_new 4 --snapshot-entries 400 --trailing-entries 50
 INITIAL=n1=${PEER[1]},n2=${PEER[2]},n3=${PEER[3]}
 JOIN[4]=${PEER[1]}
-for i in 1 2 3; do
-    node_start "$i"
-done
+nodes_start 1 2 3
 wait_for 15 "a leader, and every node ready" cluster_is_ready
 follower_find
 away=$FOLLOWER
@@ -39,9 +37,7 @@ fi
 
 # All of it comes back from snapshots and what the logs still hold.
 nodes_kill 1 2 3 4
-for i in 1 2 3 4; do
-    node_start "$i"
-done
+nodes_start 1 2 3 4
 load_verify_all away
 for i in 1 2 3 4; do
     log_comes_to_say "$i" event=loaded

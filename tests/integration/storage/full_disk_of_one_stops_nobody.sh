@@ -5,10 +5,7 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-[ "$(id -u)" -eq 0 ] || skip "mounting a small file system needs root"
-mkdir "$WORK/disk"
-mount -t tmpfs -o size=24m raftkv-it "$WORK/disk" || skip "cannot mount a tmpfs here"
-MOUNTS+=("$WORK/disk")
+small_disk_mount 24m
 
 cluster_new 3
 follower=3

@@ -8,6 +8,7 @@
 #include "backup/backup_file.h"
 #include "omap/omap.h"
 #include "support/backup_bytes.h"
+#include "support/bytes.h"
 #include "support/quick.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -81,19 +82,6 @@ static size_t write_backup(size_t block_size)
     return file.size;
 }
 
-static enum rk_status read_file(void *context, uint64_t offset, uint8_t *to, size_t size,
-                                size_t *ret_size)
-{
-    const struct rk_buf *from = context;
-    const size_t left = offset < from->size ? from->size - (size_t)offset : 0;
-
-    *ret_size = size < left ? size : left;
-    if (*ret_size > 0) {
-        memcpy(to, from->data + offset, *ret_size);
-    }
-    return RK_OK;
-}
-
 static size_t in_use_max; /* bytes of the heap, while a file was read */
 
 static enum rk_status read_measured(void *context, uint64_t offset, uint8_t *to, size_t size,
@@ -103,12 +91,12 @@ static enum rk_status read_measured(void *context, uint64_t offset, uint8_t *to,
     const size_t in_use = heap.uordblks + heap.hblkhd;
 
     in_use_max = in_use > in_use_max ? in_use : in_use_max;
-    return read_file(context, offset, to, size, ret_size);
+    return read_from_buf(context, offset, to, size, ret_size);
 }
 
 static enum rk_status verify(struct backup_summary *ret, const char **why)
 {
-    return backup_verify(read_file, &file, FILE_SIZE_MAX, ret, why);
+    return backup_verify(read_from_buf, &file, FILE_SIZE_MAX, ret, why);
 }
 
 /* Appends a member of gzip's that holds the bytes. */
@@ -431,7 +419,7 @@ START_TEST(what_unpacks_to_more_than_is_allowed_is_refused)
 
     put_keys(3000, "value");
     (void)write_backup(BLOCK_SIZE);
-    ck_assert_int_eq(backup_verify(read_file, &file, 10000, &summary, &why), RK_TOO_LARGE);
+    ck_assert_int_eq(backup_verify(read_from_buf, &file, 10000, &summary, &why), RK_TOO_LARGE);
     ck_assert_str_eq(why, "the uncompressed backup exceeds the size limit");
 }
 END_TEST

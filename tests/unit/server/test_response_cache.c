@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "server/response_cache.h"
+#include "support/bytes.h"
 #include "support/run.h"
 
 enum { CACHE_SIZE = 1 << 20, BODY_SIZE = CACHE_SIZE / 4 - 4096 }; /* four bodies fit */
@@ -16,11 +17,6 @@ static void setup(void)
 static void teardown(void)
 {
     response_cache_done(&cache);
-}
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
 }
 
 static bool has(const char *identity)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "storage/snap_file.h"
+#include "support/bytes.h"
 #include "support/quick.h"
 #include "support/run.h"
 
@@ -47,19 +48,6 @@ static void write_small(void)
     quick_assert(!file.overflowed);
 }
 
-static enum rk_status read_file(void *context, uint64_t offset, uint8_t *to, size_t size,
-                                size_t *ret_size)
-{
-    const struct rk_buf *from = context;
-    const size_t left = offset < from->size ? from->size - (size_t)offset : 0;
-
-    *ret_size = size < left ? size : left;
-    if (*ret_size > 0) {
-        memcpy(to, from->data + offset, *ret_size);
-    }
-    return RK_OK;
-}
-
 /* RK_NOT_FOUND: read to its end, and whole. */
 static enum rk_status read_to_the_end(snap_read *read, struct snap_ref *ret)
 {
@@ -84,7 +72,7 @@ static enum rk_status read_to_the_end(snap_read *read, struct snap_ref *ret)
 static bool is_whole(void)
 {
     struct snap_ref ref;
-    const enum rk_status status = read_to_the_end(read_file, &ref);
+    const enum rk_status status = read_to_the_end(read_from_buf, &ref);
 
     quick_assert(status == RK_NOT_FOUND || status == RK_CORRUPT);
     return status == RK_NOT_FOUND;
@@ -97,7 +85,7 @@ START_TEST(what_was_written_comes_back)
     uint8_t type = 0;
 
     write_small();
-    ck_assert_int_eq(snap_reader_open(read_file, &file, &reader), RK_OK);
+    ck_assert_int_eq(snap_reader_open(read_from_buf, &file, &reader), RK_OK);
     const struct snap_head *found = snap_reader_head(reader);
     ck_assert_uint_eq(found->id.term, 3);
     ck_assert_uint_eq(found->id.index, 40);
@@ -223,7 +211,7 @@ END_TEST
 static enum rk_status read_a_byte(void *context, uint64_t offset, uint8_t *to, size_t size,
                                   size_t *ret_size)
 {
-    return read_file(context, offset, to, size > 0 ? 1 : 0, ret_size);
+    return read_from_buf(context, offset, to, size > 0 ? 1 : 0, ret_size);
 }
 
 START_TEST(it_may_come_in_any_pieces)
@@ -242,7 +230,7 @@ static enum rk_status read_nothing(void *context, uint64_t offset, uint8_t *to, 
     if (offset > 20) {
         return RK_IO;
     }
-    return read_file(context, offset, to, size < 8 ? size : 8, ret_size);
+    return read_from_buf(context, offset, to, size < 8 ? size : 8, ret_size);
 }
 
 START_TEST(a_disk_that_does_not_read_is_not_called_damage)
