@@ -33,10 +33,10 @@ def environment(**variables):
             "DBUS_SESSION_BUS_ADDRESS": "disabled:", **sanitizers, **variables}
 
 
-def start(log, command, **options):
+def start(log, command, variables=None, **options):
     with open(log, "a") as output:
         return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                env=environment(), **options)
+                                env=environment(**variables or {}), **options)
 
 
 def kill(process):
