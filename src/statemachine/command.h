@@ -92,6 +92,7 @@
     X(SM_COMMAND_RESTORE_BEGIN_N, 87, sm_kind_restore_begin_n)               \
     X(SM_COMMAND_RESTORE_BEGIN_N_KEEP, 88, sm_kind_restore_begin_n_keep)     \
     X(SM_COMMAND_SCHEMA, 90, sm_kind_schema)                                 \
+    X(SM_COMMAND_SCHEMA_EXTENDED, 92, sm_kind_schema_extended)               \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),

@@ -11,7 +11,12 @@
 
 #include "statemachine/command.h"
 
-enum { SM_SCHEMAS_MAX = 256, SM_SCHEMA_PREFIX_SIZE_MAX = 512, SM_SCHEMA_SIZE_MAX = 256 << 10 };
+enum {
+    SM_SCHEMAS_MAX = 256,
+    SM_SCHEMA_PREFIX_SIZE_MAX = 512,
+    SM_SCHEMA_SIZE_MAX = 768 << 10,
+    SM_SCHEMA_BASIC_SIZE_MAX = 256 << 10, /* a larger schema needs SM_COMMAND_SCHEMA_EXTENDED */
+};
 
 struct sm_schema {
     struct rk_bytes prefix;

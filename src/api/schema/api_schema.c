@@ -130,7 +130,7 @@ static bool schema_parse(const struct api_call *call, struct sm_schema *ret,
         answer_text(response, 400, "Invalid format: expected json or yaml");
         return false;
     }
-    if (ret->prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX || ret->text.size > SM_SCHEMA_SIZE_MAX) {
+    if (ret->prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX || ret->text.size > SM_SCHEMA_BASIC_SIZE_MAX) {
         answer_text(response, 413, "A schema is limited to 256 KiB, and its prefix to 512 bytes");
         return false;
     }

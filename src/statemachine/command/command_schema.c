@@ -29,15 +29,17 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 {
+    const enum sm_command_type type = (enum sm_command_type)bytes.data[0];
+    const uint32_t size_max =
+        type == SM_COMMAND_SCHEMA ? SM_SCHEMA_BASIC_SIZE_MAX : SM_SCHEMA_SIZE_MAX;
     const uint32_t prefix_size = rk_le_u32(&bytes.data[4]);
 
     if (prefix_size == 0 || prefix_size > SM_SCHEMA_PREFIX_SIZE_MAX ||
-        bytes.size < FIXED_SIZE + prefix_size ||
-        bytes.size - FIXED_SIZE - prefix_size > SM_SCHEMA_SIZE_MAX) {
+        bytes.size < FIXED_SIZE + prefix_size || bytes.size - FIXED_SIZE - prefix_size > size_max) {
         return RK_CORRUPT;
     }
     const uint32_t text_at = FIXED_SIZE + prefix_size;
-    ret->type = SM_COMMAND_SCHEMA;
+    ret->type = type;
     ret->schema =
         (struct sm_command_schema){.prefix = sm_command_part(bytes, FIXED_SIZE, prefix_size),
                                    .text = sm_command_part(bytes, text_at, bytes.size - text_at),
@@ -90,17 +92,12 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-const struct sm_command_kind sm_kind_schema = {
-    .name = "schema",
-    .feature_level = 7,
-    .options = SM_OPTION_HAS_CAS | OPTION_IS_YAML,
-    .may_be_once = true,
-    .encode = encode,
-    .decode = decode,
-    .apply = apply,
-    .show = show,
-    .keys = SM_KEYS_UNTOUCHED,
-    .authorize = sm_authorize_operator,
-    .audit = audit,
-    .measure = measure,
-};
+#define KIND(level)                                                                            \
+    .name = "schema", .feature_level = (level), .options = SM_OPTION_HAS_CAS | OPTION_IS_YAML, \
+    .may_be_once = true, .encode = encode, .decode = decode, .apply = apply, .show = show,     \
+    .keys = SM_KEYS_UNTOUCHED, .authorize = sm_authorize_operator, .audit = audit,             \
+    .measure = measure
+
+const struct sm_command_kind sm_kind_schema = {KIND(7)};
+/* For schemas that members below level 9 cannot store or compile. */
+const struct sm_command_kind sm_kind_schema_extended = {KIND(9)};

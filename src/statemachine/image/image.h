@@ -25,6 +25,7 @@
 #include "omap/omap.h"
 #include "statemachine/image/history_image.h"
 #include "statemachine/query.h"
+#include "statemachine/schemas.h"
 #include "statemachine/sm.h"
 #include "statemachine/tables.h"
 #include "statemachine/versions/rows.h"
@@ -32,7 +33,7 @@
 enum {
     SM_IMAGE_RECORD_SIZE_TARGET = 64 * 1024, /* a record takes entries until it has so many bytes */
     SM_IMAGE_KEY_SIZE_MAX = RK_KEY_SIZE_MAX + UNDO_KEY_EXTRA,
-    SM_IMAGE_VALUE_SIZE_MAX = RK_VALUE_SIZE_MAX + UNDO_VALUE_EXTRA,
+    SM_IMAGE_VALUE_SIZE_MAX = SM_SCHEMA_SIZE_MAX,
     SM_IMAGE_ENTRY_SIZE_MAX = 40 + SM_IMAGE_KEY_SIZE_MAX + SM_IMAGE_VALUE_SIZE_MAX,
     SM_IMAGE_RECORD_SIZE_MAX = SM_IMAGE_RECORD_SIZE_TARGET + SM_IMAGE_ENTRY_SIZE_MAX,
 };

@@ -6,6 +6,8 @@
 #include "statemachine/image/image_tables.h"
 #include "statemachine/size.h"
 
+_Static_assert(RK_VALUE_SIZE_MAX + UNDO_VALUE_EXTRA <= SM_IMAGE_VALUE_SIZE_MAX,
+               "the largest undo record fits an entry");
 _Static_assert(SM_IMAGE_ENTRY_SIZE_MAX ==
                    IMAGE_ENTRY_FIXED_SIZE + SM_IMAGE_KEY_SIZE_MAX + SM_IMAGE_VALUE_SIZE_MAX,
                "the largest entry fits a record");
@@ -125,7 +127,8 @@ static bool is_within_limits(const struct sm_image_reader *reader,
         return state->is_configured &&
                entry->modify_index <= versions_position(state, reader->last_applied);
     }
-    return entry->key.size <= RK_KEY_SIZE_MAX && entry->value.size <= RK_VALUE_SIZE_MAX &&
+    return entry->key.size <= RK_KEY_SIZE_MAX &&
+           (entry->value.size <= RK_VALUE_SIZE_MAX || table->type == SM_IMAGE_SCHEMAS) &&
            entry->modify_index <= reader->last_applied;
 }
 

@@ -7,6 +7,7 @@
 #include "statemachine/sm.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
+#include "unit/statemachine/versions/versions_fixture.h"
 
 static struct sm *sm;
 static raft_index last_index;
@@ -162,6 +163,35 @@ START_TEST(full_table_still_allows_replacing_a_schema)
 }
 END_TEST
 
+START_TEST(largest_schema_needs_the_extended_command_and_survives_a_backup)
+{
+    static uint8_t text[768 << 10];
+    struct replica replica = replica_at_level(9);
+    struct sm_command command = {.type = SM_COMMAND_SCHEMA_EXTENDED,
+                                 .schema = {.prefix = bytes_of("a/"), .text = {text, 65000}}};
+    struct sm_schema schema;
+    struct rk_buf encoded;
+
+    ck_assert_int_eq(replica_apply(&replica, &command, NULL), SM_DONE); /* almost fills a record */
+    command.schema.prefix = bytes_of("b/");
+    command.schema.text.size = sizeof(text);
+    ck_assert_int_eq(replica_apply(&replica, &command, NULL), SM_DONE);
+    replica_reload(&replica);
+    replica_restore(&replica, &replica);
+    const struct sm_root root = view_of(&replica);
+    ck_assert(sm_schema_get(&root, bytes_of("b/"), &schema));
+    ck_assert_uint_eq(schema.text.size, sizeof(text));
+    sm_free(replica.sm);
+
+    command.type = SM_COMMAND_SCHEMA;
+    command.schema.text.size = (256 << 10) + 1;
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&command, &encoded);
+    ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&encoded), &command), RK_CORRUPT);
+    rk_buf_done(&encoded);
+}
+END_TEST
+
 TEST_SUITE(sm_schemas)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -170,5 +200,6 @@ TEST_SUITE(sm_schemas)
     tcase_add_test(tcase, rename_is_outdated_once_its_source_changes);
     tcase_add_test(tcase, outdated_write_does_not_use_up_its_idempotency_key);
     tcase_add_test(tcase, every_prefix_of_a_key_is_found_longest_first);
+    tcase_add_test(tcase, largest_schema_needs_the_extended_command_and_survives_a_backup);
     tcase_add_test(tcase, full_table_still_allows_replacing_a_schema);
 }
