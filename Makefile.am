@@ -56,4 +56,4 @@ include scripts/module.am
 # What the tests leave beside their logs (scripts/module.am).
 mostlyclean-local:
 	-rm -f tests/*/*.log.tap tests/*/*.trs tests/integration/faults/*.trs
-	-rm -rf tests/integration/faults/rounds tests/clients/npm
+	-rm -rf tests/integration/faults/rounds tests/clients/npm tests/openapi/npm

@@ -4678,7 +4678,13 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Token"
+                allOf:
+                  - $ref: "#/components/schemas/Token"
+                  - type: object
+                    properties:
+                      ID:
+                        type: string
+                        description: The same as `SecretID`.
         "400":
           $ref: "#/components/responses/BadWrite"
         "401":

@@ -121,6 +121,7 @@ stage_programs() {
     gcc_build all || return 1
     make_reporting check-clients-discovery
     make_reporting check-metrics
+    make_reporting check-openapi
     make_reporting check-ui
 }
 

@@ -2,7 +2,7 @@
 # bootstrap.sh [build|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
 # Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
 #   build     only what the build and scripts/simulate_cluster.sh need
-#   clients   also the third-party programs that make check-clients runs
+#   clients   also the third-party programs that make check-clients and make check-openapi run
 #   bench     also etcd, unbound, valgrind and the load generators
 #   ci        also the clients, clang and the linters
 set -eu
@@ -18,7 +18,7 @@ if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
 fi
 ci='clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container'
-clients='knot-dnsutils dnsmasq-base haproxy nginx patroni'
+clients='knot-dnsutils dnsmasq-base haproxy nginx patroni python3-jsonschema'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The tests with the npm package; from wherever node is from, where it is there.
 command -v npm >/dev/null || clients="$clients nodejs npm"

@@ -20,6 +20,7 @@ import dns.rdatatype
 
 from harness.cluster import Node
 from harness.processes import HOST, free_port
+from harness.recording import record_response
 from harness.waiting import pause, wait_for_value
 from programs import call, environment, program, start, write_json
 from values import ABSENT, in_order, pick
@@ -36,10 +37,22 @@ FIELDS_BY_TYPE = {"CreateTime", "ExpirationTime", "Hash", "ContentHash", "LTime"
 Watch = collections.namedtuple("Watch", "step target headers body connection")
 
 
+class Request(http.client.HTTPConnection):
+    """A connection on which one request has been sent."""
+
+    def __init__(self, port, method, target, headers, body):
+        super().__init__(HOST, port, timeout=60)
+        self.method, self.target = method, target
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # rejected before the body ended
+            self.request(method, target, body.encode() or None, headers)
+
+
 def receive(connection):
     with contextlib.closing(connection):
         response = connection.getresponse()
-        body = response.read().decode(errors="replace")
+        data = response.read()
+    record_response(connection.method, connection.target, response.status, response.headers, data)
+    body = data.decode(errors="replace")
     if "json" in response.getheader("Content-Type", ""):
         with contextlib.suppress(ValueError):
             body = json.loads(body)
@@ -85,10 +98,7 @@ class Server:
         return {"X-Consul-Token": self.token} if self.token else {}
 
     def send(self, method, target, headers, body=""):
-        connection = http.client.HTTPConnection(HOST, self.http_port, timeout=60)
-        with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # rejected before the body ended
-            connection.request(method, target, body.encode() or None, headers)
-        return connection
+        return Request(self.http_port, method, target, headers, body)
 
     def json(self, method, target, body=None):
         status, value = call(self.http_port, method, target, body, self.token_header())

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""run.py [--only NUMBER,...] RAFTKVD DIRECTORY [FLAG...]
+"""run.py [--only NUMBER_OR_KIND,...] RAFTKVD DIRECTORY [FLAG...]
 
 Runs the contract's cases on a single node and on a cluster of three, which get the flags and keep their files in
 DIRECTORY. Prints a TAP line for each case and node. Cases of the kind "kill" need three nodes."""
@@ -76,7 +76,7 @@ def outcome_of(case, subject):
 
 def run_all(tap, cluster, wanted):
     def of(kind):
-        return [case for case in CASES if case.kind == kind and (not wanted or str(case.number) in wanted)]
+        return [case for case in CASES if case.kind == kind and (not wanted or wanted & {str(case.number), kind})]
     sites = cluster.nodes
     place = "alone" if len(sites) == 1 else "of three"
     for site in sites:

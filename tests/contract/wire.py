@@ -12,6 +12,7 @@ import urllib.parse
 
 from harness.cases import Failure, check, same
 from harness.cluster import Node
+from harness.recording import record_response
 from harness.waiting import DEADLINE_FACTOR as SLOW
 
 REUSE_S = 30  # a node closes a connection that has been idle for 60 s
@@ -127,6 +128,7 @@ class Site(Node):
             connection.close()
             self.local.connection = None
             raise
+        record_response(method, target, answer.status, answer.headers, taken)
         return always_holds(method, Answer(f"{method} {target}", answer.status, answer.getheaders(), taken,
                                            time.monotonic() - began))
 

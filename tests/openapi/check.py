@@ -1,0 +1,82 @@
+#!/usr/bin/python3
+"""check.py BUILD_DIRECTORY [WORD] -- tests openapi.yaml. With WORD, runs only the tests that it names."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from document import Document
+from harness.cases import cases_in, check, run_cases
+from harness.cluster import Cluster
+from tour import Tour
+
+HERE = Path(__file__).resolve().parent
+DOCUMENT = HERE.parents[1] / "openapi.yaml"
+OFFLINE = {"REDOCLY_TELEMETRY": "off", "REDOCLY_SUPPRESS_UPDATE_NOTICE": "true", "DO_NOT_TRACK": "1"}
+# A repair succeeds only for a member that has diverged. The other membership changes have the same response.
+UNREACHED = {"clusterMembersRepair"}
+
+
+def run(directory, *command, **variables):
+    result = subprocess.run(command, cwd=directory, env=os.environ | OFFLINE | variables, text=True,
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    if result.returncode == 77:
+        raise unittest.SkipTest(result.stdout.strip())
+    check(result.returncode == 0, f"{command[0]} exited with status {result.returncode}:\n{result.stdout}")
+
+
+def install_tools(build):
+    directory = build / "tests/openapi/npm"
+    run(build, HERE / "install.sh", directory)
+    return directory
+
+
+def test_document_passes_lint(build):
+    tools = install_tools(build)
+    run(tools, "node_modules/.bin/redocly", "lint", "--config", HERE / "redocly.yaml", DOCUMENT)
+
+
+def test_generated_client_works(build):
+    tools = install_tools(build)
+    shutil.copyfile(HERE / "client.ts", tools / "client.ts")
+    run(tools, "node_modules/.bin/openapi-ts", "--input", DOCUMENT, "--output", "generated", "--no-log-file")
+    run(tools, "node_modules/.bin/tsc", "--strict", "--skipLibCheck", "--target", "es2022",
+        "--module", "node16", "--outDir", "compiled", "client.ts")
+    with Cluster(build / "raftkvd", 1, ["--acl", "on"]) as cluster:
+        run(tools, "node", "compiled/client.js", f"http://{cluster.nodes[0].client}")
+
+
+def recorded_responses(build, document):
+    with tempfile.TemporaryDirectory() as directory, \
+            mock.patch.dict(os.environ, RK_RESPONSES=f"{directory}/responses"):
+        with Cluster(build / "raftkvd", 3, ["--acl", "on", "--election-timeout", "2s"]) as cluster:
+            Tour(cluster).run(document.root["paths"])
+        # The other kinds of contract cases spend most of their time waiting for timeouts.
+        run(directory, HERE.parent / "integration/run", RK_BUILD=str(build), CASES="node,restore",
+            ONLY="contract_cases_hold responses_match_consul")
+        return [json.loads(line) for line in set(Path(directory, "responses").read_text().splitlines())]
+
+
+def test_responses_match_the_document(build):
+    document, problems, count = Document(DOCUMENT), set(), 0
+    unseen = document.json_operations() - UNREACHED
+    for method, path, status, content_type, body in recorded_responses(build, document):
+        if operation := document.operation(method, path):
+            count += 1
+            problems |= {f"{operation['operationId']}, status {status}: {problem}"
+                         for problem in document.problems(operation, status, content_type, body)}
+            if (status, content_type) == (200, "application/json"):
+                unseen.discard(operation["operationId"])
+    problems |= {f"{name}: no request succeeded; add one to tour.py" for name in unseen}
+    print(f"validated {count} distinct responses")
+    check(not problems, "\n".join(sorted(problems)))
+
+
+if __name__ == "__main__":
+    word = "".join(sys.argv[2:])
+    run_cases([case for case in cases_in(globals()) if word in case.__name__], Path(sys.argv[1]).resolve())

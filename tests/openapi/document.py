@@ -1,0 +1,60 @@
+"""Validates responses against openapi.yaml. Unlike a client, it rejects fields that are not declared."""
+import json
+import re
+
+import yaml
+from jsonschema import Draft7Validator
+from jsonschema.exceptions import best_match
+
+
+class Document:
+    def __init__(self, path):
+        self.root = yaml.load(path.read_text(), yaml.CSafeLoader)
+        # The longest fixed part decides. A parameter is always the rest of the path.
+        self.paths = [(re.compile(re.sub(r"\{.*", ".*", template)), self.root["paths"][template])
+                      for template in sorted(self.root["paths"], key=lambda each: -len(each.split("{")[0]))]
+
+    def resolve(self, item):
+        if "$ref" not in item:
+            return item
+        *_, section, name = item["$ref"].split("/")
+        return self.root["components"][section][name]
+
+    def closed_schema(self, schema):
+        """Converts an OpenAPI schema to a JSON Schema without references that allows no other fields."""
+        schema = dict(self.resolve(schema))
+        if schema.pop("nullable", False):
+            return {"if": {"type": "null"}, "else": self.closed_schema(schema)}
+        for keyword in schema.keys() & {"items", "additionalProperties"}:
+            schema[keyword] = self.closed_schema(schema[keyword])
+        if "anyOf" in schema:
+            return {"anyOf": [self.closed_schema(part) for part in schema["anyOf"]]}
+        fields = {name: self.closed_schema(field) for name, field in schema.get("properties", {}).items()}
+        for part in map(self.closed_schema, schema.pop("allOf", [])):
+            fields |= part["properties"]
+            schema |= {"type": "object", "required": schema.get("required", []) + part.get("required", [])}
+        return {"additionalProperties": False, **schema, "properties": fields}
+
+    def operation(self, method, path):
+        """Returns None for an unknown path or method."""
+        methods = next((methods for pattern, methods in self.paths if pattern.fullmatch(path)), {})
+        return methods.get(method.lower())
+
+    def json_operations(self):
+        """The IDs of the operations that return JSON when they succeed."""
+        return {spec["operationId"] for _, methods in self.paths for spec in methods.values()
+                if "application/json" in self.resolve(spec["responses"].get("200", {})).get("content", {})}
+
+    def problems(self, operation, status, content_type, body):
+        if str(status) not in operation["responses"]:
+            return ["the status is not declared"]
+        content = self.resolve(operation["responses"][str(status)]).get("content", {})
+        schemas = {name.partition(";")[0]: media["schema"] for name, media in content.items()}
+        media_type = content_type.partition(";")[0]
+        if media_type not in schemas:
+            return [f"the media type {media_type!r} is not declared"] if body or schemas else []
+        if media_type != "application/json":
+            return []
+        validator = Draft7Validator(self.closed_schema(schemas[media_type]))
+        errors = (best_match([error]) for error in validator.iter_errors(json.loads(body)))
+        return [f"{error.json_path}: {error.message[-200:]}" for error in errors]

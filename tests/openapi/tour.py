@@ -1,0 +1,131 @@
+"""Requests for the operations and optional fields that the contract tests and the Consul cases leave out."""
+import base64
+import json
+import re
+import subprocess
+import time
+
+from harness.cases import same
+from harness.recording import record_response
+from harness.waiting import wait_for
+
+
+class Tour:
+    def __init__(self, cluster):
+        """The cluster is new, and has three nodes with ACLs on."""
+        self.cluster, self.node, self.token = cluster, cluster.wait_for_leader(), ""
+        self.token = self.send("PUT", "acl/bootstrap?insecure-peers")["SecretID"]
+        cluster.wait_for_catalog(token=self.token)
+
+    def attempt(self, method, path, body=None, token=None):
+        response = self.node.request(method, f"/v1/{path}", body, token=token or self.token)
+        record_response(method, f"/v1/{path}", response.status, response.headers, response.body)
+        return response
+
+    def send(self, method, path, body=None, status=200, token=None):
+        response = self.attempt(method, path, body, token)
+        same(response.status, status, f"{method} {path}: {response.body[:200]}")
+        return json.loads(response.body) if response.headers["Content-Type"] == "application/json" else None
+
+    def get(self, *paths):
+        for path in paths:
+            self.send("GET", path)
+
+    def schemas(self):
+        self.send("PUT", "kv/app/%FF", "text")
+        self.send("PUT", "schema/app/", {"type": "integer"})
+        self.send("PUT", "schema/app/", {"type": "whole"}, 422)
+        self.send("PUT", "schema/app/?cas=1", {"type": "number"}, 409)
+        self.send("PUT", "kv/app/b", "[]", 422)
+        self.send("POST", "schema-check/app/b", "1")
+        self.get("schemas", "schema/app/", "schema-check/app/")
+        self.send("DELETE", "schema/app/")
+        self.send("DELETE", "schema/app/", status=404)
+        self.send("GET", "schema/app/", status=404)
+
+    def history(self):
+        self.send("PUT", "history/config", {"Enabled": True, "Exclude": ["secrets/"]})
+        self.send("PUT", "kv/old/a", "1")
+        index = self.send("GET", "kv/old/a")[0]["ModifyIndex"]
+        revert = f"history/revert/old/?recurse&to={index}"
+        self.send("DELETE", "kv/old/a")
+        self.send("PUT", "kv/old/b", "2")
+        self.get("history/config", "kv/old/?history&recurse", f"{revert}&restores&limit=1&cas={index}")
+        self.send("PUT", revert)
+        self.send("DELETE", "history/kv/old/a")
+        self.send("GET", f"kv/old/a?at={index}", status=410)
+
+    def catalog(self):
+        self.send("PUT", "catalog/register", {"Node": "host", "Address": "127.0.0.1", "Service": {
+            "Service": "db", "SocketPath": "/run/db", "Connect": {"Native": True}}})
+        self.send("PUT", f"kv/lock?acquire={self.send('PUT', 'session/create')['ID']}")
+        self.get("health/instances", "catalog/node-services/host", "catalog/node-services/none", "locks",
+                 "catalog/connect/db", "catalog/gateway-services/db", "health/connect/db",
+                 "health/ingress/db")
+        for status, code in ("passing", 200), ("warning", 429), ("critical", 503):
+            self.send("PUT", "agent/service/register",
+                      {"Name": status, "Check": {"TTL": "1h", "Status": status}})
+            for path in f"id/{status}", f"name/{status}", f"name/{status}?format=text":
+                self.send("GET", f"agent/health/service/{path}", status=code)
+
+    def acl_object(self, kind, body, id_field="ID"):
+        """Creates, updates and reads an object, and returns its path."""
+        path = f"acl/{kind}/{self.send('PUT', f'acl/{kind}', body)[id_field]}"
+        self.send("PUT", path, body | {"Description": "updated"})
+        self.get(path, f"acl/{kind}s")
+        return path
+
+    def logins(self):
+        def openssl(*arguments, data=None):
+            return subprocess.run(["openssl", *arguments], input=data, capture_output=True, check=True,
+                                  cwd=self.cluster.directory).stdout
+
+        def encode(data):
+            return base64.urlsafe_b64encode(data).rstrip(b"=")
+
+        openssl("genrsa", "-out", "key.pem", "2048")
+        claims = {"sub": "job", "aud": "raftkv", "iat": int(time.time()), "exp": int(time.time()) + 3600}
+        jwt = b".".join(encode(json.dumps(part).encode()) for part in ({"alg": "RS256"}, claims))
+        jwt += b"." + encode(openssl("dgst", "-sha256", "-sign", "key.pem", data=jwt))
+        role = self.acl_object("role", {
+            "Name": "job", "Policies": [{"Name": "global-management"}],
+            "NodeIdentities": [{"NodeName": "host", "Datacenter": "dc1"}],
+            "TemplatedPolicies": [{"TemplateName": "builtin/service", "TemplateVariables": {"name": "db"}}]})
+        method = self.acl_object("auth-method", {"Name": "ci", "Type": "jwt", "MaxTokenTTL": "1h", "Config": {
+            "JWTValidationPubKeys": [openssl("rsa", "-pubout", "-in", "key.pem").decode()],
+            "BoundAudiences": ["raftkv"], "ClaimMappings": {"sub": "name"}, "ClockSkewLeeway": "1m"}}, "Name")
+        rule = self.acl_object("binding-rule", {"AuthMethod": "ci", "BindType": "role", "BindName": "job"})
+        token = self.send("POST", "acl/login", {"AuthMethod": "ci", "BearerToken": jwt.decode()})
+        self.get(f"acl/token/{token['AccessorID']}?expanded", "acl/policy/name/global-management")
+        self.send("POST", "acl/logout", token=token["SecretID"])
+        for path in rule, method, role:
+            self.send("DELETE", path)
+
+    def status(self):
+        self.get("status/node", "status/stages", "agent/metrics", "agent/metrics?format=prometheus",
+                 "agent/version", "operator/usage", "operator/autopilot/state")
+        self.send("PUT", "operator/autopilot/configuration", {"CleanupDeadServers": False})
+
+    def members(self):
+        """The new members never start."""
+        def change(method, path, body=None):
+            wait_for(f"{method} {path}", lambda: self.attempt(method, path, body).status == 200)
+            self.get("cluster/members")
+
+        first, second = self.cluster.make_node(4), self.cluster.make_node(5)
+        change("POST", "operator/raft/transfer-leader")
+        change("POST", "cluster/members", {"name": "n4", "peer_address": first.peer, "learner": True})
+        change("PATCH", "cluster/members/n4", {"peer_address": second.peer})
+        change("DELETE", "cluster/members/n4")
+        change("POST", "cluster/members/replace", {"old": "n1", "name": "n5", "peer_address": first.peer})
+
+    def unknown_token(self, paths):
+        for template, methods in paths.items():
+            for method in methods if template.startswith("/v1/") else ():
+                self.attempt(method.upper(), re.sub(r"\{.*", "none", template[4:]), token="unknown")
+
+    def run(self, paths):
+        """`paths` is that section of openapi.yaml."""
+        self.unknown_token(paths)
+        for step in self.schemas, self.history, self.catalog, self.logins, self.status, self.members:
+            step()
