@@ -2,7 +2,6 @@
 """The real `consul` command works with a follower of a cluster that enforces ACLs. Needs root."""
 import pathlib
 
-from harness.processes import HOST
 from programs import program
 from scenario import ScenarioCluster, expect, launch, main, run
 
@@ -39,7 +38,7 @@ COMMANDS = [
 def scenario():
     cluster = ScenarioCluster(True, "--backup-format", "consul")
     cluster.make_leader(3)
-    variables = {"CONSUL_HTTP_ADDR": f"{HOST}:8501", "CONSUL_HTTP_TOKEN": cluster.admin}
+    variables = cluster.client_variables(cluster.admin)
 
     def consul(line, wanted):
         arguments = line.replace("ACCESSOR", "00000000-1111-2222-3333-444444444444")

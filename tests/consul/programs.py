@@ -6,7 +6,9 @@ import shutil
 import signal
 import subprocess
 import sys
+import unittest
 
+from harness.cases import check
 from harness.client import try_request
 from harness.processes import HOST
 
@@ -22,8 +24,11 @@ def enter_network_namespace():
 
 def program(name):
     """The path of a program: the environment variable NAME, or else a search of PATH."""
-    path = shutil.which(os.environ.get(name.upper()) or name)
-    return os.path.abspath(path) if path else sys.exit(f"cannot find {name}: set {name.upper()}")
+    variable = name.upper().replace("-", "_")
+    if path := shutil.which(os.environ.get(variable) or name):
+        return os.path.abspath(path)
+    check(not os.environ.get(variable), f"{variable} does not name a program")
+    raise unittest.SkipTest(f"cannot find {name}: add it to PATH or set {variable}")
 
 
 def environment(**variables):

@@ -12,6 +12,7 @@ import tempfile
 import threading
 import time
 import traceback
+import unittest
 import uuid
 
 from harness.cluster import Cluster, Node
@@ -32,7 +33,8 @@ def launch(name, command, **options):
 
 
 def run(*command, **variables):
-    return subprocess.run(command, capture_output=True, text=True, timeout=300, env=environment(**variables))
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300,
+                          env=environment(**variables))
 
 
 def expect(what, probe, wanted=True, within=0, note=""):
@@ -115,6 +117,10 @@ class ScenarioCluster(Cluster):
         """The HTTP port of a running node."""
         return self.running()[0].port
 
+    def client_variables(self, token):
+        """The environment that points Consul's Go client at n1."""
+        return {"CONSUL_HTTP_ADDR": self.node(1).client, "CONSUL_HTTP_TOKEN": token}
+
     def raftkv(self, *arguments, **variables):
         return run(program("raftkv"), *arguments, RAFTKV_ADDR=f"{HOST}:{self.port()}",
                    RAFTKV_TOKEN=self.admin, **variables)
@@ -147,6 +153,12 @@ class ScenarioCluster(Cluster):
         self.put("acl/policy", {"Name": name, "Rules": rules})
         return self.api("PUT", "acl/token", {"Policies": [{"Name": name}], **fields})[1]["SecretID"]
 
+    def register(self, service, server, **fields):
+        """Registers a WebServer with an HTTP check. The instance ID is the server's port."""
+        check = {"HTTP": f"{server.url}/health", "Interval": "1s"}
+        self.put("agent/service/register",
+                 {"Name": service, "ID": str(server.port), "Port": server.port, "Check": check, **fields})
+
     def srv_ports(self, service):
         records = run("dig", "+short", "+tries=1", f"@{HOST}", "-p", str(self.port() + 100),
                       f"{service}.service.consul", "SRV").stdout
@@ -158,6 +170,7 @@ def main(scenarios):
     enter_network_namespace()
     for name in "raftkvd", "raftkv":  # before the working directory changes
         os.environ[name.upper()] = program(name)
+    skipped = 0
     for name in sys.argv[1:] or scenarios:
         directory = tempfile.mkdtemp(prefix=f"raftkv-{name}-")
         os.chmod(directory, 0o755)
@@ -166,10 +179,13 @@ def main(scenarios):
         try:
             with cleanup:
                 scenarios[name]()
+        except unittest.SkipTest as reason:
+            skipped += 1
+            print(f"SKIP  {reason}")
         except Exception:
             expect("the scenario runs to its end", False, note=traceback.format_exc()[-600:])
         finally:
             if not os.environ.get("RK_KEEP"):
                 shutil.rmtree(directory, ignore_errors=True)
-    print(f"{results.count(True)} passed, {results.count(False)} failed, 0 skipped")
+    print(f"{results.count(True)} passed, {results.count(False)} failed, {skipped} skipped")
     sys.exit(not all(results))
