@@ -5,6 +5,7 @@ Run it from a build directory, with the source directory in $srcdir. Without arg
 file is out of date; with --write it updates the files.
 
 - In cli.md and configuration.md it fills in the blocks marked "generated". The rest is edited by hand.
+  A block may name one raftkv command, or a group of commands that then share a section.
 - In etc/raftkv.conf it replaces everything from the first "###" heading on.
 - It converts the two Markdown pages into man pages. A comment "man: NAME" in a page sends the text
   that follows to that man page.
@@ -14,6 +15,7 @@ import re
 import subprocess
 import sys
 import textwrap
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -28,6 +30,7 @@ MAN_PAGES = {
     "raftkv.conf.5": "configuration file of the RaftKV server",
 }
 MAN_DATE = "2026-12-26"
+COMMON = "raftkv common flags"
 GENERATED = re.compile(r"(<!-- generated: (.*?) -->\n).*?(<!-- end -->)", re.S)
 
 
@@ -86,16 +89,60 @@ def settings_conf(groups: dict[str, Entries]) -> str:
     return "\n".join(blocks)
 
 
-def client_blocks() -> dict[str, str]:
+def common_flags(flags: dict[str, Entries]) -> Entries:
+    """Returns the flags that at least three commands accept, all with the same meaning."""
+    uses = Counter((term, " ".join(lines)) for entries in flags.values() for term, lines in entries)
+    meanings = Counter(term for term, _ in uses)
+    common = [(term, [text]) for (term, text), count in uses.items() if count >= 3 and meanings[term] == 1]
+    return sorted(common, key=lambda entry: entry[0].lstrip("-"))
+
+
+def flags_markdown(name: str, synopsis: str, flags: Entries, described: dict[tuple[str, str], str]) -> str:
+    """Describes the flags of a section, except common flags and several that an earlier section has.
+
+    `described` maps a term and its text to the first section that has them.
+    """
+    by_section: dict[str, dict[str, list[str]]] = {}
+    for term, lines in flags:
+        by_section.setdefault(described.setdefault((term, " ".join(lines)), name), {})[term] = lines
+    rows: Entries = []
+    notes = []
+    for section, entries in by_section.items():
+        names = [re.split("[ ,]", term)[0] for term in entries]
+        if section == COMMON:
+            names = [flag for flag in names if flag not in re.findall(r"-[a-z-]+", synopsis)]
+            notes += [f"Further [common flags](#common-flags): `{'`, `'.join(names)}`."] if names else []
+        elif section == name or len(names) == 1:
+            rows += entries.items()
+        else:
+            link = f"[{section}](#{section.replace(' ', '-')})"
+            notes.append(f"For `{'`, `'.join(names[:-1])}` and `{names[-1]}`, see {link}.")
+    return (f"\n{table('Flag', sorted(rows))}" if rows else "") + (f"\n{' '.join(notes)}\n" if notes else "")
+
+
+def client_blocks(marked: list[str]) -> dict[str, str]:
+    """Returns the blocks about raftkv. `marked` has the names of the existing blocks, in page order."""
     usage, sections = read_help("./raftkv", "help", "--all")
     blocks = {"raftkv usage": f"```text\n{usage}\n```\n",
               "raftkv global flags": table("Flag", sections["Global flags"]),
               "raftkv exit status": table("Status", sections["Exit status"])}
-    for synopsis, summary in sections["Commands"]:
-        name = re.split(r" (?![a-z][a-z-]*(?: [^|]|$))", synopsis)[0]  # the words before the operands
-        flags = read_help("./raftkv", "help", *name.split()[1:])[1].get("Flags")
-        blocks[name] = (f"### {name}\n\n```text\n{synopsis}\n```\n\n{' '.join(summary)}\n"
-                        + ("\n" + table("Flag", flags) if flags else ""))
+    # A command's name consists of the words before its operands.
+    commands = {re.split(r" (?![a-z][a-z-]*(?: [^|]|$))", entry[0])[0]: entry
+                for entry in sections["Commands"]}
+    flags = {name: read_help("./raftkv", "help", *name.split()[1:])[1].get("Flags", []) for name in commands}
+    common = common_flags(flags)
+    blocks[COMMON] = table("Flag", common)
+    described = {(term, lines[0]): COMMON for term, lines in common}
+    for name in marked + list(commands):
+        members = {key: commands.pop(key) for key in list(commands) if f"{key} ".startswith(f"{name} ")}
+        if not members:
+            continue
+        synopsis = "\n".join(line for line, _ in members.values())
+        code = f"```text\n{synopsis}\n```\n\n" if synopsis != name else ""
+        summaries = [(key.removeprefix(f"{name} "), lines) for key, (_, lines) in members.items()]
+        summary = " ".join(members[name][1]) + "\n" if name in members else table("Subcommand", summaries)
+        accepted = [flag for key in members for flag in flags[key]]
+        blocks[name] = f"### {name}\n\n{code}{summary}{flags_markdown(name, synopsis, accepted, described)}"
     return blocks
 
 
@@ -145,13 +192,13 @@ def man_page(name: str, page: str, markdown: str) -> str:
 def generate(source: Path) -> dict[str, str]:
     usage, sections = read_help("./raftkvd", "--help")
     groups = {heading: entries for heading, entries in sections.items() if heading.endswith(" settings")}
-    blocks = client_blocks() | {"raftkvd usage": f"```text\n{usage}\n```\n",
-                                "raftkvd flags": table("Flag", sections["Flags"]),
-                                "raftkvd settings": settings_markdown(groups),
-                                "raftkvd exit status": table("Status", sections["Exit status"])}
     pages = {page: (source / page).read_text("utf-8") for page in PAGES}
-    marked = {block[2] for text in pages.values() for block in GENERATED.finditer(text)}
-    for name in sorted(marked ^ blocks.keys()):
+    marked = [block[2] for text in pages.values() for block in GENERATED.finditer(text)]
+    blocks = client_blocks(marked) | {"raftkvd usage": f"```text\n{usage}\n```\n",
+                                      "raftkvd flags": table("Flag", sections["Flags"]),
+                                      "raftkvd settings": settings_markdown(groups),
+                                      "raftkvd exit status": table("Status", sections["Exit status"])}
+    for name in sorted(set(marked) ^ blocks.keys()):
         action = "remove" if name in marked else "add"
         sys.exit(f"cli_docs: in docs/reference, {action} the block\n"
                  f"<!-- generated: {name} -->\n<!-- end -->\nand run `make update-cli-docs`")
