@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
+#include "base/text/rfc3339.h"
 #include "cli/call.h"
 #include "cli/reply.h"
 
@@ -41,14 +41,13 @@ static void row_fail(struct survey_row *row, const char *role, const char *why)
 
 static void tls_take(struct survey_tls *tls, const json_t *said)
 {
-    struct tm parts = {.tm_sec = 0};
+    uint64_t expires_ms = 0;
 
     reply_take_text(said, "client", tls->client, sizeof(tls->client));
     reply_take_text(said, "client_certs", tls->client_certs, sizeof(tls->client_certs));
     reply_take_text(said, "peer", tls->peer, sizeof(tls->peer));
     reply_take_text(said, "expires", tls->expires, sizeof(tls->expires));
-    tls->expires_s =
-        strptime(tls->expires, "%Y-%m-%dT%H:%M:%S", &parts) != NULL ? (uint64_t)timegm(&parts) : 0;
+    tls->expires_s = rk_rfc3339_parse(tls->expires, &expires_ms) ? expires_ms / 1000 : 0;
 }
 
 static enum survey_acl acl_of(const json_t *said)
