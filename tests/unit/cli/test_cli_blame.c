@@ -109,8 +109,26 @@ START_TEST(input_that_cannot_be_read_is_named)
 }
 END_TEST
 
+/* The buffer keeps the start of an overlong URL, which would address something else. */
+START_TEST(overlong_url_is_reported_instead_of_sent)
+{
+    static char text[CLIENT_URL_SIZE_MAX + 1];
+    struct http_stub *node = node_start(OK_TRUE);
+
+    memset(text, 'a', CLIENT_URL_SIZE_MAX);
+    ck_assert_int_eq(RUN("kv", "delete", text), CLI_REFUSED);
+    ck_assert_str_eq(err_text, "raftkv: kv delete: an argument is too long\n");
+    ck_assert_int_eq(RUN("leader", "transfer", text), CLI_USAGE);
+    ck_assert_str_eq(err_text, "raftkv: leader transfer: an argument is too long\n");
+    ck_assert_int_eq(RUN("acl", "token", "clone", text), CLI_REFUSED);
+    ck_assert_str_eq(err_text, "raftkv: acl token clone: an argument is too long\n");
+    http_stub_stop(node);
+}
+END_TEST
+
 void blame_tests_add(TCase *tcase)
 {
+    tcase_add_test(tcase, overlong_url_is_reported_instead_of_sent);
     tcase_add_loop_test(tcase, full_disk_is_no_failure_of_the_node, 0,
                         sizeof(printing) / sizeof(printing[0]));
     tcase_add_test(tcase, file_that_ends_early_is_no_failure_of_the_node);
