@@ -2,6 +2,7 @@
 
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 
 enum { VALUE_SIZE_MAX = 1 << 20 };
 
@@ -11,8 +12,7 @@ void entry_append_text(struct rk_buf *line, const json_t *object, const char *na
 
     if (json_is_string(text)) {
         rk_buf_append_byte(line, '\t');
-        output_append_safe(line, (struct rk_bytes){.data = (const uint8_t *)json_string_value(text),
-                                                   .size = (uint32_t)json_string_length(text)});
+        output_append_safe(line, reply_bytes(object, name));
     }
 }
 
@@ -25,9 +25,7 @@ void entry_append_value(struct rk_buf *line, const json_t *object)
         return;
     }
     rk_buf_init(&value, VALUE_SIZE_MAX);
-    if (rk_base64_decode((struct rk_bytes){.data = (const uint8_t *)json_string_value(text),
-                                           .size = (uint32_t)json_string_length(text)},
-                         &value) == RK_OK) {
+    if (rk_base64_decode(reply_bytes(object, "Value"), &value) == RK_OK) {
         rk_buf_append_byte(line, '\t');
         output_append_safe(line, rk_buf_bytes(&value));
     }

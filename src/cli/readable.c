@@ -7,6 +7,7 @@
 #include "base/text/parse.h"
 #include "cli/advice.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, PROBE_MS = 10 * 1000, SHOWN_SIZE_MAX = 160 };
 
@@ -51,12 +52,6 @@ bool readable_require(const struct cli *cli, const char *name, struct client_res
     return false;
 }
 
-static struct rk_bytes string_bytes(const json_t *string)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)json_string_value(string),
-                             .size = (uint32_t)json_string_length(string)};
-}
-
 void readable_name_take(struct rk_buf *name, const json_t *object, const char *member)
 {
     char exact_member[32];
@@ -65,10 +60,9 @@ void readable_name_take(struct rk_buf *name, const json_t *object, const char *m
     (void)snprintf(exact_member, sizeof(exact_member), "%sBytes", member);
     const json_t *base64 = json_object_get(object, exact_member);
     rk_buf_init(&exact, RK_KEY_SIZE_MAX);
-    const bool is_exact =
-        json_is_string(base64) && rk_base64_decode(string_bytes(base64), &exact) == RK_OK;
-    struct rk_bytes bytes =
-        is_exact ? rk_buf_bytes(&exact) : string_bytes(json_object_get(object, member));
+    const bool is_exact = json_is_string(base64) &&
+                          rk_base64_decode(reply_bytes(object, exact_member), &exact) == RK_OK;
+    struct rk_bytes bytes = is_exact ? rk_buf_bytes(&exact) : reply_bytes(object, member);
     bytes.size = bytes.size < RK_KEY_SIZE_MAX ? bytes.size : RK_KEY_SIZE_MAX;
     rk_buf_init(name, 3 * RK_KEY_SIZE_MAX + 1);
     rk_percent_encode(bytes, "/", name);

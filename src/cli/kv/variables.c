@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 
 enum {
     NAME_SIZE = RK_KEY_SIZE_MAX + 1,
@@ -21,14 +22,6 @@ struct taking {
     size_t room;        /* bytes that the environment may still grow by */
     struct rk_buf text; /* "NAME=value" of the key at hand */
 };
-
-static struct rk_bytes member_bytes(const json_t *entry, const char *name)
-{
-    const json_t *text = json_object_get(entry, name);
-
-    return (struct rk_bytes){.data = (const uint8_t *)json_string_value(text),
-                             .size = (uint32_t)json_string_length(text)};
-}
 
 /* Copies the name of "NAME=value", which need not end in a NUL. */
 static const char *name_of(const char *variable, char name[NAME_SIZE])
@@ -120,7 +113,7 @@ static const char *key_take(struct taking *taking, const json_t *entry, struct r
         return "is left out: its name has '=', a control byte, or is not UTF-8";
     }
     const size_t name_size = taking->text.size;
-    const char *warning = value_append(taking, member_bytes(entry, "Value"));
+    const char *warning = value_append(taking, reply_bytes(entry, "Value"));
     return warning != NULL ? warning : variable_add(taking, name_size);
 }
 
@@ -142,9 +135,9 @@ static void warn(struct taking *taking, struct rk_bytes key, const char *warning
 /* An empty key that ends in a slash is how user interfaces make a folder. */
 static void entry_take(struct taking *taking, const json_t *entry)
 {
-    const struct rk_bytes key = member_bytes(entry, "Key");
+    const struct rk_bytes key = reply_bytes(entry, "Key");
     const bool is_folder =
-        key.size == 0 || (key.data[key.size - 1] == '/' && member_bytes(entry, "Value").size == 0);
+        key.size == 0 || (key.data[key.size - 1] == '/' && reply_bytes(entry, "Value").size == 0);
     const char *warning = is_folder ? NULL : key_take(taking, entry, key);
 
     if (warning != NULL) {
