@@ -1,9 +1,8 @@
-/* client.h -- HTTP to the nodes: one call at a time, or the same GET to many at once.
+/* client.h -- the HTTP client: single requests, streams, and parallel GETs. Most commands use it through call.h.
  *
- * A URL that is only a path is for any of the chosen nodes, and goes on to the next when one does not
- * answer (transfer.h); a write that a node may have carried out is sent again only if it may be.
- * Paths are sent as they are made here: dots and doubled slashes are part of a key. No redirect is
- * followed, and no proxy of the environment is used.
+ * A URL without a host goes to the nodes in --addr, and fails over between them (transfer.h). A write that a node may have
+ * applied is repeated only if the request allows it. Paths are not normalized, because dots and doubled slashes can be
+ * part of a key. Redirects and proxy variables are ignored.
  *
  * Thread: the main one. Memory: rk_heap; client_response_done() frees.
  */
@@ -22,9 +21,9 @@
 
 enum {
     CLIENT_URL_SIZE_MAX = 20 * 1024,     /* a fully escaped key and its query */
-    CLIENT_BODY_SIZE_MAX = 1 << 30,      /* a listing is held whole */
-    CLIENT_CALL_TIMEOUT_MS = 30 * 1000,  /* longer than a node takes to give a write up */
-    CLIENT_STATUS_TIMEOUT_MS = 1000,     /* twice there and back to the other side of the earth */
+    CLIENT_BODY_SIZE_MAX = 1 << 30,      /* a listing is kept in memory */
+    CLIENT_CALL_TIMEOUT_MS = 30 * 1000,  /* longer than a node's own write timeout */
+    CLIENT_STATUS_TIMEOUT_MS = 1000,     /* two intercontinental round trips */
     CLIENT_FETCHES_MAX = 32 + NODES_MAX, /* every member, and every node of --addr */
     CLIENT_INTERRUPTS_MAX = 2,
     CLIENT_TOKEN_SIZE = 64, /* of an Idempotency-Key, with its NUL */
@@ -32,9 +31,9 @@ enum {
 };
 
 enum client_outcome {
-    CLIENT_OUTCOME_NONE,     /* nothing was said */
+    CLIENT_OUTCOME_NONE,     /* the response states no outcome */
     CLIENT_OUTCOME_NOT_DONE, /* the write was never appended */
-    CLIENT_OUTCOME_UNKNOWN,  /* it may still happen */
+    CLIENT_OUTCOME_UNKNOWN,  /* the write may have been applied, or may still be */
 };
 
 /* Keeps connections open between requests. A long series of requests would otherwise use up the local ports. */
@@ -45,15 +44,15 @@ void client_pool_free(struct client_pool *pool);
 
 struct client_request {
     const char *method;   /* GET, PUT, POST, PATCH, DELETE */
-    const char *url;      /* path and query; with scheme and host it is for that node alone */
+    const char *url;      /* path and query, or a full URL to address one node */
     struct rk_bytes body; /* of a PUT, POST or PATCH */
-    uint32_t timeout_ms;  /* of each node that is asked */
+    uint32_t timeout_ms;  /* for each node that is tried */
     const char *token;    /* an Idempotency-Key; NULL: none */
-    bool is_repeatable;   /* a write that changes nothing the second time */
-    bool is_blocking; /* the answer may take all of timeout_ms; the next node is not asked then */
+    bool is_repeatable;   /* the write is idempotent */
+    bool is_blocking;     /* a blocking query: a slow response does not cause a failover */
     /* Only for a request that may be repeated. NULL: the request gets a connection of its own. */
     struct client_pool *pool;
-    /* Descriptors: once one of them can be read, nobody waits for the answer any more. 0: none. */
+    /* The request is abandoned when one of these descriptors becomes readable. 0 is unused. */
     int interrupts[CLIENT_INTERRUPTS_MAX];
 };
 
@@ -70,10 +69,10 @@ struct client_readable {
 };
 
 struct client_response {
-    uint32_t status; /* of HTTP; 0: no answer came, see error */
+    uint32_t status; /* HTTP status, or 0 if there was no response */
     struct rk_buf body;
     enum client_outcome outcome;
-    bool has_more; /* a listing goes on behind this page */
+    bool has_more; /* the listing has a further page */
     /* Set by a caller that wants X-Raftkv-Continue-After, which is stored as it was sent. Borrowed. */
     struct rk_buf *cursor;
     bool has_at; /* the response has X-Raftkv-At */
@@ -81,18 +80,18 @@ struct client_response {
     uint64_t index;                       /* X-Consul-Index; 0: there was none */
     char source[RK_IP_TEXT_SIZE];         /* X-Raftkv-Source; "": there was none */
     char cluster[CLIENT_CLUSTER_ID_SIZE]; /* X-Raftkv-Cluster; "": there was none */
-    char error[256];                      /* "" when an answer came */
-    const char *node;     /* URL of who was asked last; "": the failure is this side's own */
+    char error[256];                      /* why there was no response, or "" */
+    const char *node;     /* URL of the last node tried, or "" for a local failure */
     const char *advice;   /* static: cause and remedy of a failure; NULL: none */
     const char *omission; /* static: why a listing may lack entries; NULL: it has all */
-    bool is_denied;       /* for a certificate or a token: asking again will not help */
+    bool is_denied;       /* the certificate or token was rejected, so a retry is useless */
     bool lacks_right;     /* is_denied, although the token is valid */
     struct client_readable readable;
 };
 
 extern const int client_no_interrupts[CLIENT_INTERRUPTS_MAX];
 
-/* Who is asked from now on, and with what; borrowed. The token file is reread for each request. */
+/* Sets the nodes and credentials of later requests. Both are borrowed. */
 void client_choose(struct nodes *chosen, struct credentials *shown);
 
 /* Sends `text` as X-Raftkv-Message with every write from now on. The text is borrowed; NULL sends none. */
@@ -108,21 +107,20 @@ void client_clear_deadline(void);
 void client_skip_node(void);
 
 void client_response_init(struct client_response *response);
-void client_response_reset(struct client_response *response); /* to what init makes */
+void client_response_reset(struct client_response *response); /* clears it for reuse */
 void client_response_done(struct client_response *response);
 
-/* Fills *response, also when nobody answers. */
+/* Sends the request. Fills *response even if no node responds. */
 void client_call(const struct client_request *request, struct client_response *response);
 
 /* Like client_call(), but retries for about 5 s after HTTP 429. For commands that send enough requests to reach the
  * server's rate limit. */
 void client_call_paced(const struct client_request *request, struct client_response *response);
 
-/* Whether the same request may be answered otherwise in a moment: no answer came, the node cannot serve
- * now, a queue is full, or the outcome is open. */
+/* Whether the failure is temporary: no response, an unavailable node, a full queue, or an unknown outcome. */
 bool client_may_pass(const struct client_response *response);
 
-/* The node cannot serve now, and did nothing: it knows no leader, is stopping or lags. Another one may. */
+/* Whether the node did nothing because it knows no leader, is stopping or lags. Another node may succeed. */
 bool client_is_turned_away(const struct client_response *response);
 bool client_has_no_leader(const struct client_response *response);
 
@@ -133,37 +131,36 @@ bool client_is_other_cluster(const struct client_response *response, const char 
 struct client_upload {
     const char *url;
     uint64_t size;
-    uint64_t timeout_ms; /* of all of it, at all nodes together */
-    /* Fills up to `size` bytes, returns how many; 0: it cannot be read. */
+    uint64_t timeout_ms; /* for the whole upload, across all nodes */
+    /* Reads up to `size` bytes and returns their number, or 0 on an error. */
     size_t (*read)(void *context, uint8_t *to, size_t size);
     void *context;
 };
 void client_send(const struct client_upload *upload, struct client_response *response);
 
-/* A GET whose answer does not end. */
+/* A GET whose response is processed as it arrives. */
 struct client_stream {
     const char *url;
     const char *last_event_id; /* "": none */
-    uint32_t silence_s;        /* so long without a byte is the end of it */
-    /* The headers of a 200 have arrived; false: its body is not wanted. May be NULL. */
+    uint32_t silence_s;        /* the stream fails after this long without data */
+    /* Receives the headers of a 200. Returns false to skip the body. May be NULL. */
     bool (*on_head)(void *context, const struct client_response *response);
-    /* What has come of the body of a 200; false: enough of it. */
+    /* Receives the next part of the body of a 200. Returns false to end the stream. */
     bool (*on_bytes)(void *context, struct rk_bytes bytes);
     void *context;
 };
 
-/* Returns when the connection ends; *response then holds the status, the body of another one than
- * 200, and, when no answer came, the error. */
+/* Returns when the connection ends. *response then holds the status or the error, and the body unless the status is 200. */
 void client_stream(const struct client_stream *stream, struct client_response *response);
 
 /* GETs all `urls` at the same time; an empty one is skipped. `count` <= CLIENT_FETCHES_MAX. */
 void client_fetch(const char *const *urls, uint32_t count, uint32_t timeout_ms,
                   const int interrupts[CLIENT_INTERRUPTS_MAX], struct client_response *responses);
 
-/* Waits before the same thing is asked again; a signal cuts it short. */
+/* Sleeps before a retry. A signal ends the sleep early. */
 void client_pause(uint32_t pause_ms);
 
-/* Waits, or until one of `interrupts` (as in client_request) can be read; then it returns false. */
+/* Sleeps for `rest_ms`. Returns false as soon as one of `interrupts` is readable. */
 bool client_rest(const int interrupts[CLIENT_INTERRUPTS_MAX], uint64_t rest_ms);
 
 /* Appends `key` as part of a path: everything but A-Z a-z 0-9 - . _ ~ and / becomes %XX. */

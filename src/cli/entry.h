@@ -1,5 +1,5 @@
-/* entry.h -- what the API says of a key, as a line for people: parts with a tab before each, control bytes
- * as '?', so that a value can neither break a line nor speak to a terminal.
+/* entry.h -- formats the fields of a key or an event as cells of a line. Each cell starts with a tab, and
+ * output_append_safe() replaces its control characters.
  *
  * Thread: the main one.
  */
@@ -10,11 +10,11 @@
 
 #include "base/buf.h"
 
-enum { ENTRY_LINE_SIZE_MAX = 5 << 20 }; /* of the greatest value and key, with every byte escaped */
+enum { ENTRY_LINE_SIZE_MAX = 5 << 20 }; /* the largest key and value, with every byte escaped */
 
-/* Appends the text that `object` has under `name`; nothing where it has none. */
+/* Appends the string field `name`, if it exists. */
 void entry_append_text(struct rk_buf *line, const json_t *object, const char *name);
-/* Appends what its "Value" holds in base64; nothing where it has none. */
+/* Appends the decoded field "Value", if it exists. */
 void entry_append_value(struct rk_buf *line, const json_t *object);
 
 #endif

@@ -13,19 +13,19 @@
 
 struct event_stream {
     const char *what;    /* the command, for messages */
-    const char *operand; /* what its third word is, for messages */
-    const char *path;    /* in front of that word */
-    const char *query;   /* behind it, escaped already */
-    /* Likewise, for a request that lists what the stream is about. */
+    const char *operand; /* "prefix" or "name", for messages */
+    const char *path;    /* the URL before the operand */
+    const char *query;   /* the URL after the operand, percent-encoded */
+    /* The same for the request that lists the watched keys or instances. */
     const char *listing_path;
     const char *listing_query;
-    bool is_of_service; /* else of keys */
-    /* Appends what the data of an event says, with a tab before each cell. */
+    bool is_of_service; /* false if keys are watched */
+    /* Appends the fields of an event, with a tab before each cell. */
     void (*cells_append)(struct rk_buf *line, const json_t *data);
 };
 
-/* Returns CLI_REFUSED, with the reason said, when the stream is refused or no node has answered for a minute;
- * CLI_DONE when the output has failed. */
+/* Reports the cause and returns CLI_REFUSED if the stream is rejected or no node has responded for a minute.
+ * Returns CLI_DONE if the output cannot be written. */
 enum cli_exit event_stream_print(const struct cli *cli, const struct args *args,
                                  const struct event_stream *kind);
 

@@ -11,16 +11,16 @@
 
 enum {
     RENEWALS = 3,     /* in one TTL */
-    ANSWER_MS = 1000, /* at least, however short the TTL is: the guard keeps the time */
+    ANSWER_MS = 1000, /* minimum request timeout; the guard enforces a shorter TTL */
     RETRY_MS = 200,
     STATUS_OK = 200,
     STATUS_NOT_FOUND = 404,
     STATUS_CONFLICT = 409,
-    OUTRUN_MAX = 10,                       /* by others that write the key */
-    BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* in base64, and the rest */
+    OUTRUN_MAX = 10,                       /* retries after concurrent writes of the key */
+    BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* the value in base64, plus the JSON around it */
 };
 
-/* That of the stock clients' locks, so that they know it for one. */
+/* Consul's client libraries recognize a lock by these flags. */
 static const uint64_t LOCK_FLAGS = 3304740253564472344;
 
 void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint64_t ttl_ms)
@@ -50,7 +50,7 @@ static void request_send(struct lock *lock, struct client_request options)
     (void)call_send(&lock->call);
 }
 
-/* Of an answer that is no 200. */
+/* Classifies a failed request. */
 static enum lock_answer answer_of(const struct client_response *answer)
 {
     return client_may_pass(answer) ? LOCK_UNCLEAR : LOCK_REFUSED;
@@ -74,7 +74,7 @@ enum lock_answer lock_open(struct lock *lock)
     if (lock->session[0] == '\0') {
         return lock->call.response.outcome == CLIENT_OUTCOME_NOT_DONE &&
                        lock->call.response.status == 0
-                   ? LOCK_REFUSED /* nobody is there */
+                   ? LOCK_REFUSED /* no node is reachable */
                    : answer_of(&lock->call.response);
     }
     lock->renewed_ms = sent_ms;
@@ -99,7 +99,7 @@ enum lock_answer lock_renew(struct lock *lock)
     return lock->call.response.status == STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
 }
 
-/* What the key holds beside the lock. */
+/* The key's content, which locking and unlocking must preserve. */
 struct content {
     struct rk_buf value;
     uint64_t flags;
@@ -152,7 +152,7 @@ static void op_end(struct rk_json *json)
     rk_json_object_end(json);
 }
 
-/* The lock and what the key holds, if nobody has written that meanwhile. */
+/* Writes a transaction that locks or unlocks the key only if `content` is still current. */
 static void ops_make(const struct lock *lock, const char *verb, const struct content *content,
                      struct rk_buf *body)
 {
@@ -172,7 +172,7 @@ static void ops_make(const struct lock *lock, const char *verb, const struct con
     rk_json_array_end(&json);
 }
 
-/* Of the two operations the second is refused where somebody else has the lock. */
+/* The second operation fails if another session holds the lock. */
 static enum lock_answer ops_answer(const struct client_response *answer)
 {
     static const char refused[] = "\"OpIndex\":1";
@@ -204,7 +204,7 @@ static enum lock_answer key_write_once(struct lock *lock, const char *verb)
     return answer;
 }
 
-/* Takes the lock or gives it back, and leaves the key what it holds: who wrote it meanwhile is not undone. */
+/* Locks or unlocks the key without overwriting a concurrent write. */
 static enum lock_answer key_write(struct lock *lock, const char *verb)
 {
     enum lock_answer answer = key_write_once(lock, verb);
@@ -217,7 +217,7 @@ static enum lock_answer key_write(struct lock *lock, const char *verb)
     return answer;
 }
 
-/* The index at which the lock was taken rises from holder to holder. */
+/* The modify index serves as the fencing token, because it increases with each holder. */
 enum lock_answer lock_take(struct lock *lock)
 {
     const enum lock_answer answer = key_write(lock, "lock");
@@ -273,7 +273,7 @@ static enum lock_answer session_end(struct lock *lock)
     return lock->call.response.status == STATUS_OK ? LOCK_YES : answer_of(&lock->call.response);
 }
 
-/* First the key: what a session's end lets go of is nobody's for its lock-delay. */
+/* Unlocks first, because destroying the session alone would block the key for the lock delay. */
 bool lock_give_back(struct lock *lock)
 {
     const uint64_t until_ms = rk_boottime_ms() + lock->ttl_ms;

@@ -1,7 +1,7 @@
-/* lock.h -- a key that a session holds: the requests of `raftkv lock`.
+/* lock.h -- the requests of `raftkv lock`, which locks a key with a session.
  *
- * Nobody else can take the key before the session has ended, two TTLs after its last renewal at the
- * soonest. So the holder counts from when it sent a renewal, not from when the answer came.
+ * Another client can acquire the key no earlier than two TTLs after the session's last renewal. To stay on the safe side,
+ * the holder measures that time from when it sent the renewal.
  *
  * Thread: the main one. Times are those of rk_boottime_ms(). Memory: lock_done() frees.
  */
@@ -18,8 +18,8 @@ enum { LOCK_ID_SIZE = 64 };
 enum lock_answer {
     LOCK_YES,
     LOCK_NO,
-    LOCK_UNCLEAR, /* nobody can say just now: ask again */
-    LOCK_REFUSED, /* that will not change: lock->call.response says why */
+    LOCK_UNCLEAR, /* a temporary failure: retry */
+    LOCK_REFUSED, /* a permanent failure: see lock->call.response */
 };
 
 struct lock {
@@ -29,35 +29,34 @@ struct lock {
     char token[CLIENT_TOKEN_SIZE];
     char session[LOCK_ID_SIZE];
     uint64_t fence;
-    uint64_t renewed_ms; /* when the last renewal that was answered was sent */
-    uint64_t index;      /* of the key, when it was looked at last; 0: there is none */
-    bool is_free;        /* nobody held it then */
+    uint64_t renewed_ms; /* when the last successful renewal was sent */
+    uint64_t index;      /* modify index at the last lock_look(); 0: no key */
+    bool is_free;        /* the key was unlocked at that time */
     struct call call;    /* the last request and its response */
 };
 
 void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint64_t ttl_ms);
 void lock_done(struct lock *lock);
 
-/* Makes the session. Asked again after LOCK_UNCLEAR it makes no second one. Never LOCK_NO. */
+/* Creates the session. A retry after LOCK_UNCLEAR does not create a second one. Never returns LOCK_NO. */
 enum lock_answer lock_open(struct lock *lock);
 
-/* Whether the session lives on. Never LOCK_REFUSED. */
+/* Renews the session. Returns LOCK_NO if it no longer exists, and never LOCK_REFUSED. */
 enum lock_answer lock_renew(struct lock *lock);
-/* When the next renewal is due: three come in a TTL. */
+/* Returns when the next renewal is due. There are three per TTL. */
 uint64_t lock_renewal_due_ms(const struct lock *lock);
 
-/* Takes the key if it is free; LOCK_YES: it is held, and lock->fence is its fencing token. */
+/* Locks the key if it is free. After LOCK_YES, lock->fence is the fencing token. */
 enum lock_answer lock_take(struct lock *lock);
 
-/* Whether the session holds the key; answers once that is otherwise than it was at the last look, or
- * `wait_ms` later. Never LOCK_REFUSED. */
+/* Waits up to `wait_ms` for the key to change, and returns whether the session holds it. Never returns LOCK_REFUSED. */
 enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms);
 
-/* Lets go of the key and ends the session. False: no answer came within a TTL, or an interrupt did; the
- * session then ends by itself. */
+/* Unlocks the key and destroys the session. Returns false after an interrupt, or after a TTL without a response.
+ * The session then expires by itself. */
 bool lock_give_back(struct lock *lock);
 
-/* Waits, or until an interrupt can be read; then it returns false. */
+/* Sleeps for `rest_ms`. Returns false as soon as an interrupt is readable. */
 bool lock_rest(const struct lock *lock, uint64_t rest_ms);
 
 #endif

@@ -34,7 +34,7 @@ struct observation {
     bool has_successor;
 };
 
-/* The port is in the id, so that two on one host are two instances. False: it is too long. */
+/* The default ID includes the port, so that instances on one host differ. Returns false if the ID is too long. */
 static bool ids_make(struct instance *instance, const struct args *args)
 {
     const int size = args->id != NULL ? snprintf(instance->id, sizeof(instance->id), "%s", args->id)
@@ -49,7 +49,7 @@ static bool ids_make(struct instance *instance, const struct args *args)
     return size < INSTANCE_NAME_SIZE;
 }
 
-/* Returns what is wrong with them; NULL: nothing. */
+/* Returns an error message, or NULL if the arguments are valid. */
 static const char *args_take(struct instance *instance, const struct args *args)
 {
     instance->ttl_ms = args->ttl_ms != 0 ? args->ttl_ms : TTL_DEFAULT_MS;

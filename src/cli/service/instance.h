@@ -33,7 +33,7 @@ struct instance {
     struct call call;       /* the last request and its response */
 };
 
-/* False: the command line cannot be used, which is said. instance_done() follows in any case. */
+/* Reports an invalid command line and returns false. Call instance_done() in either case. */
 RK_MUST_USE bool instance_init(struct instance *instance, const struct cli *cli,
                                const struct args *args);
 void instance_done(struct instance *instance);
@@ -46,9 +46,9 @@ void instance_announce(struct instance *instance);
 /* Whether the owner has handed the instance over, or is gone. */
 bool instance_is_released(struct instance *instance);
 
-/* Of these, false means that it is not known to be done; instance->call.response says why. */
+/* The following functions return false if they failed or the outcome is unknown; see instance->call.response. */
 bool instance_register(struct instance *instance);
-/* Registers it first where the cluster does not know it. Sends nothing while another run owns it. */
+/* Updates the TTL check, and first registers the instance if it is missing. Does neither while another run owns it. */
 bool instance_heartbeat(struct instance *instance);
 /* Registers it again, which moves its node to this host's current address. Checks that others have added stay,
  * and after a failure heartbeats continue. */
