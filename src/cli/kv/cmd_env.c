@@ -218,7 +218,7 @@ static int first_settings_run(struct env *env)
 static enum cli_exit env_run(struct env *env)
 {
     listing_watch_init(&env->keys, &env->child, env->args,
-                       (struct listing_source){.name = env->prefix, .has_fixed_names = true});
+                       (struct listing_source){.name = env->prefix});
     const int begun = keys_begin(env);
     const int status = begun == CLI_DONE ? first_settings_run(env) : begun;
 

@@ -154,6 +154,21 @@ static bool may_be_other_cluster(const struct listing_watch *watch, const json_t
     return false;
 }
 
+/* Returns the keys that only a restore brings back. Applications create their locks, keys with a TTL and instances
+ * again by themselves, possibly under other names. */
+static json_t *lasting_keys(const struct listing_watch *watch, const json_t *entries)
+{
+    json_t *keys = json_array();
+
+    for (size_t i = 0; !watch->source.is_of_service && i < json_array_size(entries); i++) {
+        json_t *entry = json_array_get(entries, i);
+        if (json_object_get(entry, "Session") == NULL && json_object_get(entry, "TTL") == NULL) {
+            (void)json_array_append(keys, entry);
+        }
+    }
+    return keys;
+}
+
 /* Whether replacing `kept` with the listing `now` of the last response would lose data that nobody deleted. */
 static bool would_lose(const struct listing_watch *watch, const json_t *kept, const char *cluster,
                        const json_t *now)
@@ -161,8 +176,11 @@ static bool would_lose(const struct listing_watch *watch, const json_t *kept, co
     if (json_array_size(kept) == 0 || !may_be_other_cluster(watch, kept, cluster)) {
         return false;
     }
-    return watch->source.has_fixed_names ? !share_a_name(watch, kept, now)
-                                         : json_array_size(now) == 0;
+    json_t *lasting = lasting_keys(watch, kept);
+    const bool loses = json_array_size(lasting) > 0 ? !share_a_name(watch, lasting, now)
+                                                    : json_array_size(now) == 0;
+    json_decref(lasting);
+    return loses;
 }
 
 /* The tokens of a new cluster come with the restore too. */

@@ -18,8 +18,6 @@ struct listing_source {
     const char *name;  /* a key prefix or a service, at most RK_KEY_SIZE_MAX bytes */
     const char *query; /* of a service: "" or "?..." with the filters, percent-encoded */
     bool is_of_service;
-    /* The entries have fixed names, so a different cluster must have one of them. Otherwise any entry will do. */
-    bool has_fixed_names;
 };
 
 struct listing_watch {

@@ -126,6 +126,8 @@ START_TEST(cache_names_the_new_cluster_although_the_settings_are_the_same)
 }
 END_TEST
 
+#define LOCK         "{\"Key\":\"app/0\",\"Session\":\"s\"}"
+#define EXPIRING     "{\"Key\":\"app/z\",\"TTL\":\"5s\"}"
 #define INSTANCE(id) "[{\"Service\":{\"ID\":\"" id "\"}}]"
 
 static const struct {
@@ -134,7 +136,10 @@ static const struct {
     const char *unrestored;
     const char *after;
 } watches[] = {
-    {"kv", "[" A1 "]", NO_KEYS(NEW), "[" KEY("b", "") "]"},
+    {"kv", "[" A1 "]", NO_KEYS(NEW), "[" A2 "]"},
+    {"kv", "[" LOCK "," A1 "," EXPIRING "]", KEYS(NEW, LOCK "," KEY("b", "") "," EXPIRING),
+     "[" A2 "]"},
+    {"kv", "[" LOCK "," EXPIRING "]", NO_KEYS(NEW), "[" KEY("b", "") "]"},
     {"kv", "[" A1 "]", DENIED(NEW), "[" A2 "]"},
     {"service", INSTANCE("1"), KEYS(NEW, ""), INSTANCE("2")},
 };
@@ -198,6 +203,6 @@ TEST_SUITE(cli_other_cluster)
     tcase_add_loop_test(tcase, env_starts_from_the_cache_until_the_restore, 0, 4);
     tcase_add_test(tcase, env_starts_from_a_cache_that_names_no_cluster);
     tcase_add_test(tcase, cache_names_the_new_cluster_although_the_settings_are_the_same);
-    tcase_add_loop_test(tcase, watch_runs_no_command_until_the_restore, 0, 3);
+    tcase_add_loop_test(tcase, watch_runs_no_command_until_the_restore, 0, 5);
     tcase_add_loop_test(tcase, stream_starts_over_only_after_the_restore, 0, 2);
 }
