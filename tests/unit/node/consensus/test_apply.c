@@ -149,7 +149,7 @@ START_TEST(large_revert_takes_several_runs_and_later_entries_wait)
     append(&(struct sm_command){
         .type = SM_COMMAND_VERSIONS_CONFIG,
         .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED, .is_enabled = true}});
-    for (uint8_t key = 'a'; key < 'g'; key++) {
+    for (uint8_t key = 'a'; key != 'g'; key++) {
         append(&(struct sm_command){.type = SM_COMMAND_KV_PUT,
                                     .put = {.key = {&key, 1}, .value = {value, sizeof(value)}}});
     }
