@@ -133,7 +133,10 @@ bool acl_form_common(struct acl_form *form, const char *id_member)
         return record_fault(form->response, id_member, "in URL and payload do not match");
     }
     form->item.id = id;
-    return acl_form_text(form, "Description", ACL_DESCRIPTION, ACL_DESCRIPTION_SIZE_MAX);
+    /* The subject and metadata of a login can exceed the limit, and an update must be able to keep them. */
+    const uint32_t old_size = form->item.fields[ACL_DESCRIPTION].size;
+    return acl_form_text(form, "Description", ACL_DESCRIPTION,
+                         old_size > ACL_DESCRIPTION_SIZE_MAX ? old_size : ACL_DESCRIPTION_SIZE_MAX);
 }
 
 /* Links to a deleted object remain, so reusing its ID would restore the permissions that it granted. */

@@ -271,6 +271,14 @@ class Logins(unittest.TestCase):
         for use, status in ("jwt-svid", 200), ("sig", 200), ("x509-svid", 403), ("enc", 403):
             self.login(status, method, keys[use].jwt())
 
+    def test_token_with_the_longest_description_can_be_updated(self):
+        method = self.method(rules=[("service", "a", "")])
+        accessor = self.login(200, method, self.key.jwt(sub="s" * 255), Meta={"a": "x" * 991})["AccessorID"]
+        path = "acl/token/" + accessor
+        token = dict(self.call(200, "GET", path), ServiceIdentities=[{"ServiceName": "b"}])
+        self.assertEqual(self.call(200, "PUT", path, token)["Description"], token["Description"])
+        self.call(400, "PUT", path, dict(token, Description=token["Description"] + "x"))
+
     def test_history_names_the_subject_after_logout(self):
         """workloads_log_in.sh looks for the same subjects in the audit log."""
         rules = 'key_prefix "shop/" { policy = "write" }'
