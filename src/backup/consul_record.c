@@ -65,7 +65,7 @@ static const struct rule auth_method[] = {
     {"TokenLocality", OPTIONAL, plain}, {NULL, PLAIN, plain}};
 /* clang-format on */
 
-enum { NS_PER_MS = 1000 * 1000, NS_PER_S = 1000 * NS_PER_MS, TEXT_SIZE = 64 };
+enum { NS_PER_S = 1000 * 1000 * 1000, TEXT_SIZE = 64 };
 
 static const int64_t year_1_s = -62135596800;     /* Go counts from here */
 static const int64_t year_10000_s = 253402300800; /* RFC 3339 ends here */
@@ -177,12 +177,7 @@ static json_t *duration_convert(uint64_t duration_ns)
     struct rk_buf text;
 
     rk_buf_init(&text, TEXT_SIZE);
-    if (duration_ns % NS_PER_MS == 0) {
-        rk_duration_append(duration_ns / NS_PER_MS, &text);
-    } else {
-        rk_buf_append_u64(&text, duration_ns);
-        rk_buf_append_text(&text, "ns");
-    }
+    rk_duration_append_ns(duration_ns, &text);
     return string_take(&text);
 }
 

@@ -140,7 +140,7 @@ static bool nodes_visit(struct endpoint *endpoint, json_t *objects, json_t *skip
     return is_good;
 }
 
-/* Lists something that is not migrated. *ret is NULL if there is no list. A lasting failure makes the migration
+/* Lists something that is not migrated. The caller frees *ret. A lasting failure makes the migration
  * incomplete, but does not prevent the copy of everything else. */
 static bool left_out_fetch(struct endpoint *source, const char *path, const char *name,
                            json_t **ret)
@@ -148,8 +148,11 @@ static bool left_out_fetch(struct endpoint *source, const char *path, const char
     struct report *report = source->report;
 
     *ret = endpoint_get(source, path, "");
-    if (*ret != NULL || endpoint_lacks_feature(source)) {
+    if (json_is_array(*ret) || json_is_null(*ret) || endpoint_lacks_feature(source)) {
         return true;
+    }
+    if (*ret != NULL) {
+        (void)report_error(report, "the source's response to %s is not a list", path);
     }
     if (endpoint_is_busy(source) || report->is_error_transient) {
         return false;

@@ -69,6 +69,7 @@ static bool objects_apply(struct migration *migration)
     json_decref(datacenters);
     if (!object_sync_run(
             &(struct object_sync){.target = &migration->target,
+                                  .source = &migration->objects,
                                   .wanted = &wanted,
                                   .baseline = &migration->baseline_objects,
                                   .want_overwrite = migration->want_overwrite,

@@ -28,6 +28,14 @@ static const char *const *const copied[ITEM_OBJECT_KINDS_COUNT] = {
         NAMES("Node", "ID", "Service", REGISTRY_SERVICE_FIELDS(NAME) "Weights", "Connect"),
     [ITEM_CHECK] = NAMES("Node", "CheckID", REGISTRY_CHECK_FIELDS(NAME) "Definition"),
 };
+static const struct {
+    const char *name;
+    const char *const *copied;
+} nested[] = {
+    {"Weights", (const char *const[]){REGISTRY_WEIGHTS_FIELDS(NAME) NULL}},
+    {"Connect", (const char *const[]){REGISTRY_CONNECT_FIELDS(NAME) NULL}},
+    {"Definition", (const char *const[]){REGISTRY_DEFINITION_FIELDS(NAME) NULL}},
+};
 /* The target changes or hides these members after they are copied. */
 static const char *const uncompared[] = {"SecretID", "CreateTime", "Status", "Output", NULL};
 
@@ -186,6 +194,41 @@ static void default_addresses_remove(json_t *node)
     json_decref(defaults);
 }
 
+/* Removes the nested catalog fields that RaftKV does not store. Adds them to `removed`, which may be NULL, as
+ * "Parent.Name". */
+static void nested_fields_remove(json_t *object, json_t *removed)
+{
+    const char *name = NULL;
+    json_t *member = NULL;
+    void *next = NULL;
+
+    for (size_t i = 0; i < sizeof(nested) / sizeof(nested[0]); i++) {
+        json_t *parent = json_object_get(object, nested[i].name);
+        json_object_foreach_safe(parent, next, name, member)
+        {
+            if (!is_among(nested[i].copied, name)) {
+                json_t *path = json_sprintf("%s.%s", nested[i].name, name);
+                (void)json_object_set(removed, json_string_value(path), member);
+                (void)json_object_del(parent, name);
+                json_decref(path);
+            }
+        }
+    }
+}
+
+/* A warning weight of 0 must be explicit, because an omitted weight is 1. */
+static void weights_complete(json_t *service)
+{
+    json_t *weights = json_object_get(service, "Weights");
+
+    if (json_object_get(weights, "Passing") == NULL) {
+        (void)json_object_set_new(service, "Weights",
+                                  json_pack("{sisi}", "Passing", 1, "Warning", 1));
+    } else if (json_object_get(weights, "Warning") == NULL) {
+        (void)json_object_set_new(weights, "Warning", json_integer(0));
+    }
+}
+
 json_t *object_form_make(enum item_kind kind, const json_t *object)
 {
     json_t *form = json_object();
@@ -209,9 +252,10 @@ json_t *object_form_make(enum item_kind kind, const json_t *object)
     if (kind == ITEM_NODE) {
         default_addresses_remove(form);
     }
+    nested_fields_remove(form, NULL);
     prune(form);
-    if (kind == ITEM_SERVICE && json_object_get(form, "Weights") == NULL) {
-        (void)json_object_set_new(form, "Weights", json_pack("{sisi}", "Passing", 1, "Warning", 1));
+    if (kind == ITEM_SERVICE) {
+        weights_complete(form);
     }
     return form;
 }
@@ -224,7 +268,8 @@ json_t *object_form_remainder(enum item_kind kind, const json_t *object)
     void *next = NULL;
 
     prune(remainder);
-    if (kind == ITEM_CHECK && json_object_get(remainder, "Definition") != NULL) {
+    nested_fields_remove(remainder, remainder);
+    if (kind == ITEM_CHECK && json_object_size(json_object_get(remainder, "Definition")) > 0) {
         (void)json_object_del(remainder, "Type"); /* it follows from the definition */
     }
     json_object_foreach_safe(remainder, next, name, member)

@@ -69,12 +69,56 @@ static bool links_are_wanted(struct pass *pass, enum item_kind kind, const json_
     return true;
 }
 
+/* Whether a login might receive the policy or role `name` from this binding rule. */
+static bool may_bind(const json_t *rule, enum item_kind kind, const char *name)
+{
+    const char *template = member_text(rule, "BindName");
+    const char *variable = strstr(template, "${");
+
+    return strcmp(member_text(rule, "BindType"), item_kind_name(kind)) == 0 &&
+           (variable != NULL ? strncasecmp(template, name, (size_t)(variable - template))
+                             : strcasecmp(template, name)) == 0;
+}
+
+static bool method_may_bind(const struct pass *pass, const char *method, enum item_kind kind,
+                            const char *name)
+{
+    const char *id = NULL;
+    json_t *rule = NULL;
+
+    json_object_foreach(pass->sync->source->objects[ITEM_BINDING_RULE], id, rule)
+    {
+        if (strcmp(member_text(rule, "AuthMethod"), method) == 0 && may_bind(rule, kind, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A login combines all rules of its auth method, so each rule depends on everything that any of them binds. */
+static bool bindings_are_wanted(struct pass *pass, enum item_kind kind, const json_t *rule)
+{
+    const char *id = NULL;
+    json_t *object = NULL;
+
+    json_object_foreach(pass->sync->source->objects[kind], id, object)
+    {
+        if (!is_wanted(pass, kind, id) && method_may_bind(pass, member_text(rule, "AuthMethod"),
+                                                          kind, member_text(object, "Name"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A token without one of its policies, or with the target's version of it, could have more rights than before. */
 static bool has_dependencies(struct pass *pass, enum item_kind kind, const json_t *form)
 {
     return links_are_wanted(pass, ITEM_POLICY, json_object_get(form, "Policies")) &&
            links_are_wanted(pass, ITEM_ROLE, json_object_get(form, "Roles")) &&
            is_wanted(pass, ITEM_AUTH_METHOD, member_text(form, "AuthMethod")) &&
+           (kind != ITEM_BINDING_RULE || (bindings_are_wanted(pass, ITEM_POLICY, form) &&
+                                          bindings_are_wanted(pass, ITEM_ROLE, form))) &&
            (kind == ITEM_NODE || is_wanted(pass, ITEM_NODE, member_text(form, "Node")));
 }
 

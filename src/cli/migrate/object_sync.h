@@ -10,6 +10,7 @@
 
 struct object_sync {
     struct endpoint *target;
+    const struct inventory *source; /* everything that was read */
     /* The result of selection_make(). The objects that cannot be copied are removed from it. */
     struct inventory *wanted;
     /* `wanted` of an earlier pass. A target object that still equals its baseline may be replaced. */

@@ -120,12 +120,52 @@ static bool links_check_no_denial(struct endpoint *source, const json_t *links)
     return is_good;
 }
 
+/* A server announces that it has no ACLs with the gossip tag acls=0. */
+static bool servers_lack_acls(const json_t *members)
+{
+    bool has_server = false;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *tags = json_object_get(json_array_get(members, i), "Tags");
+        if (strcmp(member_text(tags, "role"), "consul") == 0) {
+            if (strcmp(member_text(tags, "acls"), "0") != 0) {
+                return false;
+            }
+            has_server = true;
+        }
+    }
+    return has_server;
+}
+
+/* A client agent reports only its own setting. Its servers may still enforce ACLs, and then return protected keys or
+ * silently omit them, depending on the token. */
+static bool disabled_acls_confirm(struct endpoint *source)
+{
+    json_t *agent = endpoint_get(source, "/v1/agent/self", "");
+
+    if (agent == NULL) {
+        return false;
+    }
+    const bool is_client =
+        json_is_false(json_object_get(json_object_get(agent, "Config"), "Server"));
+    json_decref(agent);
+    if (!is_client) {
+        return true;
+    }
+    json_t *members = endpoint_get(source, "/v1/agent/members", "");
+    const bool is_confirmed = servers_lack_acls(members);
+    json_decref(members);
+    return is_confirmed ||
+           report_error(source->report, "the source is a client agent without ACLs, but its "
+                                        "servers may have ACLs: name a Consul server in --from");
+}
+
 bool preflight_check_source_token(struct endpoint *source)
 {
     json_t *token = endpoint_get(source, "/v1/acl/token/self", "");
 
     if (token == NULL && endpoint_has_acls_disabled(source)) {
-        return true;
+        return disabled_acls_confirm(source);
     }
     if (token == NULL && source->response.status != HTTP_STATUS_FORBIDDEN) {
         return false;

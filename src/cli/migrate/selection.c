@@ -125,6 +125,34 @@ static json_t *default_port_find(const json_t *service)
     return NULL;
 }
 
+static bool names_datacenter(const json_t *grant, const char *datacenter)
+{
+    return list_has(json_object_get(grant, "Datacenters"), NULL, datacenter) ||
+           member_is(grant, "Datacenter", datacenter);
+}
+
+/* Whether a policy or identity has no effect in the source, but would take effect in the target. */
+static bool is_only_for_target(const struct selection *selection, const json_t *grant)
+{
+    return *selection->source_datacenter != '\0' &&
+           !names_datacenter(grant, selection->source_datacenter) &&
+           names_datacenter(grant, selection->target_datacenter);
+}
+
+static bool gains_rights(const struct selection *selection, const json_t *object)
+{
+    static const char *const lists[] = {"ServiceIdentities", "NodeIdentities", "TemplatedPolicies"};
+    bool gains = is_only_for_target(selection, object);
+
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        const json_t *identities = json_object_get(object, lists[i]);
+        for (size_t j = 0; j < json_array_size(identities); j++) {
+            gains = gains || is_only_for_target(selection, json_array_get(identities, j));
+        }
+    }
+    return gains;
+}
+
 /* Why the object cannot be copied with the same meaning; NULL: it can. */
 static const char *failure_reason(const struct selection *selection, enum item_kind kind,
                                   const json_t *object)
@@ -134,6 +162,10 @@ static const char *failure_reason(const struct selection *selection, enum item_k
     if (kind == ITEM_POLICY && list_has(datacenters, NULL, selection->source_datacenter) &&
         !list_has(datacenters, NULL, selection->target_datacenter)) {
         return "its Datacenters lack the target's datacenter, so its rules would no longer apply";
+    }
+    if (kind <= ITEM_TOKEN && gains_rights(selection, object)) {
+        return "it names the target's datacenter but not the source's, so it would gain access to "
+               "the copied data";
     }
     if (kind == ITEM_AUTH_METHOD &&
         json_array_size(json_object_get(object, "NamespaceRules")) > 0) {
@@ -267,6 +299,14 @@ static void lost_fields_report(const struct selection *selection, enum item_kind
     json_decref(remainder);
 }
 
+/* Consul reserves the slash for its built-in policies, and RaftKV does not allow it. */
+static void builtin_rename(json_t *object, const char *member)
+{
+    if (member_is(object, member, "builtin/global-read-only")) {
+        (void)json_object_set_new(object, member, json_string("builtin-global-read-only"));
+    }
+}
+
 /* Changes `object`. */
 static void object_select(const struct selection *selection, enum item_kind kind, json_t *object)
 {
@@ -287,9 +327,8 @@ static void object_select(const struct selection *selection, enum item_kind kind
     selection_prune_links(selection->source, object);
     if (kind == ITEM_TOKEN) {
         token_adapt(selection, object);
-    } else if (kind == ITEM_POLICY && member_is(object, "Name", "builtin/global-read-only")) {
-        /* Consul reserves the slash for its built-in policies. */
-        (void)json_object_set_new(object, "Name", json_string("builtin-global-read-only"));
+    } else if (kind == ITEM_POLICY || kind == ITEM_BINDING_RULE) {
+        builtin_rename(object, kind == ITEM_POLICY ? "Name" : "BindName");
     } else if (kind == ITEM_SERVICE && has_only_named_ports(object)) {
         (void)json_object_set(object, "Port", default_port_find(object));
     }
@@ -302,11 +341,25 @@ static void object_select(const struct selection *selection, enum item_kind kind
     json_decref(form);
 }
 
+/* Returns "" if no node records it. */
+static const char *datacenter_find(const struct inventory *source)
+{
+    const char *name = NULL;
+    json_t *node = NULL;
+
+    json_object_foreach(source->objects[ITEM_NODE], name, node)
+    {
+        if (!member_is(node, "Datacenter", "")) {
+            return member_text(node, "Datacenter");
+        }
+    }
+    return "";
+}
+
 void selection_make(struct report *report, const struct inventory *source, const char *datacenter,
                     struct inventory *ret)
 {
-    const json_t *node = json_object_iter_value(json_object_iter(source->objects[ITEM_NODE]));
-    const char *origin = member_text(node, "Datacenter");
+    const char *origin = datacenter_find(source);
     const struct selection selection = {.report = report,
                                         .source = source,
                                         .selected = ret,

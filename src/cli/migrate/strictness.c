@@ -15,7 +15,7 @@ struct check {
     enum strictness needed;
     const char *source_state; /* explains `needed` */
     enum strictness weakest;  /* of the members that were checked */
-    json_t *checked;          /* has a member for the name of each of them */
+    json_t *checked;          /* the set of their names */
 };
 
 /* --- the source --- */
@@ -169,10 +169,24 @@ static bool anonymous_check(struct migration *migration, enum strictness of_targ
     json_decref(existing);
     migration->needs_anonymous_token =
         has_grants || (of_target == DEFAULT_ALLOW && object_form_has_grants(wanted));
-    return is_good || report_error(&migration->report,
-                                   "the target's anonymous token has other permissions than the "
-                                   "source's, so anyone might use the copied data: remove them%s",
-                                   wanted != NULL ? " or use --overwrite" : "");
+    return is_good ||
+           report_error(&migration->report,
+                        "the target's anonymous token has permissions that differ from the "
+                        "source's, so anyone might use the copied data: remove them%s",
+                        wanted != NULL ? " or use --overwrite" : "");
+}
+
+/* RaftKV has no such setting. It is off by default, so only a source that reports it is refused. */
+static bool key_list_policy_check(struct endpoint *source)
+{
+    json_t *agent = source->nodes.count > 0 ? endpoint_get(source, "/v1/agent/self", "") : NULL;
+    const bool is_enabled = json_is_true(
+        json_object_get(json_object_get(agent, "DebugConfig"), "ACLEnableKeyListPolicy"));
+
+    json_decref(agent);
+    return !is_enabled ||
+           report_error(source->report, "the source has enable_key_list_policy, but in RaftKV a "
+                                        "token can list all keys that it can read");
 }
 
 bool strictness_check(struct migration *migration)
@@ -184,8 +198,9 @@ bool strictness_check(struct migration *migration)
         .target = &migration->target, .weakest = DEFAULT_DENY, .checked = json_object()};
 
     source_assess(&migration->source, &check);
-    const bool is_good =
-        members_check(&check, migration->target_id) && anonymous_check(migration, check.weakest);
+    const bool is_good = members_check(&check, migration->target_id) &&
+                         anonymous_check(migration, check.weakest) &&
+                         key_list_policy_check(&migration->source);
     json_decref(check.checked);
     return is_good;
 }

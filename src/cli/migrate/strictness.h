@@ -1,6 +1,6 @@
 /* strictness.h -- checks that the target's ACLs protect the copied data as well as the source's did.
  *
- * A setting that cannot be read counts as the strictest one in the source, and as the weakest one in the target.
+ * A default policy that cannot be read counts as the strictest one in the source, and as the weakest one in the target.
  *
  * Thread: the main one.
  */

@@ -18,7 +18,8 @@ SNAPSHOT = os.path.join(DATA, "consul.snap")
 SOURCE_TOKEN, TARGET_TOKEN = "test-management-token", "cccccccc-0000-0000-0000-000000000001"
 APP_ACCESSOR, APP_SECRET = "aaaaaaaa-0000-0000-0000-000000000001", "bbbbbbbb-0000-0000-0000-000000000001"
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
-REGISTRATION, KEY, LEGACY_TOKEN, TOKEN, POLICY, METHOD = 0, 2, 4, 17, 19, 27  # record types of a snapshot
+# The record types of a snapshot.
+REGISTRATION, KEY, LEGACY_TOKEN, TOKEN, POLICY, ROLE, RULE, METHOD = 0, 2, 4, 17, 19, 23, 25, 27
 source, target, children = Consul(), Proxy(ADDRESS), []
 
 
@@ -224,6 +225,60 @@ def rules_and_templates_of_current_consul_are_copied():
     migrate_without_writes(0, path)
 
 
+def nested_fields_are_copied_or_listed():
+    node = {"Node": "nested", "Address": "127.0.0.1"}
+    service = {"ID": "s", "Service": "s", "Connect": {"Native": True, "SidecarService": {"Port": 1}},
+               "Weights": {"Future": 3, "Passing": 2, "Warning": 0}}
+    check = {"Node": "nested", "CheckID": "c", "Name": "c",
+             "Definition": {"SessionName": "x", "Timeout": 1500000, "Later": True, "Unset": ""}}
+    parts = {}, {"Service": service}, {"Check": check}
+    path = snapshot(*((REGISTRATION, dict(node, **part)) for part in parts))
+    for flags in (["--dry-run"], [], []):
+        output = migrate(0, path, *flags)
+        assert [line.split()[3] for line in output.splitlines() if line.startswith("left out")] == [
+            "Weights.Future", "Connect.SidecarService", "Definition.SessionName", "Definition.Later"], output
+    assert get("health/node/nested")[0]["Definition"] == {"Timeout": "1.5ms"}
+    assert get("catalog/service/s")[0]["ServiceWeights"] == {"Passing": 2, "Warning": 0}
+
+
+def rights_for_another_datacenter_do_not_take_effect():
+    def copy(status, record):
+        nodes = [(REGISTRATION, {"Node": f"in-{name}", "Address": "127.0.0.1", "Datacenter": name})
+                 for name in ("", "prod")]
+        output = migrate(status, snapshot(*nodes, record), "--dry-run")
+        assert ("would gain access" in output) == (status == 3), output
+
+    token, everywhere = {"AccessorID": uuid(90), "SecretID": "scoped"}, {"ServiceName": "all"}
+    for status, names in (3, ["dc1", "x"]), (3, ["x", "dc1"]), (0, ["dc1", "prod"]), (0, ["x"]):
+        scoped = {"ServiceName": "web", "Datacenters": names}
+        copy(status, (POLICY, {"ID": uuid(91), "Name": "scoped", "Datacenters": names}))
+        copy(status, (TOKEN, dict(token, ServiceIdentities=[scoped, everywhere])))
+        copy(status, (ROLE, {"ID": uuid(92), "Name": "scoped", "ServiceIdentities": [everywhere, scoped]}))
+    copy(3, (TOKEN, dict(token, NodeIdentities=[{"NodeName": "n", "Datacenter": "dc1"}])))
+    copy(3, (TOKEN, dict(token, TemplatedPolicies=[{"TemplateName": "builtin/dns", "Datacenters": ["dc1"]}])))
+
+
+def binding_rules_wait_for_their_policies_and_roles():
+    """Otherwise a login would get the target's policy of the same name, or miss a deny rule."""
+    assert call("PUT", "acl/policy", {"Name": "team-a", "Rules": 'acl = "write"'})[0] == 200
+    records = [(POLICY, {"ID": uuid(100), "Name": "team-a"}), (POLICY, {"ID": uuid(101), "Name": "plain"}),
+               (ROLE, {"ID": uuid(102), "Name": "crew", "Policies": [{"ID": uuid(100)}]})]
+    config = {"JWKSURL": source.url + "/jwks", "BoundAudiences": ["a"], "ClaimMappings": {"sub": "name"}}
+    methods = {"first": ["policy team-a", "policy plain"], "last": ["service web", "role crew"],
+               "template": ["policy team-${value.name}"],
+               "good": ["policy team", "service team-a", "role x-${value.name}",
+                        "policy builtin/global-read-only"]}
+    for method, rules in methods.items():
+        records.append((METHOD, {"Name": method, "Type": "jwt", "Config": config}))
+        for kind, name in map(str.split, rules):
+            records.append((RULE, {"ID": uuid(110 + len(records)), "AuthMethod": method, "BindType": kind,
+                                   "BindName": name}))
+    migrate(3, snapshot(*records), says=[f"it depends on role {uuid(102)}"])
+    copied = get("acl/binding-rules")
+    assert [rule["AuthMethod"] for rule in copied] == ["good"] * 4, copied
+    assert "builtin-global-read-only" in [rule["BindName"] for rule in copied]
+
+
 def asterisk_in_a_rule_is_pointed_out():
     rules = 'key "a" { policy = "read" } key_prefix "app/*" { policy = "deny" }'
     token = {"AccessorID": uuid(85), "SecretID": "old", "Rules": 'node "*" { policy = "read" }'}
@@ -373,6 +428,8 @@ def failed_listing_of_what_is_left_out_is_reported():
     migrate(0, source.url)
     errors["/v1/namespaces"] = b"internal error"
     migrate(3, source.url, says=["failed: namespace: cannot list what is left out", "internal error"])
+    source.before = lambda _, path: path == "/v1/partitions" and (200, {}, b"{}")
+    migrate(3, source.url, says=["failed: partition: cannot list what is left out", "is not a list"])
     source.before = None
 
 
@@ -496,6 +553,12 @@ def data_waits_for_the_denials_of_the_anonymous_token():
     assert keys() == {"secret": b"1"} and call("GET", "kv/secret", token="")[0] == 403
 
 
+def key_list_policy_is_refused():
+    source.agent["DebugConfig"]["ACLEnableKeyListPolicy"] = True
+    refuse(source.url, says="the source has enable_key_list_policy")
+    migrate(0, source.url, "--allow-weaker-acls", says=["note: ACLs: the source has enable_key_list_policy"])
+
+
 def flag_accepts_an_open_target():
     migrate(3, SNAPSHOT, "--allow-weaker-acls", says=["note: ACLs: the snapshot has ACLs"])
     assert "app/config" in keys()
@@ -534,8 +597,8 @@ def unreadable_settings_of_the_target_are_refused():
 def permissions_of_the_anonymous_token_are_refused():
     policy = call("PUT", "acl/policy", {"Name": "all", "Rules": 'key_prefix "" { policy = "read" }'})[1]
     assert call("PUT", "acl/token/" + ANONYMOUS, {"Policies": [policy]})[0] == 200
-    refuse(SNAPSHOT, says="anonymous token has other permissions")
-    refuse(snapshot((POLICY, {"ID": MANAGEMENT})), "--overwrite", says="anonymous token has other")
+    refuse(SNAPSHOT, says="anonymous token has permissions that differ")
+    refuse(snapshot((POLICY, {"ID": MANAGEMENT})), "--overwrite", says="anonymous token has perm")
     migrate(0, SNAPSHOT, "--overwrite", "--dry-run")
     assert call("DELETE", "acl/policy/" + policy["ID"])[0] == 200
 
@@ -639,6 +702,16 @@ def replaced_source_deletes_nothing():
     assert {method for method, _, _ in source.requests} == {"GET"}
 
 
+def client_agent_cannot_hide_the_acls_of_its_servers():
+    agent, source.agent = source.agent, {"Config": {"Server": False}}
+    source.before = lambda _, path: path == "/v1/agent/members" and (200, {}, json.dumps(members).encode())
+    for status, modes in (1, "100"), (1, "020"), (1, ["0", None]), (1, ""), (0, "00"):
+        members = [{"Tags": {"role": "node"}}] + [{"Tags": {"role": "consul", "acls": it}} for it in modes]
+        output = migrate_without_writes(status, source.url)
+        assert ("name a Consul server" in output) == (status == 1), output
+    source.agent, source.before = agent, None
+
+
 def acls_need_a_target_with_acls():
     source.load(os.path.join(DATA, "api.json"))
     refuse(source.url, says="member n1 does not enforce ACLs")
@@ -660,7 +733,8 @@ GROUPS = {
                  differences_need_overwrite, other_secret_is_a_difference,
                  other_namespaces_and_partitions_of_a_snapshot_are_listed, fields_are_copied_or_listed,
                  rules_and_templates_of_current_consul_are_copied, asterisk_in_a_rule_is_pointed_out,
-                 bad_command_lines_are_rejected],
+                 nested_fields_are_copied_or_listed, rights_for_another_datacenter_do_not_take_effect,
+                 binding_rules_wait_for_their_policies_and_roles, bad_command_lines_are_rejected],
     "live": [same_cluster_is_refused, partial_view_is_refused, everything_is_copied,
              legacy_rules_become_prefix_rules, legacy_management_token_ignores_its_rules,
              templated_policy_in_the_spelling_of_a_snapshot_is_verified,
@@ -671,10 +745,12 @@ GROUPS = {
              lost_writes_fail_the_verification, concurrent_write_is_not_overwritten, failures_are_listed,
              tls_settings_stay_apart, source_gets_only_reads_and_tokens_stay_apart],
     "open": [open_target_is_refused, unknown_default_policy_counts_as_deny,
-             data_waits_for_the_denials_of_the_anonymous_token, flag_accepts_an_open_target],
+             data_waits_for_the_denials_of_the_anonymous_token, key_list_policy_is_refused,
+             flag_accepts_an_open_target],
     "follow": [changes_and_deletions_are_followed, writes_of_others_are_kept, failed_reads_delete_nothing,
                outage_of_the_target_is_survived, signal_starts_a_final_pass, clean_cut_over_succeeds,
-               failed_final_pass_is_an_error, replaced_source_deletes_nothing, acls_need_a_target_with_acls],
+               failed_final_pass_is_an_error, replaced_source_deletes_nothing,
+               client_agent_cannot_hide_the_acls_of_its_servers, acls_need_a_target_with_acls],
 }
 
 if GROUP != "follow":
