@@ -122,6 +122,8 @@ static const char *const claims[][3] = {
     {",\"BoundIssuer\":\"a\"", "{\"iat\":1000}", "issuer"},
     {"", "{\"iat\":1000,\"aud\":\"a\"}", "no BoundAudiences"},
     {",\"BoundAudiences\":[\"a\",\"b\"]", "{\"iat\":1000,\"aud\":\"b\"}", ""},
+    {",\"BoundAudiences\":[\"b\",\"a\"]", "{\"iat\":1000,\"aud\":[\"b\",\"c\"]}", ""},
+    {",\"BoundAudiences\":[\"a\",\"b\",\"d\"]", "{\"iat\":1000,\"aud\":[\"c\",\"b\",\"e\"]}", ""},
     {",\"BoundAudiences\":\"b\"", "{\"iat\":1000,\"aud\":[\"c\",\"b\"]}", ""},
     {",\"BoundAudiences\":[\"a\"]", "{\"iat\":1000,\"aud\":[\"ab\"]}", "not in BoundAudiences"},
     {",\"BoundAudiences\":[\"a\"]", "{\"iat\":1000}", "not in BoundAudiences"},
