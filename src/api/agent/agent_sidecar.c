@@ -9,7 +9,7 @@
 static bool members_take(struct registry_writer *writer, const struct registry_record *parent,
                          const struct rk_json_value *given, struct http_response *response)
 {
-    for (uint8_t tag = REGISTRY_SERVICE_ADDRESS; tag <= REGISTRY_SERVICE_META; tag++) {
+    for (uint8_t tag = REGISTRY_SERVICE_ADDRESS; tag <= (uint8_t)REGISTRY_SERVICE_META; tag++) {
         const size_t before = writer->buf->size;
         if (!record_take(given, tag, tag, writer, response)) {
             return false;
