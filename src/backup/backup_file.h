@@ -1,18 +1,16 @@
-/* backup_file.h -- a backup: the whole replicated state at one moment, as a file that can be trusted.
+/* backup_file.h -- reads, writes and verifies backups, which hold the whole replicated state at one index.
  *
- * It is gzip round the bytes of a snapshot's file (storage/snap_file.h): a head, the records of the
- * image, an end with the file's digest. Where a node's own snapshot keeps the configuration, a backup
- * says where it comes from, as JSON; it has no chain and no place in a log, because what restores it
- * is another log, perhaps of another cluster.
+ * A backup is a gzip-compressed snapshot file (storage/snap_file.h): a header, the state's records, and a
+ * trailer with the file's digest. In place of the Raft configuration, it describes its origin in JSON. It
+ * has no log hash chain or log position, because it is restored into another log, possibly in another
+ * cluster.
  *
  * A backup can also be wrapped in Consul's snapshot archive (backup_wrap.h). The reader accepts both.
  *
- * Four checks: gzip's, one in each frame, the digest of the file, and the digest of the state that it
- * stands for. Nothing here is against an attacker: who can send a backup to a node can write every key.
+ * gzip's CRC, a checksum per frame, the file's digest and the state's digest detect corruption. They do
+ * not prevent tampering: anyone who can restore a backup can already write every key.
  *
- * Thread: any, one at a time. Memory is bounded: some records and gzip's windows,
- * whatever the state's size.
- */
+ * Thread: any, one at a time. Memory: a few records and gzip's windows, regardless of the state's size. */
 #ifndef RK_BACKUP_BACKUP_FILE_H
 #define RK_BACKUP_BACKUP_FILE_H
 
@@ -27,13 +25,13 @@
 #include "statemachine/sm.h"
 #include "storage/snap_file.h"
 
-enum { BACKUP_CLUSTER_SIZE = 33 }; /* its id as text, with its NUL */
+enum { BACKUP_CLUSTER_SIZE = 33 }; /* cluster ID as a string, including the NUL */
 
 struct backup_about {
-    struct raft_entry_id id;              /* the last entry in it */
-    char cluster_id[BACKUP_CLUSTER_SIZE]; /* "": none was known */
-    char node[RK_NODE_NAME_SIZE_MAX + 1]; /* that wrote it */
-    uint64_t made_ms;                     /* Unix time there */
+    struct raft_entry_id id;              /* last log entry included */
+    char cluster_id[BACKUP_CLUSTER_SIZE]; /* "" if unknown */
+    char node[RK_NODE_NAME_SIZE_MAX + 1]; /* node that wrote the backup */
+    uint64_t made_ms;                     /* Unix time on that node */
     bool is_wrapped;                      /* in Consul's archive */
 };
 
@@ -41,38 +39,38 @@ struct backup_about {
 
 struct backup_writer;
 
-/* The root stays held until backup_writer_free(). */
+/* The caller must keep `root` alive until backup_writer_free(). */
 struct backup_writer *backup_writer_new(const struct sm_root *root,
                                         const struct backup_about *about);
 void backup_writer_free(struct backup_writer *writer); /* NULL is allowed */
 
-/* Writes up to `size` bytes, at least one; 0: that was all. What a call costs is bounded however well
- * the state packs. */
+/* Produces the next 1 to `size` bytes and returns their number, or 0 at the end. The work per call is
+ * bounded, however well the state compresses. */
 size_t backup_write(struct backup_writer *writer, uint8_t *to, size_t size);
-/* What was written so far is not the state as it came in: memory has changed by itself. */
+/* Whether the writer has detected memory corruption in the state that it has serialized so far. */
 bool backup_is_damaged(const struct backup_writer *writer);
 
 /* --- reading --- */
 
 struct backup_reader;
 
-/* Where the packed bytes come from; see snap_read. `unpacked_max` bounds what they may come to.
- * *ret_why, of an error, is static text. Errors: RK_INVALID (no gzip, not a backup, a snapshot of
- * Consul, or of another version), RK_CORRUPT (damaged, cut off), RK_TOO_LARGE, those of `read`;
- * *ret is then untouched. */
+/* Opens the backup whose compressed bytes `read` supplies. `unpacked_max` limits the uncompressed size. On
+ * error, *ret_why is a static string and *ret is unchanged. Errors: RK_INVALID (not gzip, not a backup, a
+ * Consul snapshot, or an unsupported version), RK_CORRUPT (corrupt or truncated), RK_TOO_LARGE, those of
+ * `read`. */
 RK_MUST_USE enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max,
                                        struct backup_reader **ret, const char **ret_why);
 void backup_reader_free(struct backup_reader *reader); /* NULL is allowed */
 
-/* Lent until backup_reader_free(). */
+/* The result is valid until backup_reader_free(). */
 const struct backup_about *backup_reader_about(const struct backup_reader *reader);
 
-/* The next record of the image; the body is lent until the next call. Errors: RK_NOT_FOUND (that was
- * all, and the file is whole), and as above. */
+/* Reads the next record. Its body is valid until the next call. Errors: RK_NOT_FOUND (the end was reached
+ * and the file is intact), and those of backup_open(). */
 RK_MUST_USE enum rk_status backup_next(struct backup_reader *reader, uint8_t *ret_type,
                                        struct rk_bytes *ret_body, const char **ret_why);
 
-/* Once that was all. */
+/* Call these only after backup_next() has reached the end. */
 struct snap_ref backup_reader_ref(const struct backup_reader *reader);
 uint64_t backup_reader_packed_size(const struct backup_reader *reader);
 
@@ -88,20 +86,20 @@ struct backup_summary {
     uint64_t locks_count;
     uint64_t delays_count;
     uint64_t tokens_count;
-    uint64_t ttls_count;     /* keys that end by themselves */
+    uint64_t ttls_count;     /* keys with a TTL */
     uint64_t services_count; /* instances */
-    bool has_registry;       /* services were registered, though none may be left */
+    bool has_registry;       /* the catalog was used, but may be empty now */
     uint32_t feature_level;  /* of the cluster that was saved */
     uint64_t tombstones_count;
     uint64_t records_count;
     uint64_t cluster_time_ms;
-    uint64_t restored_count;  /* of its records, those that a restore takes ... */
-    uint64_t restored_digest; /* ... and what they come to */
+    uint64_t restored_count;  /* number of records that a restore applies */
+    uint64_t restored_digest; /* digest of those records */
 };
 
-/* Reads all of it, some of it again if there are locks or keys that end by themselves, and compares it with
- * what a state can be. Errors: as above; *ret_why then says what is
- * wrong, and *ret is untouched; else it is NULL. */
+/* Reads the whole backup and checks that it holds a valid state. Locks and keys with a TTL need extra
+ * passes. Errors: those of backup_open(), which set *ret_why and leave *ret unchanged. On success,
+ * *ret_why is NULL. */
 RK_MUST_USE enum rk_status backup_verify(snap_read *read, void *context, uint64_t unpacked_max,
                                          struct backup_summary *ret, const char **ret_why);
 

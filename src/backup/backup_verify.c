@@ -1,5 +1,4 @@
-/* backup_verify.c -- whether a backup is that of a state: looked through as a stream, so that what it
- * unpacks to costs time and no memory. */
+/* backup_verify.c -- validates a backup as a stream, without loading the state into memory. */
 #include <string.h>
 
 #include "backup/backup_file.h"
@@ -9,23 +8,23 @@
 
 static const char not_legal[] = "the backup contains invalid records, or its digest does not match";
 
-/* Where the packed bytes come from, to be read more than once. */
+/* The compressed input, which can be read more than once. */
 struct source {
     snap_read *read;
     void *context;
     uint64_t unpacked_max;
 };
 
-/* ---- what belongs to a key ---- */
+/* ---- locks and TTLs must refer to existing keys ---- */
 
-/* The entries of one table, in the order of their keys. */
+/* An iterator over one table, in key order. */
 struct entries {
     struct backup_reader *reader;
     uint8_t type;
-    struct rk_bytes rest; /* of a record */
+    struct rk_bytes rest; /* unread part of the current record */
 };
 
-/* Errors: RK_NOT_FOUND: there are no more; those of backup_next(). */
+/* Errors: RK_NOT_FOUND (end of the table), those of backup_next(). */
 static enum rk_status entries_next(struct entries *entries, struct omap_entry *ret,
                                    const char **ret_why)
 {
@@ -46,7 +45,7 @@ static enum rk_status entries_next(struct entries *entries, struct omap_entry *r
     return sm_image_entry_next(&entries->rest, ret);
 }
 
-/* Each of `some` has its key among `keys`, and a lock its session among those that the checker saw. */
+/* Checks that each entry of `some` has its key in `keys`, and that each lock's session exists. */
 static enum rk_status compare(struct entries *keys, struct entries *some,
                               const struct sm_image_reader *checker, const char **ret_why)
 {
@@ -68,7 +67,7 @@ static enum rk_status compare(struct entries *keys, struct entries *some,
     return status == RK_NOT_FOUND ? RK_OK : status;
 }
 
-/* The file is read twice more, side by side. */
+/* Compares the table `type` with the key table, using two more readers of the same file. */
 static enum rk_status check_keys_of(const struct source *source, uint8_t type,
                                     const struct sm_image_reader *checker, const char **ret_why)
 {
@@ -89,7 +88,7 @@ static enum rk_status check_keys_of(const struct source *source, uint8_t type,
     return status;
 }
 
-/* ---- all of it ---- */
+/* ---- the whole backup ---- */
 
 static void sum_up(const struct backup_reader *reader, const struct sm_image_summary *image,
                    struct backup_summary *ret)
@@ -183,7 +182,7 @@ enum rk_status backup_verify(snap_read *read, void *context, uint64_t unpacked_m
     status = verify(&source, reader, &summary, ret_why);
     if (status == RK_OK) {
         *ret = summary;
-        *ret_why = NULL; /* what may go wrong from here on has reasons of its own */
+        *ret_why = NULL; /* so that a later error does not get a stale reason */
     }
     backup_reader_free(reader);
     return status;

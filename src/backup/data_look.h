@@ -1,10 +1,9 @@
-/* data_look.h -- the directory of a node that does not run, as JSON: log, hard state, mark, snapshots.
+/* data_look.h -- dumps a stopped node's log, hard state, high-water mark and snapshots as JSON.
  *
- * Nothing in it changes: what has to be opened to be read, the database with its WAL, is copied to a
- * directory of its own first. A node's LOCK keeps this out, as this keeps the node out meanwhile.
+ * The data directory is not modified: the database and its WAL are copied to a temporary directory before
+ * they are opened. The directory's LOCK file prevents a dump and a node from running at the same time.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_BACKUP_DATA_LOOK_H
 #define RK_BACKUP_DATA_LOOK_H
 
@@ -13,9 +12,9 @@
 
 #include "base/status.h"
 
-/* Writes one JSON object to `out`. What is damaged is said in it, where it is. Errors: RK_BUSY (a node
- * has it), RK_INVALID (no data directory), RK_CORRUPT (not to be opened at all), RK_IO, RK_FULL (of the
- * copy); `message` then says why, and nothing was written. */
+/* Writes one JSON object to `out`, reporting corruption in the affected section. Errors: RK_BUSY (a node
+ * is using the directory), RK_INVALID (not a data directory), RK_CORRUPT (cannot be opened), RK_IO,
+ * RK_FULL (no space for the copy). On error, `message` gives the reason and nothing is written. */
 RK_MUST_USE enum rk_status data_look(const char *data_dir, FILE *out, char *message,
                                      size_t message_size);
 

@@ -1,8 +1,6 @@
-/* gzip.h -- bytes packed and unpacked as gzip (RFC 1952), a piece at a time and in bounded memory:
- * zlib confined to one module.
+/* gzip.h -- streaming gzip compression and decompression (RFC 1952) in bounded memory, using zlib.
  *
- * Thread: any, one at a time. What is packed depends on the bytes alone: no time and no name is in it.
- */
+ * Thread: any, one at a time. The output is deterministic: it contains no timestamp or file name. */
 #ifndef RK_BACKUP_GZIP_H
 #define RK_BACKUP_GZIP_H
 
@@ -19,13 +17,13 @@ struct gzip_packer *gzip_packer_new(void);
 void gzip_packer_free(struct gzip_packer *packer); /* NULL is allowed */
 
 enum gzip_flush {
-    GZIP_MORE, /* what comes out now is zlib's to say, also nothing */
-    GZIP_PUSH, /* all that went in comes out */
-    GZIP_END,  /* nothing more goes in */
+    GZIP_MORE, /* more input follows; zlib may buffer the output */
+    GZIP_PUSH, /* flush all pending output */
+    GZIP_END,  /* this is the last input */
 };
 
-/* Packs from the front of *from, which moves on, into `to`; returns how many bytes came out. With fewer
- * than `size` all of *from is taken; *ret_is_over says, with GZIP_END, that the last byte came out. */
+/* Compresses *from into `to`, advances *from, and returns the output size. A result below `size` means
+ * that all input was consumed. With GZIP_END, *ret_is_over reports whether the output is complete. */
 size_t gzip_pack(struct gzip_packer *packer, struct rk_bytes *from, enum gzip_flush flush,
                  uint8_t *to, size_t size, bool *ret_is_over);
 
@@ -34,9 +32,9 @@ struct gzip_unpacker;
 struct gzip_unpacker *gzip_unpacker_new(void);
 void gzip_unpacker_free(struct gzip_unpacker *unpacker); /* NULL is allowed */
 
-/* Unpacks from the front of *from, which moves on, into `to`. Errors: RK_NOT_FOUND (the end of a member was
- * reached, and its check is right; *ret_size bytes came before it, *from is what follows; the next call
- * begins another member), RK_CORRUPT. */
+/* Decompresses *from into `to` and advances *from. Errors: RK_CORRUPT; RK_NOT_FOUND at the end of a gzip
+ * member with a valid checksum. In that case *ret_size is still set, *from is the remaining input, and the
+ * next call starts a new member. */
 RK_MUST_USE enum rk_status gzip_unpack(struct gzip_unpacker *unpacker, struct rk_bytes *from,
                                        uint8_t *to, size_t size, size_t *ret_size);
 

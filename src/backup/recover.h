@@ -1,12 +1,11 @@
-/* recover.h -- the quorum is gone for good: one node's directory becomes a cluster of its own.
+/* recover.h -- turns one node into a new single-node cluster after a permanent loss of quorum.
  *
- * A last entry is written behind its log, by hand as it were: a configuration that has this node alone,
- * with a new cluster id, in a term above all that it knows. Started, it elects itself, and what its log
- * holds is committed, the entries too that no majority ever had. Its former peers and it refuse each
- * other from then on, for they are of different clusters. What it had not heard of is lost.
+ * Recovery appends a configuration entry with only this node and a new cluster ID, in a term above every
+ * term that the node knows. At its next start, the node elects itself and commits its whole log, including
+ * entries that never reached a majority. Entries that it never received are lost. The node and its former
+ * peers reject each other, because their cluster IDs differ.
  *
- * For a node that does not run: the directory is locked meanwhile. Thread: the main one.
- */
+ * The node must be stopped: recovery locks the data directory. Thread: the main one. */
 #ifndef RK_BACKUP_RECOVER_H
 #define RK_BACKUP_RECOVER_H
 
@@ -24,16 +23,16 @@ struct recovered {
     char peer_address[RK_ADDRESS_SIZE_MAX + 1];
     char former_cluster[CLUSTER_ID_TEXT_SIZE];
     char cluster[CLUSTER_ID_TEXT_SIZE];
-    uint32_t members_lost;      /* of the former configuration */
-    struct raft_entry_id last;  /* of the log as it was found */
-    struct raft_entry_id entry; /* that was written */
-    raft_index lost_index; /* the log once reached to here and does not any more; 0: it is whole */
+    uint32_t members_lost;      /* other members of the old configuration */
+    struct raft_entry_id last;  /* last log entry before the recovery */
+    struct raft_entry_id entry; /* the appended configuration entry */
+    raft_index lost_index;      /* former last index, if the log has lost entries; else 0 */
 };
 
-/* `cluster_id` must be the directory's, so that a wrong one is not taken. Errors: RK_BUSY (a node has
- * it), RK_CONFLICT (of another cluster, or its node is no member), RK_CORRUPT (the log or its newest
- * snapshot is damaged), RK_INVALID, RK_IO, RK_FULL; `message` then says why. Before the entry is durable
- * nothing has changed; an error after that says so. */
+/* `cluster_id` must match the directory's, to guard against recovering the wrong one. Errors: RK_BUSY (a
+ * node is using it), RK_CONFLICT (wrong cluster, or the node is not a member), RK_CORRUPT (log or newest
+ * snapshot), RK_INVALID, RK_IO, RK_FULL. `message` gives the reason. Nothing changes until the entry is
+ * durable; the message of a later error says that it was written. */
 RK_MUST_USE enum rk_status recover(const char *data_dir, const char *cluster_id,
                                    struct recovered *ret, char *message, size_t message_size);
 
