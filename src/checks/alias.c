@@ -1,4 +1,3 @@
-/* alias.c -- see alias.h. */
 #include "checks/alias.h"
 
 #include "base/utf8.h"
@@ -11,9 +10,9 @@ struct aliased {
     const struct sm_root *root;
     const struct registry_item *alias;
     struct rk_bytes node;
-    struct rk_bytes service; /* empty: the node itself */
+    struct rk_bytes service; /* empty if the target is the node itself */
     uint32_t checks_count;
-    enum registry_status status; /* of the worst check, as name and output */
+    enum registry_status status; /* status, name and output of the worst check */
     struct rk_bytes name;
     struct rk_bytes output;
     bool is_declined; /* no check with that status is run */
@@ -39,7 +38,7 @@ static void row_add(struct aliased *aliased, const struct registry_item *check)
               registry_check_is_declined(&check->record));
 }
 
-/* Aliases begin as critical: those that see themselves, or each other on their node, would stay so. */
+/* Aliases start as critical, so one that depends on itself or on an alias of its node would never pass. */
 static bool is_circular(const struct registry_item *alias, const struct registry_item *check)
 {
     const bool is_of_node = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID).size == 0;

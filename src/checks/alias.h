@@ -1,13 +1,13 @@
-/* alias.h -- a check that has the worst status of another instance's checks and its node's, or of a node's alone.
+/* alias.h -- alias checks, which mirror the worst status of a node, or of an instance and its node.
  *
- * Thread: any, on a root that somebody holds.
- */
+ * Thread: any, while a reference to the state root is held. */
 #ifndef RK_CHECKS_ALIAS_H
 #define RK_CHECKS_ALIAS_H
 
 #include "statemachine/query.h"
 
-/* Critical if what it names is not there. Appends the output, cut between characters where `output` is full. */
+/* Returns the status, critical if the target does not exist. Appends as much output as fits, in whole
+ * characters. */
 enum registry_status alias_judge(const struct sm_root *root, const struct registry_item *alias,
                                  struct rk_buf *output);
 

@@ -13,7 +13,7 @@ static void walk_on(const struct census *census, const struct registry_root *roo
     }
 }
 
-/* True: the last one is counted. */
+/* Returns true when the count is complete. */
 static bool count_slice(struct census *census, const struct registry_root *root)
 {
     struct registry_walk walk;
@@ -30,7 +30,7 @@ static bool count_slice(struct census *census, const struct registry_root *root)
     return false;
 }
 
-/* False: the last count is still true. */
+/* Starts a count. Returns false if nothing has changed since the last one. */
 static bool begin(struct census *census, const struct sm_root *root)
 {
     const raft_index index = registry_index(&root->registry, REGISTRY_CHECK);

@@ -1,8 +1,7 @@
-/* census.h -- how many checks have each status, counted a slice at a time after any has changed: a registry may
- * have more than one turn, or a scrape, could walk.
+/* census.h -- counts health checks by status, for metrics. A recount follows any change and runs in
+ * slices, because the catalog may be too large to scan in one loop iteration or metrics request.
  *
- * Thread: one at a time. Memory: zeroed, it is ready.
- */
+ * Thread: one at a time. Memory: initialize with zeros. */
 #ifndef RK_CHECKS_CENSUS_H
 #define RK_CHECKS_CENSUS_H
 
@@ -13,9 +12,9 @@ enum { CENSUS_SLICE = 2048, CENSUS_PAUSE_MS = 200 };
 
 struct census {
     uint64_t due_ms;
-    raft_index index; /* of the checks when the last count began */
+    raft_index index; /* index of the checks table when the last count began */
     raft_index restored_index;
-    struct registry_key after; /* the last one counted; empty: no count is under way */
+    struct registry_key after; /* last check counted; empty between counts */
     uint64_t counts[REGISTRY_CRITICAL + 1];
 };
 

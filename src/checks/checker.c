@@ -1,4 +1,3 @@
-/* checker.c -- see checker.h. */
 #include "checks/checker.h"
 
 #include <poll.h>
@@ -27,11 +26,11 @@ struct checker {
     struct census census;
     pthread_t thread;
     bool is_ready;
-    uint64_t refresh_ms; /* when the node is asked again */
+    uint64_t refresh_ms; /* time of the next port.refresh() */
 
-    int wake; /* an eventfd, for these two */
+    int wake; /* eventfd that signals a change of the next two fields */
     _Atomic bool is_stopping;
-    _Atomic enum outcome outcome; /* of the report under way */
+    _Atomic enum outcome outcome; /* of the report in flight */
 };
 
 static enum rk_status probe(void *context, const struct probe_request *request)
@@ -75,7 +74,8 @@ static bool is_ready(struct checker *checker, uint64_t now_ms)
     return checker->is_ready;
 }
 
-/* Returns when the next is due. The root is taken last, so it is as new as the rest says. */
+/* Runs one iteration and returns when the next is due. The root is acquired last, so that it is at least
+ * as recent as `outcome` and `may_run`. */
 static uint64_t turn(struct checker *checker)
 {
     const uint64_t now_ms = rk_monotonic_ms();
@@ -119,7 +119,7 @@ static void *run(void *context)
     return NULL;
 }
 
-/* --- from other threads --- */
+/* --- called from other threads --- */
 
 static enum rk_status parts_open(struct checker *checker, const struct checker_options *options)
 {

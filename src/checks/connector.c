@@ -30,7 +30,7 @@ static union socket_address address_write(const struct target_address *address)
     return ret;
 }
 
-/* Of IPv4 or IPv6; returns the port. */
+/* Converts an IPv4 or IPv6 socket address and returns its port. */
 static uint16_t address_read(const struct sockaddr *address, struct target_address *ret)
 {
     union socket_address copy;
@@ -46,7 +46,7 @@ static uint16_t address_read(const struct sockaddr *address, struct target_addre
     return ntohs(copy.v6.sin6_port);
 }
 
-/* Shares no code with the rules, whose mistakes it is to catch. */
+/* Deliberately shares no code with the target rules, so that it catches their bugs. */
 bool connector_permits(const struct target_address *address)
 {
     const union socket_address to = address_write(address);
@@ -78,7 +78,7 @@ bool connector_is_connected(int socket)
     return getpeername(socket, &peer.any, &size) == 0;
 }
 
-/* By bind(): getifaddrs() needs a netlink socket, which a hardened service does not get. */
+/* Uses bind(), because getifaddrs() needs a netlink socket, which a sandboxed service cannot open. */
 bool connector_is_local(const struct target_address *address)
 {
     const union socket_address name = address_write(address);

@@ -1,10 +1,9 @@
-/* connector.h -- the one place where checks get sockets and ask the system's resolver.
+/* connector.h -- opens all sockets and makes all system resolver calls for health checks.
  *
- * With RK_LOOPBACK_ONLY=1 in the environment it refuses all but loopback by itself, so that a test with a
- * broken rule reaches nobody.
+ * If RK_LOOPBACK_ONLY=1 is set in the environment, only loopback addresses are allowed, so that tests
+ * cannot reach other hosts even if the target rules have a bug.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_CHECKS_CONNECTOR_H
 #define RK_CHECKS_CONNECTOR_H
 
@@ -15,15 +14,16 @@
 /* Whether RK_LOOPBACK_ONLY lets this address through. */
 bool connector_permits(const struct target_address *address);
 
-/* An unconnected TCP socket for `to`, the caller's. -1 and errno: EPERM (`to` is not permitted, or is not
- * the address and port that were judged), or that of socket(2). */
+/* Returns an unconnected TCP socket for `to`, which the caller owns. On error, returns -1 and sets errno
+ * as socket(2) does, or to EPERM if `to` is not permitted or differs from the validated `judged` and
+ * `port`. */
 int connector_open(const struct sockaddr *to, const struct target_address *judged, uint16_t port);
 bool connector_is_connected(int socket);
 
-/* Whether it is a wildcard or an address of this machine; true if that cannot be found out. Sends nothing. */
+/* Whether `address` is a wildcard or belongs to this machine; true if unknown. Sends no packets. */
 bool connector_is_local(const struct target_address *address);
 
-/* Blocks. Fills in at most `max` addresses and returns how many; none under RK_LOOPBACK_ONLY. */
+/* Blocking lookup. Stores up to `max` addresses and returns their number, 0 under RK_LOOPBACK_ONLY. */
 uint32_t connector_resolve(const char *name, struct target_address *ret, uint32_t max);
 
 #endif

@@ -1,4 +1,3 @@
-/* host.c -- see host.h. */
 #include "checks/host.h"
 
 #include "base/text/parse.h"
@@ -8,7 +7,7 @@
 
 enum {
     OUTPUT_SIZE = 80,
-    PORTS_MAX = 64 /* of a host's first instances: the others are not tried */
+    PORTS_MAX = 64 /* ports of a host's further instances are not probed */
 };
 
 struct ports {
@@ -43,7 +42,7 @@ static uint16_t port_of_output(struct rk_bytes output)
     return is_named && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-/* A critical host keeps its port when the instance is removed: it may have no other to come back by. */
+/* A critical host keeps its known port after deregistration, as it may have no other port to recover with. */
 static uint16_t known_among(const struct ports *ports, const struct registry_item *check)
 {
     const uint16_t port = port_of_output(registry_text(&check->record, REGISTRY_CHECK_OUTPUT));

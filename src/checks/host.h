@@ -1,10 +1,11 @@
-/* host.h -- the serfHealth of a host that is no member: a connection to a port that the host has registered.
+/* host.h -- the serfHealth check of a host that is not a cluster member, by connecting to a registered
+ * port.
  *
- * Accepted or refused, the machine is there. Silence counts only once a port has answered, since a firewall may
- * drop everything for a host that is well. The check's output names that port, so every member knows it.
+ * An accepted or refused connection shows that the host is up. A timeout counts only after some port has
+ * responded, because a firewall may drop all packets for a healthy host. This "known port" is stored in
+ * the check's output, so that every member has it.
  *
- * Thread: any, on a root that somebody holds.
- */
+ * Thread: any, while a reference to the state root is held. */
 #ifndef RK_CHECKS_HOST_H
 #define RK_CHECKS_HOST_H
 
@@ -13,14 +14,14 @@
 #define HOST_ALIVE_TEXT  "Agent alive and reachable"
 #define HOST_SILENT_TEXT "Agent not live or unreachable"
 
-/* The port that has answered; 0: none has, or the host is well and has given that port up. */
+/* Returns the known port, or 0 if there is none or a healthy host no longer registers it. */
 uint16_t host_known_port(const struct registry_root *root, const struct registry_item *check);
-/* Where to connect after so many tries without an answer: to the known port every other time, between those to
- * each registered one in turn. 0: there is none. */
+/* Returns the port to probe after `misses` attempts without a response, or 0 if there is none. Every
+ * second attempt uses the known port, and the others cycle through the registered ports. */
 uint16_t host_next_port(const struct registry_root *root, const struct registry_item *check,
                         uint32_t misses);
 
-/* Append "ADDRESS:PORT", and the check's output. */
+/* These append "ADDRESS:PORT" and the check's output, respectively. */
 void host_target_write(const struct registry_item *check, uint16_t port, struct rk_buf *target);
 void host_output_write(bool is_alive, uint16_t known_port, struct rk_buf *output);
 

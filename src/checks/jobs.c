@@ -1,4 +1,3 @@
-/* jobs.c -- see jobs.h. */
 #include "checks/jobs.h"
 
 #include "base/heap.h"
@@ -114,7 +113,7 @@ void jobs_remove(struct jobs *jobs, struct job *job)
     }
 }
 
-/* --- those that wait --- */
+/* --- waiting jobs --- */
 
 void jobs_wait(struct jobs *jobs, struct job *job, uint64_t until_ms)
 {

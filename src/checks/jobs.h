@@ -1,8 +1,8 @@
-/* jobs.h -- what a member keeps in memory for each check that it runs; the definition stays in the registry.
+/* jobs.h -- a job is the in-memory state of a check that this member runs. Its definition stays in the
+ * catalog.
  *
- * A job is at one place at a time: it waits for its next run here, or it is in one list of the runner's.
- * Thread: the runner's.
- */
+ * A job is either waiting for its next run in the deadline heap, or in exactly one of the runner's lists.
+ * Thread: the runner's. */
 #ifndef RK_CHECKS_JOBS_H
 #define RK_CHECKS_JOBS_H
 
@@ -14,43 +14,43 @@
 
 enum { JOBS_BUCKETS = 1 << 14 };
 
-/* By how long its last probe took. */
+/* Scheduling class of a job, based on the duration of its last probe. */
 enum job_lane { JOB_PROMPT, JOB_UNTRIED, JOB_SLOW, JOB_LANES_COUNT };
 
-/* What it has to report: a status with its output, or that it could not connect (confirm.h). */
+/* What a job reports: a status with its output, or that it could not connect (confirm.h). */
 enum job_news { JOB_NEWS_STATUS, JOB_NEWS_DOUBT };
 
 struct job {
     struct deadline due;
     TAILQ_ENTRY(job) link;
     struct job *next_in_bucket;
-    bool is_listed; /* in the table; else it is freed as soon as it would wait */
+    bool is_listed; /* in the hash table; if false, jobs_wait() frees the job */
     struct rk_bytes node;
     struct rk_bytes id;
     uint64_t hash; /* roster_check_hash() */
     enum roster_duty duty;
 
-    /* Of its row. */
+    /* Derived from the check's catalog row. */
     enum check_kind kind;
     uint64_t definition; /* check_definition_hash() */
     uint64_t interval_ms;
     enum registry_status replicated;
 
-    /* Of its runs. */
+    /* State of the current and previous runs. */
     enum job_lane lane;
     uint64_t started_ms;
-    raft_index modify_index; /* of the row at that time */
-    bool is_hurried; /* the row has changed since: the next run does not wait for the interval */
+    raft_index modify_index; /* of the catalog row when the run started */
+    bool is_hurried;         /* the row changed during the run, so run again early */
     struct check_streak streak;
     uint32_t host_misses;
     uint16_t host_port;
 
-    /* Of what it has found. */
+    /* The latest result. */
     enum registry_status status;
-    struct rk_buf output; /* until it is reported */
+    struct rk_buf output; /* kept until it is reported */
     enum job_news news;
     bool is_output_only;
-    uint64_t output_due_ms; /* before, a change of the output alone is not reported */
+    uint64_t output_due_ms; /* earliest time to report a change of only the output */
 
     /* See confirm.h. */
     bool is_unreached;  /* enough probes in a row could not connect */
@@ -63,19 +63,19 @@ struct job {
 
 TAILQ_HEAD(job_list, job);
 
-/* Zeroed: empty. */
+/* Initialize with zeros. */
 struct jobs {
     struct deadlines waiting;
     struct job *buckets[JOBS_BUCKETS];
 };
 
-/* In no table and no list. */
+/* The new job is not yet in the table or in any list. */
 struct job *job_new(const struct registry_item *check);
 void job_free(struct job *job);
 
 void job_list_push(struct job_list *list, struct job *job);
-struct job *job_list_pop(struct job_list *list); /* NULL: empty */
-/* Frees the jobs in the list, and those that wait; for the end, as the table is not kept up. */
+struct job *job_list_pop(struct job_list *list); /* NULL if the list is empty */
+/* These free the jobs in a list and the waiting jobs. Only for shutdown: the table is not updated. */
 void job_list_done(struct job_list *list);
 void jobs_done(struct jobs *jobs);
 
@@ -83,14 +83,14 @@ struct job *jobs_find(const struct jobs *jobs, struct rk_bytes node,
                       struct rk_bytes id);                          /* or NULL */
 struct job *jobs_find_hash(const struct jobs *jobs, uint64_t hash); /* or NULL */
 void jobs_add(struct jobs *jobs, struct job *job);
-/* Takes it out of the table, if it is there; one that waits is freed. */
+/* Removes the job from the table, if present, and frees it if it is waiting. */
 void jobs_remove(struct jobs *jobs, struct job *job);
 
-/* The job, which is in no list, forgets its output and waits; or is freed, if it is not in the table. */
+/* Clears the output of a job that is in no list and schedules it. Frees a job that has left the table. */
 void jobs_wait(struct jobs *jobs, struct job *job, uint64_t until_ms);
-/* It waits no longer than this; if it does not wait now, it is marked as hurried. */
+/* Makes a waiting job run by `until_ms` at the latest. Sets is_hurried on any other job. */
 void jobs_hurry(struct jobs *jobs, struct job *job, uint64_t until_ms);
-uint64_t jobs_due_ms(const struct jobs *jobs);                 /* UINT64_MAX: none waits */
+uint64_t jobs_due_ms(const struct jobs *jobs);                 /* UINT64_MAX if none */
 struct job *jobs_take_due(struct jobs *jobs, uint64_t now_ms); /* NULL: none is due */
 
 #endif

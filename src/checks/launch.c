@@ -1,7 +1,7 @@
-/* launch.c -- jobs that are due get their probes, the longest due first.
+/* launch.c -- starts the probes of due jobs, most overdue first.
  *
- * Targets that were slow the last time may hold half of all probes, and those never tried a quarter: however
- * many of them hang, the rest is left to those that answer. */
+ * Targets that were slow last time may use half of the probe slots, and untried targets a quarter. Hanging
+ * targets therefore cannot starve responsive ones. */
 #include "base/le.h"
 #include "checks/alias.h"
 #include "checks/host.h"
@@ -17,7 +17,7 @@ enum {
 
 /* --- one probe --- */
 
-/* What `localhost` means in a check of this node. */
+/* Returns the address that `localhost` stands for in the checks of the node `name`. */
 static struct rk_bytes address_of(const struct sm_root *root, struct rk_bytes name)
 {
     const struct rk_bytes none = {.data = NULL, .size = 0};
@@ -74,7 +74,7 @@ static bool host_probe_start(struct runner *runner, struct job *job,
     return is_started;
 }
 
-/* False: there is nothing to run, and the job has left the table. */
+/* Returns false, and removes the job from the table, if there is no longer a check to run. */
 static bool run_begin(struct runner *runner, struct job *job, struct registry_item *ret)
 {
     if (!job->is_listed || !share_row(runner, job, ret)) {
@@ -116,7 +116,7 @@ void launch_ended(struct runner *runner, struct job *job)
     job->lane = runner->now_ms - job->started_ms >= SLOW_MS ? JOB_SLOW : JOB_PROMPT;
 }
 
-/* --- whose turn it is --- */
+/* --- scheduling --- */
 
 static bool has_room(const struct runner *runner, uint32_t lane)
 {
@@ -128,7 +128,7 @@ static bool has_room(const struct runner *runner, uint32_t lane)
            counts[lane] < max / divisors[lane];
 }
 
-/* NULL: none is queued, or there is no room. */
+/* Dequeues the most overdue job whose lane has a free slot. Returns NULL if there is none. */
 static struct job *next_take(struct runner *runner)
 {
     const struct job *next = NULL;

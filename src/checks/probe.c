@@ -11,11 +11,11 @@
 #include "checks/probe_internal.h"
 
 enum {
-    EVENTS_MAX = 2,  /* between looks at the clock: a step of a TLS handshake takes milliseconds */
-    SHARE_US = 2000, /* of one run, for each kind of work */
+    EVENTS_MAX = 2,  /* events per clock check; a TLS handshake step takes milliseconds */
+    SHARE_US = 2000, /* time budget for each kind of work in one prober_run() */
 };
 
-/* Should the socket not get into the set, its probe times out; to tell libcurl would abort all others. */
+/* If epoll_ctl() fails, the probe times out. Returning an error to libcurl would abort all other probes. */
 static int on_socket(CURL *easy, curl_socket_t socket, int what, void *context, void *is_watched)
 {
     struct prober *prober = context;
@@ -138,7 +138,7 @@ int prober_timeout_ms(const struct prober *prober)
     return curl_ms >= 0 && curl_ms < own_ms ? (int)curl_ms : own_ms;
 }
 
-/* ---- a run ---- */
+/* ---- prober_run() ---- */
 
 static void act(struct prober *prober, curl_socket_t socket)
 {
@@ -192,7 +192,7 @@ static bool advance_one(struct prober *prober)
     return first(prober, PROBE_READY) != NULL;
 }
 
-/* NULL: none is, and prober->due_ms is exact. */
+/* Returns an overdue probe. If there is none, recomputes prober->due_ms and returns NULL. */
 static struct probe *find_overdue(struct prober *prober, uint64_t now_ms)
 {
     uint64_t due_ms = UINT64_MAX;
@@ -209,7 +209,7 @@ static struct probe *find_overdue(struct prober *prober, uint64_t now_ms)
     return NULL;
 }
 
-/* An answer that waits to be read counts: it is this process that was late. */
+/* Reads any pending response before timing a probe out, because the delay may be this process's fault. */
 static bool expire_one(struct prober *prober)
 {
     const uint64_t now_ms = rk_monotonic_ms();
@@ -243,7 +243,7 @@ static bool deliver_one(struct prober *prober)
     return true;
 }
 
-/* `step` returns whether there may be more to do, and so does this. */
+/* Calls `step` until it returns false or the time budget is spent. Returns whether work may remain. */
 static bool repeat(struct prober *prober, bool (*step)(struct prober *))
 {
     const uint64_t until_us = rk_monotonic_us() + SHARE_US;
@@ -257,7 +257,7 @@ static bool repeat(struct prober *prober, bool (*step)(struct prober *))
 
 void prober_run(struct prober *prober)
 {
-    /* Under overload probes are to wait before their timeout begins, and not within it. */
+    /* Under overload, start probes slowly, so that queueing does not count towards their timeouts. */
     if (repeat(prober, take_events)) {
         (void)advance_one(prober);
     } else {

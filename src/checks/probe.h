@@ -1,11 +1,10 @@
-/* probe.h -- single runs of HTTP, TCP and gRPC health checks: many at once, none blocking.
+/* probe.h -- runs probes concurrently, without blocking. A probe is one run of an HTTP, TCP or gRPC check.
  *
  * The owner polls prober_fd() for reading, for at most prober_timeout_ms(), and then calls prober_run().
- * With RK_LOOPBACK_ONLY=1 in the environment nothing outside loopback is connected to, whatever the rules
- * allow, and the system's resolver is not asked.
+ * With RK_LOOPBACK_ONLY=1 in the environment, probes connect only to loopback addresses, regardless of the
+ * rules, and do not use the system resolver.
  *
- * Thread: one at a time for a prober. Names are resolved on threads of its own.
- */
+ * Thread: one at a time per prober. Names are resolved on separate threads. */
 #ifndef RK_CHECKS_PROBE_H
 #define RK_CHECKS_PROBE_H
 
@@ -17,28 +16,28 @@
 enum { PROBE_TIMEOUT_DEFAULT_MS = 10000, PROBE_OWN_PORTS_MAX = 64 };
 
 enum probe_connection {
-    PROBE_ANSWERED,  /* accepted, whatever came after */
-    PROBE_REFUSED,   /* the machine is there, nothing listens */
-    PROBE_SILENT,    /* not accepted in time, or unreachable */
-    PROBE_FORBIDDEN, /* by the rules; not tried */
+    PROBE_ANSWERED,  /* connected, even if the request then failed */
+    PROBE_REFUSED,   /* the host is up, but the port is closed */
+    PROBE_SILENT,    /* connect timed out, or the host is unreachable */
+    PROBE_FORBIDDEN, /* denied by the target rules; not tried */
     PROBE_INVALID,   /* a malformed definition; not tried */
     PROBE_NOT_TRIED, /* a name that does not resolve, or a local error */
-    PROBE_NO_SOCKET, /* this process is out of descriptors: says nothing of the target */
+    PROBE_NO_SOCKET, /* out of file descriptors; the target's state is unknown */
 };
 
 struct probe_result {
     enum registry_status status;
     enum probe_connection connection;
-    struct rk_bytes output; /* UTF-8, at most 4096 bytes and OutputMaxSize; lent for the call */
+    struct rk_bytes output; /* UTF-8, limited to 4096 bytes and OutputMaxSize; borrowed */
 };
 
 struct prober_options {
-    uint32_t probes_max; /* under way at once; each holds one descriptor */
-    /* Once for each probe that was started, and only from prober_run(). It may start probes. */
+    uint32_t probes_max; /* concurrent probes; each uses one file descriptor */
+    /* Called once per probe, and only from prober_run(). May start new probes. */
     void (*done)(void *context, void *cookie, const struct probe_result *result);
     void *context;
-    /* NULL: the system's. Fills in at most `max` addresses and returns how many. Runs on other threads,
-     * may block, and may outlast the prober. */
+    /* Stores up to `max` addresses and returns their number. Runs on other threads, may block, and may
+     * outlive the prober. NULL selects the system resolver. */
     uint32_t (*resolve)(const char *name, struct target_address *ret, uint32_t max);
     struct tls_state
         *tls; /* borrowed: CAs and client certificate; NULL: the system's CAs, and none */
@@ -46,38 +45,39 @@ struct prober_options {
 
 struct probe_own_port {
     const char *address; /* HOST:PORT; HOST is a name, an address ([::1]), a wildcard or empty */
-    bool is_client;      /* else for peers, or for DNS */
+    bool is_client;      /* false for a peer or DNS port */
 };
 
 struct probe_request {
     const struct registry_record *check; /* with HTTP, TCP or GRPC; another is PROBE_INVALID */
-    struct rk_bytes origin; /* the IP address that the registration came from, as text; or empty */
-    /* Address or name of the instance's host, which `localhost`, loopback and wildcard addresses in the
-     * check stand for. The rules apply to it like to any other. Empty or loopback: this machine. */
+    struct rk_bytes origin; /* source IP address of the registration, as text; may be empty */
+    /* Address or name of the instance's host. It replaces `localhost`, loopback and wildcard addresses in
+     * the check, and is subject to the rules. Empty or loopback means this machine. */
     struct rk_bytes host;
     void *cookie;
 };
 
 struct prober;
 
-/* Until rules are set, only origins are allowed. Errors: RK_IO (no descriptors). */
+/* Until rules are set, a probe may connect only to its `origin`. Errors: RK_IO (out of descriptors). */
 RK_MUST_USE enum rk_status prober_new(const struct prober_options *options, struct prober **ret);
-/* Drops what is under way without calling `done`, and waits for no resolver. NULL is allowed. */
+/* Cancels running probes without calling `done` or waiting for name lookups. NULL is allowed. */
 void prober_free(struct prober *prober);
 
-/* For every connection from now on; all is copied. `allowed` is check-targets. `own` is at most
- * PROBE_OWN_PORTS_MAX: every member's ports and this node's listeners; one without a port is skipped. */
+/* Sets the rules for future connections, copying the arguments. `allowed` is the check-targets option.
+ * `own` lists up to PROBE_OWN_PORTS_MAX member ports and local listeners; entries without a port are
+ * skipped. */
 void prober_set_rules(struct prober *prober, const struct rk_networks *allowed,
                       const struct probe_own_port *own, uint32_t own_count);
 
-/* Copies what it needs. The check's Timeout counts from its first turn; all that is wrong with the check or
- * its target is a critical result. Errors: RK_BUSY (probes_max are under way). */
+/* Queues a probe, copying the request. The check's Timeout starts when the probe first runs. An invalid
+ * check or target gives a critical result, not an error. Errors: RK_BUSY (probes_max are in flight). */
 RK_MUST_USE enum rk_status prober_start(struct prober *prober, const struct probe_request *request);
 
 int prober_fd(const struct prober *prober);
-/* Until prober_run() is due even if the descriptor stays quiet; -1: never. Ask before each poll. */
+/* Returns the poll timeout after which prober_run() is due, or -1 for none. Call it before each poll. */
 int prober_timeout_ms(const struct prober *prober);
-/* Does a bounded share of what is due; may be called at any time. */
+/* Does a bounded amount of pending work. May be called at any time. */
 void prober_run(struct prober *prober);
 
 #endif

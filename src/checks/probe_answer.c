@@ -8,7 +8,7 @@
 #include "checks/probe_grpc.h"
 #include "registry/check.h"
 
-/* More than is kept: a server that is hung up on in the middle of an ordinary page logs an error. */
+/* Read more than is stored, because servers log an error if the client disconnects during a response. */
 enum { RECEIVED_SIZE_MAX = 256 * 1024 };
 
 static bool starts_with(struct rk_bytes line, const char *start)
@@ -17,7 +17,7 @@ static bool starts_with(struct rk_bytes line, const char *start)
            strncasecmp((const char *)line.data, start, strlen(start)) == 0;
 }
 
-/* What stands behind the first blank. */
+/* Copies the part of `line` after the first space. */
 static void value_copy(struct rk_bytes line, char *ret, size_t size)
 {
     const uint8_t *blank = memchr(line.data, ' ', line.size);

@@ -37,7 +37,7 @@ static bool is_named(const char *line, const char *name)
     return strncasecmp(line, name, size) == 0 && (line[size] == ':' || line[size] == ';');
 }
 
-/* With a length of the user's choice, the body could be a second request that nobody has judged. */
+/* A user-supplied length would allow smuggling a second, unvalidated request in the body. */
 static bool is_framing(const char *line)
 {
     return is_named(line, "Content-Length") || is_named(line, "Transfer-Encoding") ||

@@ -1,4 +1,4 @@
-/* probe_headers.h -- the headers of a probe's request, as libcurl takes them. Thread: any. */
+/* probe_headers.h -- builds the libcurl header list of a probe's request. Thread: any. */
 #ifndef RK_CHECKS_PROBE_HEADERS_H
 #define RK_CHECKS_PROBE_HEADERS_H
 
@@ -7,13 +7,13 @@
 
 #include "base/bytes.h"
 
-/* Whether it may be a method or a header's name (RFC 9110 5.6.2). */
+/* Whether `text` is a valid method or header name (RFC 9110 5.6.2). */
 bool probe_is_token(struct rk_bytes text);
 
-/* Appends those of a check's record, except the ones that frame a request or manage its connection. Returns
- * NULL, or a static text that says what is wrong. */
+/* Appends the headers of a check definition, except those for message framing and connection management.
+ * Returns NULL or a static error message. */
 const char *probe_headers_read(struct curl_slist **headers, struct rk_bytes list);
-/* Appends one unless its name is there. An empty value keeps libcurl from sending its own. */
+/* Appends a header unless it is already present. An empty value suppresses libcurl's default. */
 void probe_headers_default(struct curl_slist **headers, const char *name, const char *value);
 
 #endif

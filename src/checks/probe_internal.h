@@ -1,4 +1,4 @@
-/* probe_internal.h -- what the prober's loop (probe.c) and the steps of one probe (probe_steps.c) share. */
+/* probe_internal.h -- shared by the prober's loop (probe.c) and the probe state machine (probe_steps.c). */
 #ifndef RK_CHECKS_PROBE_INTERNAL_H
 #define RK_CHECKS_PROBE_INTERNAL_H
 
@@ -8,10 +8,10 @@
 #include "checks/probe_transfer.h"
 
 enum probe_phase {
-    PROBE_READY,     /* for probe_advance() */
-    PROBE_RESOLVING, /* its host, or a member's name */
+    PROBE_READY,     /* waiting for probe_advance() */
+    PROBE_RESOLVING, /* looking up the target's or a member's host name */
     PROBE_TRANSFERRING,
-    PROBE_ENDED, /* its result is to be delivered */
+    PROBE_ENDED, /* the result awaits delivery */
     PROBE_PHASES_COUNT
 };
 
@@ -22,14 +22,14 @@ struct probe {
     void *cookie;
     struct probe_plan plan;
     bool has_origin;
-    bool is_host_origin; /* by its name */
+    bool is_host_origin; /* `host` and the origin are the same string */
     struct target_address origin;
-    char host[TARGET_NAME_SIZE];       /* to connect to */
-    struct target_addresses addresses; /* the host's; none: not resolved yet */
-    uint32_t tried_count;              /* of them, without success */
+    char host[TARGET_NAME_SIZE];       /* host to connect to */
+    struct target_addresses addresses; /* of `host`; empty until resolved */
+    uint32_t tried_count;              /* addresses that have failed */
     struct probe_transfer *transfer;
-    uint64_t deadline_ms; /* 0: it has not begun */
-    uint64_t due_ms;      /* for probe_overdue() */
+    uint64_t deadline_ms; /* 0 until the probe starts */
+    uint64_t due_ms;      /* when to call probe_overdue() */
     /* The result so far. */
     enum registry_status status;
     enum probe_connection connection;
@@ -44,16 +44,16 @@ struct prober {
     int epoll;
     TAILQ_HEAD(probe_list, probe) probes[PROBE_PHASES_COUNT];
     uint32_t count;
-    uint64_t due_ms; /* no probe's is earlier */
+    uint64_t due_ms; /* lower bound of all probes' due_ms */
 };
 
-/* A probe is in its prober's list for its phase from the one to the other. */
+/* Between these two calls, a probe is in the list prober->probes[phase]. */
 void probe_begin(struct prober *prober, const struct probe_request *request);
 void probe_free(struct probe *probe);
 
-/* Each may move this probe, and no other, to another phase. */
+/* These may change the phase of `probe`, but not of any other probe. */
 void probe_advance(struct probe *probe);
-void probe_resolved(struct probe *probe, const struct resolver_answer *answer); /* any name's */
+void probe_resolved(struct probe *probe, const struct resolver_answer *answer); /* for any name */
 void probe_transferred(struct probe *probe, CURLcode code);
 void probe_overdue(struct probe *probe);
 

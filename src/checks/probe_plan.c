@@ -17,7 +17,7 @@ bool probe_text_copy(struct rk_bytes text, char *ret, size_t size)
     return strlen(ret) == text.size;
 }
 
-/* A long target is cut, to leave room in the output for what happened. */
+/* Truncates a long target, to leave room for the result in the output. */
 static void title_set(struct probe_plan *plan, const char *kind, const char *verb,
                       const char *target)
 {
@@ -56,7 +56,7 @@ static const char *tcp_read(struct probe_plan *plan, const struct registry_recor
     return probe_url_set_endpoint(&plan->url, target, is_tls, "/");
 }
 
-/* HOST:PORT[/SERVICE], which is split in place. */
+/* `target` is HOST:PORT[/SERVICE], and is split in place. */
 static const char *grpc_read(struct probe_plan *plan, const struct registry_record *check,
                              char *target)
 {
@@ -92,7 +92,7 @@ static const char *target_read(struct probe_plan *plan, const struct registry_re
                                          : tcp_read(plan, check, target);
 }
 
-/* libcurl takes the name for TLS from the URL, so it will stand there; Host must not follow it. */
+/* libcurl takes the TLS server name from the URL, so an explicit Host header must keep the original host. */
 static const char *server_name_read(struct probe_plan *plan, struct rk_bytes name)
 {
     static const char allowed[] =

@@ -1,8 +1,7 @@
-/* probe_plan.h -- the request that a check's definition asks for, validated.
+/* probe_plan.h -- validates a check definition and turns it into the request to send.
  *
- * What can fail returns NULL, or a static text that says what is wrong.
- * Thread: the owner's.
- */
+ * Functions that can fail return NULL on success, or a static error message.
+ * Thread: the owner's. */
 #ifndef RK_CHECKS_PROBE_PLAN_H
 #define RK_CHECKS_PROBE_PLAN_H
 
@@ -13,7 +12,7 @@ enum probe_kind { PROBE_KIND_HTTP, PROBE_KIND_TCP, PROBE_KIND_GRPC };
 
 struct probe_plan {
     enum probe_kind kind;
-    char title[1024]; /* what the output begins with: "HTTP GET <url>" */
+    char title[1024]; /* prefix of the output, such as "HTTP GET <url>" */
     struct probe_url url;
     char method[REGISTRY_NAME_SIZE_MAX + 1];
     struct curl_slist *headers;
@@ -26,16 +25,16 @@ struct probe_plan {
     uint64_t timeout_ms;
 };
 
-/* Borrows nothing. Title and limits are set, and probe_plan_done() is due, after a failure too. */
+/* Copies from `check`. Even on failure, sets the title and limits and requires probe_plan_done(). */
 const char *probe_plan_init(struct probe_plan *plan, const struct registry_record *check);
 void probe_plan_done(struct probe_plan *plan);
 
-/* Becomes the request that a redirect with this status asks for. */
+/* Updates the plan to follow a redirect with the given HTTP status. */
 const char *probe_plan_redirect(struct probe_plan *plan, uint32_t status, const char *location);
-/* Whether it may go to a client port of the cluster. */
+/* Whether the request may be sent to a client port of this cluster. */
 bool probe_plan_is_health_request(const struct probe_plan *plan);
 
-/* As a C string. False: it does not fit `size` bytes, or holds a NUL; ret is then its beginning. */
+/* Copies `text` as a C string. Returns false, leaving a prefix in `ret`, if it is too long or has a NUL. */
 bool probe_text_copy(struct rk_bytes text, char *ret, size_t size);
 
 #endif

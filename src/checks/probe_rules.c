@@ -78,7 +78,7 @@ void probe_rules_learn(struct probe_rules *rules, const struct resolver_answer *
     }
 }
 
-/* One for each of its addresses, and at least one; returns how many. */
+/* Stores one entry per address of the listener, or one unresolved entry. Returns their number. */
 static uint32_t own_ports_of(const struct probe_listener *listener, struct target_own_port *ret)
 {
     const uint32_t count = listener->addresses.count;

@@ -1,10 +1,9 @@
-/* probe_rules.h -- what target_judge() needs to know of the world: where the cluster's own ports are.
+/* probe_rules.h -- tracks the addresses of the cluster's own ports, for target_judge().
  *
- * A member's name is looked up only when a check aims at that member's port number. If the lookup fails, the
- * last known addresses stand.
+ * A member's host name is resolved only when a check targets that member's port number. If the lookup
+ * fails, the last known addresses stay in use.
  *
- * Thread: the prober's. Zeroed, the rules allow origins only; nothing is allocated.
- */
+ * Thread: the prober's. Zeroed rules allow only a registration's source address. Nothing is allocated. */
 #ifndef RK_CHECKS_PROBE_RULES_H
 #define RK_CHECKS_PROBE_RULES_H
 
@@ -13,7 +12,7 @@
 
 struct probe_listener {
     char host[TARGET_NAME_SIZE];
-    uint16_t port; /* 0: it has none */
+    uint16_t port; /* 0 if the address has no port */
     bool is_client;
     struct target_addresses addresses;
     uint64_t stale_at_ms;
@@ -28,11 +27,11 @@ struct probe_rules {
 void probe_rules_set(struct probe_rules *rules, const struct rk_networks *allowed,
                      const struct probe_own_port *own, uint32_t own_count);
 
-/* Asks for the names that a target at `port` cannot be judged without. True: wait for their answers. */
+/* Starts the lookups needed to validate a target on `port`. Returns true if the caller must wait for them. */
 bool probe_rules_refresh(const struct probe_rules *rules, uint16_t port, struct resolver *resolver);
 void probe_rules_learn(struct probe_rules *rules, const struct resolver_answer *answer);
 
-/* Finds out target.is_local by itself. */
+/* Fills in target.is_local and calls target_judge(). */
 enum target_verdict probe_rules_judge(const struct probe_rules *rules, struct target target);
 
 #endif

@@ -1,5 +1,5 @@
-/* The life of one probe: its host is resolved once; each address is judged and tried until one accepts;
- * a redirect is judged again and goes to that same address. */
+/* probe_steps.c -- the state machine of one probe. It resolves the host once, then validates and tries
+ * each address until one connects. A redirect is validated again and uses the same address. */
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -52,8 +52,8 @@ static void end(struct probe *probe, enum probe_connection connection, const cha
     enter(probe, PROBE_ENDED);
 }
 
-/* Of several failures the one stands that says most about the host, which is the order of the enum. Returns
- * whether that is this one. */
+/* Records the failure of one address. The most informative failure, which is the first in enum order,
+ * becomes the result. Returns whether this failure did. */
 static bool address_failed(struct probe *probe, enum probe_connection connection, const char *text)
 {
     const bool stands = probe->tried_count == 0 || connection < probe->connection;
@@ -81,7 +81,7 @@ static void forbid(struct probe *probe, const struct target_address *address, co
     }
 }
 
-/* ---- up to the connection ---- */
+/* ---- connecting ---- */
 
 /* Programs put their bind address into their checks, so a wildcard is treated like localhost. */
 static void host_choose(struct probe *probe, struct rk_bytes instance_host)
@@ -98,7 +98,7 @@ static void host_choose(struct probe *probe, struct rk_bytes instance_host)
     (void)target_host_parse(probe->host, &probe->addresses);
 }
 
-/* An origin that is a name is a member's, from its configuration: no client chooses what it resolves to. */
+/* An origin given as a host name is trusted: it comes from a member's configuration, not from a client. */
 static void origin_take(struct probe *probe, struct rk_bytes origin)
 {
     struct target_addresses addresses = {.count = 0};
@@ -135,7 +135,7 @@ void probe_free(struct probe *probe)
     rk_heap_free(probe);
 }
 
-/* The addresses that are left share the time to connect, so that a silent one does not hide the next. */
+/* Divides the remaining time among the untried addresses, so that an unresponsive one cannot use it all. */
 static void transfer_start(struct probe *probe, const struct target_address *address)
 {
     const uint64_t now_ms = rk_monotonic_ms();
@@ -178,7 +178,7 @@ void probe_advance(struct probe *probe)
     const struct prober *prober = probe->prober;
     const bool is_resolved = probe->addresses.count > 0;
 
-    /* The time that it was queued here is not the target's fault. */
+    /* Time spent in the queue does not count towards the timeout. */
     if (probe->deadline_ms == 0) {
         probe->deadline_ms = rk_monotonic_ms() + probe->plan.timeout_ms;
     }
@@ -208,7 +208,7 @@ void probe_resolved(struct probe *probe, const struct resolver_answer *answer)
     }
 }
 
-/* ---- after it ---- */
+/* ---- handling the response ---- */
 
 static void redirect(struct probe *probe, const char *location)
 {
@@ -232,7 +232,7 @@ static void conclude(struct probe *probe)
     enter(probe, PROBE_ENDED);
 }
 
-/* As in Consul, the status of an HTTP answer counts whatever becomes of its body. */
+/* As in Consul, the HTTP status decides the result, even if reading the body fails. */
 static bool is_decided(const struct probe *probe)
 {
     const struct probe_answer *answer = &probe->transfer->answer;

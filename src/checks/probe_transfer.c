@@ -34,7 +34,7 @@ static curl_socket_t on_open(void *context, curlsocktype purpose, struct curl_so
 static void set_route(struct probe_transfer *transfer)
 {
     char address[RK_IP_TEXT_SIZE];
-    char route[2 + PROBE_ENDPOINT_SIZE] = "::"; /* for any host and port */
+    char route[2 + PROBE_ENDPOINT_SIZE] = "::"; /* matches any host and port */
 
     rk_ip_write(transfer->address.bytes, address);
     probe_endpoint_write(address, transfer->port, route + 2);
@@ -47,14 +47,16 @@ static void set_route(struct probe_transfer *transfer)
     SET(transfer, CURLOPT_PROTOCOLS_STR, "http,https");
     SET(transfer, CURLOPT_FRESH_CONNECT, 1L);
     SET(transfer, CURLOPT_FORBID_REUSE, 1L);
-    /* There is no second address to wait for, and libcurl runs all transfers whose timer is up in one call. */
+    /* Disable this timer: there is only one address, and libcurl handles all expired timers in a single
+     * call. */
     SET(transfer, CURLOPT_HAPPY_EYEBALLS_TIMEOUT_MS, (long)NEVER_MS);
-    /* Addresses are cached like names, and the whole cache is walked after each transfer. */
+    /* Disable the DNS cache: libcurl also caches literal addresses, and scans the cache after each
+     * transfer. */
     SET(transfer, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 }
 
-/* Reading the system's CAs takes tens of milliseconds. The multi handle keeps them, but only for transfers
- * that have no CA directory besides. */
+/* Loading the system CAs takes tens of milliseconds. The multi handle caches them, but only for transfers
+ * without a CA directory. */
 static void set_trust(struct probe_transfer *transfer, const struct probe_plan *plan,
                       const struct tls_credentials *credentials)
 {
@@ -107,7 +109,7 @@ static long version_of(const struct probe_plan *plan)
     return plan->url.is_tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
 }
 
-/* Some servers refuse these methods without a length. */
+/* Some servers reject these methods without a Content-Length. */
 static bool has_body(const struct probe_plan *plan)
 {
     return plan->body.size > 0 || strcmp(plan->method, "POST") == 0 ||
@@ -210,7 +212,7 @@ const char *probe_transfer_fault(struct probe_transfer *transfer, CURLcode code)
     if (has_oversized_headers(&transfer->answer, code)) {
         return "the answer's headers are too many or larger than 64 KiB";
     }
-    /* libcurl's text has the time in it, and would make each output differ from the last. */
+    /* libcurl's message includes the elapsed time, which would change the check's output on every run. */
     if (errno_of(transfer) != 0) {
         (void)snprintf(transfer->error, sizeof transfer->error, "%s",
                        strerror_r(errno_of(transfer), text, sizeof text));

@@ -1,8 +1,7 @@
-/* probe_transfer.h -- one connection of a probe to one judged address, as a libcurl handle.
+/* probe_transfer.h -- the libcurl handle for one connection of a probe to a validated address.
  *
- * libcurl resolves nothing, follows no redirect, uses no proxy and keeps no connection.
- * Thread: the prober's.
- */
+ * libcurl's name resolution, redirects, proxies and connection reuse are all disabled.
+ * Thread: the prober's. */
 #ifndef RK_CHECKS_PROBE_TRANSFER_H
 #define RK_CHECKS_PROBE_TRANSFER_H
 
@@ -15,9 +14,9 @@ struct probe_transfer {
     struct curl_slist *route;
     struct target_address address;
     uint16_t port;
-    int socket;       /* libcurl's; -1: none was opened */
-    int open_errno;   /* why not */
-    CURLcode refusal; /* not CURLE_OK: this libcurl cannot do it, and it must not be started */
+    int socket;       /* owned by libcurl; -1 if none was opened */
+    int open_errno;   /* why the socket could not be opened */
+    CURLcode refusal; /* if not CURLE_OK, libcurl lacks a feature: do not start */
     char error[CURL_ERROR_SIZE];
     struct probe_answer answer;
 };
@@ -26,9 +25,9 @@ struct probe_transfer {
 struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
                                           const struct target_address *address,
                                           struct tls_state *tls, void *owner);
-void probe_transfer_free(struct probe_transfer *transfer); /* it is in no multi handle */
+void probe_transfer_free(struct probe_transfer *transfer); /* detach from CURLM first */
 
-/* Of one that has ended with `code`. Texts are lent until it is freed. */
+/* These describe a transfer that ended with `code`. Strings are valid until the transfer is freed. */
 enum probe_connection probe_transfer_connection(const struct probe_transfer *transfer,
                                                 CURLcode code);
 const char *probe_transfer_fault(struct probe_transfer *transfer, CURLcode code);

@@ -20,7 +20,7 @@ static const char *fault_of(CURLUcode code)
     return "the URL must have no blanks or control characters, and begin with http:// or https://";
 }
 
-/* False: the URL has no such part, or it does not fit. */
+/* Returns false if the URL has no such part or the part is too long. */
 static bool part_get(const struct probe_url *url, CURLUPart part, char ret[TARGET_NAME_SIZE])
 {
     char *text = NULL;

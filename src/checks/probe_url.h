@@ -1,8 +1,7 @@
-/* probe_url.h -- where a probe goes, read by the parser that libcurl itself goes by.
+/* probe_url.h -- a probe's target URL, parsed with libcurl's own parser so that both interpret it alike.
  *
- * What can fail returns NULL, or a static text that says what is wrong.
- * Thread: the owner's. Begins zeroed; probe_url_done() frees, after a failure too.
- */
+ * Functions that can fail return NULL on success, or a static error message.
+ * Thread: the owner's. Memory: initialize with zeros, and call probe_url_done() even after a failure. */
 #ifndef RK_CHECKS_PROBE_URL_H
 #define RK_CHECKS_PROBE_URL_H
 
@@ -17,19 +16,19 @@ struct probe_url {
     bool is_tls;
 };
 
-/* An http or https URL; after the first, one that may be relative to the last. */
+/* Sets an http or https URL. In later calls, `text` may be relative to the current URL. */
 const char *probe_url_set(struct probe_url *url, const char *text);
-/* From HOST:PORT, where an empty HOST is localhost. */
+/* Builds the URL from HOST:PORT. An empty HOST means localhost. */
 const char *probe_url_set_endpoint(struct probe_url *url, const char *endpoint, bool is_tls,
                                    const char *path);
-/* Fails for another host or port, and from https to http. */
+/* Rejects a redirect to another host or port, or from https to http. */
 const char *probe_url_redirect(struct probe_url *url, const char *location);
 void probe_url_done(struct probe_url *url);
 
 bool probe_url_is_health_request(const struct probe_url *url, const char *method);
 
 enum { PROBE_ENDPOINT_SIZE = TARGET_NAME_SIZE + sizeof "[]:65535" };
-/* HOST:PORT, with brackets for IPv6; port 0 is left out. */
+/* Formats HOST:PORT, with brackets for IPv6. Port 0 is omitted. */
 void probe_endpoint_write(const char *host, uint16_t port, char ret[PROBE_ENDPOINT_SIZE]);
 
 #endif

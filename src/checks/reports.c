@@ -1,10 +1,10 @@
-/* reports.c -- what the jobs have found goes into the log, one batch at a time. Nothing is sent twice: after a
- * report that failed the checks are run again, so that what is replicated is never old. */
+/* reports.c -- proposes check results to the Raft log, one batch at a time. A failed batch is not resent.
+ * Its checks run again instead, so that stale results are never replicated. */
 #include "checks/runner_internal.h"
 #include "registry/report.h"
 
 enum {
-    GATHER_MS = 20, /* between two batches, unless the first was full */
+    GATHER_MS = 20, /* pause between batches, unless more jobs are queued */
     BACKOFF_MS = 250,
     OUTPUT_EVERY_MS = 5 * 60 * 1000,
     JOB_ITEMS_MAX = 2, /* a doubt and a status */

@@ -1,4 +1,4 @@
-/* results.c -- whether a result counts, and whether it is worth an entry in the log. */
+/* results.c -- decides whether a probe result is valid and whether it needs a log entry. */
 #include "base/log.h"
 #include "base/utf8.h"
 #include "checks/host.h"
@@ -43,7 +43,7 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     reach_set(runner, job, is_unreached && (counts || job->is_unreached));
     job->status = counts ? status : registry_check_status(check);
     const bool is_change = job->status != registry_check_status(check);
-    /* A host's output names the port that its silence is judged by, so it cannot wait. */
+    /* A host check's output stores the known port (host.h), so a change of it is never delayed. */
     job->is_output_only = !is_change && !check_is_new(check) && job->kind != CHECK_HOST &&
                           !is_decline_changed(job, check);
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
@@ -118,7 +118,7 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
 {
     struct registry_item check;
 
-    /* A probe that spans a pause or a partition of this member may have failed by that. */
+    /* Discard a result if this member was paused or partitioned during the probe, or the check changed. */
     if (job->started_ms < runner->steady_since_ms || !share_row(runner, job, &check) ||
         check.modify_index != job->modify_index || confirm_is_idle(runner, job)) {
         runner_retry(runner, job);
@@ -134,7 +134,8 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
         jobs_wait(&runner->jobs, job, runner->now_ms);
     } else {
         rk_buf_append(&job->output, result->output.data, result->output.size);
-        /* A refusal may come from a firewall in front of this member, and a name may fail at its resolver alone. */
+        /* Refusals and DNS failures also need confirmation: this member's firewall or resolver may be at
+         * fault. */
         results_take(runner, job, &check, result->status, result->connection != PROBE_ANSWERED);
     }
 }

@@ -1,4 +1,3 @@
-/* roster.c -- see roster.h. */
 #include "checks/roster.h"
 
 #include "registry/report.h"

@@ -1,12 +1,11 @@
-/* roster.h -- which member runs which check.
+/* roster.h -- assigns health checks to cluster members.
  *
- * Rendezvous hashing gives each check an order of the members that live, so a member that goes moves only its
- * own share. The first member in that order owns the check, and the second confirms that its target is
- * unreachable (confirm.h).
+ * Rendezvous hashing ranks the live members for each check, so the loss of a member moves only that
+ * member's checks. The first member owns the check, and the second confirms that its target is unreachable
+ * (confirm.h).
  *
- * Members of different releases must agree on the order: the hashes may never change.
- * Thread: any; no state.
- */
+ * Members of different releases must agree on the ranking, so the hash functions must never change.
+ * Thread: any; no state. */
 #ifndef RK_CHECKS_ROSTER_H
 #define RK_CHECKS_ROSTER_H
 
@@ -14,7 +13,7 @@
 
 struct roster {
     uint64_t self;   /* hash of this member's name */
-    uint64_t digest; /* of all below: equal digests, equal duties */
+    uint64_t digest; /* of the fields below; equal digests mean equal assignments */
     uint32_t count;
     uint64_t members[RAFT_MEMBERS_MAX]; /* hashes of their names */
 };
@@ -35,7 +34,7 @@ struct roster_pair roster_pair(const struct roster *roster, uint64_t check);
 enum roster_duty roster_duty(const struct roster *roster, uint64_t check);
 
 uint64_t roster_check_hash(struct rk_bytes node, struct rk_bytes id);
-/* Adds bytes to a hash that began as any number. Not cryptographic. */
+/* Mixes `bytes` into `hash`, which may start from any seed. Not cryptographic. */
 uint64_t roster_hash(uint64_t hash, struct rk_bytes bytes);
 
 #endif

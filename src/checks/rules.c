@@ -1,4 +1,3 @@
-/* rules.c -- see rules.h. */
 #include "checks/rules.h"
 
 #include "checks/probe.h"
@@ -7,8 +6,8 @@
 enum {
     NS_PER_MS = 1000000,
     INTERVAL_MIN_MS = 1000,
-    INTERVAL_DEFAULT_MS = 10000, /* catalog/register asks for none */
-    TIMEOUT_MAX_MS = 60000,      /* a probe holds its descriptor so long, which others wait for */
+    INTERVAL_DEFAULT_MS = 10000, /* catalog/register does not require an interval */
+    TIMEOUT_MAX_MS = 60000,      /* limits how long a probe occupies a slot */
     ALIAS_INTERVAL_MS = 500,
     HOST_INTERVAL_MS = 5000,
     HOST_TIMEOUT_MS = 2000,
@@ -103,7 +102,7 @@ static bool failures_judge(uint64_t failures, const struct registry_item *check,
         registry_number(&check->record, REGISTRY_CHECK_FAILURES_BEFORE_WARNING);
     const uint64_t critical = failures_before_critical(check);
 
-    /* A new owner counts from 0, and its first failures must not lift a critical check to a warning. */
+    /* A new owner counts from 0. Its first failures must not improve a critical check to warning. */
     if (failures >= critical || registry_check_status(check) == REGISTRY_CRITICAL) {
         return true;
     }

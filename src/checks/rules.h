@@ -1,8 +1,6 @@
-/* rules.h -- what a check's definition means to the member that runs it: kind, times, and which status follows
- * from its results.
+/* rules.h -- interprets a check definition: its kind, interval, timeout and status thresholds.
  *
- * Thread: any; no state.
- */
+ * Thread: any; no state. */
 #ifndef RK_CHECKS_RULES_H
 #define RK_CHECKS_RULES_H
 
@@ -15,7 +13,7 @@ enum check_kind {
     CHECK_ALIAS,   /* see alias.h */
 };
 
-/* Results in a row; one of the two is 0. */
+/* Counts of consecutive results. At most one of them is nonzero. */
 struct check_streak {
     uint64_t successes;
     uint64_t failures;
@@ -25,16 +23,16 @@ enum check_kind check_kind_of(const struct registry_item *check);
 uint64_t check_interval_ms(const struct registry_item *check);
 uint64_t check_timeout_ms(const struct registry_item *check);
 
-/* Of all but status and output; another one too if the check was removed and registered again. */
+/* Hashes everything but the status and output. Deregistering and registering again changes the hash. */
 uint64_t check_definition_hash(const struct registry_item *check);
-/* No member's result is in its row. */
+/* Whether no result has been recorded for the check yet. */
 bool check_is_new(const struct registry_item *check);
 
 /* The number of failures in a row that first changes the status of a passing check. */
 uint64_t check_failures_needed(const struct registry_item *check);
 
-/* Counts the result *status, and makes it the status that the check shall have. False: too few in a row, and
- * the check stays as it is. */
+/* Adds the result *status to the streak and replaces it with the check's new status. Returns false if the
+ * streak is too short to change the check. */
 bool check_streak_add(struct check_streak *streak, const struct registry_item *check,
                       enum registry_status *status);
 

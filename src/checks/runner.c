@@ -1,11 +1,10 @@
-/* runner.c -- see runner.h. */
 #include "base/assert.h"
 #include "base/heap.h"
 #include "checks/runner_internal.h"
 
 enum {
     RETRY_MS = 3000,
-    STALL_MS = 1000, /* a turn that is so late: the process stood still */
+    STALL_MS = 1000, /* an iteration this late means that the process was paused */
 };
 
 static void each_list(struct runner *runner, void (*visit)(struct job_list *list))
@@ -78,7 +77,7 @@ void runner_wake_by(struct runner *runner, uint64_t at_ms)
     }
 }
 
-/* A target that took longer than its interval gets a whole one to recover. */
+/* If a probe took longer than the interval, the target gets a full interval to recover. */
 void runner_rest(struct runner *runner, struct job *job)
 {
     const uint64_t on_time_ms = job->started_ms + job->interval_ms;

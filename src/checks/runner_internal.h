@@ -1,10 +1,9 @@
-/* runner_internal.h -- what the parts of the runner share. A job goes round:
+/* runner_internal.h -- state shared by the runner's modules. The life cycle of a job is:
  *
- *   share.c makes it -> it waits (jobs.h) -> launch.c starts its probe -> results.c judges the result
- *   -> confirm.c turns a failure to connect into a doubt -> reports.c replicates a change -> it waits
+ *    share.c creates it -> it waits (jobs.h) -> launch.c starts its probe -> results.c evaluates the result
+ *    -> confirm.c turns a failure to connect into a doubt -> reports.c replicates a change -> it waits
  *
- * A function that is given a job in no list takes it over. Thread: the runner's, within a turn.
- */
+ * A function takes ownership of a job that is in no list. Thread: the runner's, during an iteration. */
 #ifndef RK_CHECKS_RUNNER_INTERNAL_H
 #define RK_CHECKS_RUNNER_INTERNAL_H
 
@@ -19,11 +18,11 @@ struct share {
     struct roster roster;
     uint64_t roster_since_ms;
     struct registry_changes changes;
-    raft_index last_applied; /* at the last turn */
+    raft_index last_applied; /* as of the previous iteration */
 };
 
 struct launch {
-    struct job_list queued[JOB_LANES_COUNT]; /* due, the longest first */
+    struct job_list queued[JOB_LANES_COUNT]; /* due jobs, most overdue first */
     struct job_list running;
     uint32_t running_counts[JOB_LANES_COUNT];
 };
@@ -32,7 +31,7 @@ struct reports {
     struct job_list queued;
     struct job_list sent;
     bool is_under_way;
-    uint64_t due_ms; /* of the next one, at the earliest */
+    uint64_t due_ms; /* earliest time for the next batch */
 };
 
 struct runner {
@@ -44,8 +43,8 @@ struct runner {
     bool is_ready;
     uint64_t now_ms;
     uint64_t next_turn_ms;
-    uint64_t steady_since_ms; /* it has been ready and has not stood still */
-    uint64_t shortage_log_ms; /* before, a lack of sockets is not logged again */
+    uint64_t steady_since_ms; /* ready and free of process pauses since this time */
+    uint64_t shortage_log_ms; /* earliest time to log a socket shortage again */
 
     struct share share;
     struct launch launch;
@@ -56,26 +55,26 @@ struct runner {
 
 /* runner.c */
 void runner_wake_by(struct runner *runner, uint64_t at_ms);
-/* The run is over: the next follows by the interval. */
+/* Schedules the next run after the check's normal interval. */
 void runner_rest(struct runner *runner, struct job *job);
-/* The run has come to nothing: the next follows within seconds, however long the interval. */
+/* Schedules another run within seconds, regardless of the interval, after a run without a usable result. */
 void runner_retry(struct runner *runner, struct job *job);
 
-/* share.c: the jobs follow the registry and the roster. */
+/* share.c: updates the set of jobs after changes to the catalog or the roster. */
 void share_turn(struct runner *runner);
-/* The job's row. False: it is gone, is defined otherwise, or is no longer this member's to run. */
+/* Looks up the job's check. Returns false if it was removed, redefined or reassigned. */
 bool share_row(const struct runner *runner, const struct job *job, struct registry_item *ret);
 
 /* launch.c */
 void launch_turn(struct runner *runner);
-/* Its probe has ended: the job is in no list. */
+/* Removes a job from the running list after its probe has ended. */
 void launch_ended(struct runner *runner, struct job *job);
 
-/* results.c: a run has found `status` and job->output. */
+/* results.c: processes the result of a run, given as `status` and job->output. */
 void results_take(struct runner *runner, struct job *job, const struct registry_item *check,
                   enum registry_status status, bool is_unreached);
 
-/* reports.c: the job's news are to be replicated. */
+/* reports.c: queues the job's result for replication. */
 void reports_add(struct runner *runner, struct job *job, enum job_news news);
 void reports_turn(struct runner *runner);
 

@@ -1,11 +1,11 @@
-/* share.c -- a job for each check that this member owns or confirms. Only rows that changed are looked at, and all of them
- * when the roster changes; a check that was removed is noticed when its job is due. */
+/* share.c -- maintains a job for each check that this member owns or confirms. It scans changed catalog
+ * rows, or all rows after a roster change. A removed check is noticed when its job is due. */
 #include "base/log.h"
 #include "checks/runner_internal.h"
 
 enum {
     ROWS_TURN_MAX = 512,
-    FIRST_RUN_MS = 500 - RUNNER_LOOK_MS, /* with the time until a check is seen, half a second */
+    FIRST_RUN_MS = 500 - RUNNER_LOOK_MS, /* a new check runs within 500 ms in total */
     LOGGED_SIZE = 256,
 };
 
@@ -17,7 +17,7 @@ static const char *text_of(struct rk_bytes bytes, char text[LOGGED_SIZE])
     return text;
 }
 
-/* Without the output, which may hold a URL's password or a service's answer. */
+/* Omits the output, which may contain a URL's password or a service's response. */
 static void log_status(const struct job *job, enum registry_status status)
 {
     static const char *const names[] = {[REGISTRY_PASSING] = "passing",
@@ -90,8 +90,8 @@ static void row_take(struct runner *runner, const struct registry_item *check)
     }
 }
 
-/* A restore brings rows with old indexes. It raises the floor of tombstones to its own index, which also shows
- * on a member that gets the restored state as a snapshot. */
+/* Restored rows keep their old indexes, so they do not appear as changes. A restore raises the tombstone
+ * floor to its own index, which is also visible on a member that receives the state as a snapshot. */
 static bool may_be_restored(const struct runner *runner)
 {
     return runner->root->tombstone_floor > runner->share.last_applied;

@@ -47,7 +47,7 @@ bool target_is_loopback(const struct target_address *address)
     return is_localhost(address) || memcmp(address->bytes, localhost.at[0].bytes, V4_AT + 1) == 0;
 }
 
-/* A NAT64 gateway takes 64:ff9b::a.b.c.d to a.b.c.d. */
+/* A NAT64 gateway translates 64:ff9b::a.b.c.d to a.b.c.d. */
 static bool is_reserved(struct target_address address)
 {
     static const uint8_t nat64[V4_AT] = {0x00, 0x64, 0xff, 0x9b};
