@@ -6,16 +6,16 @@ enum {
     STATUS_BAD_REQUEST = 400,
     STATUS_UNAUTHORIZED = 401,
     STATUS_FORBIDDEN = 403,
-    SECRET_SIZE_MIN = 8, /* what is shorter occurs in any text */
+    SECRET_SIZE_MIN = 8, /* shorter tokens are not masked: they would match ordinary text */
 };
 
 static const char need_certificate[] =
     "the node requires a client certificate signed by its CA: pass --cert and --key; `raftkv tls "
     "cert --client NAME` creates them";
 
-/* libcurl has one code for many causes; its text tells them apart. The first row that fits counts. */
+/* libcurl uses one code for many causes, so its message is matched too. The first matching row wins. */
 static const struct {
-    CURLcode code; /* CURLE_OK: any */
+    CURLcode code; /* CURLE_OK matches any code */
     const char *words;
     const char *advice;
 } denials[] = {
@@ -60,7 +60,7 @@ static void failure_advise(struct client_response *response, CURLcode code)
             return;
         }
     }
-    /* A node that is stopping or full looks the same, so this one may pass. */
+    /* A stopping or overloaded node causes the same error, so it is not treated as permanent. */
     if (code == CURLE_SSL_CONNECT_ERROR) {
         response->advice =
             "the TLS handshake did not finish: if the node speaks plain HTTP, use http://";

@@ -1,14 +1,13 @@
-/* advice.h -- cause and remedy, in words, of what TLS or the tokens of a cluster refused.
+/* advice.h -- explains TLS and ACL failures to the user and suggests a fix.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_ADVICE_H
 #define RK_CLI_ADVICE_H
 
 #include "cli/transfer.h"
 
-/* Sets `advice` and `is_denied` of a response whose transfer ended with `code`, and blanks out the token
- * where a refusal repeats it. */
+/* Sets `advice` and `is_denied` for a transfer that ended with `code`. Masks the ACL token if an error
+ * response echoes it. */
 void advice_give(struct client_response *response, CURLcode code,
                  const struct credentials *credentials);
 

@@ -83,7 +83,7 @@ struct client_response {
     char error[256];                      /* why there was no response, or "" */
     const char *node;     /* URL of the last node tried, or "" for a local failure */
     const char *advice;   /* static: cause and remedy of a failure; NULL: none */
-    const char *omission; /* static: why a listing may lack entries; NULL: it has all */
+    const char *omission; /* static: why a listing may be incomplete, or NULL */
     bool is_denied;       /* the certificate or token was rejected, so a retry is useless */
     bool lacks_right;     /* is_denied, although the token is valid */
     struct client_readable readable;
@@ -141,7 +141,7 @@ void client_send(const struct client_upload *upload, struct client_response *res
 /* A GET whose response is processed as it arrives. */
 struct client_stream {
     const char *url;
-    const char *last_event_id; /* "": none */
+    const char *last_event_id; /* "" if none */
     uint32_t silence_s;        /* the stream fails after this long without data */
     /* Receives the headers of a 200. Returns false to skip the body. May be NULL. */
     bool (*on_head)(void *context, const struct client_response *response);

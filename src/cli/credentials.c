@@ -62,7 +62,7 @@ static bool token_take(const struct cli *cli, const char *source, struct rk_byte
     return true;
 }
 
-/* The name of a file that is not there is not repeated: it may be the token, behind the wrong flag. */
+/* The error for a missing file omits the path, which may be a token that was passed to the wrong flag. */
 static bool token_read(const struct cli *cli, struct setting path, struct credentials *own)
 {
     struct rk_buf text;
@@ -92,7 +92,7 @@ bool credentials_load(struct cli *cli, const struct args *args, bool want_token)
 {
     const struct setting token = setting_find(args->token, "--token", "RAFTKV_TOKEN");
     const struct setting file = setting_find(args->token_file, "--token-file", "RAFTKV_TOKEN_FILE");
-    /* A flag goes before both variables, and a token before a file. */
+    /* Flags take precedence over environment variables, and then a token over a token file. */
     const bool want_file = args->token == NULL && (args->token_file != NULL || token.value == NULL);
     struct credentials *own = &cli->credentials;
 

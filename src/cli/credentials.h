@@ -1,7 +1,6 @@
-/* credentials.h -- what raftkv trusts and what it shows to nodes: a CA, a certificate, a token.
+/* credentials.h -- the CA that raftkv trusts, and the client certificate and ACL token that it presents.
  *
- * Thread: the main one. Memory: paths are borrowed from argv and the environment.
- */
+ * Thread: the main one. Memory: paths are borrowed from argv and the environment. */
 #ifndef RK_CLI_CREDENTIALS_H
 #define RK_CLI_CREDENTIALS_H
 
@@ -10,19 +9,19 @@
 enum { CREDENTIALS_TOKEN_SIZE = 512 };
 
 struct credentials {
-    /* Files in PEM. They are read for each connection, so that a command that runs for months follows
-     * their renewal. */
-    const char *ca;                     /* NULL: the system's */
+    /* Paths of PEM files. They are reread for each connection, so long-running commands pick up renewals. */
+    const char *ca;                     /* NULL: use the system's CAs */
     const char *cert;                   /* NULL: none */
-    const char *key;                    /* NULL: it is in `cert` */
+    const char *key;                    /* NULL: the key is in `cert` */
     const char *token_file;             /* NULL: the token is from elsewhere, or there is none */
-    char token[CREDENTIALS_TOKEN_SIZE]; /* fit for a header; "": none */
+    char token[CREDENTIALS_TOKEN_SIZE]; /* valid as a header value; "" if none */
 };
 
 struct cli;
 
-/* Fills cli->credentials from flags, else from RAFTKV_*; what is empty is not given. False: a file cannot be
- * read, the token is none, or a key has no certificate; cli->err then says so, without the token. */
+/* Fills cli->credentials from flags or else RAFTKV_* variables; empty values count as unset. Returns false
+ * if a file is unreadable, the token is malformed, or a key has no certificate. The error on cli->err
+ * omits the token. */
 bool credentials_load(struct cli *cli, const struct args *args, bool want_token);
 
 /* The same for the Consul that `raftkv migrate consul` reads: from the --from-* flags, else from CONSUL_*. */

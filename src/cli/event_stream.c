@@ -15,10 +15,10 @@ enum {
     STATUS_FORBIDDEN = 403,
     STATUS_BUSY = 429,
     STATUS_FAILED = 500,
-    SILENCE_S = 20, /* a node gives a sign of life every 15 s */
+    SILENCE_S = 20, /* nodes send a keep-alive every 15 s */
     PAUSE_MS = 250,
     DENIED_PAUSE_MS = 1000, /* until somebody corrects a policy, or restores a backup */
-    VAIN_MS = 60 * 1000,    /* so long without any answer ends it */
+    VAIN_MS = 60 * 1000,    /* give up after this long without a response */
 };
 
 struct watch {
@@ -33,14 +33,14 @@ struct watch {
     bool awaits_restore;                  /* a different cluster responds, which was reported */
     struct events events;
     uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
-    bool has_begun;           /* a node has answered once: from now on it is asked again */
-    bool is_over;             /* what comes cannot be taken */
+    bool has_begun;           /* a node has responded, so later failures are retried */
+    bool is_over;             /* the received data cannot be processed: stop */
 };
 
 static void print_json(const struct watch *watch, const char *name, struct rk_bytes data)
 {
     fprintf(watch->cli->out, "{\"Event\":\"%s\",\"Id\":\"%s\"", name, watch->events.last_id);
-    if (data.size > 2) { /* the members, behind ours */
+    if (data.size > 2) { /* append the event's own JSON fields */
         fputc(',', watch->cli->out);
         fwrite(data.data + 1, 1, data.size - 1, watch->cli->out);
     } else {
@@ -49,7 +49,7 @@ static void print_json(const struct watch *watch, const char *name, struct rk_by
     fputc('\n', watch->cli->out);
 }
 
-/* Place, event and what it is about, with tabs between. */
+/* Prints the event's ID, name and fields, separated by tabs. */
 static void print_line(const struct watch *watch, const char *name, const json_t *object)
 {
     struct rk_buf line;
@@ -67,7 +67,7 @@ static void print_line(const struct watch *watch, const char *name, const json_t
 static void on_event(void *context, const char *name, struct rk_bytes data)
 {
     struct watch *watch = context;
-    /* As reals: no number is looked at, and flags may be past what an integer of jansson's holds. */
+    /* Decode integers as reals: none is used here, and Flags may overflow jansson's integer type. */
     json_t *object = json_loadb((const char *)data.data, data.size,
                                 JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 
@@ -180,7 +180,7 @@ static bool may_come_back(struct watch *watch, const struct client_response *res
            response->status == STATUS_BUSY || response->status == STATUS_FAILED;
 }
 
-/* One connection, to its end. Returns whether anything came. */
+/* Reads the stream until the connection ends. Returns whether a node accepted the request. */
 static bool follow(struct watch *watch, const char *url, struct client_response *response)
 {
     const struct client_stream stream = {
@@ -242,7 +242,7 @@ static enum cli_exit watch_run(struct watch *watch, const char *url, uint64_t ti
         }
     }
     client_clear_deadline();
-    /* That the output failed is said of all commands alike. */
+    /* Output errors are reported centrally for all commands. */
     return ferror(watch->cli->out) != 0 ? CLI_DONE : CLI_REFUSED;
 }
 

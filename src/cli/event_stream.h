@@ -1,9 +1,9 @@
-/* event_stream.h -- prints a node's server-sent events, a line each, and resumes them at any node.
+/* event_stream.h -- prints server-sent events, one per line, and resumes on any node after a disconnect.
  *
- * Positions mean nothing in a different cluster. The stream pauses until that cluster has data, and then starts over.
+ * Event IDs are only valid within a cluster. If another cluster responds, the stream starts over once it
+ * has data.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_EVENT_STREAM_H
 #define RK_CLI_EVENT_STREAM_H
 

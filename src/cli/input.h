@@ -1,7 +1,6 @@
-/* input.h -- what a command is given to send: a file, or standard input.
+/* input.h -- reads a command's input from a file or standard input.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_INPUT_H
 #define RK_CLI_INPUT_H
 
@@ -9,17 +8,17 @@
 
 enum { INPUT_SIZE_MAX = 8 << 20 };
 
-/* Appends all of the file, or of standard input for "-". Errors: RK_IO, RK_TOO_LARGE (buf's ceiling);
- * cli->err then says so, for the command `what`. */
+/* Appends the whole file, or standard input for "-". Errors: RK_IO, RK_TOO_LARGE (exceeds the limit of
+ * `buf`). They are reported on cli->err, prefixed with the command `what`. */
 RK_MUST_USE enum rk_status input_read(const struct cli *cli, const char *what, const char *path,
                                       struct rk_buf *buf);
 
-/* The same into an empty `buf`, for text as editors save it: without a byte order mark, and with LF for CRLF.
- * One more error: RK_INVALID, it is not UTF-8. */
+/* Like input_read(), but strips a byte order mark and converts CRLF to LF. `buf` must be empty. Also fails
+ * with RK_INVALID if the input is not UTF-8. */
 RK_MUST_USE enum rk_status input_read_text(const struct cli *cli, const char *what,
                                            const char *path, struct rk_buf *buf);
 
-/* Without blanks and newlines at either end. */
+/* Strips leading and trailing whitespace. */
 struct rk_bytes input_trim(struct rk_bytes text);
 
 /* Reads a file as input_read_text() does, but does not validate it or report a failure. */

@@ -10,13 +10,13 @@ enum { PORT_MAX = 65535, HTTP_PORT = 80, HTTPS_PORT = 443 };
 
 static const char blanks[] = " \t\r\n";
 
-/* Colons of its own, and no brackets that tell them from the port's. */
+/* Whether `host` is an IPv6 address without brackets. */
 static bool is_bare_ipv6(const char *host)
 {
     return host[0] != '[' && strchr(host, ':') != strrchr(host, ':');
 }
 
-/* Cuts the port off, if there is one. */
+/* Removes the port from `host`, if present, and parses it. */
 static enum rk_status port_cut(char *host, uint64_t *port)
 {
     char *colon = strrchr(host, ':');
@@ -29,7 +29,7 @@ static enum rk_status port_cut(char *host, uint64_t *port)
     return status == RK_OK && *port >= 1 && *port <= PORT_MAX ? RK_OK : RK_INVALID;
 }
 
-/* A number alone would be taken for an IPv4 address: who writes one means a port. */
+/* Rejects a bare number: the user means a port, but it would be parsed as an IPv4 address. */
 static bool is_host(const char *text)
 {
     if (text[strspn(text, "0123456789")] == '\0') {
@@ -43,7 +43,7 @@ static bool is_host(const char *text)
     return true;
 }
 
-/* `text` is one address, which is changed. */
+/* Converts one address to a URL. Modifies `text`. */
 static enum rk_status url_make(char *text, bool want_tls, char url[NODES_URL_SIZE])
 {
     const bool is_https = strncmp(text, "https://", 8) == 0;

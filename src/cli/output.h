@@ -1,7 +1,6 @@
-/* output.h -- text for people: tables, and words of others made safe for a terminal.
+/* output.h -- human-readable output: tables, and escaping of untrusted text for a terminal.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_OUTPUT_H
 #define RK_CLI_OUTPUT_H
 
@@ -17,12 +16,12 @@ enum {
     OUTPUT_ESCAPE_SIZE = 4, /* of \xNN */
 };
 
-/* Appends rows of `columns` cells each, in columns two blanks apart; nothing is padded at the end
- * of a line. Widths are counted in bytes: names and addresses are ASCII. */
+/* Appends a table with two spaces between columns and no trailing padding. Widths are counted in bytes, so
+ * the cells should be ASCII. */
 void output_table(struct rk_buf *buf, const char *const *cells, uint32_t rows, uint32_t columns);
 
-/* Writes lines whose cells have a tab between, OUTPUT_COLUMNS_MAX at most: as they are, for scripts, or to a
- * terminal in columns two blanks apart, with characters of UTF-8 counted once. */
+/* Writes tab-separated lines of at most OUTPUT_COLUMNS_MAX cells. On a terminal, aligns the columns two
+ * spaces apart, counting UTF-8 characters. Otherwise writes the lines unchanged, for scripts. */
 void output_tabbed(FILE *file, struct rk_bytes lines);
 
 /* Appends `text` as part of one line, without its trailing whitespace. Control bytes become '?'. If standard output is a
@@ -36,15 +35,15 @@ void output_escaped(FILE *file, struct rk_bytes text);
 /* Writes the bytes as they are. */
 void output_bytes(FILE *file, struct rk_bytes bytes);
 
-/* The bytes of `text`, borrowed; none of NULL. */
+/* Returns a view of `text`, which is empty for NULL. */
 struct rk_bytes output_text(const char *text);
 
-/* Appends `text` and a newline, broken at blanks to fit `columns`. Further lines begin with `indent`; as much
- * is taken to stand before the first. */
+/* Appends `text`, word-wrapped to `columns`, and a newline. Continuation lines start with `indent`. The
+ * first line is assumed to follow a prefix of the same width. */
 void output_append_wrapped(struct rk_buf *buf, const char *text, const char *indent,
                            uint32_t columns);
 
-/* In its two largest units: 45s, 3m05s, 2h10m, 13d04h. */
+/* Formats a duration in its two largest units: 45s, 3m05s, 2h10m, 13d04h. */
 void output_duration(uint64_t time_s, char ret[OUTPUT_DURATION_SIZE]);
 
 struct output_size {
@@ -52,7 +51,7 @@ struct output_size {
     uint32_t rows;
 };
 
-/* Of the terminal; 80 by 24 where it does not say. */
+/* Returns the terminal's size, or 80 by 24 if it is unknown. */
 struct output_size output_size(FILE *file);
 
 #endif

@@ -1,8 +1,6 @@
-/* progress.h -- how far long work has come, how fast it goes and how long it will take: one line for somebody
- * who looks at a terminal.
+/* progress.h -- a one-line progress display with the rate and the estimated time remaining.
  *
- * Thread: the main one. On anything but a terminal nothing is written.
- */
+ * Thread: the main one. Nothing is written unless the output is a terminal. */
 #ifndef RK_CLI_PROGRESS_H
 #define RK_CLI_PROGRESS_H
 
@@ -21,23 +19,23 @@ struct progress {
     FILE *file; /* NULL: nothing is shown */
     const char *what;
     const char *unit;              /* such as "keys"; NULL: bytes */
-    uint64_t total;                /* may be changed on the way; 0: not known */
-    struct progress_mark marks[2]; /* the rate is that since the first, 5 to 10 s ago */
+    uint64_t total;                /* may be updated at any time; 0 if unknown */
+    struct progress_mark marks[2]; /* the rate is measured from marks[0], 5 to 10 s ago */
     uint64_t shown_ms;
     bool is_shown;
 };
 
-/* The texts are borrowed. */
+/* The strings are borrowed. */
 void progress_begin(struct progress *progress, FILE *file, const char *what, const char *unit,
                     uint64_t total);
-/* Ten times a second at most. */
+/* Redraws the line, at most ten times a second. */
 void progress_show(struct progress *progress, uint64_t done);
-/* Words in the place of figures, for a wait that cannot be measured. */
+/* Shows a message instead of numbers, for a phase whose progress cannot be measured. */
 void progress_say(struct progress *progress, const char *words);
-/* The line is empty again. */
+/* Clears the line. */
 void progress_end(struct progress *progress);
 
-/* The line at `now` (at_ms > 0), which counts for later rates; with a bar if that fits in `columns`. */
+/* Records the sample `now` (at_ms > 0) and formats the line, with a bar if that fits in `columns`. */
 void progress_line(struct progress *progress, struct progress_mark now, uint32_t columns,
                    char ret[PROGRESS_LINE_SIZE]);
 

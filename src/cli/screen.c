@@ -18,7 +18,7 @@ struct screen {
     const struct screen_view *view;
     FILE *terminal; /* not filtered, so that a frame is drawn with one write */
     struct signals signals;
-    int keys; /* standard input under another number, since 0 is no interrupt; 0: no terminal */
+    int keys; /* dup of stdin, as fd 0 cannot be an interrupt; 0 if not a terminal */
     struct termios before;
     bool is_over;
 };
@@ -121,7 +121,7 @@ static void signal_take(struct screen *screen)
     }
 }
 
-/* One at a time: what is typed after q is for the shell. A terminal that has hung up is none any more. */
+/* Reads one byte at a time, to leave input after q for the shell. isatty() fails after a hangup. */
 static void keys_take(struct screen *screen)
 {
     char key = '\0';

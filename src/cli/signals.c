@@ -37,7 +37,7 @@ static enum rk_status first_take(struct signals *signals, size_t count)
     (void)sigemptyset(&taken);
     for (size_t i = 0; i < count; i++) {
         struct sigaction action;
-        /* nohup, and a shell that puts a command in the background, mean it. */
+        /* Respect signals that nohup, or a shell for a background job, has set to be ignored. */
         if (sigaction(known[i].number, NULL, &action) == 0 && action.sa_handler != SIG_IGN) {
             (void)sigaddset(&taken, known[i].number);
         }
@@ -71,7 +71,7 @@ void signals_give_back(struct signals *signals)
     (void)sigprocmask(SIG_SETMASK, &signals->before, NULL);
 }
 
-/* Everybody in the process group gets what the terminal sends, but its hangup only the session's leader. */
+/* Terminal signals go to the whole process group, except a hangup, which goes to the session leader. */
 static bool is_typed(const struct signalfd_siginfo *info)
 {
     const bool is_hangup = info->ssi_signo == SIGHUP && getsid(0) == getpid();

@@ -1,7 +1,6 @@
-/* signals.h -- the signals by which people and supervisors end a program, as something to wait for.
+/* signals.h -- receives termination signals through a pollable descriptor (signalfd).
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_SIGNALS_H
 #define RK_CLI_SIGNALS_H
 
@@ -11,24 +10,24 @@
 #include "base/status.h"
 
 struct signals {
-    int fd;          /* can be read when one has come */
-    sigset_t before; /* the mask of before, for who is started meanwhile */
+    int fd;          /* readable when a signal is pending */
+    sigset_t before; /* the previous signal mask, for child processes */
 };
 
-/* From now on SIGHUP, SIGINT, SIGQUIT and SIGTERM wait to be taken; those that were ignored still are.
- * Errors: RK_IO (errno), and nothing has changed. */
+/* Blocks SIGHUP, SIGINT, SIGQUIT and SIGTERM and queues them for signals_next(). Ignored signals stay
+ * ignored. Errors: RK_IO (see errno); nothing is changed. */
 RK_MUST_USE enum rk_status signals_take(struct signals *signals);
-/* The same, and SIGUSR1 and SIGUSR2. */
+/* Like signals_take(), plus SIGUSR1 and SIGUSR2. */
 RK_MUST_USE enum rk_status signals_take_with_user(struct signals *signals);
-/* The same as that, and SIGWINCH and SIGTSTP. */
+/* Like signals_take_with_user(), plus SIGWINCH and SIGTSTP. */
 RK_MUST_USE enum rk_status signals_take_with_terminal(struct signals *signals);
 void signals_give_back(struct signals *signals);
 
-/* The next that came; 0: none. *ret_is_typed: the terminal sent it, and everybody in the same process
- * group has it already. */
+/* Returns the next pending signal, or 0. *ret_is_typed means that the terminal sent it, so the whole
+ * process group has already received it. */
 int signals_next(const struct signals *signals, bool *ret_is_typed);
 
-/* The number of "HUP", "sigusr1" and the like; 0: none that tells a server anything. */
+/* Returns the number for a name such as "HUP" or "sigusr1", or 0 if the name is not supported. */
 int signals_find(const char *name);
 
 #endif

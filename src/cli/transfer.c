@@ -17,9 +17,9 @@
 
 enum {
     CONNECT_MS = 5000,
-    CONNECT_OTHERS_MS = 2000, /* when there is somebody else to ask */
-    SILENCE_S = 5,            /* the same, of a node that took the request */
-    PORT_WAIT_MS = 1000,      /* a node that was just started opens its port in that time */
+    CONNECT_OTHERS_MS = 2000, /* connect timeout if there are other nodes to try */
+    SILENCE_S = 5,            /* response timeout in that case */
+    PORT_WAIT_MS = 1000,      /* time for a starting node to open its port */
     PORT_LOOK_MS = 50,
     PROGRESS_LOOK_MS = 50,
     POLL_MS = 1000,
@@ -75,7 +75,7 @@ size_t transfer_body_take(char *data, size_t size, size_t count, void *context)
     return rk_buf_status(body) == RK_OK ? size * count : 0;
 }
 
-/* The value of the header line, when it is that header's; NULL: another one. */
+/* Returns the value if the header line starts with `name`, or else NULL. */
 static const char *header_value(const char *data, size_t size, const char *name)
 {
     const size_t name_size = strlen(name);
@@ -86,7 +86,7 @@ static const char *header_value(const char *data, size_t size, const char *name)
     return data + name_size + strspn(data + name_size, " ");
 }
 
-/* Who sends no token is not told whether anything was left out. */
+/* The server does not tell anonymous clients whether ACLs filtered the results. */
 static void omission_take(const char *data, size_t size, struct client_response *response)
 {
     if (header_value(data, size, "X-Consul-Results-Filtered-By-ACLs: true") != NULL) {
@@ -189,7 +189,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     return header_size;
 }
 
-/* A path is asked of the node whose turn it is. */
+/* A URL that is only a path goes to the current node. */
 static void url_set(struct transfer *transfer)
 {
     const char *path = transfer->request->url;
@@ -301,7 +301,7 @@ CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
     return CURLE_ABORTED_BY_CALLBACK;
 }
 
-/* Whether the request may be made again although a node may have it. */
+/* Whether the request is safe to resend even if a node has received it. */
 static bool is_repeatable(const struct transfer *transfer)
 {
     const struct client_request *request = transfer->request;
@@ -310,7 +310,7 @@ static bool is_repeatable(const struct transfer *transfer)
            (!transfer->is_write || request->token != NULL || request->is_repeatable);
 }
 
-/* Nobody waits long for a node while there is another. */
+/* Sets the timeouts, which are shorter if there is another node to try. */
 static void patience_set(struct transfer *transfer, uint32_t asked)
 {
     const bool has_others = *transfer->request->url == '/' && nodes->count > 1;
@@ -327,7 +327,7 @@ static void patience_set(struct transfer *transfer, uint32_t asked)
     }
 }
 
-/* What never left is not done; else a write may still happen. */
+/* Records a failure. The outcome of a write is not-done if it was never sent, and otherwise unknown. */
 static void failure_take(struct transfer *transfer, CURLcode code)
 {
     struct client_response *response = transfer->response;
@@ -347,14 +347,14 @@ static void failure_take(struct transfer *transfer, CURLcode code)
     } else if (response->error[0] == '\0') {
         (void)snprintf(response->error, sizeof(response->error), "%s", curl_easy_strerror(code));
     }
-    if (transfer->is_write) { /* half a body is no request either */
+    if (transfer->is_write) { /* an upload aborted locally is incomplete, so not-done */
         response->outcome = sent == 0 || (transfer->is_read_once && transfer->own_fault != NULL)
                                 ? CLIENT_OUTCOME_NOT_DONE
                                 : CLIENT_OUTCOME_UNKNOWN;
     }
 }
 
-/* Under TLS 1.3 the request has left before the node refuses the certificate, but it is never read. */
+/* With TLS 1.3, the request is sent before the node rejects the certificate, but the node never reads it. */
 static void denial_take(struct transfer *transfer)
 {
     transfer->is_unsent = transfer->is_unsent || !transfer->is_read_once;
@@ -380,7 +380,7 @@ void transfer_end(struct transfer *transfer, CURLcode code)
     if (transfer->multi != NULL) {
         curl_multi_remove_handle(transfer->multi, transfer->easy);
     }
-    if (code == CURLE_OK || transfer->is_stream) { /* also one that broke off */
+    if (code == CURLE_OK || transfer->is_stream) { /* a stream has a status even if cut off */
         curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     }
     response->status = (uint32_t)status;
@@ -428,7 +428,7 @@ bool transfers_run(CURLM *multi, const int interrupts[CLIENT_INTERRUPTS_MAX], ui
     return true;
 }
 
-/* The result of each transfer; one that reports none was cut off. */
+/* Stores the result of each finished transfer. Entries of unfinished transfers stay unchanged. */
 void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t count,
                        CURLcode *results)
 {
@@ -444,7 +444,7 @@ void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t 
     }
 }
 
-/* Whether the request goes to the next node, or to the first again that is only just being started. */
+/* Whether to try the next node, or to start another round in case a node is just starting. */
 static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t until_ms)
 {
     const struct client_response *response = transfer->response;
@@ -540,7 +540,7 @@ static void run(struct transfer *transfer)
     transfer->is_interrupted = result == CURLE_ABORTED_BY_CALLBACK;
 }
 
-/* What one node may have done is not undone by another that did not take it. */
+/* Once an attempt has an unknown outcome, a not-done from another node must not override it. */
 static void outcome_take(struct client_response *response, bool *is_open)
 {
     *is_open = *is_open || response->outcome == CLIENT_OUTCOME_UNKNOWN;
@@ -549,7 +549,7 @@ static void outcome_take(struct client_response *response, bool *is_open)
     }
 }
 
-/* The error is that of the last; that the others failed too should be seen. */
+/* Extends the last node's error message to say that the other nodes failed too. */
 static void others_tell(struct client_response *response, uint32_t asked)
 {
     char last[sizeof(response->error)];
@@ -559,12 +559,12 @@ static void others_tell(struct client_response *response, uint32_t asked)
                    asked < nodes->count ? asked : nodes->count, last);
 }
 
-/* Who was there, and could not serve. */
+/* A summary of the failed attempts so far. */
 struct heard {
-    const char *node;   /* NULL: nobody */
-    char text[256];     /* why */
-    const char *advice; /* of any node */
-    bool may_pass;      /* at one of them at least */
+    const char *node;   /* a node that responded but could not serve, or NULL */
+    char text[256];     /* its error message */
+    const char *advice; /* from any attempt */
+    bool may_pass;      /* at least one failure was temporary */
 };
 
 static void heard_note(struct heard *heard, const struct client_response *response)
@@ -578,7 +578,7 @@ static void heard_note(struct heard *heard, const struct client_response *respon
     }
 }
 
-/* That the last node cannot be reached is not all that is known. */
+/* If the last node was unreachable, adds the more useful information from earlier attempts. */
 static void heard_tell(const struct heard *heard, const struct transfer *transfer, uint32_t asked)
 {
     struct client_response *response = transfer->response;

@@ -1,12 +1,11 @@
-/* transfer.h -- one request to whichever node answers, by libcurl; what client.c is made of.
+/* transfer.h -- sends one request with libcurl and fails over between nodes. Used by client.c.
  *
- * A URL that is only a path is for any of the chosen nodes. It goes on to the next when one cannot be
- * reached, or cannot serve now and says so; when one took the request and is silent, only what may be
- * repeated does: a read, and a write under an Idempotency-Key, or that says so. When all refuse the connection they are
- * asked again for a second: a node may only just have been started.
+ * A URL that is only a path can go to any chosen node. The next node is tried if one is unreachable or
+ * reports that it cannot serve. If a node received the request but does not respond, only reads and
+ * idempotent writes (Idempotency-Key or is_repeatable) fail over. If all nodes refuse the connection, they
+ * are retried for one second, in case one is just starting.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_TRANSFER_H
 #define RK_CLI_TRANSFER_H
 
@@ -23,21 +22,21 @@ struct transfer {
     const struct client_request *request;
     struct client_response *response;
     bool is_write;
-    bool is_read_once; /* the body: it cannot be sent again */
+    bool is_read_once; /* the request body cannot be sent again */
     bool is_stream;
     uint64_t silence_ms;   /* the node's share of the time until the deadline; 0: all of it */
-    const char *own_fault; /* static: why this side did not go on; NULL: it did */
+    const char *own_fault; /* static description of a local failure, or NULL */
     /* How it failed. */
     bool is_unsent;
     bool is_refused;
     bool is_interrupted;
 };
 
-/* What is particular to a kind of request. */
+/* Behaviour specific to one kind of request. */
 struct transfer_kind {
     bool is_read_once;
-    bool is_stream; /* its status counts also when it broke off */
-    void (*prepare)(struct transfer *transfer, void *context); /* NULL: nothing */
+    bool is_stream; /* keep the HTTP status even if the transfer is cut off */
+    void (*prepare)(struct transfer *transfer, void *context); /* optional */
     void *context;
 };
 
@@ -58,7 +57,7 @@ void transfer_end(struct transfer *transfer, CURLcode code);
 
 /* A callback of libcurl: parses one header line into the client_response `context`. */
 size_t transfer_header_take(char *data, size_t size, size_t count, void *context);
-/* A callback of libcurl: appends what has come to the buffer `context`. */
+/* A libcurl callback: appends the received data to the buffer `context`. */
 size_t transfer_body_take(char *data, size_t size, size_t count, void *context);
 
 #endif

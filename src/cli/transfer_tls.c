@@ -117,7 +117,7 @@ void transfer_tls_set(CURL *easy, const struct credentials *credentials)
     static struct pem_file key = {
         .parse = parse_key, .path_option = CURLOPT_SSLKEY, .blob_option = CURLOPT_SSLKEY_BLOB};
 
-    if (credentials->ca != NULL) { /* and not the system's beside it */
+    if (credentials->ca != NULL) { /* trust only this CA, not the system's */
         file_set(easy, &ca, credentials->ca);
         curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     }
@@ -125,6 +125,6 @@ void transfer_tls_set(CURL *easy, const struct credentials *credentials)
         file_set(easy, &cert, credentials->cert);
         file_set(easy, &key, credentials->key != NULL ? credentials->key : credentials->cert);
     }
-    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); /* else each connection prompts */
+    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); /* never prompt for a passphrase */
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 }

@@ -1,12 +1,10 @@
-/* backup_disk.h -- backups as files: read anywhere in them, or made so that the name never stands for
- * half of one.
+/* backup_disk.h -- reads backup files at any offset, and creates them atomically.
  *
- * What is no plain file (a pipe, a device, standard input and output as "-") can neither be read twice
- * nor be replaced: it is read to its end first, or written through once the backup is whole. Meanwhile
- * the bytes lie in a file without a name, in TMPDIR or /tmp.
+ * Pipes, devices and "-" (standard input or output) cannot be reread or replaced. Their data is spooled to
+ * an unnamed file in TMPDIR or /tmp: input is read completely first, and output is written only when the
+ * backup is complete.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_CLUSTER_BACKUP_DISK_H
 #define RK_CLI_CLUSTER_BACKUP_DISK_H
 
@@ -19,32 +17,32 @@
 #include "base/status.h"
 
 struct backup_disk {
-    int fd;              /* of a plain file; -1: there is none */
-    struct spool *spool; /* instead of one; NULL: there is none */
-    FILE *through;       /* where the spool goes when it is published; NULL: nowhere */
-    bool is_ours;        /* `through` was opened here */
+    int fd;              /* the regular file, or -1 */
+    struct spool *spool; /* used instead of `fd`, or NULL */
+    FILE *through;       /* destination of the spooled output, or NULL */
+    bool is_ours;        /* this module opened `through` */
     uint64_t size;
-    char path[4096];      /* where links lead to */
-    char temporary[4128]; /* the name until backup_disk_publish(); "": the file is only read */
+    char path[4096];      /* with symbolic links resolved */
+    char temporary[4128]; /* name until backup_disk_publish(); "" when reading */
 };
 
-/* Errors of these: RK_IO, RK_FULL, RK_INVALID (the name is too long, or that of a directory); errno says
- * which. `in` and `out` are what "-" means; they are borrowed. */
+/* Errors of the functions below, with details in errno: RK_IO, RK_FULL, RK_INVALID (the path is too long
+ * or is a directory). `in` and `out` are the borrowed streams to use for "-". */
 RK_MUST_USE enum rk_status backup_disk_open(struct backup_disk *disk, const char *path, FILE *in);
 
-/* Makes an empty file beside `path`, readable by its owner only: a backup holds every secret. A link
- * stays one: the file that it leads to is replaced. */
+/* Creates a temporary file next to `path`, readable only by its owner because backups contain secrets. If
+ * `path` is a symbolic link, the link's target will be replaced. */
 RK_MUST_USE enum rk_status backup_disk_create(struct backup_disk *disk, const char *path,
                                               FILE *out);
 RK_MUST_USE enum rk_status backup_disk_append(struct backup_disk *disk, struct rk_bytes bytes);
-/* Synced, renamed to its name, the directory synced; or written to what is no plain file. */
+/* Syncs the file, renames it to its final name and syncs the directory; or writes out the spool. */
 RK_MUST_USE enum rk_status backup_disk_publish(struct backup_disk *disk);
 
-/* A snap_read; the context is the disk. */
+/* A snap_read callback whose context is a struct backup_disk. */
 enum rk_status backup_disk_read(void *context, uint64_t offset, uint8_t *to, size_t size,
                                 size_t *ret_size);
 
-/* What was not published is removed. */
+/* Also deletes a file that was created but not published. */
 void backup_disk_close(struct backup_disk *disk);
 
 #endif

@@ -1,4 +1,4 @@
-/* raftkv top: what is wrong first, then a few figures and the members. */
+/* raftkv top: shows the cluster's problems, key metrics and members. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -14,11 +14,11 @@ struct top {
     const struct cli *cli;
     bool has_colours;
     struct survey survey;
-    struct survey before; /* for rates */
+    struct survey before; /* previous survey, for computing rates */
     struct overview overview;
 };
 
-/* Takes `survey` as the newest, unless it is interrupted. */
+/* Makes `survey` current and recomputes the overview. Changes nothing if interrupted. */
 static void overview_take(struct top *top, const struct survey *survey, const int *interrupts)
 {
     static const char *const paths[] = {"/v1/status/node", "/v1/cluster/members?consistent",
@@ -105,7 +105,7 @@ static void figures_render(const struct overview *overview, uint32_t columns, st
     rk_buf_append_byte(text, '\n');
 }
 
-/* The same member a moment ago; NULL: it did not answer both times. */
+/* Returns the member's row in the previous survey, or NULL unless it responded to both surveys. */
 static const struct survey_row *row_before(const struct top *top, const struct survey_row *row)
 {
     for (uint32_t i = 0; i < top->before.rows_count && row->why[0] == '\0'; i++) {
@@ -117,7 +117,7 @@ static const struct survey_row *row_before(const struct top *top, const struct s
     return NULL;
 }
 
-/* An index goes back when its node restarts. */
+/* Returns "-" if the index decreased, as it does when a node restarts. */
 static const char *rate_text(const struct top *top, uint64_t before, uint64_t now,
                              char ret[NUMBER_SIZE])
 {

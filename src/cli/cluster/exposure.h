@@ -1,8 +1,7 @@
-/* exposure.h -- members that let in whom the others keep out. Each node enforces tokens by its own settings,
- * so a cluster is as open as its most open member.
+/* exposure.h -- finds members with weaker security settings than the rest. Each node enforces ACLs
+ * according to its own settings, so a cluster is only as secure as its weakest member.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_CLUSTER_EXPOSURE_H
 #define RK_CLI_CLUSTER_EXPOSURE_H
 
@@ -10,13 +9,13 @@
 
 enum { EXPOSURES_MAX = 2 };
 
-/* What `row` leaves open, as static texts that follow its name; returns how many. None if it did not answer,
- * or if no member enforces tokens. */
+/* Stores the member's weaknesses as static strings to print after its name, and returns their number.
+ * Returns 0 if the member did not respond or no member enforces ACLs. */
 uint32_t exposure_find(const struct survey *survey, const struct survey_row *row,
                        const char *ret[EXPOSURES_MAX]);
 
-/* A warning of the command `what` on cli->err for each exposure of each member. Where tokens are enforced,
- * also for the member with the id `newcomer` (0: none) if it did not answer. */
+/* Prints a warning on cli->err, prefixed with the command `what`, for each weakness of each member. If
+ * ACLs are enforced, also warns if the member with the ID `newcomer` (0 for none) did not respond. */
 void exposure_warn(const struct cli *cli, const char *what, const struct survey *survey,
                    uint64_t newcomer);
 

@@ -13,11 +13,11 @@ enum {
     EXPIRY_WARNING_S = 14 * DAY_S,
 };
 
-/* A member that is being judged. */
+/* The member being assessed. */
 struct subject {
     struct overview *overview;
     const struct survey_row *row;
-    const json_t *listed; /* by the leader; NULL: it is not */
+    const json_t *listed; /* its entry in the leader's member list, or NULL */
     struct overview_member *member;
     const char *name;
 };
@@ -36,7 +36,7 @@ problem_add(struct overview *overview, enum overview_tone tone, const char *form
     }
 }
 
-/* The sentence is the member's name, `what` and `detail`. */
+/* Records a problem whose text is the member's name followed by `what` and `detail`. */
 static void blame(const struct subject *subject, enum overview_tone tone, const char *health,
                   const char *what, const char *detail)
 {
@@ -70,7 +70,7 @@ static void lag_judge(const struct subject *subject)
     struct overview_member *member = subject->member;
     char progress[128];
 
-    member->has_lag = match > 0 || !member->is_down; /* a new leader knows nothing of a dead one */
+    member->has_lag = match > 0 || !member->is_down; /* a new leader lacks a dead member's index */
     member->lag = last > match ? last - match : 0;
     if (!member->is_down &&
         (member->lag > LAG_ENTRIES || reply_take_number(subject->listed, "snapshot_size") > 0)) {
@@ -110,7 +110,7 @@ static void expiry_judge(const struct subject *subject, uint64_t now_s)
     }
 }
 
-/* One that only this host cannot reach still serves the cluster. */
+/* A member that only this host cannot reach still serves the cluster, so it gets just a warning. */
 static void member_judge(const struct subject *subject, uint64_t now_s)
 {
     const struct survey_row *row = subject->row;
@@ -172,7 +172,7 @@ static void quorum_judge(const struct survey *survey, struct overview *overview)
     }
 }
 
-/* Members have their own lines, and maintenance is intended. */
+/* Ignores serfHealth, because members are shown separately, and maintenance, which is intentional. */
 static bool is_failing(const json_t *check)
 {
     const char *id = json_string_value(json_object_get(check, "CheckID"));

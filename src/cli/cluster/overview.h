@@ -1,8 +1,7 @@
-/* overview.h -- how a cluster is: what its members say of themselves, what the leader says of them, and what
- * of that is wrong, in words. Texts are safe to show.
+/* overview.h -- assesses cluster health from each member's status and the leader's view of the members,
+ * and describes the problems. All strings are safe to print on a terminal.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_CLUSTER_OVERVIEW_H
 #define RK_CLI_CLUSTER_OVERVIEW_H
 
@@ -21,31 +20,31 @@ struct overview_problem {
 
 struct overview_member {
     enum overview_tone tone;
-    const char *health; /* static: a word or two for the worst that was found */
-    bool is_down;       /* it does not help to a quorum */
+    const char *health; /* static: short label for the worst problem */
+    bool is_down;       /* does not count towards a quorum */
     bool has_lag;
-    uint64_t lag; /* entries */
+    uint64_t lag; /* in log entries */
 };
 
 struct overview {
-    char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* "": none is known */
+    char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* "" if unknown */
     uint64_t term;
     uint64_t commit_index;
-    int spare_voters; /* how many more may fail; negative: not known */
-    struct overview_member members[SURVEY_ROWS_MAX]; /* as the rows of the survey */
+    int spare_voters; /* further voter failures tolerated; negative if unknown */
+    struct overview_member members[SURVEY_ROWS_MAX]; /* parallel to survey.rows */
     struct overview_problem problems[OVERVIEW_PROBLEMS_MAX];
     uint32_t problems_count;
 };
 
-/* What one node answered; NULL: it did not. */
+/* Responses from one node. A field is NULL if its request failed. */
 struct overview_answers {
-    json_t *status;       /* its own */
-    json_t *members;      /* as the leader sees them */
-    json_t *critical;     /* health checks */
-    const char *omission; /* why some of these may be missing; NULL: none is */
+    json_t *status;       /* the node's own status */
+    json_t *members;      /* the leader's view of the members */
+    json_t *critical;     /* critical health checks */
+    const char *omission; /* why `critical` may be incomplete, or NULL */
 };
 
-/* `now_s` is since 1970. */
+/* `now_s` is Unix time. */
 void overview_judge(const struct survey *survey, const struct overview_answers *answers,
                     uint64_t now_s, struct overview *ret);
 

@@ -24,7 +24,7 @@ static void members_take(const json_t *members, const char *scheme, struct surve
     }
 }
 
-/* The server's order is that of random ids, which says nothing to a reader. */
+/* Sorts by name. The server sorts by random IDs, which is not useful to a reader. */
 static int row_compare(const void *left, const void *right)
 {
     const struct survey_row *left_row = left;
@@ -83,8 +83,8 @@ static void facts_take(struct survey_row *row, const json_t *status)
     tls_take(&row->tls, json_object_get(status, "tls"));
 }
 
-/* What a node said of itself, into its row. An address that leads to another node is a mistake in
- * somebody's client-advertise, and showing that node twice would hide it. */
+/* Fills a row from the node's status response. If a different node responds, client-advertise is
+ * misconfigured. That is reported as a failure, because showing the other node twice would hide it. */
 static void status_take(struct survey_row *row, const struct client_response *response)
 {
     char name[RK_NODE_NAME_SIZE_MAX + 1];
@@ -190,7 +190,7 @@ static void nodes_ask(const struct nodes *chosen, struct survey *survey, const i
     lags_compute(survey);
 }
 
-/* A deposed leader may still call itself one, in an older term. */
+/* Ranks leaders by term, because a deposed leader may still report itself as the leader. */
 static uint64_t rank(const struct survey_row *row)
 {
     return strcmp(row->role, "leader") == 0 ? row->term + 2 : row->not_ready[0] == '\0';
@@ -255,7 +255,7 @@ static void addresses_take(const struct nodes *nodes, struct survey *survey)
     }
 }
 
-/* False: the answer says nothing of who is to be asked, and the rows stay. */
+/* Rebuilds the rows from a member list. Returns false, keeping the rows, if the response is unusable. */
 static bool rows_take(const struct cli *cli, const struct client_response *response,
                       struct survey *survey)
 {

@@ -1,11 +1,10 @@
-/* survey.h -- the members as one node knows them, and what each says of itself.
+/* survey.h -- gets the member list from one node, and then each member's own status.
  *
- * All are asked at once with a short timeout, so that dead nodes cost a second and not one for each. Who may
- * not list the members still gets the nodes that --addr names. A member that is not at its advertised address may be
- * at an address of --addr, as with a published or forwarded port. Texts are safe to show.
+ * Members are queried in parallel, so dead nodes cost one second in total. Without permission to list
+ * members, the survey covers the nodes in --addr. A member that is unreachable at its advertised address
+ * may be reached through --addr, as with a forwarded port. All strings are safe to print on a terminal.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_CLUSTER_SURVEY_H
 #define RK_CLI_CLUSTER_SURVEY_H
 
@@ -22,14 +21,14 @@ enum {
     "Only the nodes of --addr are shown, since listing members needs operator:read; "
 
 struct survey_tls {
-    char client[16]; /* as the settings; "": the node does not say */
+    char client[16]; /* values of the node's TLS options; "" if not reported */
     char client_certs[16];
     char peer[16];
-    char expires[32];   /* its certificate, as RFC 3339 */
-    uint64_t expires_s; /* the same since 1970; 0: it has none */
+    char expires[32];   /* certificate expiry, in RFC 3339 format */
+    uint64_t expires_s; /* the same as Unix time; 0 without a certificate */
 };
 
-/* From open to closed. A node too old to say knows no tokens. */
+/* From least to most restrictive. An old node that reports no ACL mode does not support ACLs. */
 enum survey_acl { SURVEY_ACL_OFF, SURVEY_ACL_ALLOW, SURVEY_ACL_DENY };
 
 struct survey_row {
@@ -39,15 +38,15 @@ struct survey_row {
     char client_address[NODES_URL_SIZE];
     const char *scheme;
     const char *route;   /* the URL in --addr that is used instead of client_address; NULL: none */
-    char membership[16]; /* voter, learner, leaving; "": no member yet, or not known */
+    char membership[16]; /* voter, learner or leaving; "" if unknown or not a member */
     char role[32];       /* if the member did not respond, this may be what the leader reports */
-    char why[256];       /* why nothing is known; "": the following are set */
+    char why[256];       /* why the query failed; if "", the fields below are valid */
     uint64_t term;
     uint64_t commit_index;
     uint64_t applied_index;
-    uint64_t lag; /* behind the greatest commit index that any of them told */
+    uint64_t lag; /* entries behind the highest reported commit index */
     uint64_t differs_at;
-    char not_ready[256]; /* why; "": it is */
+    char not_ready[256]; /* the reason, or "" if the node is ready */
     char not_alive[256];
     bool is_disk_nearly_full;
     uint64_t state_size;
@@ -60,23 +59,23 @@ struct survey_row {
 };
 
 struct survey {
-    struct survey_row rows[SURVEY_ROWS_MAX]; /* by name */
+    struct survey_row rows[SURVEY_ROWS_MAX]; /* sorted by name */
     uint32_t rows_count;
     char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* according to a member with a route; "": none */
-    uint64_t taken_ms;                      /* monotonic: when they were asked */
-    const char
-        *denial; /* static: what to do, since the list of members was refused; NULL: it was not */
+    uint64_t taken_ms;                      /* monotonic time of the survey */
+    const char *denial; /* static advice if listing the members was denied, else NULL */
 };
 
-/* The first survey. CLI_REFUSED: no node answered; cli->err says so for the command `what`. */
+/* Takes the first survey. If no node responds, prints an error for the command `what` and returns
+ * CLI_REFUSED. */
 enum cli_exit survey_begin(const struct cli *cli, const char *what, struct survey *ret);
 
-/* The same from an answer to /v1/cluster/members that is at hand. False: it names nobody to ask. */
+/* Like survey_begin(), from an existing /v1/cluster/members response. Returns false if that is unusable. */
 bool survey_begin_from(const struct cli *cli, const struct client_response *members,
                        struct survey *ret);
 
-/* The next one. It goes on with the members that it knows when the node of --addr is gone. False: one of
- * `interrupts` can be read, and nothing has changed. */
+/* Repeats the survey, using the known members if the node in --addr is down. Returns false, leaving
+ * `survey` unchanged, if one of `interrupts` is readable. */
 bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPTS_MAX],
                     struct survey *survey);
 
@@ -84,7 +83,7 @@ bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPT
  * roles that the leader reports. Does nothing unless a member was reached only through --addr. */
 void survey_ask_leader(struct survey *survey, const int interrupts[CLIENT_INTERRUPTS_MAX]);
 
-/* Where `path` is best asked: at the leader, else at any node that answered, else as --addr says. */
+/* Builds the URL for `path`, preferring the leader, then any node that responded, then --addr. */
 void survey_url(const struct survey *survey, const char *path, char ret[SURVEY_URL_SIZE]);
 
 #endif

@@ -135,7 +135,7 @@ static bool change_await(struct env *env)
     return false;
 }
 
-/* Returns whether the command was told to end so that it can be started again. */
+/* Handles key changes. Returns true if the command was sent SIGTERM for a restart. */
 static bool changes_follow(struct env *env)
 {
     while (!args_has(env->args, ARGS_ONCE) && change_await(env)) {
@@ -150,8 +150,8 @@ static bool changes_follow(struct env *env)
     return false;
 }
 
-/* What has changed while the command shut down needs no second restart, unless that change must wait for
- * validation or for its own splay time. False: a stop has come. */
+/* Picks up changes made while the command shut down, to avoid a second restart, unless they must wait for
+ * validation or a splay. Returns false if a stop signal has arrived. */
 static bool restart_prepare(struct env *env)
 {
     if (env->child.stop_signal == 0 && !args_has(env->args, ARGS_VALIDATE, ARGS_SPLAY)) {
@@ -160,7 +160,7 @@ static bool restart_prepare(struct env *env)
             (void)settings_accept(env);
         }
     }
-    while (child_signal_take(&env->child)) { /* there is nobody to pass it to */
+    while (child_signal_take(&env->child)) { /* no child to forward signals to */
     }
     return env->child.stop_signal == 0;
 }

@@ -47,7 +47,7 @@ static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
 
     kv_split_init(&split);
     split.on_element = entry_print;
-    split.context = (void *)(uintptr_t)cli; /* entry_print() changes nothing */
+    split.context = (void *)(uintptr_t)cli; /* entry_print() does not modify it */
     const bool is_whole = kv_split_take(&split, listing) && split.is_closed;
     kv_split_done(&split);
     if (!is_whole) {

@@ -8,9 +8,9 @@
 
 enum {
     STATUS_TOO_LARGE = 413,
-    BATCH_SIZE_MAX = 768 * 1024, /* of keys and values: a node's command has 1 MiB */
+    BATCH_SIZE_MAX = 768 * 1024, /* key and value bytes; a Raft command is limited to 1 MiB */
     BODY_SIZE_MAX = 6 << 20,
-    OP_SIZE = 128, /* of an operation, beside key and value */
+    OP_SIZE = 128, /* overhead per operation */
 };
 
 _Static_assert(RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX + OP_SIZE <= BATCH_SIZE_MAX,

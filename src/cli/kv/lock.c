@@ -10,7 +10,7 @@
 #include "cli/reply.h"
 
 enum {
-    RENEWALS = 3,     /* in one TTL */
+    RENEWALS = 3,     /* per TTL */
     ANSWER_MS = 1000, /* minimum request timeout; the guard enforces a shorter TTL */
     RETRY_MS = 200,
     STATUS_OK = 200,
@@ -103,7 +103,7 @@ enum lock_answer lock_renew(struct lock *lock)
 struct content {
     struct rk_buf value;
     uint64_t flags;
-    uint64_t index; /* 0: there is no key */
+    uint64_t index; /* 0 if the key does not exist */
 };
 
 static enum lock_answer content_read(struct lock *lock, struct content *ret)
@@ -135,7 +135,7 @@ static enum lock_answer content_read(struct lock *lock, struct content *ret)
 
 static void op_begin(struct rk_json *json, const struct lock *lock, const char *verb)
 {
-    const char *key = lock->name + strspn(lock->name, "/"); /* as in a path */
+    const char *key = lock->name + strspn(lock->name, "/"); /* strip slashes, as in a URL */
 
     rk_json_object_begin(json);
     rk_json_name(json, "KV");

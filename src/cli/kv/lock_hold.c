@@ -4,10 +4,10 @@
 #include "base/min.h"
 
 enum {
-    REST_MS = 500,      /* between two requests of which the first was in vain */
-    TURN_MS = 50,       /* between two looks at a key that others write */
+    REST_MS = 500,      /* pause after a failed request */
+    TURN_MS = 50,       /* pause between reads, in case the key changes often */
     KILL_MS = 5000,     /* from SIGTERM to SIGKILL, at most */
-    GONE_KILL_MS = 800, /* the same when others may have the lock after its lock-delay, a second */
+    GONE_KILL_MS = 800, /* the same after losing the lock; within the 1 s lock-delay */
 };
 
 struct holding {
@@ -15,7 +15,7 @@ struct holding {
     const struct signals *signals;
     struct guard guard;
     int signal;
-    uint64_t stop_until_ms; /* then who was told to end is killed; UINT64_MAX: nobody was */
+    uint64_t stop_until_ms; /* deadline for exiting after SIGTERM; UINT64_MAX if none */
     bool is_lost;
     const char *advice;
 };
@@ -39,7 +39,7 @@ static void tell(const struct holding *holding, int signal, bool is_typed)
     guard_tell(&holding->guard, &order);
 }
 
-/* Only SIGTERM means that the command must end: others it may take as it likes. */
+/* Forwards pending signals. Only SIGTERM sets a deadline for the command to exit. */
 static void signals_pass(struct holding *holding)
 {
     bool is_typed = false;
@@ -63,7 +63,7 @@ static void lose(struct holding *holding)
                &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + GONE_KILL_MS});
 }
 
-/* Renews the session when that is due; until then it watches whether the key is still its own. */
+/* Renews the session if that is due. Otherwise, watches the key to detect the loss of the lock. */
 static void keep(struct holding *holding)
 {
     struct lock *lock = holding->lock;

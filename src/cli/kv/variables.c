@@ -11,16 +11,16 @@
 
 enum {
     NAME_SIZE = RK_KEY_SIZE_MAX + 1,
-    VARIABLE_SIZE_MAX = (128 << 10) - 1, /* of "NAME=value": Linux runs nothing with more */
+    VARIABLE_SIZE_MAX = (128 << 10) - 1, /* Linux's limit for one "NAME=value" */
 };
 
-/* One listing on its way to variables. */
+/* State for converting one listing. */
 struct taking {
     const struct variables *before;
     json_t *by_name;
     json_t *warned;
     size_t room;        /* bytes that the environment may still grow by */
-    struct rk_buf text; /* "NAME=value" of the key at hand */
+    struct rk_buf text; /* "NAME=value" of the current key */
 };
 
 /* Copies the name of "NAME=value", which need not end in a NUL. */
@@ -51,7 +51,7 @@ static bool is_shell_name(const uint8_t *name, size_t size)
     return name[0] < '0' || name[0] > '9';
 }
 
-/* False: no variable can have that name. */
+/* Returns false if the key is not a valid variable name. */
 static bool name_append(const struct variables *variables, struct rk_bytes key, struct rk_buf *text)
 {
     for (size_t i = variables->prefix_size; i < key.size; i++) {
@@ -66,7 +66,7 @@ static bool name_append(const struct variables *variables, struct rk_bytes key, 
     return true;
 }
 
-/* This and the two that follow return a warning; NULL: there is none. */
+/* This function and the next two return a warning, or NULL. */
 static const char *value_append(struct taking *taking, struct rk_bytes base64)
 {
     struct rk_buf *text = &taking->text;
@@ -132,7 +132,7 @@ static void warn(struct taking *taking, struct rk_bytes key, const char *warning
     rk_buf_done(&shown);
 }
 
-/* An empty key that ends in a slash is how user interfaces make a folder. */
+/* Skips folder markers, which user interfaces create as empty keys that end in a slash. */
 static void entry_take(struct taking *taking, const json_t *entry)
 {
     const struct rk_bytes key = reply_bytes(entry, "Key");
@@ -151,7 +151,7 @@ void variables_done(struct variables *variables)
     json_decref(variables->warned);
 }
 
-/* Half of what the system allows is left for arguments and for what is inherited. */
+/* Reserves half of ARG_MAX for the arguments and inherited variables. */
 bool variables_take(struct variables *variables, const json_t *entries)
 {
     struct taking taking = {.before = variables,

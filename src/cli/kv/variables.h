@@ -1,10 +1,9 @@
-/* variables.h -- keys as the environment of a command.
+/* variables.h -- converts keys to environment variables for a command.
  *
- * A variable is named as its key is behind the prefix, changed by --sanitize and --upcase. A key that cannot be
- * one is left out and named in a warning, once for as long as that is so. Values are never shown.
+ * A variable's name is its key without the prefix, after --sanitize and --upcase. A key that cannot be
+ * converted is skipped, with a single warning for as long as the problem lasts. Values are never printed.
  *
- * Thread: the main one. Memory: variables_done() frees.
- */
+ * Thread: the main one. Memory: variables_done() frees. */
 #ifndef RK_CLI_KV_VARIABLES_H
 #define RK_CLI_KV_VARIABLES_H
 
@@ -16,17 +15,17 @@ struct variables {
     FILE *err;
     const struct args *args;
     size_t prefix_size;
-    json_t *by_name; /* "NAME=value" of each; NULL: none were taken yet */
-    json_t *warned;  /* by key, what was wrong with it in the last listing */
+    json_t *by_name; /* name -> "NAME=value"; NULL before the first listing */
+    json_t *warned;  /* key -> its warning in the last listing */
 };
 
 void variables_done(struct variables *variables);
 
-/* Replaces them by those of a listing of /v1/kv. Returns whether any is otherwise than before. */
+/* Replaces the variables with those of a /v1/kv listing. Returns whether anything changed. */
 bool variables_take(struct variables *variables, const json_t *entries);
 
-/* They and, unless --pristine, the other variables of this program, with NULL at the end. The array is the
- * caller's (rk_heap); its texts are lent until the next variables_take(). */
+/* Returns a NULL-terminated environment: the variables, plus inherited ones unless --pristine is given.
+ * The caller frees the array (rk_heap). The strings are valid until the next variables_take(). */
 char **variables_environment(const struct variables *variables);
 
 #endif

@@ -29,11 +29,11 @@ bool child_open(struct child *child, struct cli *cli, const struct args *args,
 
 enum cli_exit child_close(struct child *child, int status)
 {
-    while (child_signal_take(child)) { /* one that came late must not replace the status */
+    while (child_signal_take(child)) { /* drain late signals, which would change the exit status */
     }
     signals_give_back(&child->signals);
     if (status == child_signal_status(child) &&
-        status != BY_SIGNAL + SIGQUIT) { /* no core of ours */
+        status != BY_SIGNAL + SIGQUIT) { /* raising SIGQUIT would dump core */
         child->cli->signal = status - BY_SIGNAL;
     }
     return (enum cli_exit)status;
@@ -92,7 +92,7 @@ static bool is_stop(int signal)
     return signal == SIGINT || signal == SIGQUIT || signal == SIGTERM;
 }
 
-/* What makes a server reload would end its workers, which do not expect it. */
+/* Only stop signals go to descendants: a server's reload signal would kill its worker processes. */
 static void tell(struct child *child, int signal, bool is_typed)
 {
     if (signal == SIGTERM && child->kill_ms == UINT64_MAX) {

@@ -9,7 +9,7 @@
 
 enum { STAT_SIZE = 512, CLIMBS_MAX = 16 };
 
-/* False: there is no such process, or none that may be looked at. */
+/* Returns false if the process does not exist or is not accessible. */
 static bool parent_read(pid_t pid, pid_t *ret_parent)
 {
     char path[64];
@@ -23,7 +23,7 @@ static bool parent_read(pid_t pid, pid_t *ret_parent)
     }
     text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
     (void)fclose(file);
-    /* The name stands in parentheses and may hold anything, those too. */
+    /* The process name is in parentheses and may itself contain parentheses. */
     const char *rest = strrchr(text, ')');
     if (rest == NULL || sscanf(rest, ") %*c %d", &parent) != 1) {
         return false;
@@ -32,8 +32,8 @@ static bool parent_read(pid_t pid, pid_t *ret_parent)
     return true;
 }
 
-/* The child of the caller that `pid` is or descends from; 0: there is none. A parent that ends while
- * it is looked for leaves its children to others, so the climb begins anew. */
+/* Returns the caller's child that is `pid` or an ancestor of it, or 0. Starts over if an ancestor exits
+ * during the search, because its children are then reparented. */
 static pid_t branch_of(pid_t pid)
 {
     const pid_t root = getpid();
@@ -49,7 +49,7 @@ static pid_t branch_of(pid_t pid)
     return 0;
 }
 
-/* The next process of the listing; 0: that was all. */
+/* Returns the next PID in /proc, or 0 at the end. */
 static pid_t pid_next(DIR *processes)
 {
     for (const struct dirent *entry = processes != NULL ? readdir(processes) : NULL; entry != NULL;
@@ -103,7 +103,7 @@ uint32_t descendants_signal(const struct descendants *descendants, int signal)
     DIR *processes = opendir("/proc");
     uint32_t count = 0;
 
-    if (processes == NULL) { /* nobody but the first can be found */
+    if (processes == NULL) { /* without /proc, only the original child is known */
         return kill(descendants->first, signal) == 0;
     }
     for (pid_t pid = pid_next(processes); pid != 0; pid = pid_next(processes)) {

@@ -1,11 +1,9 @@
-/* descendants.h -- every process that the calling one has started, and all that those have.
+/* descendants.h -- finds and signals all descendants of the calling process.
  *
- * The caller is a subreaper (PR_SET_CHILD_SUBREAPER): whoever loses its parent becomes its child, so
- * that nobody gets lost, in whichever process group it is. A daemon does not count: a child that lost
- * its parent and is in another session than the caller.
+ * The caller must be a subreaper (PR_SET_CHILD_SUBREAPER), so that orphans in any process group are
+ * reparented to it. Daemons are excluded. A daemon is an orphan in a different session than the caller.
  *
- * Thread: the main one.
- */
+ * Thread: the main one. */
 #ifndef RK_CLI_PROCESS_DESCENDANTS_H
 #define RK_CLI_PROCESS_DESCENDANTS_H
 
@@ -13,21 +11,21 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-enum { DESCENDANTS_DAEMONS_MAX = 64 }; /* of more, the others count like anybody */
+enum { DESCENDANTS_DAEMONS_MAX = 64 }; /* further daemons count as normal descendants */
 
 struct descendants {
-    pid_t first; /* the child that was started; it is no daemon */
-    /* Who is a daemon from now on, whoever loses its parent; `is_closed`: the list is made. */
+    pid_t first; /* the original child; never a daemon */
+    /* The fixed list of daemons, valid once is_closed is set. */
     pid_t daemons[DESCENDANTS_DAEMONS_MAX];
     uint32_t daemons_count;
     bool is_closed;
 };
 
-/* Nobody becomes a daemon any more: those whose parents are about to be ended would look like one. */
+/* Freezes the list of daemons, so that processes orphaned by the coming shutdown are not mistaken for
+ * them. */
 void descendants_close(struct descendants *descendants);
 
-/* Sends `signal` to each; 0: to none. Returns how many there are; who has ended is one until it is
- * waited for. */
+/* Sends `signal` to each descendant and returns their number, including zombies. Signal 0 only counts. */
 uint32_t descendants_signal(const struct descendants *descendants, int signal);
 
 #endif

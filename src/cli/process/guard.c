@@ -16,8 +16,8 @@
 #include "cli/process/descendants.h"
 
 enum {
-    WAIT_MS = 1000,     /* at most: no timer goes on while the machine is suspended */
-    LOOK_MIN_MS = 10,   /* until the next look at who is left; twice as long each time */
+    WAIT_MS = 1000,     /* longest sleep, because timers stop during system suspend */
+    LOOK_MIN_MS = 10,   /* first interval between scans for descendants; it doubles */
     ORPHAN_MS = 5000,   /* from SIGTERM to SIGKILL when this program was killed */
     LEFTOVER_MS = 1000, /* for a filter to write the last output, or a daemon to detach */
     NOT_EXECUTABLE = 126,
@@ -27,18 +27,18 @@ enum {
 /* --- the guard's own process --- */
 
 struct watch {
-    int line; /* -1: who gave the orders is gone */
-    int ends; /* a signalfd of SIGCHLD, and of what would stop the guard */
+    int line; /* socket to raftkv; -1 after raftkv has exited */
+    int ends; /* signalfd for SIGCHLD and the job-control stop signals */
     struct guard_order order;
     struct guard_report report;
     struct descendants descendants;
     uint64_t look_ms;
-    bool has_ended; /* the command; not yet all that it started */
-    bool has_said;  /* that it waits for those */
+    bool has_ended; /* the command has exited; descendants may remain */
+    bool has_said;  /* the message about waiting for them was printed */
     const struct guard_command *command;
 };
 
-/* In the command's process. It dies with the guard, that nothing runs on unguarded. */
+/* Runs in the command's process, which is killed if the guard dies so that it never runs unsupervised. */
 static _Noreturn void command_exec(pid_t guard, const struct guard_command *command,
                                    const sigset_t *mask)
 {
@@ -81,7 +81,7 @@ static void tell_all(struct watch *watch, int signal)
         descendants_close(&watch->descendants);
     }
     (void)descendants_signal(&watch->descendants, signal);
-    if (signal == SIGTERM) { /* who is stopped hears nothing else */
+    if (signal == SIGTERM) { /* a stopped process must be resumed to handle it */
         (void)descendants_signal(&watch->descendants, SIGCONT);
     }
 }
@@ -89,7 +89,7 @@ static void tell_all(struct watch *watch, int signal)
 static void order_take(struct watch *watch, const struct guard_order *order)
 {
     if (order->signal != 0 && watch->has_ended) {
-        tell_all(watch, SIGTERM); /* who is left in the background may hear no other */
+        tell_all(watch, SIGTERM); /* background processes may ignore other signals */
     } else if (order->signal != 0 && !order->is_typed && order->is_for_command) {
         (void)kill(watch->descendants.first, order->signal);
     } else if (order->signal != 0 && !order->is_typed) {
@@ -102,7 +102,7 @@ static void order_take(struct watch *watch, const struct guard_order *order)
     }
 }
 
-/* Without the program that gives the orders nobody renews the lock. */
+/* raftkv has exited and can no longer renew a lock, so terminate the command. */
 static void orders_end(struct watch *watch)
 {
     const uint64_t now_ms = rk_boottime_ms();
@@ -140,8 +140,8 @@ static void deadlines_keep(struct watch *watch)
     }
 }
 
-/* Until when nothing has to be done, unless something comes. Who is left may become a daemon, and who
- * is being killed may have had a child just now: neither is told. */
+/* Returns the next wakeup time. Polls after the command has exited and while killing, because there is no
+ * notification when a descendant daemonizes or forks. */
 static uint64_t due_ms(struct watch *watch)
 {
     const struct guard_order *order = &watch->order;
@@ -157,7 +157,7 @@ static uint64_t due_ms(struct watch *watch)
     return is_killing ? now_ms + watch->look_ms : rk_min_u64(due_ms, now_ms + watch->look_ms);
 }
 
-/* Nobody should wonder what it waits for. */
+/* Tells the user why raftkv keeps running after the command has exited. */
 static void rest_say(struct watch *watch)
 {
     if (watch->command->leftovers == GUARD_AWAIT && watch->has_ended && !watch->has_said &&
@@ -187,7 +187,7 @@ static void news_await(struct watch *watch)
     }
 }
 
-/* Those that were told to end already keep the time that they were given. */
+/* Sets the deadlines for GUARD_END, unless a kill deadline is already set. */
 static void leftovers_limit(struct watch *watch)
 {
     if (watch->has_ended && watch->command->leftovers == GUARD_END &&
@@ -217,8 +217,8 @@ static _Noreturn void guard_run(struct watch *watch)
     _exit(0);
 }
 
-/* Signals are for the program that gives the orders: here they stay blocked. So do those of a terminal
- * that stop who is in its process group: the guard keeps the time for who is not. */
+/* Termination signals stay blocked, because raftkv handles them. Job-control stops are blocked too: the
+ * guard must keep enforcing deadlines for descendants outside the stopped process group. */
 static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
 {
     const struct sigaction by_default = {.sa_handler = SIG_DFL};
@@ -248,7 +248,7 @@ static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
     guard_run(watch);
 }
 
-/* --- the program's side --- */
+/* --- the raftkv process --- */
 
 enum rk_status guard_start(struct guard *guard, const struct guard_command *command,
                            const sigset_t *mask, const struct guard_order *order)
@@ -288,7 +288,7 @@ enum rk_status guard_end(struct guard *guard, struct guard_report *ret)
 {
     ssize_t size = 0;
 
-    do { /* that it left orders unread is told before its report */
+    do { /* if the guard left orders unread, ECONNRESET precedes its report */
         size = recv(guard->line, ret, sizeof(*ret), 0);
     } while (size < 0 && errno == ECONNRESET);
     (void)close(guard->line);

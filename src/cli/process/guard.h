@@ -1,11 +1,9 @@
-/* guard.h -- runs a command and ends all that it has started when its time is over.
+/* guard.h -- runs a command, and terminates it and its descendants at a deadline.
  *
- * The guard is a process of its own between this program and the command. So the end comes in time
- * whatever this program waits for, also when it was stopped or killed. It tells all descendants of the
- * command, in whichever process group they are (descendants.h).
+ * The guard is a separate process between raftkv and the command, so it enforces the deadline even if
+ * raftkv is blocked, stopped or killed. It signals descendants in any process group (descendants.h).
  *
- * Thread: the main one. Times are those of rk_boottime_ms().
- */
+ * Thread: the main one. Times are those of rk_boottime_ms(). */
 #ifndef RK_CLI_PROCESS_GUARD_H
 #define RK_CLI_PROCESS_GUARD_H
 
@@ -18,10 +16,10 @@
 
 struct guard {
     pid_t pid;
-    int line; /* can be read once all has ended */
+    int line; /* socket to the guard; readable once all processes have exited */
 };
 
-/* What becomes of the processes that a command leaves running when it ends by itself. */
+/* How to treat descendants that are still running when the command exits by itself. */
 enum guard_leftovers {
     GUARD_AWAIT,
     GUARD_END, /* SIGTERM a second later, SIGKILL after five more */
@@ -29,25 +27,25 @@ enum guard_leftovers {
 };
 
 struct guard_command {
-    const char *what; /* raftkv's own command, for messages */
+    const char *what; /* the raftkv subcommand, for messages */
     char **argv;
-    char **environment; /* NULL: this program's; argv[0] is looked for in this program's PATH */
+    char **environment; /* NULL: inherit. argv[0] is always looked up in raftkv's PATH */
     int input;          /* the descriptor that becomes its standard input */
     enum guard_leftovers leftovers;
 };
 
-/* What holds from now on. */
+/* An instruction to the guard. Its deadlines replace the previous ones. */
 struct guard_order {
-    int signal;          /* sent to all of them at once; 0: none */
-    bool is_typed;       /* by the terminal, which has told them already */
-    bool is_for_command; /* not for what that has started */
-    uint64_t term_ms;    /* when they get SIGTERM; once they have, no order takes it back */
-    uint64_t kill_ms;    /* when they get SIGKILL */
+    int signal;          /* to send immediately, or 0 */
+    bool is_typed;       /* the terminal has already delivered the signal */
+    bool is_for_command; /* signal only the command, not its descendants */
+    uint64_t term_ms;    /* when to send SIGTERM; cannot be revoked once it has passed */
+    uint64_t kill_ms;    /* when to send SIGKILL */
 };
 
 struct guard_report {
-    int status;   /* the command's, as a shell says it: 126 and 127 when it could not be started */
-    bool was_cut; /* term_ms came before the end */
+    int status;   /* shell-style exit status; 126 or 127 if exec failed */
+    bool was_cut; /* term_ms passed while processes were still running */
 };
 
 /* Starts the command with the signal mask `mask`. Errors: RK_IO (errno): nothing was started. */
@@ -59,8 +57,8 @@ void guard_tell(const struct guard *guard, const struct guard_order *order);
 /* Whether guard_end() would return at once. */
 bool guard_has_ended(const struct guard *guard);
 
-/* Waits for the end of all. Errors: RK_UNKNOWN: the guard itself was killed, and with it the command;
- * what that had started may go on. */
+/* Waits until all processes have exited. Errors: RK_UNKNOWN: the guard was killed, which also kills the
+ * command, but its descendants may still be running. */
 RK_MUST_USE enum rk_status guard_end(struct guard *guard, struct guard_report *ret);
 
 #endif

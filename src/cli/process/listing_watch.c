@@ -12,10 +12,10 @@
 
 enum {
     DEBOUNCE_DEFAULT_MS = 500,
-    DEBOUNCES_MAX = 10,  /* keys that never rest must arrive too */
-    WAIT_MS = 20 * 1000, /* of a blocking read: a node that hangs is noticed after it */
+    DEBOUNCES_MAX = 10,  /* so that constantly changing keys are still delivered */
+    WAIT_MS = 20 * 1000, /* blocking query wait; bounds the time to notice a hung node */
     ANSWER_MS = 10 * 1000,
-    TURN_MS = 50, /* between two blocking reads, should they return at once */
+    TURN_MS = 50, /* minimum pause between blocking queries */
     RETRY_MS = 500,
     LISTING_SIZE_MAX = 64 << 20,
     STATUS_OK = 200,
@@ -191,7 +191,7 @@ static bool is_denied_by_other_cluster(const struct listing_watch *watch, const 
 
 enum update { UPDATE_TAKEN, UPDATE_OUTDATED, UPDATE_FAILED };
 
-/* Numbers as reals: flags may be past what an integer of jansson's holds. */
+/* Decodes integers as reals, because Flags may overflow jansson's integer type. */
 static enum update listing_replace(struct listing_watch *watch, struct rk_bytes text)
 {
     json_t *entries = json_loadb((const char *)text.data, text.size,
@@ -215,7 +215,7 @@ static enum update listing_replace(struct listing_watch *watch, struct rk_bytes 
     return UPDATE_TAKEN;
 }
 
-/* A 404 without an index is a proxy's, and does not say that the keys are gone. */
+/* A 404 without X-Consul-Index comes from a proxy and does not mean that the keys were deleted. */
 static struct rk_bytes listing_of(const struct client_response *answer)
 {
     if (answer->status == STATUS_NOT_FOUND && answer->index != 0) {
@@ -249,7 +249,7 @@ static bool listing_read(struct listing_watch *watch, uint32_t wait_ms)
     return update != UPDATE_FAILED;
 }
 
-/* An outage is said when it begins and when it is over. A request that was interrupted is none. */
+/* Reports the start and end of an outage. An interrupted request is not an outage. */
 static void outage_note(struct listing_watch *watch, bool is_read)
 {
     const struct child *child = watch->child;
@@ -350,7 +350,7 @@ static uint64_t rest_ms(const struct listing_watch *watch)
     return watch->changes > 0 ? watch->debounce_ms : TURN_MS;
 }
 
-/* After an outage no index is named: a cluster that was made anew counts from the start. */
+/* The first read after an outage sends no index, because a rebuilt cluster's indexes start over. */
 bool listing_watch_next_within(struct listing_watch *watch, uint64_t wait_ms)
 {
     const uint32_t before = watch->changes;

@@ -21,19 +21,19 @@ struct listing_source {
 };
 
 struct listing_watch {
-    struct child *child; /* whose interrupts end every wait */
+    struct child *child; /* its interrupts cancel any wait */
     struct listing_source source;
     uint64_t debounce_ms;
-    uint64_t timeout_ms;   /* for the first listing */
-    struct rk_buf listing; /* the last that was read: a JSON array, as the node wrote it */
-    json_t *entries;       /* the same, parsed */
-    uint64_t index;        /* of that listing */
+    uint64_t timeout_ms;                  /* for the first listing */
+    struct rk_buf listing;                /* the latest listing, as a raw JSON array */
+    json_t *entries;                      /* the same, parsed */
+    uint64_t index;                       /* of that listing */
     struct client_readable readable;      /* likewise */
     char cluster[CLIENT_CLUSTER_ID_SIZE]; /* likewise; "": unknown */
-    uint32_t changes;                     /* reads that found a change, since one was reported */
+    uint32_t changes;                     /* changes seen but not yet reported */
     uint64_t denied_since_ms;             /* see credentials_may_be_rotating() */
-    bool is_failing;                      /* that was said */
-    bool is_denied;                       /* what was said was a refusal of token or certificate */
+    bool is_failing;                      /* an outage was reported */
+    bool is_denied;                       /* its cause was a rejected token or certificate */
     bool is_foreign;     /* `answer` is from a different cluster, and was not used */
     bool was_foreign;    /* that was reported */
     bool ends_at_denial; /* set by the caller: rejected credentials end the watch */
@@ -46,8 +46,8 @@ void listing_watch_init(struct listing_watch *watch, struct child *child, const 
                         struct listing_source source);
 void listing_watch_done(struct listing_watch *watch);
 
-/* Reads the first listing; while no node can serve it tries on for --timeout, also if nodes hang. Returns CLI_DONE, or the status
- * to end with: CLI_REFUSED, with the reason said, or that of a signal. */
+/* Reads the first listing, retrying for up to --timeout while nodes are unavailable or hang. Returns
+ * CLI_DONE, or an exit status: CLI_REFUSED after printing an error, or the status for a signal. */
 int listing_watch_begin(struct listing_watch *watch);
 
 /* Whether listing_watch_begin() failed because no node could serve, and not because one refused the request. */
@@ -61,14 +61,14 @@ bool listing_watch_is_foreign(const struct listing_watch *watch, const json_t *e
 /* In either case, continues as if `entries` had been read from `cluster`. Takes a reference. */
 void listing_watch_assume(struct listing_watch *watch, json_t *entries, const char *cluster);
 
-/* Waits for a while, at most until an interrupt. True: the listing has changed, and has then been the same
- * for the debounce time, or has gone on changing for ten of them. An outage is said, and waited out. */
+/* Waits for a limited time or until an interrupt. Returns true once a change has been stable for the
+ * debounce time, or changes have continued for ten times as long. Reports outages and keeps retrying. */
 bool listing_watch_next(struct listing_watch *watch);
 
 /* Like listing_watch_next(), but asks the node to hold a blocking query for at most `wait_ms`. */
 bool listing_watch_next_within(struct listing_watch *watch, uint64_t wait_ms);
 
-/* Reads the listing now; if that fails, the last one stays. */
+/* Rereads the listing now, keeping the previous one on failure. */
 void listing_watch_refresh(struct listing_watch *watch);
 
 #endif

@@ -28,7 +28,7 @@ struct handler {
     uint64_t retry_ms;   /* when a failed run is repeated; UINT64_MAX: never */
 };
 
-/* A file in memory: a pipe would block on a command that does not read it. -1: none, which is said. */
+/* Uses a memfd, as a pipe would block if the command did not read it. Reports errors and returns -1. */
 static int input_open(const struct listing_watch *watch)
 {
     const size_t size = watch->listing.size;

@@ -9,8 +9,8 @@
 
 #include "cli/process/listing_watch.h"
 
-/* Returns after a signal, with its status; with CLI_USAGE or CLI_REFUSED, and the reason said; or with 126 or
- * 127 when the command cannot be run the first time. */
+/* Runs until a signal arrives, and returns the exit status for it. Returns CLI_USAGE or CLI_REFUSED after
+ * printing an error, and 126 or 127 if the first run cannot be started. */
 enum cli_exit watch_handler_run(struct cli *cli, const struct args *args,
                                 struct listing_source source);
 

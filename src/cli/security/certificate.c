@@ -18,7 +18,7 @@ enum {
     HOST_SIZE_MAX = 253,
 };
 
-/* The first error of GnuTLS counts; the steps after it do no harm. */
+/* A certificate being built. Keeps the first GnuTLS error; later steps are harmless. */
 struct draft {
     gnutls_x509_crt_t crt;
     int error;
@@ -29,7 +29,7 @@ static void step(struct draft *draft, int result)
     draft->error = draft->error < 0 ? draft->error : result;
 }
 
-/* Returns its size in bytes; 0: it is no address. */
+/* Returns the address size in bytes, or 0 if `text` is not an IP address. */
 static unsigned int address_parse(const char *text, uint8_t ret[16])
 {
     if (inet_pton(AF_INET, text, ret) == 1) {
@@ -88,7 +88,7 @@ static void use_set(struct draft *draft, const struct certificate_request *reque
     }
     if (request->kind == CERTIFICATE_NODE) {
         node_describe(draft, request);
-    } else { /* without any name of DNS, verifiers would take the common name for one */
+    } else { /* without a DNS name, verifiers would treat the common name as a host name */
         host_add(draft, "client.raftkv");
     }
     step(draft, gnutls_x509_crt_set_basic_constraints(draft->crt, 0, -1));
@@ -96,7 +96,7 @@ static void use_set(struct draft *draft, const struct certificate_request *reque
     step(draft, gnutls_x509_crt_set_key_purpose_oid(draft->crt, GNUTLS_KP_TLS_WWW_CLIENT, 0));
 }
 
-/* Two CAs are trusted at once while one replaces the other, so each has a name of its own. */
+/* Each CA gets a unique name, because two CAs are trusted at the same time during a rotation. */
 static void subject_set(struct draft *draft, const struct certificate_request *request)
 {
     uint32_t random = 0;

@@ -1,8 +1,7 @@
-/* certificate.h -- makes keys (P-256) and X.509 certificates with GnuTLS: of a CA, of nodes, of clients.
+/* certificate.h -- creates P-256 keys and X.509 certificates for CAs, nodes and clients, using GnuTLS.
  *
- * Functions that return a text return NULL when they succeeded, else a static reason for people.
- * Thread: the main one. Memory: GnuTLS's; certificate_done() frees, also after a failure.
- */
+ * Functions that return a string return NULL on success, or a static error message.
+ * Thread: the main one. Memory: allocated by GnuTLS; call certificate_done() even after a failure. */
 #ifndef RK_CLI_SECURITY_CERTIFICATE_H
 #define RK_CLI_SECURITY_CERTIFICATE_H
 
@@ -15,8 +14,8 @@ enum { CERTIFICATE_HOSTS_MAX = 32, CERTIFICATE_PEM_SIZE_MAX = 1 << 20 };
 
 enum certificate_kind {
     CERTIFICATE_CA,
-    CERTIFICATE_NODE,   /* has the role server.raftkv, its name, loopback and `hosts` */
-    CERTIFICATE_CLIENT, /* is valid for no host and has no such role, whatever its name */
+    CERTIFICATE_NODE,   /* valid for the role server.raftkv, its name, loopback and `hosts` */
+    CERTIFICATE_CLIENT, /* never valid for a host or that role, regardless of its name */
 };
 
 struct certificate_request {
@@ -24,7 +23,7 @@ struct certificate_request {
     const char *name;
     const char *hosts[CERTIFICATE_HOSTS_MAX]; /* names and addresses */
     uint32_t hosts_count;
-    uint64_t days; /* it ends with its CA at the latest */
+    uint64_t days; /* validity, capped at the CA's expiry */
 };
 
 struct certificate {
@@ -40,7 +39,7 @@ struct certificate_ca {
     int64_t expires_s;            /* the earliest of those and the root */
 };
 
-/* A new key and its certificate, signed by `ca`; NULL: by itself. */
+/* Creates a key and a certificate signed by `ca`, or self-signed if `ca` is NULL. */
 const char *certificate_make(const struct certificate_request *request,
                              const struct certificate_ca *ca, struct certificate *ret);
 
@@ -48,7 +47,7 @@ const char *certificate_make(const struct certificate_request *request,
 const char *certificate_renew(struct rk_bytes pem, uint64_t days, const struct certificate_ca *ca,
                               struct certificate *ret);
 
-/* Reads a CA from PEM: of several certificates the one that `key` belongs to. Fails too when that is no CA's,
+/* Loads a CA from PEM, choosing the certificate that matches `key`. Fails if that certificate is not a CA
  * or has expired. */
 const char *certificate_read_ca(struct rk_bytes certificates, struct rk_bytes key,
                                 struct certificate_ca *ret);
@@ -61,7 +60,7 @@ const char *certificate_export_key(const struct certificate *certificate, struct
 
 void certificate_done(struct certificate *certificate);
 
-/* Whether a certificate can be valid for it: an IP address, or a name of DNS that may begin with "*.". */
+/* Whether `text` is an IP address or a DNS name, which may start with "*.". */
 bool certificate_is_host(const char *text);
 
 #endif

@@ -19,7 +19,7 @@ void certificate_files_name(const char *dir, const char *name, struct certificat
     (void)snprintf(ret->key, sizeof(ret->key), "%s%s%s-key.pem", dir, slash, name);
 }
 
-/* `fault` NULL: all is well. */
+/* Prints `fault` and returns false, unless `fault` is NULL. */
 static bool is_fine(const struct cli *cli, const char *path, const char *fault)
 {
     if (fault != NULL) {
@@ -47,7 +47,7 @@ static bool fill(const struct cli *cli, int fd, const char *path, const struct r
     if (fd < 0) {
         return is_fine(cli, path, strerror(errno));
     }
-    errno = ENOSPC; /* a short write sets none */
+    errno = ENOSPC; /* a short write does not set errno */
     const bool is_written =
         (write(fd, pem->data, pem->size) == (ssize_t)pem->size && fsync(fd) == 0) ||
         is_fine(cli, path, strerror(errno));

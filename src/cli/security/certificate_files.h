@@ -1,15 +1,14 @@
 /* certificate_files.h -- NAME.pem and NAME-key.pem in a directory. Only renewal replaces a file.
  *
- * What returns false has said why on cli->err.
- * Thread: the main one.
- */
+ * Functions that return false have printed an error on cli->err.
+ * Thread: the main one. */
 #ifndef RK_CLI_SECURITY_CERTIFICATE_FILES_H
 #define RK_CLI_SECURITY_CERTIFICATE_FILES_H
 
 #include "cli/cli.h"
 #include "cli/security/certificate.h"
 
-/* A path that is cut to this size is still too long for the system, and refused. */
+/* Larger than PATH_MAX, so that the system rejects a truncated path. */
 enum { CERTIFICATE_PATH_SIZE = 4200 };
 
 struct certificate_files {
@@ -17,17 +16,17 @@ struct certificate_files {
     char key[CERTIFICATE_PATH_SIZE];
 };
 
-/* `dir` NULL: the working directory. */
+/* A NULL `dir` means the working directory. */
 void certificate_files_name(const char *dir, const char *name, struct certificate_files *ret);
 
 bool certificate_files_are_free(const struct cli *cli, const struct certificate_files *files);
 
-/* Writes both or neither; only its owner may read the key. */
+/* Writes both files or neither. The key is readable only by its owner. */
 bool certificate_files_write(const struct cli *cli, const struct certificate_files *files,
                              const struct certificate *certificate,
                              const struct certificate_ca *ca);
 
-/* Makes the successor of the certificate in files->crt. certificate_done() frees *ret, also after a failure. */
+/* Creates a renewal of the certificate in files->crt. Call certificate_done(ret) even after a failure. */
 bool certificate_files_renew(const struct cli *cli, const struct certificate_files *files,
                              uint64_t days, const struct certificate_ca *ca,
                              struct certificate *ret);

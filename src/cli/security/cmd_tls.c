@@ -1,4 +1,4 @@
-/* raftkv tls init, cert and renew: a CA of the cluster's own, and what it signs. No node is asked. */
+/* raftkv tls init, cert and renew: create a private CA and issue certificates, without contacting a node. */
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,7 +8,7 @@
 
 enum { CA_DAYS = 3650, CERT_DAYS = 730, DATE_SIZE = 32, NAME_SIZE_MAX = 64 /* of a common name */ };
 
-/* NAME[=HOST,...], taken apart. */
+/* A parsed NAME[=HOST,...] operand. */
 struct order {
     char text[4096];
     struct certificate_request request; /* points into `text` */
@@ -83,7 +83,7 @@ static const char *hosts_parse(char *hosts, struct certificate_request *request)
     return NULL;
 }
 
-/* Returns what is wrong with `word`, or NULL. */
+/* Returns an error message, or NULL on success. */
 static const char *order_parse(const struct args *args, const char *word, struct order *ret)
 {
     char *rest = ret->text;
@@ -103,7 +103,7 @@ static const char *order_parse(const struct args *args, const char *word, struct
     return hosts_parse(rest, &ret->request);
 }
 
-/* `ca` NULL: only checks them. */
+/* Issues a certificate for each operand. If `ca` is NULL, only validates the operands. */
 static enum cli_exit orders_run(const struct cli *cli, const struct args *args,
                                 const struct certificate_ca *ca)
 {
@@ -122,7 +122,7 @@ static enum cli_exit orders_run(const struct cli *cli, const struct args *args,
     return CLI_DONE;
 }
 
-/* All names are checked first, so that the line can be run again once a mistake in it is mended. */
+/* Validates all names before writing any file, so that a corrected command can simply be run again. */
 enum cli_exit cmd_tls_cert(struct cli *cli, const struct args *args)
 {
     struct certificate_ca ca;

@@ -89,7 +89,7 @@ enum cli_exit cmd_service_deregister(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
 {
-    const uint32_t at = args_has(args, ARGS_HOST) ? 2 : 3; /* of "on" or "off" */
+    const uint32_t at = args_has(args, ARGS_HOST) ? 2 : 3; /* position of "on" or "off" */
     const bool is_on = at < args->words_count && strcmp(args->words[at], "on") == 0;
 
     if (args->words_count <= at || args->words_count > at + 2 || (!is_on && args->for_ms != 0)) {

@@ -1,5 +1,5 @@
-/* raftkv service run: a command is an instance of a service for as long as it runs. Once it runs, nothing
- * that the cluster does or fails to do ends it. */
+/* raftkv service run: registers a command as a service instance for as long as it runs. Once started, the
+ * command is never stopped because of the cluster. */
 #include "base/clock.h"
 #include "cli/process/child.h"
 #include "cli/service/instance.h"
@@ -7,7 +7,7 @@
 enum {
     HEARTBEATS_IN_TTL = 3,
     FIRST_HEARTBEAT_MS = 100, /* a command that fails at once should never pass */
-    TAKEOVER_MS = 5000,       /* by then a command has found out that its port is taken */
+    TAKEOVER_MS = 5000,       /* enough for a command to fail because its port is in use */
     RETRY_MS = 300,
     RELEASE_POLL_MS = 200,   /* while waiting to take over */
     REPLACED_POLL_MS = 1000, /* the replacement may stop first */
@@ -17,16 +17,16 @@ struct running {
     struct child child;
     struct instance instance;
     bool is_move_refused; /* that was reported */
-    uint64_t due_ms;      /* of the next heartbeat */
+    uint64_t due_ms;      /* time of the next TTL update */
     uint64_t takeover_ms; /* until then the instance is left to its owner; 0: it is not */
-    bool is_failing;      /* that was said */
-    bool is_denied;       /* and was a refusal of token or certificate */
+    bool is_failing;      /* a failure was reported */
+    bool is_denied;       /* its cause was a rejected token or certificate */
 };
 
 static void failure_say(struct running *running, const char *what)
 {
     running->instance.call.response.outcome =
-        CLIENT_OUTCOME_NONE; /* nobody has to look or repeat */
+        CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */
     (void)cli_refused(running->child.cli, what, &running->instance.call.response);
     running->is_failing = true;
     running->is_denied = running->instance.call.response.is_denied;
@@ -81,7 +81,7 @@ static bool is_waiting_to_take_over(struct running *running)
     return true;
 }
 
-/* An outage is said when it begins and when it is over. A request that was interrupted is none. */
+/* Sends a TTL update, and reports the start and end of an outage. An interrupted request is not an outage. */
 static void heartbeat(struct running *running)
 {
     const uint64_t sent_ms = rk_boottime_ms();
@@ -111,7 +111,7 @@ static void heartbeat(struct running *running)
     }
 }
 
-/* Until the command ends or a stop comes, which is not passed on yet. */
+/* Sends TTL updates until the command exits or a stop signal arrives. The caller forwards that signal. */
 static void heartbeats_send(struct running *running)
 {
     struct child *child = &running->child;
@@ -136,14 +136,14 @@ static int command_run(struct running *running)
     }
     running->due_ms = rk_boottime_ms() + FIRST_HEARTBEAT_MS;
     heartbeats_send(running);
-    if (running->child.stop_signal != 0) { /* nobody is sent to a server that shuts down */
+    if (running->child.stop_signal != 0) { /* deregister first, to stop new traffic */
         (void)instance_deregister(&running->instance);
         child_signal_pass(&running->child);
     }
     return child_wait(&running->child);
 }
 
-/* The cluster is asked first, so that a registration which it will never take starts nothing. */
+/* Registers first, so that the command does not start if the registration is permanently rejected. */
 static int register_and_run(struct running *running)
 {
     const bool is_registered = instance_register(&running->instance);
@@ -161,8 +161,8 @@ static int register_and_run(struct running *running)
     return command_run(running);
 }
 
-/* The instance is that of another run, which may live or have just been killed. To refuse would hold up a
- * restart, so it is left to that run until it stops or TAKEOVER_MS have passed. */
+/* Another `service run` owns the instance, but may have just been killed. Failing would delay a restart,
+ * so start the command, and take over when the owner stops or after TAKEOVER_MS. */
 static int run_and_take_over(struct running *running)
 {
     instance_announce(&running->instance);

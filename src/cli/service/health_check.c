@@ -11,8 +11,8 @@ enum { INTERVAL_DEFAULT_MS = 5000 };
 static const struct kind {
     const char *name;
     const char *member;
-    const char *scheme;     /* in front of the target; "": it is a host and a port */
-    const char *tls_member; /* NULL: none */
+    const char *scheme;     /* prefix of the target; "" for HOST:PORT */
+    const char *tls_member; /* JSON field that enables TLS, or NULL */
     bool has_path;
 } kinds[] = {
     {"http", "HTTP", "http://", NULL, true}, {"https", "HTTP", "https://", NULL, true},
@@ -21,9 +21,9 @@ static const struct kind {
 };
 
 struct check {
-    const struct kind *kind; /* NULL: none that is known */
+    const struct kind *kind; /* NULL if unknown */
     bool is_url;
-    const char *rest; /* of a URL from its host on; else the path, or "" */
+    const char *rest; /* the URL after "://", or else the path or "" */
 };
 
 static struct check check_split(const char *text)
@@ -69,7 +69,7 @@ const char *health_check_fault(const struct args *args, const char *text)
     return args->port == 0 ? "this check needs --port" : NULL;
 }
 
-/* In a check the cluster takes `localhost` for the host that registered it. */
+/* The cluster interprets `localhost` in a check as the host that registered the check. */
 static void instance_append(const struct args *args, struct rk_buf *target)
 {
     const char *host =
@@ -86,7 +86,7 @@ static void target_write(const struct args *args, const struct check *check, str
 {
     struct rk_buf target;
 
-    rk_buf_init(&target, UINT32_MAX); /* two arguments, which the system bounds */
+    rk_buf_init(&target, UINT32_MAX); /* bounded by the system's limit on arguments */
     rk_buf_append_text(&target, check->kind->scheme);
     if (!check->is_url) {
         instance_append(args, &target);

@@ -11,7 +11,7 @@
 enum {
     TTL_DEFAULT_MS = 15 * 1000,
     TTL_MIN_MS = 1000,
-    ANSWERS_IN_TTL = 5, /* a node that hangs leaves time to ask others */
+    ANSWERS_IN_TTL = 5, /* request timeouts per TTL, to leave time for failover */
     ANSWER_MIN_MS = 1000,
     ANSWER_MAX_MS = 3000,
     DEREGISTER_MS = 3000,
@@ -217,7 +217,7 @@ bool instance_register(struct instance *instance)
     return instance->is_registered;
 }
 
-/* Any refusal that lasts, not only 404, means that the check is no longer the one that was registered. */
+/* Any permanent error, not only 404, means that the registered check is gone or was replaced. */
 static bool pass(struct instance *instance)
 {
     const bool has_passed = put_empty(instance, "/v1/agent/check/pass/", instance->heartbeat_id);

@@ -1,18 +1,18 @@
-/* instance.h -- an instance that lives by heartbeats: the requests of `raftkv service run`.
+/* instance.h -- the requests of `raftkv service run`, which keep an instance alive with TTL updates.
  *
- * Two runs with the same ID overlap during a restart. The notes of the heartbeat check identify the run that owns
- * the registration. A run that waits to take over adds a successor check to the instance. The owner removes that
- * check when it stops, and the successor then registers at once, so the instance stays listed.
+ * Two runs with the same ID overlap during a restart. The notes of the TTL check identify the run that
+ * owns the registration. A run that waits to take over adds a successor check to the instance. The owner
+ * removes that check when it stops, and the successor then registers at once, so the instance stays
+ * listed.
  *
- * Thread: the main one. Memory: instance_done() frees.
- */
+ * Thread: the main one. Memory: instance_done() frees. */
 #ifndef RK_CLI_SERVICE_INSTANCE_H
 #define RK_CLI_SERVICE_INSTANCE_H
 
 #include "cli/call.h"
 #include "cli/service/source_address.h"
 
-enum { INSTANCE_NAME_SIZE = 256 }; /* of an id or a node that a cluster takes, with its NUL */
+enum { INSTANCE_NAME_SIZE = 256 }; /* longest valid ID or node name, including the NUL */
 
 struct instance {
     const struct args *args;
@@ -25,8 +25,8 @@ struct instance {
     struct rk_buf body;
     struct source_address source;
     bool is_registered;     /* as far as is known */
-    bool may_be_registered; /* a registration may have arrived, and no deregistration since */
-    bool was_lost;          /* the cluster did not know it any more; the caller clears this */
+    bool may_be_registered; /* a registration was sent and has not been undone */
+    bool was_lost;          /* the registration had disappeared; cleared by the caller */
     bool has_owned;         /* a registration of this run has succeeded */
     bool is_replaced;       /* another run has taken the registration over */
     bool is_announced;      /* this run has added the successor check */
@@ -38,7 +38,7 @@ RK_MUST_USE bool instance_init(struct instance *instance, const struct cli *cli,
                                const struct args *args);
 void instance_done(struct instance *instance);
 
-/* Whether heartbeats are known to arrive for this id on this node already. */
+/* Whether another process is known to be sending TTL updates for this ID on this node. */
 bool instance_is_alive(struct instance *instance);
 
 /* Announces this run as the successor of the live one. A failure only costs the seamless handover. */
@@ -53,7 +53,8 @@ bool instance_heartbeat(struct instance *instance);
 /* Registers it again, which moves its node to this host's current address. Checks that others have added stay,
  * and after a failure heartbeats continue. */
 bool instance_move(struct instance *instance);
-/* Leaves another run's registration alone. Tries for about as long as an election takes, or until an interrupt. */
+/* Leaves another run's registration alone. Retries for about the length of an election, unless
+ * interrupted. */
 bool instance_deregister(struct instance *instance);
 
 #endif

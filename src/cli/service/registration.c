@@ -29,7 +29,7 @@ bool registration_tag_next(const char **rest, struct rk_bytes *ret)
     return size > 0;
 }
 
-/* --tags a,b is two, --tag a,b one; what is empty is none. */
+/* `--tags a,b` gives two tags and `--tag a,b` gives one. Empty tags are skipped. */
 static void tags_write(struct rk_json *json, const struct args *args)
 {
     struct rk_bytes tag;
@@ -47,7 +47,7 @@ static void tags_write(struct rk_json *json, const struct args *args)
     rk_json_array_end(json);
 }
 
-/* Critical until the first heartbeat. A minute is the least after which a cluster removes an instance. */
+/* The check is critical until its first update. One minute is the shortest deregistration delay. */
 static void heartbeat_write(struct rk_json *json, const struct registration *registration)
 {
     rk_json_name(json, "Check");

@@ -38,7 +38,7 @@ static uint32_t status_of(const json_t *check)
     return result;
 }
 
-/* Maintenance has its reason in the notes, and no output. */
+/* Falls back to Notes, because a maintenance check has its reason there and no output. */
 static void words_take(const json_t *check, char *ret, size_t ret_size)
 {
     reply_take_text(check, "Output", ret, ret_size);
@@ -47,7 +47,8 @@ static void words_take(const json_t *check, char *ret, size_t ret_size)
     }
 }
 
-/* The worst status of all, and what the first check says that has it and says anything. */
+/* Returns the worst status. Unless it is passing, `words` gets the first non-empty output with that
+ * status. */
 static const char *worst_of(const json_t *checks, char *words, size_t words_size)
 {
     uint32_t worst = 0;

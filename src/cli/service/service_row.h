@@ -1,7 +1,6 @@
-/* service_row.h -- an instance as cells of a line for people, with control bytes as '?'.
+/* service_row.h -- formats a service instance as a table row, replacing control bytes.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_CLI_SERVICE_SERVICE_ROW_H
 #define RK_CLI_SERVICE_SERVICE_ROW_H
 
@@ -9,10 +8,10 @@
 
 #include "base/buf.h"
 
-/* Appends id, node, address, status, tags and output of an entry of /v1/health/service, with tabs between. */
+/* Appends the tab-separated ID, node, address, status, tags and output of a /v1/health/service entry. */
 void service_row_append(struct rk_buf *buf, const json_t *instance);
 
-/* Appends the texts of a list, with commas between; "-": there are none. */
+/* Appends the tags separated by commas, or "-" if there are none. */
 void service_row_tags_append(struct rk_buf *buf, const json_t *tags);
 
 #endif
