@@ -11,11 +11,11 @@
 
 enum { WATCHED_STEP = 64 };
 
-/* What the epoll set knows of a descriptor. */
+/* The epoll registration of a descriptor. */
 struct watched {
-    uint32_t events;    /* 0: it is not in the set */
+    uint32_t events;    /* 0 if not registered */
     bool is_connection; /* else it is internal to libcurl, which closes it itself */
-    bool is_idle;       /* curl does not ask for it: it is kept for another request */
+    bool is_idle;       /* kept open for reuse; libcurl is not polling it */
 };
 
 void link_sockets_init(struct link_sockets *sockets)
@@ -49,7 +49,7 @@ static void unwatch(struct link_sockets *sockets, curl_socket_t socket)
     struct watched *watched = watched_at(sockets, socket);
 
     if (watched->events != 0) {
-        /* A socket that is closed already has left the set by itself. */
+        /* Fails harmlessly if the socket is already closed, which removes it from the set. */
         (void)epoll_ctl(sockets->epoll_fd, EPOLL_CTL_DEL, socket, NULL);
         watched->events = 0;
     }

@@ -31,7 +31,7 @@ long link_tls_connect_ms(const struct link_tls *tls, uint32_t connect_timeout_ms
     return (long)connect_timeout_ms * (tls->is_on ? CONNECT_ROUND_TRIPS : 1);
 }
 
-/* A handle that did not take the credentials stays confined to http, and so fails every https request. */
+/* Applies the current credentials. If that fails, only http stays allowed, so every https request fails. */
 static void follow(struct link_tls *tls, struct tls_state *state, CURL *easy,
                    uint32_t connect_timeout_ms)
 {
@@ -55,7 +55,7 @@ void link_tls_done(struct link_tls *tls)
     tls_credentials_drop(tls->credentials);
 }
 
-/* The port stays in the URL: libcurl counts a peer's connections by it. */
+/* Keeps the port in the URL, because libcurl uses it to count connections per peer. */
 static const char *role_url(const char *url, char ret[URL_SIZE])
 {
     const char *address = url + strlen("http://");

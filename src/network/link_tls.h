@@ -1,8 +1,8 @@
-/* link_tls.h -- mutual TLS on one easy handle of the link. Thread: the link's.
+/* link_tls.h -- configures mutual TLS on one easy handle of the link. Thread: the link's.
  *
- * The URL names the role and the connection goes to the peer's address, so that libcurl checks the role as
- * it would a host name. It reuses a connection only under the same certificate and CAs.
- */
+ * The URL's host is the peer role (TLS_PEER_ROLE), while the connection goes to the peer's address.
+ * libcurl thus verifies the role like a host name. It reuses a connection only with the same certificate
+ * and CAs. */
 #ifndef RK_NETWORK_LINK_TLS_H
 #define RK_NETWORK_LINK_TLS_H
 
@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "tls/state.h"
 
-/* Zero at first. The handle points into it. */
+/* Initialize with zeros. The easy handle keeps pointers into this struct. */
 struct link_tls {
     struct tls_credentials *credentials; /* held for link_tls_widen_trust() */
     uint32_t generation;                 /* of those */
@@ -20,7 +20,7 @@ struct link_tls {
     char error[CURL_ERROR_SIZE];
 };
 
-/* Before each request: gives the handle what is in force, and `url`, which is "http://HOST:PORT/PATH". */
+/* Call before each request. Applies the current TLS settings and `url`, given as "http://HOST:PORT/PATH". */
 void link_tls_aim(struct link_tls *tls, struct tls_state *state, CURL *easy, const char *url,
                   uint32_t connect_timeout_ms);
 /* The time allowed for a new connection, including its TLS handshake. Call link_tls_aim() first. */
@@ -32,14 +32,14 @@ void link_tls_done(struct link_tls *tls); /* after the handle's last transfer */
  * the handle had. It now has all, and the request is to be started again. */
 bool link_tls_widen_trust(struct link_tls *tls, CURL *easy, CURLcode code);
 
-/* Logs why a request failed, if TLS is why. */
+/* Logs a failed request if TLS was the cause. */
 void link_tls_report(const struct link_tls *tls, const char *address, CURLcode code);
-/* The peer has answered with TLS_PEER_REFUSED_STATUS and `text`. */
+/* Logs that the peer responded with TLS_PEER_REFUSED_STATUS and `text`. */
 void link_tls_report_refusal(CURL *easy, struct rk_bytes text);
 
-/* Bytes on an idle connection are the peer's close_notify. libcurl 7.88 takes them for a sign of life, and
- * would lose the next request there; after this it sees the end. Does nothing with libcurl 8.14 or
- * later, which discards such a connection itself. */
+/* Makes libcurl see EOF on an idle connection that has received the peer's close_notify. libcurl 7.88
+ * would otherwise consider the connection alive and lose the next request on it. Does nothing with libcurl
+ * 8.14 or later, which discards such a connection itself. */
 void link_tls_end_idle(int socket);
 
 #endif

@@ -1,11 +1,10 @@
-/* wire.h -- peer messages as bytes: a JSON line, and for appends and forwarded writes records
- * after it. Layouts: docs/internals/wire-format.md.
+/* wire.h -- encodes and decodes peer messages. Each is a JSON line, followed by binary records for appends
+ * and forwarded writes. Layouts: docs/internals/wire-format.md.
  *
- * Everything that comes in is hostile until decoded: sizes, counts, ranges, CRCs, contiguity and
- * terms of entries (pitfall 43) are checked here, before any state is touched. Fuzzed.
+ * Input is untrusted. Before any state changes, the decoders check sizes, counts, ranges and CRCs, and
+ * that entries have consecutive indexes and non-decreasing terms. The decoders are fuzzed.
  *
- * Thread: any; no state. Decoded bytes are lent from the body.
- */
+ * Thread: any; no state. Decoded bytes point into the body. */
 #ifndef RK_NETWORK_WIRE_H
 #define RK_NETWORK_WIRE_H
 
@@ -19,13 +18,13 @@
 #include "raft/message.h"
 #include "raft/types.h"
 
-/* What goes with heartbeats so that replicas compare their states. 0: of that there is nothing to say. */
+/* Heartbeat fields with which replicas compare their states. A zero field is absent. */
 struct wire_check {
-    raft_index index;   /* question: tell the digest of the state there; answer: */
-    uint64_t digest;    /* this was the state's digest at `index` */
-    raft_index differs; /* question: the receiver's state was found to differ there; answer: the
-                           sender knows that its own does, and neither serves nor votes */
-    bool is_repair;     /* question: an operator wants the receiver to begin anew */
+    raft_index index; /* log index whose state digest is requested or returned */
+    uint64_t digest;  /* response: the state digest at `index` */
+    /* Index at which the follower diverged. In a response, it confirms that it neither serves nor votes. */
+    raft_index differs;
+    bool is_repair; /* request: an operator asked to discard and refetch the state */
 };
 
 /* The max-state-size of a member. A heartbeat carries the smallest of all voters, and its response
@@ -35,7 +34,7 @@ struct wire_quota {
     raft_node_id member;
 };
 
-/* On every request and answer. A cluster id of zeros: the sender is of no cluster yet. */
+/* Part of every request and response. A zero cluster ID means that the sender has no cluster yet. */
 struct wire_envelope {
     uint64_t cluster_high;
     uint64_t cluster_low;
@@ -43,79 +42,77 @@ struct wire_envelope {
     raft_node_id to;
     uint64_t from_incarnation;
     uint32_t protocol;            /* RK_PROTOCOL_VERSION */
-    uint32_t election_timeout_ms; /* of the sender: a setting of the cluster */
-    uint32_t feature_level;       /* that the sender reads; 0: it does not say, and is of 0.1 */
-    struct wire_check check;      /* of heartbeats and their answers alone */
-    struct wire_quota quota;      /* the same */
+    uint32_t election_timeout_ms; /* the sender's value of this cluster-wide setting */
+    uint32_t feature_level;       /* highest that the sender supports; 0: release 0.1 */
+    struct wire_check check;      /* only in heartbeats and their responses */
+    struct wire_quota quota;      /* likewise */
     uint64_t wall_ms; /* the sender's Unix time, in heartbeat responses; 0: not reported */
 };
 
-/* An append's `previous` carries its chain (design: one record format). */
+/* The log's chain hash at the `previous` entry of an append request. */
 struct wire_append_extra {
     uint64_t previous_chain;
 };
 
-/* Everywhere below, numbers are less than 2^53 (asserted when encoding, checked when decoding);
- * cluster, incarnations, chains and fingerprints are any 64 bits. A decoder's `reason` is NULL
- * with RK_OK, else text valid until the thread's next decoding.
+/* In all messages, numbers are below 2^53 (asserted when encoding, checked when decoding). Cluster IDs,
+ * incarnations, chain hashes and fingerprints use all 64 bits. Decoders set `reason` to NULL on success,
+ * or to an error message that is valid until the thread's next decode.
  *
- * Requests: /raft/vote, /raft/append (appends and heartbeats), /raft/timeout-now; and their
- * answers. message.term, from, to are part of the line; the envelope's from and to are not looked
- * at. request and after_write stay here. For an append request, `frames` is the run of sealed
- * frames, exactly those that entries_count and entries_last name (asserted), and follows the line;
- * `extra` may be NULL with the other types. */
+ * This function encodes requests and responses of /raft/vote, /raft/append (including heartbeats) and
+ * /raft/timeout-now. It takes term, from and to from `message`, not from the envelope, and does not send
+ * `request` or `after_write`. For an append request, `frames` follows the JSON line and must be the sealed
+ * frames that entries_count and entries_last describe (asserted). For other types, `extra` may be NULL. */
 void wire_encode_message(const struct wire_envelope *envelope, const struct raft_message *message,
                          const struct wire_append_extra *extra, struct rk_bytes frames,
                          struct rk_buf *buf);
 
-/* Path of a message that is a request: "/raft/vote", "/raft/append", "/raft/timeout-now". */
+/* Returns the URL path for a request type: "/raft/vote", "/raft/append" or "/raft/timeout-now". */
 const char *wire_path(enum raft_message_type type);
 
 struct wire_message {
     struct wire_envelope envelope;
     struct raft_message message; /* append_request.entries points to `entries` */
     struct wire_append_extra extra;
-    struct raft_entry entries[RAFT_WRITE_ENTRIES_MAX]; /* frames lent from the body; config NULL:
-                                                          the node decodes configurations */
+    /* The frames point into the body. `config` is NULL, because the node decodes configurations. */
+    struct raft_entry entries[RAFT_WRITE_ENTRIES_MAX];
 };
-/* `is_request` says which types are legal; `path`, of the exchange, must fit the type (NULL: not
- * looked at). A request's term is not 0, and neither are from and to. Frames are
- * checked one by one, contiguous after previous, terms not falling and not above message.term,
- * and their chain follows previous_chain. Errors: RK_INVALID (also: another protocol version),
- * RK_CORRUPT (a frame fails its check); *ret is then undefined. */
+/* The message type must match `is_request`, and `path` unless that is NULL. `from`, `to` and a request's
+ * term must be nonzero. Frames must follow `previous` without gaps, have non-decreasing terms up to
+ * message.term, and continue the hash chain from previous_chain. Errors: RK_INVALID (also for another
+ * protocol version), RK_CORRUPT (a frame fails its check); *ret is then undefined. */
 RK_MUST_USE enum rk_status wire_decode_message(struct rk_bytes body, const char *path,
                                                bool is_request, struct wire_message *ret,
                                                const char **reason);
 
-/* GET /raft/identity: who answers here, and what it knows. */
+/* GET /raft/identity: the responding node's identity and its view of the cluster. */
 struct wire_identity {
-    struct wire_envelope envelope; /* cluster zeros: of no cluster; `from`: own id, 0 if none yet */
+    struct wire_envelope envelope; /* the cluster ID and `from` are 0 until assigned */
     char node_name[RK_NODE_NAME_SIZE_MAX + 1];
     char peer_address[RK_ADDRESS_SIZE_MAX + 1];
     char client_address[RK_ADDRESS_SIZE_MAX + 1];
-    bool is_forming;    /* its data directory is new: it would take part in forming a cluster */
-    uint64_t formation; /* fingerprint of the initial-cluster it was given */
+    bool is_forming;    /* has a new data directory and can bootstrap a cluster */
+    uint64_t formation; /* fingerprint of its initial-cluster option */
     raft_term term;
     raft_node_id leader;
-    /* Asked with ?name=N: what its configuration says of member N. */
+    /* For a request with ?name=N: member N according to the responder's configuration. */
     bool asked_is_member;
     uint64_t asked_incarnation; /* 0: not seen yet */
-    raft_node_id asked_id;      /* 0: no member */
+    raft_node_id asked_id;      /* 0 if N is not a member */
     bool asked_is_there;        /* the committed configuration has N at the address that N gave */
-    char leader_address[RK_ADDRESS_SIZE_MAX + 1]; /* "": none is known */
-    uint32_t cluster_level; /* feature level that a member has to read; 0: it does not say */
+    char leader_address[RK_ADDRESS_SIZE_MAX + 1]; /* "" if unknown */
+    uint32_t cluster_level; /* feature level that members must support; 0: not reported */
     bool is_new_cluster;    /* the cluster has yet to enable key history */
 };
 void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *buf);
 RK_MUST_USE enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *ret,
                                                 const char **reason); /* RK_INVALID */
 
-/* POST /raft/read-index: question and answer. */
+/* POST /raft/read-index: both the request and the response. */
 struct wire_read_index {
     struct wire_envelope envelope;
     raft_term term;
-    enum rk_status status; /* answer: RK_OK, RK_NOT_LEADER, RK_BUSY, ... */
-    raft_index read_index; /* answer, with RK_OK */
+    enum rk_status status; /* response: RK_OK, RK_NOT_LEADER, RK_BUSY, ... */
+    raft_index read_index; /* response, with RK_OK */
 };
 void wire_encode_read_index(const struct wire_read_index *read_index, struct rk_buf *buf);
 RK_MUST_USE enum rk_status wire_decode_read_index(struct rk_bytes body, struct wire_read_index *ret,
@@ -126,9 +123,9 @@ void wire_encode_monitor(const struct wire_envelope *envelope, struct rk_buf *bu
 RK_MUST_USE enum rk_status wire_decode_monitor(struct rk_bytes body, struct wire_envelope *ret,
                                                const char **reason); /* RK_INVALID */
 
-/* POST /raft/forward: a follower's clients' writes, as frame payloads without a header (type,
- * version, body, CRC), each after its u32 size; the answer carries one status and one result per
- * write, in order. */
+/* POST /raft/forward: client writes that a follower forwards to the leader. Each is a u32 size and a frame
+ * payload (type, version, body, CRC) without the frame header. The response has one status and one result
+ * per write, in order. */
 struct wire_forward {
     struct wire_envelope envelope;
     uint32_t count; /* 1 .. RK_FORWARD_ITEMS_MAX */
@@ -138,12 +135,12 @@ void wire_encode_forward(const struct wire_forward *forward, struct rk_buf *buf)
 RK_MUST_USE enum rk_status wire_decode_forward(struct rk_bytes body, struct wire_forward *ret,
                                                const char **reason); /* RK_INVALID, RK_CORRUPT */
 
-/* POST /raft/admin: what an administrator asked another node for, whole, for the leader to do. */
+/* POST /raft/admin: a complete administrative HTTP request, forwarded to the leader. */
 enum { WIRE_METHOD_SIZE_MAX = 8 };
 struct wire_admin {
     struct wire_envelope envelope;
     char method[WIRE_METHOD_SIZE_MAX + 1];
-    struct rk_bytes target; /* raw, as it stood in the request line; no NUL behind it */
+    struct rk_bytes target; /* raw request target; not NUL-terminated */
     struct rk_bytes body;
 };
 void wire_encode_admin(const struct wire_admin *admin, struct rk_buf *buf);
@@ -152,10 +149,10 @@ RK_MUST_USE enum rk_status wire_decode_admin(struct rk_bytes body, struct wire_a
 
 struct wire_admin_answer {
     struct wire_envelope envelope;
-    enum rk_status status; /* RK_NOT_LEADER: nothing was done, ask another; RK_OK: what follows */
-    uint32_t http_status;  /* 200 .. 599; 0 when there is no answer */
+    enum rk_status status; /* RK_OK: see below; RK_NOT_LEADER: not done, try another node */
+    uint32_t http_status;  /* 200 .. 599; 0 if there is no response */
     bool is_json;
-    bool is_unknown; /* it may have happened or not */
+    bool is_unknown; /* the outcome is unknown */
     struct rk_bytes body;
 };
 void wire_encode_admin_answer(const struct wire_admin_answer *answer, struct rk_buf *buf);
@@ -163,13 +160,13 @@ RK_MUST_USE enum rk_status wire_decode_admin_answer(struct rk_bytes body,
                                                     struct wire_admin_answer *ret,
                                                     const char **reason); /* RK_INVALID */
 
-/* POST /raft/snapshot: the leader's offer of a snapshot (RAFT_SNAPSHOT_REQUEST) with a piece of its
- * file; without one it asks how much of it is there. */
+/* POST /raft/snapshot: InstallSnapshot (RAFT_SNAPSHOT_REQUEST) with a chunk of the file. A request without
+ * a chunk asks how much the follower has already received. */
 enum { WIRE_SNAPSHOT_CONFIG_SIZE_MAX = 64 * 1024 };
 struct wire_snapshot {
     struct wire_envelope envelope;
     raft_term term;
-    struct raft_entry_id last; /* the entry that the snapshot ends with */
+    struct raft_entry_id last; /* last entry included in the snapshot */
     raft_index config_index;
     uint64_t sequence;
     uint64_t size;   /* of the file, in bytes */
@@ -185,11 +182,11 @@ RK_MUST_USE enum rk_status wire_decode_snapshot(struct rk_bytes body, struct wir
 struct wire_snapshot_answer {
     struct wire_envelope envelope;
     raft_term term;
-    uint64_t sequence; /* echoed */
-    bool is_over;      /* RAFT_SNAPSHOT_RESPONSE, see accepted and match; else more is wanted: */
+    uint64_t sequence; /* copied from the request */
+    bool is_over;      /* true: finished, see accepted and match; false: see offset */
     bool accepted;
     raft_index match;
-    uint64_t offset; /* so many bytes of the file are there */
+    uint64_t offset; /* bytes of the file received so far */
 };
 void wire_encode_snapshot_answer(const struct wire_snapshot_answer *answer, struct rk_buf *buf);
 RK_MUST_USE enum rk_status wire_decode_snapshot_answer(struct rk_bytes body,
@@ -198,9 +195,9 @@ RK_MUST_USE enum rk_status wire_decode_snapshot_answer(struct rk_bytes body,
 
 enum { WIRE_RESULT_SIZE_MAX = (2 << 20) + 64 };
 struct wire_forward_item {
-    enum rk_status status;  /* RK_OK: applied, see result; RK_UNKNOWN: appended, fate open; else:
-                              never appended */
-    struct rk_bytes result; /* statemachine's encoding, opaque here. Borrowed, lent */
+    /* RK_OK: applied, see `result`. RK_UNKNOWN: appended, outcome unknown. Otherwise: never appended. */
+    enum rk_status status;
+    struct rk_bytes result; /* borrowed; encoded by the state machine */
 };
 struct wire_forward_answer {
     struct wire_envelope envelope;
