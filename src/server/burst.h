@@ -1,10 +1,9 @@
-/* burst.h -- when a burst of work is over, so that memory that it left free goes back to the system.
+/* burst.h -- detects the end of a burst of work, when free memory should be returned to the system.
  *
- * Judged by the process's own processor time, looked at once a second: the heap's locks are held for
- * milliseconds while it gives pages back, so that is done when there is little else to do.
+ * It samples the process's CPU time once a second. Returning pages holds the allocator's locks for
+ * milliseconds, so it should happen only when the process is mostly idle.
  *
- * Thread: the owner's.
- */
+ * Thread: the owner's. */
 #ifndef RK_SERVER_BURST_H
 #define RK_SERVER_BURST_H
 
@@ -12,13 +11,12 @@
 #include <stdint.h>
 
 struct burst {
-    uint64_t cpu_us;      /* of the process at the last look */
-    uint64_t greatest_us; /* between two looks, since the last burst was over */
+    uint64_t cpu_us;      /* process CPU time at the last sample */
+    uint64_t greatest_us; /* peak usage per interval since the last burst ended */
 };
 
-/* `cpu_us`: what the process has used so far (rising); looks are equally far apart. True: there was a
- * burst, at least a tenth of a second of work between two looks, and it is over: less than an eighth
- * of that. It is told once. */
+/* Call at regular intervals with the process's total CPU time. Returns true once per burst: when the usage
+ * per interval has peaked at 100 ms or more and then fallen to an eighth of that peak. */
 bool burst_is_over(struct burst *burst, uint64_t cpu_us);
 
 #endif

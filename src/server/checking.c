@@ -1,4 +1,3 @@
-/* checking.c -- see checking.h. */
 #include "server/checking.h"
 
 #include <stdio.h>
@@ -14,7 +13,7 @@ struct checking {
     struct checking_options with;
     struct checker *checker;
     struct node_view view;
-    uint64_t ports_hash; /* of those that the prober knows */
+    uint64_t ports_hash; /* of the ports last given to the prober */
 };
 
 _Static_assert(offsetof(struct checking, request) == 0, "a request's address is its owner's");
@@ -118,7 +117,7 @@ static enum rk_status report(void *context, struct rk_bytes items)
     return status;
 }
 
-/* --- the whole --- */
+/* --- life cycle --- */
 
 enum rk_status checking_start(const struct checking_options *with, struct checking **ret,
                               char *message, size_t message_size)

@@ -9,14 +9,13 @@
 #include "http/shards.h"
 
 enum {
-    OWN_COUNT =
-        64, /* of files, threads and listeners: some 30, and what snapshots and backups open */
+    OWN_COUNT = 64, /* about 30 in steady state, plus snapshots and backups */
     PER_LOOP_COUNT = 8,
-    PER_SHARD_COUNT = 4, /* two for a daemon, and there may be a plain one and one for TLS */
+    PER_SHARD_COUNT = 4, /* two per HTTP daemon, of which there may be two: plain and TLS */
     PEERS_MIN = 8,
     PEERS_MAX = 1024,
-    PEERS_SHARE = 4,    /* of what is more than needed, each way */
-    CHECKER_COUNT = 16, /* its loop, and names that are being resolved */
+    PEERS_SHARE = 4,    /* each direction gets a quarter of the surplus */
+    CHECKER_COUNT = 16, /* for the checker's event loop and DNS lookups */
     PROBES_MIN = 8,
     PROBES_MAX = 1024,
     PROBES_SHARE = 8,
@@ -33,7 +32,7 @@ static uint64_t own_count(const struct options *options)
            (uint64_t)options->http_threads * PER_LOOP_COUNT + dns;
 }
 
-/* With what the loops need for them. */
+/* Includes the HTTP loops' overhead for that many clients. */
 static uint64_t count_for_clients(uint64_t clients)
 {
     return clients + (clients / HTTP_SHARD_CONNECTIONS_MAX + 1) * PER_SHARD_COUNT;
@@ -76,8 +75,8 @@ struct descriptors descriptors_share(const struct options *options, uint64_t all
     };
 }
 
-/* What is allowed in the end; where nobody may ask (older systemd's `SystemCallFilter=~@resources`), what is
- * wanted. */
+/* Returns the resulting limit. Assumes `wanted` if getrlimit() is blocked, as by
+ * `SystemCallFilter=~@resources` in older systemd. */
 static uint64_t limit_raise(uint64_t wanted)
 {
     struct rlimit limit;

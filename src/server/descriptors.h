@@ -1,9 +1,8 @@
-/* descriptors.h -- who may have how many of the files that this process may hold open.
+/* descriptors.h -- divides the process's file descriptor limit among its users.
  *
- * A connection is one, and so is each file that storage works with: a node whose clients or peers had taken
- * them all could not write its next snapshot, and would have to end. So the node's own come first, then those
- * of its peers and of health checks; clients get what is left, up to max-connections.
- */
+ * If connections used up all descriptors, the node could not write a snapshot and would have to exit. The
+ * node's own needs are therefore reserved first, then those of peers and health checks. Clients get the
+ * rest, up to max-connections. */
 #ifndef RK_SERVER_DESCRIPTORS_H
 #define RK_SERVER_DESCRIPTORS_H
 
@@ -14,21 +13,21 @@
 #include "options/options.h"
 
 struct descriptors {
-    uint32_t clients_max; /* connections of clients */
-    uint32_t peers_max;   /* connections of peers, and as many to them */
-    uint32_t probes_max;  /* health checks under way */
+    uint32_t clients_max; /* client connections */
+    uint32_t peers_max;   /* peer connections in each direction */
+    uint32_t probes_max;  /* concurrent health checks */
 };
 
-/* How many a node with these options can make use of, and how few will do. */
+/* The most descriptors that a node with these options can use, and the fewest that it needs. */
 uint64_t descriptors_wanted(const struct options *options);
 uint64_t descriptors_needed(const struct options *options);
 
-/* Shares `allowed` of them, at least descriptors_needed(). */
+/* Divides `allowed` descriptors, which must be at least descriptors_needed(). */
 struct descriptors descriptors_share(const struct options *options, uint64_t allowed);
 
-/* Raises the soft limit as far as that helps and is allowed, lowers options->max_connections to what then
- * is possible, and says so in the log. Errors: RK_BUSY (too few for any node); `message` says so.
- * Thread: the only one that runs the node yet. */
+/* Raises the soft limit as far as useful and permitted, lowers options->max_connections to fit, and logs
+ * that. Errors: RK_BUSY (too few descriptors to run), described in `message`. Thread: call before the
+ * node's other threads start. */
 RK_MUST_USE enum rk_status descriptors_settle(struct options *options, struct descriptors *ret,
                                               char *message, size_t message_size);
 

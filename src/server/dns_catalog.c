@@ -22,7 +22,7 @@ enum {
     TOKEN_LOG_INTERVAL_MS = 60000,
     SPELLINGS_MAX = REGISTRY_SPELLINGS_MAX + 1,
     GENERATION_SHIFT = 48, /* above any log index, multiplied by SPELLINGS_MAX */
-    WALKED_MAX = 1 << 17,  /* instances that are looked at for a name; the result is cached */
+    WALKED_MAX = 1 << 17,  /* instances scanned per name; the result is cached */
 };
 
 #define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
@@ -34,10 +34,10 @@ struct dns_source {
     uint32_t slot;
     bool only_passing;
     bool awaits_tokens;         /* acl = auto */
-    struct api_access *token;   /* owned, with its guard: that of dns-token; NULL with acl = off */
+    struct api_access *token;   /* for dns-token; owned, with its guard; NULL if acl = off */
     struct api_access *access;  /* `token`, or NULL if ACLs are not enforced at the held root */
-    const struct sm_root *root; /* while it is held */
-    struct catalog_node found;  /* lent until the next one */
+    const struct sm_root *root; /* valid only while acquired */
+    struct catalog_node found;  /* valid until the next node lookup */
     struct query query;         /* the last prepared query, while has_query is set */
     bool has_query;
     struct dns_addresses *addresses; /* owned */
@@ -116,7 +116,7 @@ static bool has_tag(const struct registry_record *service, struct rk_bytes wante
     return wanted.size == 0;
 }
 
-/* Its metadata may say dns-priority. */
+/* Returns the SRV priority, which the metadata key dns-priority can override. */
 static uint16_t priority_of(const struct registry_record *service)
 {
     char text[RK_U64_DIGITS_MAX + 1] = "";
@@ -217,7 +217,8 @@ static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes 
         return 0;
     }
     return index > source->root->acl_index ? index
-                                           : source->root->acl_index; /* rights choose too */
+                                           /* ACLs also affect the result. */
+                                           : source->root->acl_index;
 }
 
 /* The spellings of a name in lower case. That name comes first, because the members' service has no row. */
@@ -245,8 +246,9 @@ static bool spellings_next(const struct dns_source *source, struct spellings *sp
     return false;
 }
 
-/* A spelling that comes or changes has the latest index, and one that goes lowers the count. Another
- * token may see other instances at the same index. */
+/* Returns a cache version that covers all case variants of the name. A new or changed variant raises the
+ * index, and a removed one lowers the count. It includes the token's generation, as visibility depends on
+ * it. */
 static uint64_t service_index(void *context, struct rk_bytes service)
 {
     const struct dns_source *source = context;
@@ -494,7 +496,7 @@ static bool maintain(void *context)
     return has_more;
 }
 
-/* ---- the whole ---- */
+/* ---- life cycle ---- */
 
 static struct api_access *access_new(const struct options *options)
 {

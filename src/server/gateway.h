@@ -1,8 +1,7 @@
-/* gateway.h -- between the HTTP loops and the node: a request becomes a command or a query, its
- * outcome an answer.
+/* gateway.h -- connects the HTTP loops to the node. It turns requests into commands or queries, and their
+ * results into responses.
  *
- * Thread: each loop's own context; nothing is shared between loops but the node and the board.
- */
+ * Thread: each loop has its own context. The loops share the node and the root board. */
 #ifndef RK_SERVER_GATEWAY_H
 #define RK_SERVER_GATEWAY_H
 
@@ -13,8 +12,8 @@
 #include "node/node.h"
 #include "options/options.h"
 
-/* A loop uses one root for a moment per request, and holds one for each large response that it is rendering or
- * streaming. */
+/* A loop needs one root slot briefly for each request, and one for each large response that it is
+ * rendering or streaming. */
 enum { GATEWAY_SLOTS_PER_LOOP = 64 };
 
 struct gateway;
@@ -22,22 +21,22 @@ struct gateway;
 /* `board` has GATEWAY_SLOTS_PER_LOOP slots per loop; all are borrowed. */
 struct gateway *gateway_new(const struct options *options, struct node *node,
                             struct root_board *board);
-void gateway_free(struct gateway *gateway); /* after the loops; NULL is allowed */
+void gateway_free(struct gateway *gateway); /* free the loops first; NULL is allowed */
 
-/* Opens the client listener and makes the loops, not started yet. Errors: RK_INVALID, RK_IO,
- * RK_BUSY; `error` (HTTP_LISTENER_ERROR_SIZE bytes) then says why. */
+/* Opens the client listener and creates the loops without starting them. Errors: RK_INVALID, RK_IO,
+ * RK_BUSY, described in `error` (HTTP_LISTENER_ERROR_SIZE bytes). */
 RK_MUST_USE enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret,
                                         char *error);
 
 /* Fails the logins that wait for a key set. Must be called before the loops stop. */
 void gateway_stop_logins(struct gateway *gateway);
 
-/* Once a second: the audit log says how many refusals it left out, and takes more. Thread: any. */
+/* Call once a second. Logs how many rejections the audit rate limit dropped, and resets it. Thread: any. */
 void gateway_audit_tick(struct gateway *gateway);
-/* After the audit log was rotated. Thread: any. */
+/* Reopens the audit log after a rotation. Thread: any. */
 void gateway_audit_reopen(struct gateway *gateway);
 
-/* What one thread judges tokens with; for rk_heap_free(). NULL with acl = off. */
+/* Creates one thread's ACL authorization state, or NULL with acl = off. Free it with rk_heap_free(). */
 struct api_guard *gateway_guard_new(const struct options *options);
 
 #endif

@@ -1,6 +1,6 @@
-/* gateway_audit.c -- a line for each change that a client asks this node for, done or not, and for each backup.
+/* gateway_audit.c -- logs each write request to this node, successful or not, and each backup.
  *
- * Nothing of a request's query, headers or body is copied: names come from its command or its key. */
+ * The query, headers and body are never logged. Names come from the request's command or key. */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 #include "server/gateway_internal.h"
 #include "statemachine/access/subjects.h"
 
-/* Anybody can be refused as often as they like, and must not fill the disk by it. */
+/* Rejected requests are logged at a limited rate, so that anonymous clients cannot fill the disk. */
 enum { REFUSALS_PER_TICK_MAX = 100 };
 
 enum rk_status gateway_audit_open(struct gateway *gateway, char *error)
@@ -64,7 +64,7 @@ void gateway_audit_tick(struct gateway *gateway)
     }
 }
 
-/* -- what is asked for -- */
+/* -- the request -- */
 
 static void subject_add(struct rk_buf *texts, const char *what, const char *name)
 {
@@ -73,7 +73,8 @@ static void subject_add(struct rk_buf *texts, const char *what, const char *name
     rk_buf_append_byte(texts, 0);
 }
 
-/* Of a request that got no command. The rest of other paths may be a secret, given in the place of an ID. */
+/* For a request that produced no command. Logs only KV keys: other paths may have a secret in place of an
+ * ID. */
 static void key_add(struct rk_buf *texts, const struct api_call *api)
 {
     char name[SM_SUBJECT_SIZE_MAX] = "";
@@ -104,9 +105,9 @@ void gateway_audit_begin(struct call *call)
     }
 }
 
-/* -- what came of it -- */
+/* -- the outcome -- */
 
-/* One that only keeps a session or a check as it is would drown the rest. */
+/* Session renewals and TTL updates that change nothing would flood the audit log. */
 static bool is_sign_of_life(const struct call *call, const struct http_response *response)
 {
     const char *what = call->subjects.size > 0 ? (const char *)call->subjects.data : "";
@@ -141,7 +142,7 @@ static const char *outcome_of(const struct call *call, const struct http_respons
     return response->status < 300 && call->request.result.reason == SM_DONE ? "done" : "not-done";
 }
 
-/* The leader's answer to a change of members has it in its body alone. */
+/* Extracts the log index from the body of the leader's response to a forwarded membership change. */
 static raft_index relayed_index(const struct client_admin *admin)
 {
     static const char *const names[] = {"index"};
@@ -175,7 +176,7 @@ static const char *accessor_of(const struct api_access *access, char text[RK_UUI
     return text;
 }
 
-/* Fills up to three fields and the end; returns the next subject. */
+/* Fills up to three fields, followed by RK_END. Returns the next subject. */
 static const char *subject_take(const char *text, struct rk_log_field *fields)
 {
     static const char *const names[] = {"what", "name", "node"};

@@ -37,7 +37,7 @@ void gateway_slot_release(struct gateway_loop *loop, uint32_t slot)
 }
 
 struct held_stream {
-    struct http_stream stream; /* first */
+    struct http_stream stream; /* must be first */
     struct http_stream *inner; /* NULL: aborted */
     struct gateway_loop *loop;
     struct http_exchange *exchange; /* NULL: it has ended */

@@ -1,4 +1,4 @@
-/* gateway_internal.h -- a request on its way and its loop, for gateway*.c alone. Thread: the loop's. */
+/* gateway_internal.h -- per-request and per-loop state, private to gateway*.c. Thread: the loop's. */
 #ifndef RK_SERVER_GATEWAY_INTERNAL_H
 #define RK_SERVER_GATEWAY_INTERNAL_H
 
@@ -39,26 +39,26 @@ struct call_read {
     uint32_t gzip_offset;          /* bytes of the body that were compressed */
 };
 
-/* One request on its way. */
+/* One request in flight. */
 struct call {
-    struct client_request request; /* first: the completion is the call */
+    struct client_request request; /* must be first: completions are cast to the call */
     struct api_call api;
     struct call_read read;
     struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
-    bool is_fresh;                  /* it has begun again, after api.wants_refresh */
+    bool is_fresh;                  /* restarted after api.wants_refresh */
     uint32_t revalidations_count;   /* see validate_again() */
     bool has_fetched_jwks;          /* see gateway_jwks_fetch() */
-    struct client_request *give_up; /* submitted, too: the client went while it waited */
-    uint32_t completions_due;       /* of both */
-    bool is_streaming;              /* the answer is a stream of events: gateway_events.c */
+    struct client_request *give_up; /* cancellation submitted when the client disconnected */
+    uint32_t completions_due;       /* outstanding, for `request` and `give_up` */
+    bool is_streaming;              /* the response is an event stream (gateway_events.c) */
     struct monitor *monitor;        /* the stream, if it is the log; owned by the response */
-    bool has_waited;                /* since something was last sent */
+    bool has_waited;                /* a wait has ended since the stream last sent data */
     struct gateway_loop *loop;
     struct call *next; /* in the pool */
 };
 
-/* An answer that this run of the loop sends: when its request began, and it came back. */
+/* Timing of a response sent in this iteration: when the request arrived, and when the node completed it. */
 struct answered {
     enum rk_measure_id total; /* RK_MEASURE_WRITE or RK_MEASURE_READ */
     uint64_t began_us;
@@ -68,10 +68,10 @@ struct answered {
 struct gateway_loop {
     struct gateway *gateway;
     uint32_t slots_first;
-    uint64_t slots_used;   /* bit i: slot i; slot 0 is for the moment of a request */
+    uint64_t slots_used;   /* bitmap; slot 0 is used only within one handler call */
     struct node_view view; /* for the hot path */
     uint64_t view_version;
-    struct node_view judged; /* for status and health */
+    struct node_view judged; /* for the status and health endpoints */
     struct api_guard *guard; /* owned; NULL with acl = off */
     bool denies_by_default;
     struct rk_prng prng;
@@ -88,31 +88,31 @@ struct gateway_loop {
     uint64_t render_us;    /* spent on new renderings in this iteration */
     uint64_t gzip_paid_us; /* the time at which past compression no longer counts */
     uint32_t gzips_count;
-    struct rk_buf identity;                    /* scratch: of a question */
-    uint8_t body_room[GATEWAY_BODY_ROOM_SIZE]; /* scratch: of an answer until it is given away */
+    struct rk_buf identity;                           /* scratch for a request's cache key */
+    uint8_t body_room[GATEWAY_BODY_ROOM_SIZE];        /* scratch for a response body */
     struct held_stream *held[GATEWAY_SLOTS_PER_LOOP]; /* by slot; NULL if it is not in use */
     struct call *pool;
     uint32_t pool_count;
-    struct client_request *submitted[GATEWAY_SUBMITTED_MAX]; /* not handed to the node yet */
+    struct client_request *submitted[GATEWAY_SUBMITTED_MAX]; /* not yet passed to the node */
     uint32_t submitted_count;
     struct rk_meter *meter;
-    struct answered answered[GATEWAY_ANSWERED_MAX]; /* not measured yet */
+    struct answered answered[GATEWAY_ANSWERED_MAX]; /* latency not yet recorded */
     uint32_t answered_count;
-    uint32_t local_count; /* reads that this run has answered without the node */
+    uint32_t local_count; /* reads served without the node thread in this iteration */
 };
 
 struct gateway {
     const struct options *options;
     struct node *node;
     struct root_board *board;
-    const struct api_options *api_options; /* the node's */
-    _Atomic uint32_t uploads_count;        /* backups that come in: each is a file, too */
-    _Atomic size_t streams_memory;         /* bytes that streams of events hold between slices */
+    const struct api_options *api_options; /* owned by the node */
+    _Atomic uint32_t uploads_count;        /* backup uploads; each also needs a file */
+    _Atomic size_t streams_memory;         /* bytes that event streams hold between slices */
     uint64_t memory_share;                 /* bytes; see gateway_held_memory_share() */
     struct jwks_cache *jwks;               /* owned */
     bool is_audited;
-    struct rk_log_file *audit_file;  /* owned; NULL: the lines go to the log */
-    _Atomic uint64_t refusals_count; /* both since gateway_audit_tick() */
+    struct rk_log_file *audit_file;  /* owned; NULL: use the main log */
+    _Atomic uint64_t refusals_count; /* these two are reset by gateway_audit_tick() */
     _Atomic uint64_t refusals_left_out;
     _Atomic uint64_t warning_due_ms[GATEWAY_WARNING_SLOTS]; /* when each may be logged again */
     uint32_t loops_count;
@@ -153,14 +153,14 @@ void gateway_turn_end(struct call *call);
 /* Gives the free turns to waiting reads, at the end of an iteration. */
 void gateway_turns_grant(struct gateway_turns *turns);
 
-/* gateway_measure.c: the run's requests go to the node; its answers have left; one more is among them. */
+/* gateway_measure.c: records latencies when requests go to the node and when responses have been sent. */
 void gateway_measure_submitted(struct gateway_loop *loop, uint64_t now_us);
 void gateway_measure_sent(struct gateway_loop *loop, uint64_t now_us);
 void gateway_note_answered(struct gateway_loop *loop, const struct client_request *request);
 
-/* gateway_audit.c. Errors: RK_IO; `error` is as that of gateway_open(). */
+/* gateway_audit.c. Errors: RK_IO, described in `error` as for gateway_open(). */
 RK_MUST_USE enum rk_status gateway_audit_open(struct gateway *gateway, char *error);
-/* Where is_audited: a call has begun, and still has its frame; it is answered. */
+/* If is_audited, call these while a new call still has its frame, and when it gets its response. */
 void gateway_audit_begin(struct call *call);
 void gateway_audit_end(struct call *call, const struct http_response *response);
 
@@ -180,7 +180,7 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
 bool gateway_acl_adopt(struct call *call, const struct sm_root *root);
 /* Sets X-Consul-Default-Acl-Policy in a finished response. */
 void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response);
-/* Whether a request of which only the head has come would be refused at the root of this moment. */
+/* Whether ACLs at the current root deny a request, based on its headers alone. */
 bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request);
 
 /* gateway_held.c */
@@ -200,25 +200,25 @@ uint64_t gateway_held_memory_share(const struct options *options);
 /* Aborts the streams whose roots keep too much memory from being freed. */
 void gateway_held_limit_memory(struct gateway_loop *loop);
 
-/* gateway_events.c: the body of an answer whose call has events, as a stream. */
+/* gateway_events.c: creates the response body for an event stream. */
 struct http_stream *gateway_events_new(struct call *call);
 
 /* gateway_monitor.c: makes the log the body of `response`. Returns false if there are too many monitors. */
 bool gateway_monitor_open(struct call *call, struct http_response *response);
 void gateway_monitor_hangup(struct monitor *monitor);
 
-/* gateway_restore.c: a backup that comes in. */
-/* The sink for its body; NULL: the request is another one. `context` is the loop. */
+/* gateway_restore.c: receives an uploaded backup. */
+/* Returns the sink for the body, or NULL if the request is not a restore. `context` is the loop. */
 struct http_sink *gateway_restore_sink(void *context, const struct http_request *request);
-/* What came is the call's from now on, for the node. False: it was not kept, for want of a token. */
+/* Moves the upload to the call's request. Returns false if it was discarded because ACLs denied it. */
 bool gateway_restore_begin(struct call *call, struct http_sink *sink);
 void gateway_restore_answer(struct call *call, struct http_response *response);
 void gateway_restore_free(struct call *call);
 
-/* gateway_backup.c: a backup of the root, which stays held until the stream is closed. */
+/* gateway_backup.c: streams a backup of `root`, which stays held until the stream is closed. */
 struct http_stream *gateway_backup_new(const struct call *call, const struct sm_root *root);
 
-/* What the stream waited for has come. */
+/* gateway_events.c: resumes an event stream whose wait has completed. */
 void gateway_events_complete(struct call *call, struct http_exchange *exchange);
 
 #endif

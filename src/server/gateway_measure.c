@@ -1,4 +1,4 @@
-/* gateway_measure.c -- what is measured of requests, once a run of the loop. */
+/* gateway_measure.c -- records request latencies, once per iteration of an HTTP loop. */
 #include "base/clock.h"
 #include "server/gateway_internal.h"
 
@@ -40,7 +40,7 @@ void gateway_measure_sent(struct gateway_loop *loop, uint64_t now_us)
     }
 }
 
-/* It is sent in this run; what was refused or given up took another way. */
+/* Queues a response of this iteration for measurement. Failed and cancelled requests are not measured. */
 void gateway_note_answered(struct gateway_loop *loop, const struct client_request *request)
 {
     if (request->passed_us == 0 || request->status != RK_OK) {

@@ -7,7 +7,7 @@
 #include "server/gateway_internal.h"
 
 struct monitor {
-    struct http_stream stream; /* first */
+    struct http_stream stream; /* must be first */
     struct call *call;         /* valid until the last read */
     struct http_server *server;
     struct http_exchange *exchange;

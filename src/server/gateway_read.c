@@ -249,7 +249,7 @@ void gateway_read(struct call *call)
     read_from(call, slot, root_acquire(loop->gateway->board, loop->slots_first + slot));
 }
 
-/* The lease must be checked after the root was acquired (pitfall 107). */
+/* Checks the lease after acquiring the root. Otherwise a pause between the two could cause a stale read. */
 static bool read_under_lease(struct call *call)
 {
     struct gateway_loop *loop = call->loop;

@@ -35,7 +35,7 @@ uint64_t heap_trim_due(struct heap_trim *trim, uint64_t state_bytes)
     return found;
 }
 
-/* All but the page in which the block's neighbours and its link are. */
+/* Releases the block's pages, except those that hold its link or are shared with neighbouring chunks. */
 static void drop_pages(struct block *block)
 {
     const uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
@@ -45,7 +45,7 @@ static void drop_pages(struct block *block)
     (void)madvise((void *)begin, end - begin, MADV_DONTNEED);
 }
 
-/* Held until the last one is there, so that none comes twice. */
+/* Frees the blocks only at the end, so that the allocator cannot return the same block twice. */
 static void sweep(uint64_t left)
 {
     struct block *held = NULL;
@@ -69,8 +69,8 @@ struct sweeps {
     uint32_t left_count;
 };
 
-/* A thread has one arena, and new ones get them in turn, but that of a thread that has ended first. So each
- * stays until those after it are done. The last one frees `context`. */
+/* Sweeps one malloc arena per thread. New threads get arenas round-robin, but reuse an exited thread's
+ * first, so each thread stays alive until its successors finish. The last one frees `context`. */
 static void *sweep_and_pass_on(void *context)
 {
     struct sweeps *sweeps = context;
@@ -87,7 +87,7 @@ static void *sweep_and_pass_on(void *context)
     return NULL;
 }
 
-/* An arena that has less grows meanwhile, and a heap that cannot grow ends the process. */
+/* A sweep temporarily grows an arena that has less free memory, and a failed allocation is fatal. */
 static bool may_grow(uint64_t bytes)
 {
     void *room = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -95,7 +95,7 @@ static bool may_grow(uint64_t bytes)
     return room != MAP_FAILED && munmap(room, bytes) == 0;
 }
 
-/* Where no thread is to be had, the heap keeps it. */
+/* Skips the trim if no thread can be created. */
 void heap_trim_start(uint64_t bytes)
 {
     if (bytes < BLOCK_SIZE || !may_grow(RK_HEAP_ARENAS * bytes)) {

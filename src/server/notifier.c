@@ -17,14 +17,14 @@
 enum {
     STATUS_SIZE = NODE_REASON_SIZE + 16,
     FIELDS_SIZE = 64,
-    HTTP_LOOP_STUCK_MS = 5000, /* as /healthz judges the node's loop */
+    HTTP_LOOP_STUCK_MS = 5000, /* the threshold that /healthz uses for the node loop */
 };
 
 static struct {
-    int fd; /* not connected: systemd may make its socket anew when it is upgraded */
+    int fd; /* unconnected, because systemd may recreate its socket during an upgrade */
     struct sockaddr_un address;
     socklen_t address_size;
-    uint64_t watchdog_us; /* 0: there is none */
+    uint64_t watchdog_us; /* 0 without a watchdog */
     bool has_sent_ready;
     bool has_warned;
 } notifier = {.fd = -1};
@@ -66,7 +66,7 @@ static void open_socket(const char *name)
     }
 }
 
-/* A status may quote a path or a peer: behind a newline, that would be a command to systemd. */
+/* A status may quote a path or a peer's text. systemd would treat anything after a newline as a command. */
 static void blank_controls(char *text)
 {
     for (; *text != '\0'; text++) {
@@ -76,7 +76,7 @@ static void blank_controls(char *text)
     }
 }
 
-/* `fields`: whole lines, or "". */
+/* `fields` is zero or more newline-terminated lines. */
 static bool send_status(const char *fields, const char *status)
 {
     char text[FIELDS_SIZE + sizeof("STATUS=") + STATUS_SIZE];
@@ -94,7 +94,7 @@ static bool send_status(const char *fields, const char *status)
     return true;
 }
 
-/* -- how the node does -- */
+/* -- node status -- */
 
 static bool http_loops_turn(const struct http_loops *loops, char *status)
 {
@@ -123,7 +123,7 @@ static void describe(const struct node_view *view, char *status)
     }
 }
 
-/* -- life -- */
+/* -- life cycle -- */
 
 static uint64_t variable_or(const char *name, uint64_t otherwise)
 {
@@ -144,8 +144,8 @@ void notifier_start(void)
     if (variable_or("WATCHDOG_PID", self) == self) {
         notifier.watchdog_us = variable_or("WATCHDOG_USEC", 0);
     }
-    /* A node that repairs itself starts again in the same process. To systemd it runs all along, and the
-     * watchdog would end it while it reads its data. */
+    /* A node that repairs itself restarts within the same process, unnoticed by systemd. Disable the
+     * watchdog, which would otherwise kill the node while it loads its data. */
     (void)send_status(notifier.watchdog_us > 0 ? "WATCHDOG_USEC=0\n" : "",
                       "starting: reading the snapshot and the log");
 }
@@ -161,7 +161,7 @@ static bool send_ready(const char *status)
 
 void notifier_report(struct node *node, const struct http_loops *loops)
 {
-    static struct node_view view; /* large */
+    static struct node_view view; /* static because it is large */
     char status[STATUS_SIZE];
 
     if (notifier.fd < 0) {

@@ -1,28 +1,27 @@
-/* notifier.h -- tells systemd that the node has started, how it does, and that it is alive: sd_notify(3).
+/* notifier.h -- sends readiness, status and watchdog notifications to systemd; see sd_notify(3).
  *
- * Without NOTIFY_SOCKET in the environment nothing is sent. No call waits for systemd.
+ * Without NOTIFY_SOCKET in the environment, nothing is sent. No call blocks.
  *
- * Thread: the main thread.
- */
+ * Thread: the main thread. */
 #ifndef RK_SERVER_NOTIFIER_H
 #define RK_SERVER_NOTIFIER_H
 
 #include "http/loops.h"
 #include "node/node.h"
 
-/* Once, before the data is read; the socket lasts as long as the process. The watchdog is off until the first
- * report. A NOTIFY_SOCKET that cannot be used is a warning in the log, and the node runs on. */
+/* Call once, before loading the data. The socket is never closed. Disables the watchdog until the first
+ * report. An unusable NOTIFY_SOCKET only causes a warning. */
 void notifier_start(void);
 
-/* As soon as all listeners answer, then every second. The start is complete, with or without a quorum; the
- * status line says what /healthz and /readyz would; the watchdog is fed unless the node's loop, the disk or an
- * HTTP loop is stuck. What could not be sent goes with the next call. */
+/* Call when all listeners are up, and then every second. Reports READY, even without a quorum, and a
+ * status line that matches /healthz and /readyz. Pings the watchdog unless the node loop, the disk or an
+ * HTTP loop is stuck. A failed notification is retried in the next call. */
 void notifier_report(struct node *node, const struct http_loops *loops);
 
-/* An orderly stop begins. */
+/* Reports the start of a graceful shutdown. */
 void notifier_stopping(void);
 
-/* The process is about to end, and `status` stays as its status line; control characters become blanks. */
+/* Sets the final status line before the process exits. Control characters become spaces. */
 void notifier_ended(const char *status);
 
 #endif

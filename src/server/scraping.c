@@ -1,4 +1,3 @@
-/* scraping.c -- see scraping.h. */
 #include "server/scraping.h"
 
 #include "api/router.h"
@@ -13,12 +12,12 @@ struct scraping {
     struct scraping_options with;
     struct rk_exporter exporter;
     uint64_t started_wall_ms;
-    pthread_mutex_t slot_lock; /* held for a few look-ups */
+    pthread_mutex_t slot_lock; /* protects the board slot; held briefly */
 };
 
 struct scrape {
     struct metrics_reading reading;
-    struct node_view view; /* has the reading's texts */
+    struct node_view view; /* owns the strings in `reading` */
     struct rk_tally answers;
 };
 
@@ -66,7 +65,7 @@ static void read_peer(const struct node_view_member *member, struct metrics_peer
     peer->values[METRIC_PEER_SNAPSHOT_BYTES] = member->snapshot_size - member->snapshot_sent;
 }
 
-/* While a member is replaced under its own name there are two of that name, and a series may come once only. */
+/* A member and its replacement may share a name, but a metric series must not appear twice. */
 static bool is_replaced_by_namesake(const struct node_view *view,
                                     const struct node_view_member *member)
 {
@@ -129,7 +128,7 @@ static void read_busy_poll(uint64_t *values)
     values[METRIC_POLL_TRIALS_LOST] = totals.trials.lost_count;
 }
 
-/* The maps know their sizes: nothing is walked. */
+/* The maps store their counts, so no scan is needed. */
 static void read_root(const struct sm_root *root, uint64_t *values)
 {
     const struct rk_bytes all = {.data = (const uint8_t *)"", .size = 0};

@@ -1,8 +1,7 @@
-/* scraping.h -- fills the port of src/metrics from the running node, whenever an HTTP loop is asked for metrics.
- * It reads what other threads have published, and asks none of them.
+/* scraping.h -- collects the running node's values for src/metrics on each metrics request. It only reads
+ * data that other threads have published, and sends them no requests.
  *
- * Thread: new before the loops start, free after they have ended; in between any loop.
- */
+ * Thread: create before the HTTP loops start, and free after they stop. Scrapes run on any loop. */
 #ifndef RK_SERVER_SCRAPING_H
 #define RK_SERVER_SCRAPING_H
 
@@ -17,13 +16,13 @@ struct scraping_options {
     struct node *node;
     const struct http_loops *loops;
     struct root_board *board;
-    uint32_t slot; /* of the board, for this alone */
+    uint32_t slot; /* a board slot reserved for this module */
 };
 
 struct scraping;
 
-/* Becomes the exporter of the node's meters. */
+/* Also registers the result as the exporter of the node's meters. */
 struct scraping *scraping_new(const struct scraping_options *with);
-void scraping_free(struct scraping *scraping); /* before the node; NULL is allowed */
+void scraping_free(struct scraping *scraping); /* call before freeing the node; NULL is allowed */
 
 #endif

@@ -14,9 +14,9 @@
 #include "http/loops.h"
 
 enum {
-    OWN_COUNT = 6,        /* log, node, disk, snapshots, checks, and one that looks names up */
-    HEAP_SIZE = 16 << 20, /* a new node takes some 6 MiB, its first large values the rest */
-    CONNECTION_SIZE = 64, /* in the queues of each HTTP thread */
+    OWN_COUNT = 6,        /* log, node, disk, snapshots, checks and name resolver */
+    HEAP_SIZE = 16 << 20, /* about 6 MiB for a new node, plus room for large values */
+    CONNECTION_SIZE = 64, /* bytes per connection in each HTTP thread's queues */
     MIB = 1 << 20,
 };
 
@@ -34,7 +34,7 @@ static struct memory memory_used(void)
 
     if (file != NULL) {
         const int count = fscanf(file, "%llu %*u %*u %*u %*u %llu", &mapped, &data);
-        RK_MAYBE(count != 2); /* what is not known counts as nothing */
+        RK_MAYBE(count != 2); /* unparsed values stay 0 */
         (void)fclose(file);
     }
     return (struct memory){.mapped = mapped * page_size, .data = data * page_size};
@@ -91,7 +91,7 @@ static void *wait_at(void *gate)
     return NULL;
 }
 
-/* How many of `wanted` there can be at once. */
+/* Returns how many of `wanted` threads could be running at the same time. */
 static uint32_t try_threads(uint32_t wanted)
 {
     pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER;
@@ -132,7 +132,7 @@ enum rk_status threads_try(const struct options *options, uint32_t running_count
     return RK_OK;
 }
 
-/* NULL: nothing. */
+/* Returns a reason not to busy-poll, or NULL. */
 static const char *against_polling(void)
 {
     cpu_set_t cores;

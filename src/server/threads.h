@@ -1,8 +1,8 @@
-/* threads.h -- whether this process may have the threads of a node, and the memory that they begin with.
+/* threads.h -- checks at startup that the process can get the threads and initial memory that a node
+ * needs.
  *
- * Both can be limited (ulimit -u, -v, -d; TasksMax). A start that found out in the middle would have made or
- * changed a data directory by then, so it is tried before.
- */
+ * Both can be limited (ulimit -u, -v, -d; TasksMax). Checking first avoids failing after the data
+ * directory has been created or changed. */
 #ifndef RK_SERVER_THREADS_H
 #define RK_SERVER_THREADS_H
 
@@ -12,13 +12,13 @@
 #include "base/status.h"
 #include "options/options.h"
 
-/* Starts as many threads at once as the node will have beside the `running_count` that run already, and ends
- * them. Errors: RK_BUSY (too few of them, or too little memory); `message` says what is missing, how much of
- * it, and which limit to raise. Thread: the main one. */
+/* Briefly starts as many threads as the node needs beyond the `running_count` existing ones. Errors:
+ * RK_BUSY (too few threads or too little memory); `message` gives the shortfall and the limit to raise.
+ * Thread: the main one. */
 RK_MUST_USE enum rk_status threads_try(const struct options *options, uint32_t running_count,
                                        char *message, size_t message_size);
 
-/* Enables busy polling, unless it is switched off, there is one core, or processor time is rationed. */
+/* Enables busy polling, unless it is switched off, there is only one core, or a CPU quota applies. */
 void threads_allow_polling(const struct options *options);
 
 #endif
