@@ -3,7 +3,7 @@
 const TIMEOUT_MS = 15000;
 const TOKEN_ITEM = 'raftkv-token';
 
-/** What the last answers said of the node. Reads are stale ones while it is not ready. */
+/** Node status from the latest responses. The page uses stale reads while the node is not ready. */
 export const link = { isReady: true, deniesByDefault: false };
 
 export const token = {
@@ -38,7 +38,7 @@ export const isDenied = (error) => hasStatus(error, 403);
 export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
 
 /**
- * A key as one segment of a path. Browsers resolve `.` and `..`; the node drops a leading slash.
+ * Encodes a key as one path segment. Browsers resolve `.` and `..`, so these get a leading slash, which the node drops.
  * @param {string} key
  */
 export const escapeKey = (key) => encodeURIComponent(/^\.\.?$/.test(key) ? `/${key}` : key);
@@ -51,7 +51,7 @@ export function deadline(ms) {
 }
 
 /**
- * Throws an ApiError for all but a success, or the 404 of a read.
+ * Throws an ApiError unless the response is a success, or a 404 for a read.
  * @param {string} path below /v1/ @param {RequestInit} options
  */
 export async function request(path, options = {}) {
@@ -104,7 +104,7 @@ async function indexOf(path) {
   return response.headers.get('X-Consul-Index');
 }
 
-/** Changes with any node, instance or check. Asking about a node that is not there gives the indexes for nothing. */
+/** Changes with any node, instance or check. Querying a nonexistent node is a cheap way to get the indexes. */
 export async function catalogVersion() {
   return (await Promise.all(['catalog/node/-', 'health/node/-'].map(indexOf))).join();
 }

@@ -1,4 +1,4 @@
-// Questions, and short notes of what was done.
+// Modal dialogs and toast notifications.
 import { isDenied, messageOf, token } from './api.js';
 import { button, byId, div, fill, h, notice } from './dom.js';
 
@@ -6,7 +6,7 @@ let toastTimer = 0;
 let wasTokenAsked = false;
 
 /**
- * What went wrong stays until it is dismissed.
+ * An error toast stays until it is dismissed.
  * @param {string} text @param {Tone} tone
  */
 export function toast(text, tone = 'good') {
@@ -65,7 +65,7 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
 }
 
 /**
- * Without a field the question is about a loss, and the focus starts on Cancel.
+ * A dialog without a field confirms a destructive action, so the focus starts on Cancel.
  * @param {string} title @param {string} text @param {string} verb @param {HTMLInputElement} [field]
  */
 export const ask = (title, text, verb, field) => openDialog({ title, verb, isDanger: !field }, h('p', {}, text), field);
@@ -83,7 +83,7 @@ export async function askToken(reason = '') {
 }
 
 /**
- * Who declined is not asked again.
+ * Prompts for a token, unless the user has already declined.
  * @param {string} reason
  */
 export function askTokenOnce(reason) {
@@ -93,7 +93,7 @@ export function askTokenOnce(reason) {
 }
 
 /**
- * The words for an error; asks for a token where one would help.
+ * Returns the error's message, and prompts for a token if one would help.
  * @param {unknown} error
  */
 export function explain(error) {
@@ -106,7 +106,7 @@ export function explain(error) {
 }
 
 /**
- * Says how it went.
+ * Shows the success or failure of `work` in a toast.
  * @param {Promise<unknown>} work @param {string} done
  */
 export function report(work, done) {

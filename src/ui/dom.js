@@ -24,7 +24,7 @@ export function h(tag, attributes = {}, ...children) {
 const present = (children) => /** @type {(Node | string)[]} */ (children.filter(Boolean));
 
 /**
- * Replaces the children unless they look the same: selection and focus stay, and alerts are not read out again.
+ * Replaces the children only if they differ. This keeps selection and focus, and alerts are not announced again.
  * @param {Element} element @param {...Child} children
  */
 export function fill(element, ...children) {

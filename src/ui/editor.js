@@ -1,5 +1,5 @@
-// One key. It follows the store until it is edited; from then on another's change is shown beside the edit,
-// and can be overwritten only by the button under that very version.
+// The editor for one key. It shows live updates until the user edits. After that, a concurrent change appears beside
+// the edit, and only the button under that version can overwrite it.
 import { ApiError } from './api.js';
 import { explain, openDialog, toast } from './dialog.js';
 import { diffView } from './diff_view.js';
@@ -37,13 +37,13 @@ export class Editor {
   constructor(key) {
     this.key = key;
     /**
-     * The version that the field began with.
+     * The version on which the edit is based.
      * @type {Entry | null}
      */
     this.base = null;
     this.isLoaded = false;
     this.isWriting = false;
-    this.reads = 0; // only the latest counts
+    this.reads = 0; // results of superseded reads are ignored
     this.field = new ValueField(() => this.enable());
     this.facts = div('tags');
     this.conflict = h('div', { class: 'conflict', role: 'alert' });

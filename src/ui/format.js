@@ -1,4 +1,4 @@
-// Numbers, names and values as people read them.
+// Formats numbers, names and values for display.
 
 /** @param {number} value */
 export const number = (value) => String(value).replace(/\B(?=(\d{3})+$)/g, ',');
@@ -27,7 +27,7 @@ export function duration(ms) {
 }
 
 /**
- * Spells out the characters by which one name could pass for another.
+ * Escapes characters that could make one name look like another.
  * @param {string} text
  */
 export function visible(text) {
@@ -48,7 +48,7 @@ export function matches(query, texts) {
 export const bytesOf = (base64) => Uint8Array.from(atob(base64 || ''), (byte) => byte.charCodeAt(0));
 
 /**
- * The text, or null for binary data. `isCut`: it may end inside a character.
+ * Returns the text, or null for binary data. `isCut` means that the data may be truncated within a character.
  * @param {Uint8Array} bytes
  */
 export function textOf(bytes, isCut = false) {

@@ -1,11 +1,11 @@
-// What is wrong with a cluster, in words.
+// Finds and describes cluster health problems.
 import { count, duration, number } from './format.js';
 
 const SILENT_MS = 2000;
 const LAG_ENTRIES = 1000;
 
 /**
- * Entries behind the leader; null: not known.
+ * The number of entries behind the leader, or null if unknown.
  * @param {Member} member
  */
 export function lagOf(member) {
@@ -80,7 +80,7 @@ export function memberProblems(members, leader) {
 export const isMaintenance = (check) => /^_(service|node)_maintenance(:|$)/.test(check.CheckID);
 
 /**
- * Members have their own lines, and maintenance is intended.
+ * Ignores serfHealth, because members are shown separately, and maintenance, which is intentional.
  * @param {Check[]} critical
  */
 export function checkProblems(critical) {

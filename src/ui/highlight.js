@@ -12,7 +12,7 @@ const CLASSES = ['name', 'string', 'literal', 'muted']; // by the group that mat
 export const looksLikeJson = (text) => /^\s*(\{|\[\s*([[\]{"\d-]|true|false|null|$))/.test(text);
 
 /**
- * What is wrong with a text that looks like JSON; else empty.
+ * Returns the syntax error of a text that looks like JSON, or an empty string.
  * @param {string} text
  */
 export function jsonFault(text) {

@@ -1,4 +1,4 @@
-// Keys: one page of a folder or of a search, beside the open key. The page never holds more names than that.
+// The Keys section: one page of a folder or search, beside the open key. Only that page of names is kept in memory.
 import { ask, explain } from './dialog.js';
 import { button, div, fill, h, heading, span } from './dom.js';
 import { Editor } from './editor.js';
@@ -27,10 +27,10 @@ export class Keys {
   constructor(signal) {
     this.folder = '';
     this.query = '';
-    this.starts = ['']; // of the pages up to the one shown
+    this.starts = ['']; // start positions of the pages up to the current one
     /** @type {import('./kv.js').Page} */
     this.page = { names: [], next: '' };
-    this.load = 0; // only the latest may show what it has read
+    this.load = 0; // results of superseded loads are ignored
     this.isLive = true; // a search of several requests is not repeated at each change
     /** @type {Editor | null} */
     this.editor = null;

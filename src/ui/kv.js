@@ -1,4 +1,4 @@
-// Keys through the API. Every change is a compare-and-set.
+// Reads and writes keys through the API. Every write is a compare-and-set.
 import { escapeKey, read, write } from './api.js';
 import { bytesOf } from './format.js';
 
@@ -25,7 +25,7 @@ async function readPage(folder, after, query) {
 export const listFolder = (folder, after) => readPage(folder, after, `separator=/&limit=${PAGE_SIZE}`);
 
 /**
- * Looks through the names below a folder until a page is full, and yields what it has after each request.
+ * Scans the key names in a folder until a page is full, and yields the partial result after each request.
  * @param {string} folder @param {string} after @param {string} text
  * @returns {AsyncGenerator<Page & {scanned: number, isDone: boolean}>}
  */
@@ -65,7 +65,7 @@ export const valueOf = (entry) => entry && bytesOf(entry.Value);
 export const versionOf = (entry) => (entry ? entry.ModifyIndex : 0);
 
 /**
- * Keeps the flags and the time to live, which a plain write would drop. False: `base` is out of date.
+ * Keeps the flags and the TTL, which a plain write would drop. Returns false if `base` is out of date.
  * @param {string} key @param {Entry | null} base @param {string} text @param {string} message
  */
 export function save(key, base, text, message) {
@@ -74,7 +74,7 @@ export function save(key, base, text, message) {
 }
 
 /**
- * False: `base` is out of date.
+ * Returns false if `base` is out of date.
  * @param {string} key @param {Entry | null} base @param {string} message
  */
 export const remove = (key, base, message) => write('DELETE', `${pathOf(key)}?cas=${versionOf(base)}`, undefined, message);

@@ -1,4 +1,4 @@
-// Locks and sessions: who holds what.
+// The Locks section: locks and the sessions that hold them.
 import { readJson, write } from './api.js';
 import { ask, report } from './dialog.js';
 import { button, div, fill, h, heading, span } from './dom.js';
@@ -81,7 +81,7 @@ export class Locks {
   }
 
   /**
-   * The log has indexes and no time of day: that is known only of a lock taken while the page looked on.
+   * A lock has an index but no timestamp, so the time is known only if it was acquired while the page was open.
    * @param {HeldLock[]} locks @param {Session[]} sessions
    */
   take(locks, sessions) {

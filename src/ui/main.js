@@ -1,7 +1,7 @@
-// The frame: which section is shown, and the pulse that keeps it fresh.
+// The application shell: routing between sections, and polling for updates.
 //
 // A browser allows six connections to a host for all its tabs together, so the page holds no blocking queries.
-// It asks for the node's status, and reads more only if the node has applied something. A hidden tab asks nothing.
+// It polls the node's status, and reloads data only if the applied index has changed. A hidden tab does not poll.
 import { Access } from './access.js';
 import { deadline, link, request, token } from './api.js';
 import { Changes } from './changes.js';
@@ -74,7 +74,7 @@ async function refresh(node) {
     fill(section.errors);
   } catch (error) {
     section.applied = -1;
-    // A section that was left may have asked with the token before this one.
+    // Ignore errors of a closed section, whose request may have used the previous token.
     fill(section.errors, section === shown && notice('bad', explain(error)));
   }
   section.isBusy = false;

@@ -1,4 +1,4 @@
-// Overview: what is wrong, a few figures, the members.
+// The Overview section: problems, key metrics and members.
 import { catalogVersion, deadline, isDenied, messageOf, readJson, request } from './api.js';
 import { div, fill, h, heading, notice, span, state } from './dom.js';
 import { count, number } from './format.js';
@@ -8,7 +8,7 @@ import { Table } from './table.js';
 const LEADER_TIMEOUT_MS = 3000;
 
 /**
- * Only the leader knows how the others are; without it there is the node's own list.
+ * Only the leader knows the health of other members. Without a leader, uses this node's own member list.
  * @param {NodeStatus} node @returns {Promise<{members: Member[], leader: string, fault?: string}>}
  */
 async function readMembers(node) {

@@ -25,7 +25,7 @@ export async function startMaintenance(instance) {
 }
 
 /**
- * Asks first where more than this instance comes back.
+ * Asks for confirmation if the maintenance covers a whole node or service.
  * @param {Instance} instance @param {Check} check
  */
 export async function endMaintenance(instance, check) {

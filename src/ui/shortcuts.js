@@ -1,4 +1,4 @@
-// Keys beyond Tab and Enter: digits for the sections, / to search, arrows in tables.
+// Keyboard shortcuts: digits select a section, / starts a search, and arrow keys move in tables.
 import { controlsOf } from './table.js';
 
 /** @param {HTMLElement} from @param {boolean} isDown */

@@ -1,7 +1,7 @@
 // The stream of changes below a prefix. Read with fetch, because EventSource cannot send the token's header.
 import { deadline, escapeKey, request } from './api.js';
 
-// The connection is given back this often, so that six windows cannot take all that a browser has for the host.
+// The connection is closed at this interval, so that six windows cannot exhaust the browser's per-host limit.
 const TURN_MS = 4000;
 
 export class Stream {
@@ -14,7 +14,7 @@ export class Stream {
     this.turn = null;
   }
 
-  /** Goes on after the last event, unless it is open. Rejects if the node refuses. */
+  /** Resumes after the last event, unless the stream is already open. Rejects if the node returns an error. */
   async open() {
     if (this.turn) {
       return;
@@ -34,7 +34,7 @@ export class Stream {
   }
 
   /**
-   * After a failure it stays closed: its owner's next open() tries again, and reports.
+   * After a failure the stream stays closed. The next open() retries and reports any error.
    * @param {AbortController} turn
    */
   ended(turn) {
@@ -63,10 +63,10 @@ export class Stream {
     const fields = new Map(block.split('\n').map((line) => [line.split(':', 1)[0], line.slice(line.indexOf(':') + 2)]));
     const type = fields.get('event');
     const data = JSON.parse(fields.get('data') || '{}');
-    // Writes elsewhere also push our place out of the node's memory, though nothing was missed.
+    // Writes to other prefixes can also evict our position from the node's event buffer, though we missed nothing.
     const hasSeenAll = !this.lastId.includes('.') && changedAt <= Number(this.lastId);
     this.lastId = fields.get('id') || this.lastId;
-    if (type === 'reset') { // every key would follow, perhaps millions
+    if (type === 'reset') { // skip the full listing that follows, which may have millions of keys
       this.lastId = String(data.Index);
       this.close();
     }

@@ -1,4 +1,4 @@
-// A live table: rows that did not change are left alone, and the keyboard keeps its place in those that did.
+// A live table. Unchanged rows are not redrawn, and changed rows keep the keyboard focus.
 import { button, div, fill, h } from './dom.js';
 import { number } from './format.js';
 

@@ -1,4 +1,4 @@
-// What the page uses of the API's answers (openapi.yaml), for the JSDoc comments. Not served.
+// Types of the API responses that the page uses (openapi.yaml), for JSDoc comments. This file is not served.
 
 interface NodeStatus {
   node: string; datacenter: string; version: string; role: string; term: number;
@@ -58,7 +58,7 @@ type Tone = 'good' | 'warn' | 'bad' | 'plain';
 type Child = Node | string | false | null | undefined;
 interface Problem { tone: Tone; text: string; href?: string }
 
-/** One section of the page. It is made with a signal that aborts when it is left. */
+/** One section of the page. It is created with a signal that aborts when the user leaves the section. */
 interface View {
   element: HTMLElement;
   /** Called while the tab is visible, never twice at once. `changed`: the store may differ from the last call. */

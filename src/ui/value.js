@@ -28,7 +28,7 @@ export class ValueField {
   }
 
   /**
-   * What a text area would not give back byte for byte is read-only.
+   * A value is read-only if a text area would not preserve it byte for byte.
    * @param {Uint8Array} bytes
    */
   loadBytes(bytes) {

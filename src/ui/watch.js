@@ -1,4 +1,4 @@
-// Watch: the changes of keys as they happen, the newest first.
+// The Watch section: a live list of key changes, newest first.
 import { button, div, fill, h, heading, span, state } from './dom.js';
 import { bytesOf, count, matches, number, textOf, timeNow, visible } from './format.js';
 import { Stream } from './stream.js';
@@ -86,7 +86,7 @@ export class Watch {
     if (['put', 'delete', 'delete-prefix', 'reset'].includes(event.type)) {
       this.changes.push(changeOf(event, ++this.seen));
     }
-    if (this.changes.length >= 2 * KEPT_MAX) { // a flood of others must not push out what is looked for
+    if (this.changes.length >= 2 * KEPT_MAX) { // keep the changes that match the filter
       this.changes = this.wanted();
     }
     this.drawTimer = this.drawTimer || setTimeout(() => this.show(), DRAW_MS);
