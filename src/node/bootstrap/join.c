@@ -257,12 +257,12 @@ bool join_is_in_wrong_cluster(const struct node_peers *peers, const struct membe
     return foreign > voters / 2;
 }
 
-/* -- removal (pitfalls 85, 86) --
+/* -- removal --
  *
- * The leader sends the configuration that removes a node only to the remaining members, and a node that is down
- * at the time receives nothing anyway. So a member that does not hear from a leader starts handshakes. It trusts
- * only a leader whose term is at least that of its own last entry: a leader has every committed entry, so that
- * leader's configuration is the same as this node's, or newer.
+ * The leader sends the configuration that removes a node only to the remaining members, and a node that is
+ * down at the time receives nothing anyway. So a member that does not hear from a leader starts
+ * handshakes. It trusts only a leader whose term is at least that of its own last entry: a leader has
+ * every committed entry, so that leader's configuration is the same as this node's, or newer.
  *
  * Another leader may still truncate the entry that removed the node. The node therefore continues its
  * handshakes, and becomes a member again if a peer reports it as one. */

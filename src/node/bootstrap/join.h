@@ -63,7 +63,7 @@ bool join_is_in_wrong_cluster(const struct node_peers *peers, const struct membe
  * from a handshake. */
 bool join_client_address_changed(const struct node_context *context);
 
-/* -- removal (pitfalls 85, 86) -- */
+/* -- removal -- */
 
 /* Whether this node was removed, or is a member that has not heard from a leader for so long that it may
  * have been. */

@@ -43,7 +43,7 @@ struct client_restore {
     bool keeps_tokens;   /* the cluster's ACL objects replace those of the backup */
 };
 
-/* CLIENT_READ: the consistency mode, and the parameters of a blocking query (contract 1.7). */
+/* CLIENT_READ: the consistency mode, and the parameters of a blocking query. */
 struct client_wait {
     struct sm_topic topic; /* borrowed; SM_TOPIC_NONE: the read does not block */
     raft_index after;

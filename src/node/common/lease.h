@@ -1,9 +1,9 @@
 /* lease.h -- the leader's lease, published for the HTTP loops (dissertation 6.4.1).
  *
  * A reader first acquires a root and then calls lease_holds(). If that returns true, there was a moment
- * between the two calls at which this node was the leader and the root contained every committed entry, even
- * if the reader or the whole machine paused in between (pitfall 107). The root then contains every
- * acknowledged write, because the node publishes the commit index before any message reports it.
+ * between the two calls at which this node was the leader and the root contained every committed entry,
+ * even if the reader or the whole machine paused in between. The root then contains every acknowledged
+ * write, because the node publishes the commit index before any message reports it.
  *
  * Thread: lease_publish() on the node thread, before the messages of the step are sent; lease_holds() on
  * any. */

@@ -186,7 +186,7 @@ void apply_entry(struct node_applier *applier, const struct rk_frame *frame, str
         context->is_firm = true;
         context->is_status_stale = true;
     } else if (sm_apply(context->sm, &place, frame->body, ret) != RK_OK) {
-        /* Skipping an entry that other members apply would make this one diverge (pitfall 141). */
+        /* Skipping an entry that other members apply would make this one diverge. */
         node_fatal(context, RK_CORRUPT, "command_unknown", frame->index);
     }
     apply_set(context, (struct raft_entry_id){.term = frame->term, .index = frame->index},
@@ -202,7 +202,8 @@ bool apply_publish(struct node_applier *applier, struct sm_root *ret)
     if (context->last_applied == context->published_index) {
         return false;
     }
-    if (sm_feature_level(context->sm) > context->options->feature_level_max) { /* pitfall 141 */
+    /* Must not skip entries. */
+    if (sm_feature_level(context->sm) > context->options->feature_level_max) {
         rk_log(RK_LOG_ERROR, "feature", "this_version_is_too_old",
                RK_U64("cluster_level", sm_feature_level(context->sm)),
                RK_U64("level", context->options->feature_level_max), RK_END);

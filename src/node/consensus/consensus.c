@@ -227,7 +227,7 @@ static void report_snapshot_response(struct consensus_results *results,
 static void send_message(struct consensus *consensus, const struct raft_message *message)
 {
     if (message->type == RAFT_SNAPSHOT_REQUEST) {
-        if (consensus->context->standing != STANDING_REMOVED) { /* pitfall 85 */
+        if (consensus->context->standing != STANDING_REMOVED) { /* it would disrupt the cluster */
             report_offer(&consensus->results, message);
         }
     } else if (message->type == RAFT_SNAPSHOT_RESPONSE) {

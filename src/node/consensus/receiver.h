@@ -14,7 +14,7 @@ struct receiver {
     raft_term matched_term; /* its leader has sent an append that follows an entry of this log */
 };
 
-void receiver_open(struct receiver *receiver, struct consensus *consensus); /* zeroed */
+void receiver_open(struct receiver *receiver, struct consensus *consensus); /* must be zeroed */
 void receiver_close(struct receiver *receiver);
 
 /* Handles a request to /raft/vote, /raft/append or /raft/timeout-now. */

@@ -41,7 +41,7 @@ struct check_expiry {
 };
 
 void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals,
-                       const struct cluster_time *time); /* zeroed */
+                       const struct cluster_time *time); /* `expiry` must be zeroed */
 void check_expiry_close(struct check_expiry *expiry);
 
 /* On the leader: restarts the check's TTL. Returns true if the TTL update also needs a log entry. Otherwise

@@ -50,7 +50,7 @@ struct check_silence {
     uint64_t outage_ms;                                 /* of the latest SM_COMMAND_REMOVAL_CLOCK */
 };
 
-void check_silence_open(struct check_silence *silence); /* zeroed */
+void check_silence_open(struct check_silence *silence); /* must be zeroed */
 void check_silence_close(struct check_silence *silence);
 
 /* Must be called for every applied entry, before the functions that describe what the entry did. */

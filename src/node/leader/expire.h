@@ -1,7 +1,7 @@
 /* expire.h -- expiry of sessions, keys and other state that has a deadline in cluster time.
  *
- * State expires only through a log entry, which only the leader proposes (pitfalls 117, 123). At most one
- * such entry is in flight, and it is never forwarded to another node (pitfall 124). Thread: the node thread. */
+ * State expires only through a log entry, which only the leader proposes. At most one such entry is in
+ * flight, and it is never forwarded to another node. Thread: the node thread. */
 #ifndef RK_NODE_LEADER_EXPIRE_H
 #define RK_NODE_LEADER_EXPIRE_H
 

@@ -1,7 +1,7 @@
 /* disk_work.h -- executes disk jobs. The thread and its queues are in disk_thread.h.
  *
- * Consecutive writes share one transaction and one fsync (group commit), after which the high-water mark is
- * updated. After the first storage error, every job fails with that error without running (pitfall 48).
+ * Consecutive writes share one transaction and one fsync (group commit), after which the high-water mark
+ * is updated. After the first storage error, every job fails with that error without running.
  *
  * Thread: one at a time, normally the disk thread. */
 #ifndef RK_NODE_LOG_DISK_WORK_H
@@ -19,7 +19,7 @@ enum { DISK_WORK_MAX = 256 }; /* writes in one transaction */
 /* The storage on which the jobs run. The caller owns it. */
 struct disk_work {
     struct log_store *store;
-    struct high_water *water; /* NULL with a memory store; so is dir */
+    struct high_water *water; /* this and `dir` are NULL with an in-memory store */
     struct data_dir *dir;
     enum rk_status failed;  /* the first storage error; sticky */
     struct rk_meter *meter; /* NULL: no metrics are recorded */

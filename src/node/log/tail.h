@@ -35,7 +35,7 @@ struct tail_entry {
 struct tail {
     raft_index first;
     raft_index last;
-    uint64_t chain_before; /* chain at first - 1 */
+    uint64_t chain_before; /* chain hash at first - 1 */
     raft_term term_before; /* term at first - 1; 0 when first is 1 */
     struct tail_entry *slots;
     uint64_t slots_count; /* a power of two; entry i is slots[i & (slots_count - 1)] */

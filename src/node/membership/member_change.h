@@ -1,17 +1,16 @@
 /* member_change.h -- planning of membership changes: computes the next configuration, for an
  * administrative request or as an automatic step.
  *
- * A change is a small state machine whose whole state is in the replicated configuration: the
- * wants_vote and replaces fields of the members, and C_old. A new leader therefore continues where the
- * previous one stopped.
+ * A change is a small state machine whose whole state is in the replicated configuration: the wants_vote
+ * and replaces fields of the members, and C_old. A new leader therefore continues where the previous one
+ * stopped.
  *
  *   add, replace:    --> learner with wants_vote --caught up--> joint --committed--> C_new
  *   promote, remove: ---------------------------------------->  joint --committed--> C_new
  *
- * Every change of voters uses joint consensus (dissertation 4.3, pitfall 76), and only one runs at a time
- * (pitfall 89). A change is refused if the members that can vote now are not a quorum of C_new (pitfall 87).
- * Thread: the node thread; the functions are pure.
- */
+ * Every change of voters uses joint consensus (dissertation 4.3), and only one runs at a time. A change is
+ * refused if the members that can vote now are not a quorum of C_new. Thread: the node thread; the
+ * functions are pure. */
 #ifndef RK_NODE_MEMBERSHIP_MEMBER_CHANGE_H
 #define RK_NODE_MEMBERSHIP_MEMBER_CHANGE_H
 

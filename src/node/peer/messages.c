@@ -85,7 +85,7 @@ static void send_request(struct transport *transport, struct peer *peer,
     }
 }
 
-/* A diverged node must not be elected, and a removed one must not disturb the cluster (pitfall 85). */
+/* A diverged node must not be elected, and a removed one must not disturb the cluster. */
 static bool is_suppressed(const struct transport *transport, const struct raft_message *message)
 {
     return (transport->check->differs > 0 && message->type == RAFT_VOTE_REQUEST) ||

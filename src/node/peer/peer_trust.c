@@ -46,7 +46,7 @@ static const char *cluster_refusal(const struct node_context *context,
     return NULL;
 }
 
-/* A sender outside the configuration is accepted, because the configuration may be outdated (pitfall 85). */
+/* A sender outside the configuration is accepted, because the configuration may be outdated. */
 static const char *incarnation_refusal(const struct node_context *context,
                                        const struct peer_trust *sender,
                                        const struct wire_envelope *envelope, bool may_be_unrecorded)
@@ -91,8 +91,8 @@ const char *peer_trust_refusal(const struct node_context *context, const struct 
 }
 
 /* The leader was elected by a majority that knows its incarnation, and only the leader can pass that on to
- * this node (pitfall 85). That majority belongs to this cluster if this node or the leader has committed the
- * cluster ID, or if this node voted for the leader. */
+ * this node. That majority belongs to this cluster if this node or the leader has committed the cluster
+ * ID, or if this node voted for the leader. */
 bool peer_trust_may_lead(const struct node_context *context, const struct wire_envelope *envelope,
                          raft_term term)
 {

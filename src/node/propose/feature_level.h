@@ -1,11 +1,12 @@
-/* feature_level.h -- keeps commands out of the log that a member cannot read (pitfall 141).
+/* feature_level.h -- keeps commands out of the log that a member cannot read.
  *
- * Every message states the highest feature level that its sender can read. The first write that needs
- * more than the cluster's level makes the leader raise it, provided that all members, including learners,
- * are reachable and can read the new level. Until then the cluster can be downgraded.
+ * Every message states the highest feature level that its sender can read. The first write that needs more
+ * than the cluster's level makes the leader raise it, provided that all members, including learners, are
+ * reachable and can read the new level. Until then the cluster can be downgraded.
  *
- * Levels 8 and 9 also change the rules of key history. Instead of level 7, the leader therefore chooses the highest
- * level that all members support, and it raises the cluster to that level when an operator configures key history.
+ * Levels 8 and 9 also change the rules of key history. Instead of level 7, the leader therefore chooses
+ * the highest level that all members support, and it raises the cluster to that level when an operator
+ * configures key history.
  *
  * Only the applied level counts. An entry that raises it can be lost before it commits, but then so is
  * every later entry that depends on it.

@@ -56,7 +56,7 @@ void outcomes_applied(struct outcomes *outcomes, struct raft_entry_id id, uint64
     }
     RK_ASSERT(first->id.index == id.index);
     const struct origin origin = first->origin;
-    /* Another leader's entry can have the same index (pitfall 114). */
+    /* Another leader's entry can have the same index. */
     const bool is_own = first->id.term == id.term;
     pending_drop_first(&outcomes->pending);
     rk_meter_since(outcomes->context->meter, RK_MEASURE_COMMIT, origin.proposed_us, committed_us,
@@ -68,7 +68,7 @@ void outcomes_applied(struct outcomes *outcomes, struct raft_entry_id id, uint64
     resolve(outcomes, origin, is_own ? RK_OK : RK_UNKNOWN, result);
 }
 
-/* Another member may still hold a copy of a truncated entry, and commit it (pitfall 113). */
+/* Another member may still hold a copy of a truncated entry, and commit it. */
 void outcomes_truncate(struct outcomes *outcomes, raft_index from)
 {
     for (const struct pending_item *item = pending_last(&outcomes->pending);
@@ -96,7 +96,7 @@ void outcomes_expire(struct outcomes *outcomes)
     }
 }
 
-/* An appended entry may commit at any later time (pitfalls 111, 113, 121). */
+/* An appended entry may commit at any later time. */
 void outcomes_fail(struct outcomes *outcomes)
 {
     outcomes->expire_ms = UINT64_MAX;

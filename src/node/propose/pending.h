@@ -1,8 +1,8 @@
-/* pending.h -- the queue of proposed entries that are not applied yet, each with the request that waits for
- * it.
+/* pending.h -- the queue of proposed entries that are not applied yet, each with the request that waits
+ * for it.
  *
- * A request is matched by index and term, because another leader's entry can have the same index (pitfall
- * 114). outcomes.h completes each request exactly once.
+ * A request is matched by index and term, because another leader's entry can have the same index.
+ * outcomes.h completes each request exactly once.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_PROPOSE_PENDING_H

@@ -36,7 +36,7 @@ struct proposals {
     struct restore_gate restore_gate;
 };
 
-void proposals_open(struct proposals *proposals, struct consensus *consensus); /* zeroed */
+void proposals_open(struct proposals *proposals, struct consensus *consensus); /* must be zeroed */
 void proposals_close(struct proposals *proposals);
 
 /* Admits the command in `frame` to the next batch and takes over the frame. On error the frame stays

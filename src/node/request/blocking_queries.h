@@ -1,5 +1,5 @@
-/* blocking_queries.h -- blocking queries: reads that wait until their result changes (contract 1.7). A
- * waiting query costs only memory on the node thread; its HTTP loop is woken when the response is due.
+/* blocking_queries.h -- blocking queries: reads that wait until their result changes. A waiting query
+ * costs only memory on the node thread; its HTTP loop is woken when the response is due.
  *
  * A query obtains a read index before it starts to wait, like any other read. Every state that the node
  * applies afterwards existed between the request and the response, so the query stays linearizable and

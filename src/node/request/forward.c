@@ -155,8 +155,7 @@ void forwards_answered(struct forwards *forwards, struct outgoing *outgoing,
 
 /* -- on the leader -- */
 
-/* Every member applies every entry, so a command that this version cannot decode must not enter the
- * log (pitfall 141). */
+/* Every member applies every entry, so a command that this version cannot decode must not enter the log. */
 static bool is_valid_command(struct rk_bytes payload)
 {
     struct rk_frame frame;

@@ -29,7 +29,7 @@ struct node_reads {
     bool wants_round;     /* start a heartbeat round even if no read waits */
 };
 
-/* `reads` is zeroed. */
+/* `reads` must be zeroed. */
 void reads_open(struct node_reads *reads, struct consensus *consensus,
                 struct blocking_queries *waits);
 

@@ -3,12 +3,12 @@
  * Every request carries the leader's offer and a chunk of the file. The offer goes through the Raft core,
  * which either wants the snapshot (view.installing) or ends the transfer with a final response. Only
  * chunks of a wanted snapshot reach the disk. A chunk is identified by its snapshot (last entry, size,
- * digest) and its offset, so late, duplicate and foreign chunks change nothing (pitfalls 69, 70).
+ * digest) and its offset, so late, duplicate and foreign chunks change nothing.
  *
  * The complete file is synced, renamed and read back into a second state machine, and is then recorded in
  * the log store. Finally the log, the configuration and the state are replaced together. The node is
- * unchanged until that last step (pitfall 73), and acknowledges the snapshot only when the write that
- * replaces the log is durable (pitfall 68). Thread: the node thread. */
+ * unchanged until that last step, and acknowledges the snapshot only when the write that replaces the log
+ * is durable. Thread: the node thread. */
 #ifndef RK_NODE_SNAPSHOT_RECEIVING_H
 #define RK_NODE_SNAPSHOT_RECEIVING_H
 

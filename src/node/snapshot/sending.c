@@ -186,7 +186,7 @@ static void take_progress(const struct snapshot_env *env, struct peer *peer, uin
 {
     struct node_context *context = env->context;
     struct node_sending *sending = &peer->sending;
-    /* Pitfall 71: the entries after the snapshot are kept for the peer, but not without bound. */
+    /* The entries after the snapshot are kept for the peer, but not without bound. */
     const bool is_too_slow =
         context->view.last.index - sending->ref.id.index > compaction_lag_max(context);
 

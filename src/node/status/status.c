@@ -304,7 +304,7 @@ static void track_catch_up(struct node_status *status, const struct node_context
         atomic_store(&numbers->has_applied_committed, true);
     }
     if (status->transport->check->differs > 0 || context->standing == STANDING_REMOVED) {
-        /* The state is wrong, or will never be updated again (pitfall 86). */
+        /* The state is wrong, or will never be updated again. */
         atomic_store(&numbers->has_caught_up, false);
     } else if (is_caught_up(status, context)) {
         atomic_store(&numbers->has_caught_up, true);
