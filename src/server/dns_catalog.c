@@ -216,8 +216,9 @@ static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes 
     if (is_absent || !access_shows(source->access, ACL_SERVICE, service)) {
         return 0;
     }
+    /* ACLs also affect the result. */
     return index > source->root->acl_index ? index
-                                           /* ACLs also affect the result. */
+
                                            : source->root->acl_index;
 }
 
