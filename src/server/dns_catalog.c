@@ -217,9 +217,7 @@ static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes 
         return 0;
     }
     /* ACLs also affect the result. */
-    return index > source->root->acl_index ? index
-
-                                           : source->root->acl_index;
+    return index > source->root->acl_index ? index : source->root->acl_index;
 }
 
 /* The spellings of a name in lower case. That name comes first, because the members' service has no row. */
