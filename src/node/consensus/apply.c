@@ -202,7 +202,7 @@ bool apply_publish(struct node_applier *applier, struct sm_root *ret)
     if (context->last_applied == context->published_index) {
         return false;
     }
-    /* Must not skip entries. */
+    /* This version could not apply later entries, and skipping them would make it diverge. */
     if (sm_feature_level(context->sm) > context->options->feature_level_max) {
         rk_log(RK_LOG_ERROR, "feature", "this_version_is_too_old",
                RK_U64("cluster_level", sm_feature_level(context->sm)),
