@@ -1,10 +1,10 @@
-/* admission.c -- which well-formed requests the TLS settings and the limits by client let through. */
+/* admission.c -- applies the TLS settings and per-client limits to well-formed requests. */
 #include <string.h>
 
 #include "http/server_internal.h"
 #include "tls/report.h"
 
-/* Supervisors ask without a certificate, and would restart a node that refused them. */
+/* Supervisors probe health without a client certificate, and would restart a node that refused them. */
 static bool asks_for_health(const struct http_exchange *exchange)
 {
     const struct http_request *request = &exchange->request;
@@ -16,7 +16,7 @@ static bool asks_for_health(const struct http_exchange *exchange)
             (size == strlen("/readyz") && memcmp(request->target, "/readyz", size) == 0));
 }
 
-/* A proxy that does not name its client stands for many. */
+/* A trusted proxy's own address is not limited, because it represents many clients. */
 bool http_admit_connection(struct http_connection *connection)
 {
     const struct http_server_options *options = &connection->server->options;

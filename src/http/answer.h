@@ -1,7 +1,6 @@
-/* answer.h -- an http_response in the form in which libmicrohttpd sends it.
+/* answer.h -- converts an http_response to a libmicrohttpd response (an "answer").
  *
- * Thread: the loop's.
- */
+ * Thread: the server's event loop. */
 #ifndef RK_HTTP_ANSWER_H
 #define RK_HTTP_ANSWER_H
 
@@ -14,22 +13,22 @@ struct MHD_Response;
 struct http_answer {
     struct MHD_Response *mhd;
     uint32_t status;
-    uint32_t head_size; /* bytes at most */
+    uint32_t head_size; /* upper bound, in bytes */
     bool is_bulk;       /* see struct http_response */
-    bool is_pooled;     /* by answer_pool.h: it is kept until it is sent */
+    bool is_pooled;     /* belongs to answer_pool.h, and is kept until it is sent */
     bool is_stream;
     struct rk_bytes body;               /* valid as long as `mhd`; empty for a stream */
     struct http_body_owner *body_owner; /* of a shared body, or NULL */
 };
 
-/* Takes body and stream out of *response, without a copy, and ends it; the caller owns the answer.
- * A field that HTTP cannot carry (a line break in its value) is left out. */
+/* Moves the body or stream out of *response and releases *response. The caller owns the result. A header
+ * with a line break in its value is omitted. */
 struct http_answer *http_answer_new(struct http_response *response, bool closes_connection);
 /* libmicrohttpd must have finished sending it. */
 void http_answer_drop(struct http_answer *answer); /* NULL is allowed */
 
-/* The answer as it goes over the wire, with `Connection: close`, for where libmicrohttpd takes
- * none. *response has a body, not a stream. */
+/* Serializes the response with `Connection: close`, for cases where libmicrohttpd cannot send it.
+ * *response must not be a stream. */
 void http_answer_write(const struct http_response *response, struct rk_buf *buf);
 
 /* The same for an answer that is not a stream, without its body. */

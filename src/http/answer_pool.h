@@ -1,11 +1,10 @@
-/* answer_pool.h -- small answers that were sent, kept to be sent again with other values.
+/* answer_pool.h -- a pool that reuses small response objects.
  *
- * libmicrohttpd allocates three times for each header field of an answer. Most answers have the
- * fields of one before, and of these only an index differs: what is kept is an answer of the same
- * shape, which is the names of its fields and the size of its body.
+ * libmicrohttpd allocates three times for each response header. Most responses have the same headers as an
+ * earlier one, apart from an index. An object is therefore reused for a response of the same shape,
+ * meaning the same header names and body size.
  *
- * Thread: the loop's.
- */
+ * Thread: the server's event loop. */
 #ifndef RK_HTTP_ANSWER_POOL_H
 #define RK_HTTP_ANSWER_POOL_H
 
@@ -21,17 +20,17 @@ enum { HTTP_ANSWER_SHAPES = 64 };
 struct http_answer_pool {
     struct spare_answer *spares[HTTP_ANSWER_SHAPES]; /* by a hash of their shape */
     uint32_t spares_count;
-    uint32_t victim; /* the next place to take one from when there are too many */
+    uint32_t victim; /* next bucket to evict from when the pool is full */
 };
 
 void http_answer_pool_init(struct http_answer_pool *pool);
 void http_answer_pool_done(struct http_answer_pool *pool);
 
-/* As http_answer_new(). The answer goes back by http_answer_pool_put_back() when it is sent. */
+/* Like http_answer_new(). Release the result with http_answer_pool_put_back(). */
 struct http_answer *http_answer_pool_make(struct http_answer_pool *pool,
                                           struct http_response *response, bool closes_connection);
 
-/* Nobody sends it any more, or never did; NULL is allowed. */
+/* Releases a response that libmicrohttpd is not sending. NULL is allowed. */
 void http_answer_pool_put_back(struct http_answer_pool *pool, struct http_answer *answer);
 
 #endif

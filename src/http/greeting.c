@@ -14,7 +14,7 @@
 
 enum { REFUSAL_SIZE_MAX = 1024 };
 
-/* False: the connection is over. */
+/* Returns false if the connection was refused and closed. */
 static bool admit(struct http_connection *connection)
 {
     if (http_admit_connection(connection)) {
@@ -139,7 +139,7 @@ static void hand_over(struct http_connection *connection, bool is_tls)
     }
 }
 
-/* False: more must come, or the connection is over. */
+/* Returns false if the header is incomplete or the connection was refused. */
 static bool take_proxy_header(struct http_connection *connection)
 {
     struct http_proxy_header header;

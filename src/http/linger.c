@@ -1,8 +1,8 @@
-/* linger.c -- connections that libmicrohttpd has closed, and whose peer still sends.
+/* linger.c -- lingering close, for connections that libmicrohttpd closed while the client is sending.
  *
- * To close a socket over bytes that nobody has read resets the connection: a client that sends its whole
- * body before it reads would never see why it was refused. So what comes after such an answer is read
- * and thrown away, until the peer has closed, falls silent or has had enough (reaper.h). */
+ * Closing a socket with unread data resets the connection, so a client that sends its whole body before
+ * reading would never see the error response. Input is therefore discarded until the client closes the
+ * connection or reaches a size limit or timeout (reaper.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -16,7 +16,7 @@ enum {
 };
 #define SIZE_MAX_LINGERED (UINT64_C(256) << 20)
 
-/* Whether the peer may still send. */
+/* Discards pending input. Returns true if the connection should keep lingering. */
 static bool throw_away(int socket, uint64_t *progress)
 {
     char bytes[READ_SIZE];
@@ -31,7 +31,7 @@ static bool throw_away(int socket, uint64_t *progress)
     return *progress < SIZE_MAX_LINGERED;
 }
 
-/* Between two requests libmicrohttpd closes because the peer has, or to refuse a request line. */
+/* Whether more input may arrive. Between requests, libmicrohttpd may have rejected a request line. */
 static bool may_have_more(const struct http_connection *connection)
 {
     const enum http_phase phase = connection->watch.phase;
@@ -91,5 +91,5 @@ static void end_all_in(struct http_server *server, enum http_phase phase)
 void http_linger_end_all(struct http_server *server)
 {
     end_all_in(server, HTTP_PHASE_LINGER);
-    end_all_in(server, HTTP_PHASE_HEADERS); /* those that are greeting */
+    end_all_in(server, HTTP_PHASE_HEADERS); /* connections still in greeting.c */
 }

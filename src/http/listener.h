@@ -1,10 +1,9 @@
-/* listener.h -- the one listening socket of a side, opened exclusively.
+/* listener.h -- a listening TCP socket with exclusive use of its port.
  *
- * Exclusively: a second process on the same port must be refused at its start and not share the
- * connections (no SO_REUSEPORT; SO_REUSEADDR only gets past connections in TIME_WAIT).
+ * A second process on the same port must fail to start instead of sharing the connections, so SO_REUSEPORT
+ * is not set. SO_REUSEADDR only allows binding despite connections in TIME_WAIT.
  *
- * Thread: the owner's.
- */
+ * Thread: the owner's. */
 #ifndef RK_HTTP_LISTENER_H
 #define RK_HTTP_LISTENER_H
 
@@ -17,25 +16,24 @@ struct http_listener;
 
 enum { HTTP_LISTENER_ERROR_SIZE = 384 };
 
-/* Listens on `address`: host:port, the host a name or an IPv4 address, [IPv6] in brackets, or
- * empty for all; port 0 lets the system choose. Gives *ret, to be closed by
- * http_listener_close(). Errors: RK_INVALID (not an address), RK_IO (everything else); `error`,
- * of at least HTTP_LISTENER_ERROR_SIZE bytes, is then one line for the operator:
- * "cannot listen on 127.0.0.1:8500: Address already in use". */
+/* Listens on host:port. The host is a name, an IPv4 address, [IPv6], or empty for all interfaces. Port 0
+ * lets the kernel choose. Close *ret with http_listener_close().
+ * Errors: RK_INVALID (malformed address), RK_IO. `error` (at least HTTP_LISTENER_ERROR_SIZE bytes) then
+ * holds a line such as "cannot listen on 127.0.0.1:8500: Address already in use". */
 RK_MUST_USE enum rk_status http_listener_open(const char *address, struct http_listener **ret,
                                               char *error);
 void http_listener_close(struct http_listener *listener); /* NULL is allowed */
 
-int http_listener_fd(const struct http_listener *listener);        /* readable: somebody waits */
-uint16_t http_listener_port(const struct http_listener *listener); /* the bound one */
+int http_listener_fd(const struct http_listener *listener);        /* poll it for connections */
+uint16_t http_listener_port(const struct http_listener *listener); /* the port actually bound */
 
-/* Never waits. Gives a connected socket: non-blocking, close-on-exec, TCP_NODELAY.
- * Errors: RK_NOT_FOUND (nobody waits), RK_BUSY (no descriptors are left: one that waited was
- * turned away, so that the listener does not stay readable for ever). */
+/* Accepts without blocking. The socket is non-blocking, close-on-exec and has TCP_NODELAY.
+ * Errors: RK_NOT_FOUND (no pending connection), RK_BUSY (out of descriptors; one pending connection was
+ * dropped so that the listener does not stay readable forever). */
 RK_MUST_USE enum rk_status http_listener_accept(struct http_listener *listener, int *ret);
 
-/* Lets nobody in any more; those who wait can still be accepted. Whoever comes between this and
- * http_listener_close() is refused by the system, and not let in only to be reset. */
+/* Stops new connections; queued ones can still be accepted. A client that connects between this call and
+ * http_listener_close() is refused instead of being connected and then reset. */
 void http_listener_refuse(const struct http_listener *listener);
 
 #endif

@@ -1,13 +1,12 @@
-/* loops.h -- the client side's HTTP threads: N loops, each with one http_server.
+/* loops.h -- the HTTP threads of the client port. Each runs an event loop with one http_server.
  *
- * The first loop also accepts, and hands every socket to the loop that holds the fewest. A
- * connection stays on its loop for life. Those past the maximum go to its overflow pool (overflow.h).
+ * The first loop also accepts connections and assigns each permanently to the loop that has the fewest.
+ * Connections beyond the limit go to the overflow pool (overflow.h).
  *
- * Life: new -> start -> drain -> stop -> free. Between new and start nothing is served, so that
- * the callbacks' contexts can learn of their servers.
+ * Lifecycle: new -> start -> drain -> stop -> free. Nothing is served before start, so the caller can
+ * first store the servers in the callback contexts.
  *
- * Thread: the owner's, except where a function says otherwise.
- */
+ * Thread: the owner's, unless a function says otherwise. */
 #ifndef RK_HTTP_LOOPS_H
 #define RK_HTTP_LOOPS_H
 
@@ -24,47 +23,45 @@ enum { HTTP_LOOPS_MAX = 64 };
 struct http_loops;
 
 struct http_loops_options {
-    /* For the server of every loop. connections_max holds for all loops together. */
+    /* Options for each loop's server. connections_max is the total for all loops. */
     struct http_server_options server;
     /* One for each loop, used in place of server.context; NULL: server.context for all. */
     void *const *contexts;
-    /* On the first loop, with its context: health is answered there when connections_max is reached. NULL:
-     * it is not. */
+    /* Serves health requests beyond connections_max, on the first loop and with its context. May be NULL. */
     http_overflow_answer on_health;
-    uint32_t client_connections_max; /* from one address; 0: no limit */
-    uint32_t client_requests_max;    /* a second, from one address; 0: no limit */
+    uint32_t client_connections_max; /* per client address; 0: no limit */
+    uint32_t client_requests_max;    /* per second and client address; 0: no limit */
     uint32_t loops_count;            /* 1 .. HTTP_LOOPS_MAX */
-    struct rk_meters *meters;        /* the loops write theirs; NULL: nobody measures */
+    struct rk_meters *meters;        /* receives the loops' metrics; may be NULL */
 };
 
-/* Takes *listener over, on error too, and sets it to NULL. NULL: the process has no descriptors
- * left. */
+/* Takes ownership of *listener, even on failure, and sets it to NULL. Returns NULL if out of descriptors. */
 struct http_loops *http_loops_new(const struct http_loops_options *options,
                                   struct http_listener **listener);
 
-/* Starts the threads. Errors: RK_BUSY (the system gives no thread); none is then left running. */
+/* Starts the threads. Errors: RK_BUSY (cannot create a thread); none is then left running. */
 RK_MUST_USE enum rk_status http_loops_start(struct http_loops *loops);
 
-/* Answers from now on close their connections; whoever comes is still served. Does not wait. */
+/* Makes every later response close its connection. New clients are still served. Does not block. */
 void http_loops_drain(struct http_loops *loops);
 
-/* Drains, closes the listener as soon as no request has come for a moment, or after half of `timeout_ms`, 0.8 s
- * at most, then what is idle; waits until no connection is left, and joins the threads.
- * So whoever was let in gets an answer. Requests that are suspended then are cut off (on_end runs): whoever could complete them must
- * have stopped before, or finish within the timeout. Errors: RK_BUSY (something was cut off). */
+/* Stops gracefully. Drains, then closes the listener once requests pause, at the latest after half of
+ * `timeout_ms` or 0.8 s. Then closes idle connections, waits for the rest and joins the threads. Requests
+ * still suspended at the timeout are aborted (on_end runs), so no thread may complete them after that.
+ * Errors: RK_BUSY (requests were aborted). */
 RK_MUST_USE enum rk_status http_loops_stop(struct http_loops *loops, uint32_t timeout_ms);
 
-void http_loops_free(struct http_loops *loops); /* never started, or stopped; NULL is allowed */
+void http_loops_free(struct http_loops *loops); /* must not be running; NULL is allowed */
 
 uint32_t http_loops_count(const struct http_loops *loops);
 struct http_server *http_loops_server(struct http_loops *loops, uint32_t loop);
 uint16_t http_loops_port(const struct http_loops *loops);
 
-/* From any thread. When the loop began its last turn (rk_monotonic_ms); a loop that has nothing
- * to do turns once a second all the same, so one that is seconds behind is stuck. */
+/* Returns when the loop began its last iteration (rk_monotonic_ms). Even an idle loop iterates once per
+ * second, so a time that is seconds old means that it is stuck. Thread: any. */
 uint64_t http_loops_turned_at_ms(const struct http_loops *loops, uint32_t loop);
 
-/* From any thread: sums over all loops, as of their last turns. */
+/* Returns the totals of all loops as of their last iterations. Thread: any. */
 struct http_server_counts http_loops_counts(const struct http_loops *loops);
 
 #endif

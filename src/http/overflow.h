@@ -36,7 +36,7 @@ void http_overflow_free(
 /* Also accepts TLS whenever `tls`, which is borrowed, enables it on the client port. */
 void http_overflow_accept_tls(struct http_overflow *overflow, struct tls_state *tls);
 
-/* Takes an accepted socket over. */
+/* Takes ownership of an accepted socket. */
 void http_overflow_enter(struct http_overflow *overflow, int socket, uint64_t now_ms);
 
 /* To be called when http_overflow_fd() is readable, and at the deadline (UINT64_MAX: none). */

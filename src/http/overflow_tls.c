@@ -11,7 +11,7 @@
 struct http_overflow_tls {
     struct tls_session session;
     bool has_moved;
-    bool is_open; /* the handshake is over */
+    bool is_open; /* the handshake has completed */
     size_t size;
     char head[HTTP_OVERFLOW_HEAD_SIZE_MAX];
 };

@@ -26,7 +26,7 @@ static bool port_take(char **rest)
     return word != NULL && rk_parse_u64(word, &port) == RK_OK && port <= UINT16_MAX;
 }
 
-/* "TCP4 source destination port port", or "UNKNOWN" and anything. */
+/* Parses "TCP4|TCP6 source destination port port", or "UNKNOWN" followed by anything. */
 static bool v1_words_parse(char *rest, struct http_proxy_header *ret)
 {
     const char *family = strsep(&rest, " ");
@@ -57,7 +57,7 @@ static enum http_proxy_verdict v1_parse(struct rk_bytes bytes, struct http_proxy
     return is_valid ? HTTP_PROXY_PRESENT : HTTP_PROXY_MALFORMED;
 }
 
-/* Behind the fixed part: source, destination, and their ports. */
+/* The fixed part is followed by the source address, the destination address and the two ports. */
 static bool v2_source_parse(const uint8_t *header, struct http_proxy_header *ret)
 {
     const uint8_t family = header[V2_FAMILY_AT];
@@ -70,7 +70,7 @@ static bool v2_source_parse(const uint8_t *header, struct http_proxy_header *ret
     if (ret->size < V2_FIXED_SIZE + 2 * (size + PORT_SIZE)) {
         return false;
     }
-    ret->source[10] = ret->source[11] = 0xff; /* maps IPv4; IPv6 overwrites it */
+    ret->source[10] = ret->source[11] = 0xff; /* IPv4-mapped prefix; IPv6 overwrites it */
     memcpy(ret->source + RK_IP_SIZE - size, header + V2_FIXED_SIZE, size);
     return true;
 }

@@ -1,8 +1,7 @@
-/* proxy_header.h -- the header of HAProxy's PROXY protocol, versions 1 and 2, by which a TCP proxy says
- * whose connection it passes on. Extensions of version 2 are skipped, its checksum too.
+/* proxy_header.h -- parses the header of HAProxy's PROXY protocol, versions 1 and 2, in which a TCP proxy
+ * passes the client's address. Version 2 extensions, including the checksum, are ignored.
  *
- * Thread: any; no state.
- */
+ * Thread: any; no state. */
 #ifndef RK_HTTP_PROXY_HEADER_H
 #define RK_HTTP_PROXY_HEADER_H
 
@@ -12,7 +11,7 @@
 enum { HTTP_PROXY_HEADER_SIZE_MAX = 4096 };
 
 enum http_proxy_verdict {
-    HTTP_PROXY_INCOMPLETE, /* never said of HTTP_PROXY_HEADER_SIZE_MAX bytes */
+    HTTP_PROXY_INCOMPLETE, /* only for input shorter than HTTP_PROXY_HEADER_SIZE_MAX */
     HTTP_PROXY_ABSENT,
     HTTP_PROXY_PRESENT,
     HTTP_PROXY_MALFORMED, /* or too large */
@@ -20,11 +19,11 @@ enum http_proxy_verdict {
 
 struct http_proxy_header {
     uint32_t size;
-    bool has_source; /* not for the proxy's own connections, or clients without an IP address */
+    bool has_source; /* false for the proxy's own connections and for non-IP clients */
     uint8_t source[RK_IP_SIZE];
 };
 
-/* Of the first bytes of a connection. *ret holds for PRESENT, and is zero for ABSENT. */
+/* Parses the first bytes of a connection. *ret is filled in for PRESENT and zeroed for ABSENT. */
 enum http_proxy_verdict http_proxy_header_parse(struct rk_bytes bytes,
                                                 struct http_proxy_header *ret);
 

@@ -12,14 +12,14 @@ struct http_quota {
     uint8_t address[RK_IP_SIZE];
     uint32_t open_count;
     uint32_t admitted_count;
-    uint64_t spent_until_ns; /* each request moves it on by its share of a second */
+    uint64_t spent_until_ns; /* each request advances this time by request_ns */
 };
 
 struct http_quotas {
     pthread_mutex_t lock;
     uint32_t connections_max;
     uint64_t request_ns;
-    uint64_t factors[RK_IP_SIZE]; /* random, so that nobody can choose addresses of one set */
+    uint64_t factors[RK_IP_SIZE]; /* random hash factors, to prevent deliberate collisions */
     struct http_quota sets[1 << SET_BITS][WAYS];
 };
 
@@ -56,7 +56,7 @@ static struct http_quota *set_of(struct http_quotas *quotas, const uint8_t addre
     return quotas->sets[hash >> (64 - SET_BITS)];
 }
 
-/* An address outlives its connections, or connecting anew would be a way around the rate. */
+/* An entry outlives its connections, so that a client cannot evade the rate limit by reconnecting. */
 static struct http_quota *find_or_add(struct http_quota *set, const uint8_t address[RK_IP_SIZE])
 {
     struct http_quota *spare = NULL;

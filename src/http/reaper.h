@@ -1,24 +1,21 @@
-/* reaper.h -- which connections have taken too long: one list per phase of a connection.
+/* reaper.h -- connection timeouts, with one list for each phase of a connection.
  *
- * Why our own: libmicrohttpd's timeout is one of inactivity, so a sender of one byte a second
- * lives for ever. Every phase has one constant delay, so each list is in the order of its
- * deadlines and a turn costs what has expired, however many connections are idle.
+ * libmicrohttpd has only an inactivity timeout, which a client evades by sending one byte per second. Each
+ * phase has a constant delay, so each list is sorted by deadline and only expired entries cost time.
  *
- * What holds, libmicrohttpd giving no sign at the first byte of a request: a new connection has
- * header_timeout from its accept to the end of its first header block. A kept-alive one has
- * idle_timeout from the end of the last answer to the end of its next request line, then
- * header_timeout to the end of the header block. A body has body_timeout in all, and after a sixth
- * of that 1 KiB/s from its start. An answer of which the peer's kernel acknowledges nothing for
- * write_timeout is cut off (looked at twice in that time, so after 1.5 times write_timeout at
- * most); of one that holds up others (is_bulk) 1 MiB must be, in each half of that time. What the
- * handlers work on or hold suspended has no deadline here: they answer in bounded time.
+ * The library does not report the first byte of a request, so the limits are as follows:
+ *  - New connection: header_timeout from accept to the end of the headers.
+ *  - Keep-alive: idle_timeout to the end of the next request line, then header_timeout for the headers.
+ *  - Body: body_timeout in total. After a sixth of that, the average rate must be at least 1 KiB/s.
+ *  - Response: write_timeout without a TCP acknowledgment. This is checked every half timeout, so it may
+ *    take 1.5 times as long. A response that delays others (is_bulk) must advance 1 MiB per check.
+ *  - Lingering close: body_timeout in total, and at most a sixth of that without input.
+ *  - Running or suspended requests: no deadline, because handlers respond in bounded time.
  *
- * A connection that has just been answered is looked at once, a moment later: a peer that closed its side
- * together with its request is gone for good, and no event will tell. One that is read on after its last
- * answer has body_timeout in all, and a sixth of that at most when nothing comes.
+ * A connection is also checked once shortly after each response, because no event reports a client that
+ * closed its side together with its request.
  *
- * Thread: the loop's. Memory: watches are embedded in what is watched.
- */
+ * Thread: the server's event loop. Memory: each watch is embedded in its connection. */
 #ifndef RK_HTTP_REAPER_H
 #define RK_HTTP_REAPER_H
 
@@ -28,14 +25,14 @@
 enum { HTTP_BULK_BYTES_MIN = 1 << 20 };
 
 enum http_phase {
-    HTTP_PHASE_NONE,      /* no deadline, not listed */
-    HTTP_PHASE_SUSPENDED, /* no deadline, but listed */
+    HTTP_PHASE_NONE,      /* no deadline, and in no list */
+    HTTP_PHASE_SUSPENDED, /* no deadline, but in a list */
     HTTP_PHASE_HEADERS,
     HTTP_PHASE_BODY,
     HTTP_PHASE_ANSWER,
-    HTTP_PHASE_ANSWERED, /* idle for no more than a moment yet */
+    HTTP_PHASE_ANSWERED, /* briefly after a response, before IDLE */
     HTTP_PHASE_IDLE,
-    HTTP_PHASE_LINGER, /* answered for the last time, but the peer still sends */
+    HTTP_PHASE_LINGER, /* the final response is sent, but the client is still sending */
     HTTP_PHASE_COUNT,
 };
 
@@ -44,15 +41,15 @@ struct http_watch {
     struct http_watch *previous;
     uint64_t deadline_ms;
     uint64_t since_ms; /* when the phase began */
-    uint64_t progress; /* BODY: bytes received; ANSWER: bytes acknowledged when last looked at */
+    uint64_t progress; /* BODY: bytes received; ANSWER: bytes acknowledged at the last check */
     int socket;
     enum http_phase phase;
-    uint32_t stalls_count; /* ANSWER, LINGER: looks in a row that saw no progress */
-    bool is_bulk;          /* ANSWER: less than HTTP_BULK_BYTES_MIN between two looks is none */
+    uint32_t stalls_count; /* ANSWER, LINGER: consecutive checks without progress */
+    bool is_bulk;          /* ANSWER: less than HTTP_BULK_BYTES_MIN per check is a stall */
 };
 
 struct http_reaper {
-    struct http_watch lists[HTTP_PHASE_COUNT]; /* heads of rings */
+    struct http_watch lists[HTTP_PHASE_COUNT]; /* heads of circular lists */
     uint32_t delays_ms[HTTP_PHASE_COUNT];
     uint32_t body_timeout_ms;
 };
@@ -66,28 +63,27 @@ struct http_reaper_timeouts {
 
 void http_reaper_init(struct http_reaper *reaper, const struct http_reaper_timeouts *timeouts);
 
-/* A watch starts in HTTP_PHASE_NONE and must be there again before its memory goes. */
+/* A watch starts in HTTP_PHASE_NONE and must return to that phase before it is freed. */
 void http_watch_init(struct http_watch *watch, int socket);
 
-/* `watch` is in `phase` from now on; entering the phase that it is in starts that anew. */
+/* Moves `watch` to `phase`. Entering the current phase again restarts its timer. */
 void http_reaper_enter(struct http_reaper *reaper, struct http_watch *watch, enum http_phase phase,
                        uint64_t now_ms);
 
-/* The first of those in `phase`, NULL when there is none. */
+/* Returns the first watch in `phase`, or NULL. */
 struct http_watch *http_reaper_first(const struct http_reaper *reaper, enum http_phase phase);
 
-/* The one behind `watch` in its phase, NULL when there is none. */
+/* Returns the next watch in the same phase, or NULL. */
 struct http_watch *http_reaper_next(const struct http_reaper *reaper,
                                     const struct http_watch *watch);
 
-/* When something may expire; UINT64_MAX when nothing can. */
+/* Returns the earliest deadline, or UINT64_MAX if there is none. */
 uint64_t http_reaper_deadline_ms(const struct http_reaper *reaper);
 
 /* The time since the kernel last sent data on the watched socket; UINT32_MAX if it cannot tell. */
 uint32_t http_watch_unsent_ms(const struct http_watch *watch);
 
-/* The next watch whose time is up, now in HTTP_PHASE_NONE: its connection is to be closed. NULL:
- * no more. */
+/* Returns the next expired watch, moved to HTTP_PHASE_NONE, or NULL. The caller closes its connection. */
 struct http_watch *http_reaper_expired(struct http_reaper *reaper, uint64_t now_ms);
 
 #endif

@@ -1,4 +1,4 @@
-/* refusal.c -- the answers that the server gives itself, to what it does not let through. */
+/* refusal.c -- error responses that the HTTP server generates itself. */
 #include <stdio.h>
 #include <sys/socket.h>
 
@@ -79,7 +79,7 @@ void http_send_directly(struct http_exchange *exchange)
     exchange->connection->is_cut_short = true;
 }
 
-/* Clients look for "too large" or for "Value exceeds" (contract 1.9). */
+/* Consul clients match "too large" or "Value exceeds". */
 static void too_large_text(const struct http_exchange *exchange, char *text, size_t size)
 {
     const struct http_sink *sink = exchange->request.sink;
@@ -107,7 +107,7 @@ enum MHD_Result http_cut_off_size(struct http_exchange *exchange)
     return http_cut_off(exchange, 413, text);
 }
 
-/* Of its request nothing but the line is known. */
+/* Rejects a request of which only the request line has been parsed. */
 static void cut_off_head(struct http_exchange *exchange, uint32_t status, const char *text)
 {
     exchange->request = (struct http_request){.method = HTTP_METHOD_OTHER};

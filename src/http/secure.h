@@ -9,8 +9,8 @@
 #include "http/exchange.h"
 
 enum {
-    HTTP_HANDSHAKES_MAX = 512,        /* open at once on a loop; the oldest makes room */
-    HTTP_HANDSHAKES_PER_TURN_MAX = 8, /* begun: each takes about half a millisecond */
+    HTTP_HANDSHAKES_MAX = 512,        /* concurrent, per loop; the oldest is evicted */
+    HTTP_HANDSHAKES_PER_TURN_MAX = 8, /* started per loop iteration; each takes about 0.5 ms */
 };
 
 struct http_handshakes {
@@ -18,18 +18,19 @@ struct http_handshakes {
     uint32_t count;
 };
 
-void http_secure_begin(struct http_connection *connection); /* a TLS daemon has taken it */
+void http_secure_begin(struct http_connection *connection); /* after a TLS daemon accepts it */
 void http_secure_end(
-    struct http_connection *connection); /* the daemon has closed it; plain ones too */
+    struct http_connection *connection); /* after the daemon closes any connection */
 
-/* Why this connection, plain or not, may make no request under the settings in force (static), or NULL. */
+/* Returns a static reason if the current TLS settings forbid requests on this connection, or NULL. Also
+ * applies to plaintext connections. */
 const char *http_secure_refusal(struct http_connection *connection);
 
 /* Sends without the library and without waiting. Returns false if the socket did not take everything, or if a
  * TLS connection has lost its session. */
 bool http_secure_send(struct http_connection *connection, struct rk_bytes bytes);
 
-/* Its time is up: the log says so if that was in a handshake. */
+/* Logs the timeout of a connection if it occurred during the handshake. */
 void http_secure_report_late(const struct http_connection *connection);
 
 #endif

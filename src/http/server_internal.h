@@ -1,4 +1,4 @@
-/* server_internal.h -- an HTTP server's own state, for server.c and those it is split into. */
+/* server_internal.h -- state and functions shared by the files of the HTTP server. */
 #ifndef RK_HTTP_SERVER_INTERNAL_H
 #define RK_HTTP_SERVER_INTERNAL_H
 
@@ -23,53 +23,51 @@ struct http_server {
     struct http_exchange_pool exchanges;
     struct http_answer_pool answers;
     uint64_t now_ms;
-    uint64_t hold_due_ms; /* when to look at those that are held; UINT64_MAX: there are none */
+    uint64_t hold_due_ms; /* next check of held exchanges; UINT64_MAX if there are none */
     struct http_connection *starting; /* the list of connections with is_starting */
     bool is_draining;
     struct http_server_counts counts;
     struct http_handshakes handshakes;
 };
 
-void http_server_run_shards(struct http_server *server); /* and then on_run_end */
+void http_server_run_shards(struct http_server *server); /* then calls on_run_end */
 /* Queues the response of an ANSWERED exchange; libmicrohttpd may end the exchange at once. Only for the access
  * handler, which returns the result. */
 enum MHD_Result http_server_send(struct http_exchange *exchange);
 void http_server_end_exchange(struct http_exchange *exchange);
-void http_server_end_connection(struct http_connection *connection); /* without an exchange */
+void http_server_end_connection(struct http_connection *connection); /* it must have no exchange */
 
-/* refusal.c: what a handler of libmicrohttpd's returns. */
+/* refusal.c. A libmicrohttpd handler must return the MHD_Result of these functions. */
 enum MHD_Result http_refuse(struct http_exchange *exchange, uint32_t status, const char *text,
                             bool closes);
 enum MHD_Result http_refuse_size(struct http_exchange *exchange, bool closes);
-/* In place of an answer, which is dropped, whose head has no room beside that of its request. */
+/* Drops a response whose head does not fit in the connection's memory, and returns an error response. */
 struct http_answer *http_refuse_answer(struct http_exchange *exchange, struct http_answer *answer);
-/* In mid-upload libmicrohttpd takes no answer, and beside too long a head it has no room for one. What
- * is said then is written by hand: nothing else is under way on this socket, and it is closed right
- * after. */
+/* Writes an error directly to the socket, because libmicrohttpd cannot respond during an upload or after
+ * an oversized head. This is safe since nothing else is being sent and the socket is then closed. */
 enum MHD_Result http_cut_off(struct http_exchange *exchange, uint32_t status, const char *text);
 enum MHD_Result http_cut_off_size(struct http_exchange *exchange);
 /* Writes a response that libmicrohttpd accepted and then could not send, as far as the socket takes it. This
  * happens when pipelined requests fill the memory that the library needs for the response head. */
 void http_send_directly(struct http_exchange *exchange);
-/* The connection closes before libmicrohttpd has shown the head to anybody: its memory was full of it,
- * and it has not said so. */
+/* Sends an error when libmicrohttpd silently closes a connection whose request head filled its memory. */
 void http_refuse_unread_head(struct http_exchange *exchange);
-/* Its request has not come in time: says so, if it has begun, and leaves the peer a moment to hear it.
- * False: there is nothing to say (any more). */
+/* Sends a timeout error for a partly received request, and gives the client a moment to read it. Returns
+ * false if there is no error left to send. */
 bool http_refuse_late(struct http_connection *connection);
 
 /* linger.c: libmicrohttpd is done with a connection whose peer may still send. */
-/* False: nothing more would come, and the connection may end. True: it lives on, without `mhd`, on a
- * descriptor of its own. */
+/* Keeps the connection open on a duplicate descriptor, without `mhd`. Returns false if it does not linger,
+ * and the caller may end it. */
 bool http_linger_begin(struct http_connection *connection);
-void http_linger_go_on(struct http_connection *connection); /* there is something to read */
+void http_linger_go_on(struct http_connection *connection); /* call when it is readable */
 void http_linger_end(struct http_connection *connection);
-void http_linger_end_all(struct http_server *server); /* once libmicrohttpd has none any more */
+void http_linger_end_all(struct http_server *server); /* after libmicrohttpd closed all its own */
 
 /* greeting.c: a new connection that may begin with a PROXY header or with TLS.
  * Having no `mhd`, it is ended like one that lingers. */
 void http_greeting_begin(struct http_server *server, int socket);
-void http_greeting_go_on(struct http_connection *connection); /* more has come */
+void http_greeting_go_on(struct http_connection *connection); /* call when more data arrives */
 /* Returns the connection that was added to a daemon with this socket, or NULL. The library may report a
  * connection while it is being added or during its next run. */
 struct http_connection *http_greeting_take_starting(struct http_server *server, int socket);
@@ -78,21 +76,21 @@ struct http_connection *http_greeting_take_starting(struct http_server *server, 
 void http_greeting_drop_starting(struct http_server *server);
 
 /* admission.c */
-/* Once its peer is known. False: it is to be closed without an answer. */
+/* Call once the client address is known. On false, close the connection without a response. */
 bool http_admit_connection(struct http_connection *connection);
-/* 0, or the status with which the request is refused; *ret_text is then static. */
+/* Returns 0 to accept the request, or an error status with a static message in *ret_text. */
 uint32_t http_admit_head(struct http_exchange *exchange, bool has_body, const char **ret_text);
-bool http_admit_request(const struct http_exchange *exchange); /* false: over its client's rate */
+bool http_admit_request(const struct http_exchange *exchange); /* false if rate-limited */
 
 /* suspend.c */
-/* Completes what was handed in, up to a bound; returns how many. */
+/* Runs a bounded number of queued completions, and returns how many. */
 uint32_t http_suspend_complete_some(struct http_server *server);
 void http_suspend_hear_hangups(struct http_server *server);
-/* libmicrohttpd asks about a held exchange: suspends it if it has taken long. */
+/* Called when libmicrohttpd polls a held exchange. Suspends it if it has been held too long. */
 void http_suspend_look_at_held(struct http_exchange *exchange);
-/* The connection of a held exchange ends: it stays until its completion has come. */
+/* Detaches a held exchange from its closed socket. The exchange lives until it is completed. */
 void http_suspend_orphan(struct http_exchange *exchange);
-/* Around a run of the shards. */
+/* Call these before and after running the shards, respectively. */
 void http_suspend_wake_overdue(struct http_server *server);
 void http_suspend_next_due(struct http_server *server);
 

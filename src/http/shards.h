@@ -1,13 +1,11 @@
-/* shards.h -- the libmicrohttpd daemons of one server, each with a bounded number of
- * connections.
+/* shards.h -- spreads a server's connections over several libmicrohttpd daemons.
  *
- * Why several: to resume one connection libmicrohttpd walks over all that are suspended in the
- * same daemon. With 10,000 blocking queries open that made every write three times as dear; with
- * 256 connections to a daemon the walk costs a few microseconds. Daemons are filled one after the
- * other, so that few connections share one, and its system calls.
+ * To resume a connection, libmicrohttpd scans all suspended connections of its daemon. With 10,000
+ * blocking queries, that tripled the cost of a write. With 256 connections per daemon, the scan takes a
+ * few microseconds. Daemons are filled in order, so that a small number of connections shares one daemon
+ * and its system calls.
  *
- * Thread: the loop's.
- */
+ * Thread: the server's event loop. */
 #ifndef RK_HTTP_SHARDS_H
 #define RK_HTTP_SHARDS_H
 
@@ -20,22 +18,22 @@ struct MHD_Daemon;
 
 enum { HTTP_SHARD_CONNECTIONS_MAX = 256 };
 
-/* One daemon; its callbacks' context. */
+/* One daemon. This struct is the context of its callbacks. */
 struct http_shard {
-    void *owner; /* of the shards */
+    void *owner; /* from http_shards_options */
     struct http_shards *shards;
     struct MHD_Daemon *daemon;
     struct http_shard *next_awake;
     bool is_awake;
     bool is_tls;               /* a daemon speaks either TLS or plain HTTP */
-    uint32_t quiet_runs_count; /* in a row, in which nothing stirred */
-    /* Kept by the owner, who hears of them. */
+    uint32_t quiet_runs_count; /* consecutive runs without activity */
+    /* The owner updates the following fields from the daemon's callbacks. */
     uint32_t connections_count;
     uint32_t handshakes_count;
-    uint32_t held_count;         /* requests that wait without libmicrohttpd knowing it */
-    uint32_t busy_count;         /* requests that come in or are being answered */
-    uint32_t streams_count;      /* of these, answers that are made while they are sent */
-    bool is_stirred;             /* one of them went on since the last run began */
+    uint32_t held_count;         /* waiting requests that are not suspended in libmicrohttpd */
+    uint32_t busy_count;         /* requests being received or answered */
+    uint32_t streams_count;      /* busy requests with a streamed response */
+    bool is_stirred;             /* there was activity since the last run began */
     bool has_responses_to_queue; /* for requests that were held */
 };
 
@@ -45,12 +43,12 @@ struct http_shards_options {
     struct MHD_Daemon *(*start)(struct http_shard *shard, uint32_t connections_max);
     void *owner;
     uint32_t connections_max;
-    int wake_fds[2]; /* they make http_shards_fd() readable too */
+    int wake_fds[2]; /* further descriptors that make http_shards_fd() readable */
 };
 
 struct http_shards;
 
-/* NULL: no descriptors are left. */
+/* Returns NULL if out of descriptors. */
 struct http_shards *http_shards_new(const struct http_shards_options *options);
 void http_shards_free(struct http_shards *shards); /* NULL is allowed */
 
@@ -62,17 +60,18 @@ struct http_shard *http_shards_find_room(struct http_shards *shards, bool is_tls
 /* Takes `socket` over. Errors: RK_BUSY (the library refused it); it is then closed. */
 RK_MUST_USE enum rk_status http_shard_add(struct http_shard *shard, int socket);
 
-/* The next http_shards_run() runs this one: a connection of it was resumed. */
+/* Schedules the shard for the next http_shards_run(), as needed after resuming a connection. */
 void http_shard_wake(struct http_shard *shard);
 
-bool http_shards_hold(const struct http_shards *shards); /* any of them: requests, or handshakes */
+/* Whether any shard has held requests or unfinished handshakes. */
+bool http_shards_hold(const struct http_shards *shards);
 /* Wakes the shards that hold requests or handshakes. One without a request is woken only on every sixth call. */
 void http_shards_wake_held(struct http_shards *shards);
 
 /* Runs every daemon that has something to do. */
 void http_shards_run(struct http_shards *shards);
 
-/* Whether http_shards_run() is wanted again at once. */
+/* Whether http_shards_run() must be called again immediately. */
 bool http_shards_are_awake(const struct http_shards *shards);
 
 #endif
