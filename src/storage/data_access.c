@@ -12,15 +12,15 @@ enum { ENTRIES_MAX = 10000 };
 
 static const mode_t foreign_writes = S_IWGRP | S_IWOTH;
 
-/* The volume's own directory of a pod belongs to root, and the pod writes by its group. Root can do all
- * anyway, so it is as good an owner as this user. */
+/* A Kubernetes volume is owned by root, and the pod writes through its group. Root has full access anyway,
+ * so it is a trusted owner. */
 static bool is_owner_trusted(const struct stat *status, int fd)
 {
     return status->st_uid == geteuid() ||
            (status->st_uid == 0 && faccessat(fd, ".", W_OK, AT_EACCESS) == 0);
 }
 
-/* What a first start that was cut short leaves, and what file systems have in their top directory. */
+/* Whether `name` may be left by an interrupted first start, or exists on an empty file system. */
 static bool is_expected(const char *name)
 {
     static const char *const names[] = {".", "..", "LOCK", "ballast", "raft.db.tmp", "lost+found"};
@@ -33,7 +33,7 @@ static bool is_expected(const char *name)
     return false;
 }
 
-/* A node's directory, or one that is to become one. */
+/* Whether the directory contains raft.db, or else no unrelated files. */
 static bool is_nodes_own(int directory)
 {
     if (faccessat(directory, "raft.db", F_OK, 0) == 0) {
@@ -55,7 +55,7 @@ static bool is_nodes_own(int directory)
     return entry == NULL;
 }
 
-/* Some file systems say yes and leave the mode as it was. */
+/* Rereads the mode, because fchmod() succeeds without effect on some file systems. */
 static enum rk_status close_directory(const struct complaint *complaint, int fd,
                                       struct stat *status, enum data_access *ret)
 {
@@ -109,7 +109,7 @@ void data_access_close_files(int directory)
             continue;
         }
         if (fstat(fd, &status) == 0 && (status.st_mode & foreign_writes) != 0) {
-            (void)fchmod(fd, status.st_mode & S_IRWXU); /* who cannot: the directory has said so */
+            (void)fchmod(fd, status.st_mode & S_IRWXU); /* best effort */
         }
         (void)close(fd);
     }

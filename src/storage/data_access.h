@@ -1,12 +1,11 @@
-/* data_access.h -- who may write to a data directory: the node's user, and nobody else where that can be had.
+/* data_access.h -- restricts write access to the data directory to the node's user, where possible.
  *
- * Whoever writes there can forge entries and votes. But write access for others is not always an attack or a
- * mistake: Kubernetes gives it to the group of `fsGroup` at each mount, and a umask of 002 to whoever makes
- * a directory by hand. So what is the node's own is closed again, at each start. A directory that holds
- * something else, as /tmp does, is left alone and refused.
+ * Anyone with write access can forge entries and votes. Loose permissions are common, though: Kubernetes
+ * grants them to `fsGroup` on each mount, and a umask of 002 does so too. The node therefore tightens the
+ * permissions at each start. A shared directory with unrelated files, such as /tmp, is left unchanged and
+ * rejected.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_STORAGE_DATA_ACCESS_H
 #define RK_STORAGE_DATA_ACCESS_H
 
@@ -14,18 +13,18 @@
 #include "storage/files.h"
 
 enum data_access {
-    DATA_ACCESS_OWN = 0, /* nobody else could write */
-    DATA_ACCESS_CLOSED,  /* nobody else can write any more */
-    DATA_ACCESS_GROUP,   /* its group can, and this process may not, or cannot, change that */
+    DATA_ACCESS_OWN = 0, /* already writable only by its owner */
+    DATA_ACCESS_CLOSED,  /* group and world access has just been removed */
+    DATA_ACCESS_GROUP,   /* group-writable, and this process cannot change that */
 };
 
-/* Closes the open directory `fd`. Errors: RK_INVALID (it belongs to another user than this one or root; others
- * may write and that cannot be changed; it is open to others and holds something else), RK_IO; the complaint
- * then says which, and *ret is untouched. */
+/* Removes other users' write access to directory `fd`. Errors: RK_IO, RK_INVALID (the owner is neither
+ * this user nor root; it remains world-writable; it is writable by others and has unrelated files).
+ * `complaint` then has the reason, and *ret is unchanged. */
 RK_MUST_USE enum rk_status data_access_close(const struct complaint *complaint, int fd,
                                              enum data_access *ret);
 
-/* Closes the files in it to others, too, as far as that is possible. For whoever holds the lock. */
+/* Does the same for the node's files, on a best-effort basis. The caller must hold the directory lock. */
 void data_access_close_files(int directory);
 
 #endif

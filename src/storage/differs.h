@@ -1,9 +1,7 @@
-/* differs.h -- a note beside the log that this node's state was found to differ from the others', so that
- * no restart makes the node forget it.
+/* differs.h -- a marker file that records, across restarts, that this replica has diverged.
  *
- * Thread: the node's, or the one that starts it. The file is written whole under another name and
- * renamed; one whose content is invalid counts as DIFFERS_FOUND, since somebody had something to say.
- */
+ * The file is replaced atomically by rename. A file with invalid content counts as DIFFERS_FOUND.
+ * Thread: the node thread, or the thread that starts it. */
 #ifndef RK_STORAGE_DIFFERS_H
 #define RK_STORAGE_DIFFERS_H
 
@@ -12,12 +10,12 @@
 
 enum differs {
     DIFFERS_NOT,
-    DIFFERS_FOUND,  /* the node neither serves nor votes */
-    DIFFERS_REPAIR, /* an operator wants it to begin anew: the next start gives up log and state */
+    DIFFERS_FOUND,      /* the node neither serves nor votes */
+    DIFFERS_REPAIR,     /* an operator requested repair: the next start discards log and state */
     DIFFERS_UNREADABLE, /* an I/O error, which is in errno; the file may or may not exist */
 };
 
-/* What the file at `path` says; *ret_index is where the difference was seen, 0: not known. */
+/* Reads the marker. *ret_index is the index at which the divergence was detected, or 0 if unknown. */
 enum differs differs_read(const char *path, raft_index *ret_index);
 
 /* Durable when this returns RK_OK. Errors: RK_IO, RK_FULL. */

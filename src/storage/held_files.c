@@ -12,7 +12,7 @@
 enum { HELD_FILES_MAX = 8, PATH_SIZE_MAX = 4096 + 256 };
 
 struct held_file {
-    char *path; /* NULL: it led nowhere */
+    char *path; /* NULL if the file did not exist */
     dev_t device;
     ino_t inode;
 };
@@ -41,8 +41,8 @@ struct held_files *held_files_new(const char *directory, const char *const *name
     return held;
 }
 
-/* Without asking for the file's times: after that, Linux 6.13 and later stamp its next write exactly, and every
- * transaction would change the inode too. */
+/* Avoids querying timestamps. After such a query, Linux 6.13 and later give the next write a fine-grained
+ * timestamp, so every transaction would also dirty the inode. */
 static bool is_there_untimed(const struct held_file *file)
 {
     struct statx status;
@@ -52,7 +52,7 @@ static bool is_there_untimed(const struct held_file *file)
            makedev(status.stx_dev_major, status.stx_dev_minor) == file->device;
 }
 
-/* A path that cannot be looked at is one that a start could not open either. A sandbox may refuse statx(). */
+/* Falls back to stat(), since a sandbox may deny statx(). A path that fails both counts as lost. */
 static bool is_there(const struct held_file *file)
 {
     struct stat status;

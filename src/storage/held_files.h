@@ -1,11 +1,9 @@
-/* held_files.h -- whether the files that a process works on are still the ones that the next will find.
+/* held_files.h -- detects that open files have been deleted, replaced or moved.
  *
- * A file that is removed, replaced or moved away under a process is written on as if nothing had
- * happened, and is gone with the process; so is all in a directory that was moved, or covered by a
- * mount. So each name is compared with what it led to when the files were opened.
+ * Writes to such a file still succeed, but a restart will not find them. The same happens if the directory
+ * is moved or hidden by a mount. Each path is therefore compared with its original inode.
  *
- * Thread: held_files_lost() any; the others one at a time.
- */
+ * Thread: any for held_files_lost(); one at a time for the others. */
 #ifndef RK_STORAGE_HELD_FILES_H
 #define RK_STORAGE_HELD_FILES_H
 
@@ -14,15 +12,15 @@
 
 struct held_files;
 
-/* Takes `names` in `directory` as they lead now; one that leads nowhere is left out. The process must keep
- * the files open: else another one could get the same number. */
+/* Records the inodes of `names` in `directory`, skipping missing files. The process must keep the files
+ * open so that their inode numbers are not reused. */
 struct held_files *held_files_new(const char *directory, const char *const *names, uint32_t count);
 
-/* Whether the first `count` of the names lead to the same files; a system call for each. Once it was false
- * it stays so. */
+/* Whether the first `count` names still refer to the same files. Costs one system call each. After one
+ * failure, it always returns false. */
 bool held_files_are_there(struct held_files *held, uint32_t count);
 
-/* The path that was found to lead elsewhere, or nowhere; NULL: none. Lent as long as `held` lives. */
+/* Returns the path that failed the check, or NULL. Valid as long as `held`. */
 const char *held_files_lost(const struct held_files *held);
 
 void held_files_free(struct held_files *held); /* NULL is allowed */

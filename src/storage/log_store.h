@@ -20,23 +20,23 @@
  * replaced, {0, 0} before the first one. Invariant: base <= last, in index and in term. */
 struct log_bounds {
     struct raft_entry_id base;
-    uint64_t base_chain; /* frame chain at base; 0 before the first entry */
+    uint64_t base_chain; /* hash chain value at base; 0 before the first entry */
     struct raft_entry_id last;
     uint64_t last_chain;
 };
 
-/* A snapshot that is durable as a file (snap_store.h), as the log store has noted it down. */
+/* The log store's record of a durable snapshot file (snap_store.h). */
 struct log_snapshot {
-    struct raft_entry_id id; /* the last entry that it stands for */
-    uint64_t chain;          /* frame chain at that entry */
-    raft_index config_index; /* of the entry that holds `config`; <= id.index */
-    struct rk_bytes config;  /* in force at id, encoded; opaque here, never empty */
+    struct raft_entry_id id; /* the last entry that it covers */
+    uint64_t chain;          /* hash chain value at that entry */
+    raft_index config_index; /* index of the entry with `config`; <= id.index */
+    struct rk_bytes config;  /* encoded configuration as of `id`; opaque, never empty */
     uint64_t size;           /* of the file, in bytes */
     uint64_t digest;         /* of the file */
 };
 
 enum {
-    LOG_SNAPSHOTS_MAX = 4, /* the newest, the one before it, and those that come and go */
+    LOG_SNAPSHOTS_MAX = 4, /* the newest two, plus those being added or removed */
     LOG_SNAPSHOT_CONFIG_SIZE_MAX = 64 * 1024,
 };
 
@@ -49,56 +49,56 @@ enum log_scrub {
     LOG_SCRUB_REWRITTEN, /* no deleted data remains */
 };
 
-/* Who owns this directory. Written once, when the directory is new. */
+/* Identifies the node that owns the data directory. Written once, at creation. */
 struct log_identity {
     char node_name[65];   /* NUL-terminated */
     uint64_t incarnation; /* random, drawn when the directory was made; never 0 */
 };
 
-/* What an implementation does; log_store.c has checked the arguments and checks the frames that
- * `read` appends. A failed write leaves no trace behind that a later open would not also show. */
+/* The methods of an implementation. log_store.c validates their arguments and the frames that `read`
+ * returns. After a failed write, the store must show no state that reopening it would not show. */
 struct log_store_ops {
     enum rk_status (*write)(struct log_store *store, const struct raft_write *const *writes,
                             uint32_t writes_count);
     enum rk_status (*read)(struct log_store *store, raft_index first, raft_index last,
                            size_t bytes_max, struct rk_buf *buf, raft_index *ret_last);
     enum rk_status (*compact)(struct log_store *store, struct raft_entry_id base,
-                              uint64_t base_chain, bool is_first /* of the slices to one index */);
+                              uint64_t base_chain,
+                              bool is_first /* first step of this compaction */);
     enum rk_status (*add_snapshot)(struct log_store *store, const struct log_snapshot *snapshot);
     enum rk_status (*remove_snapshot)(struct log_store *store, raft_index index);
-    enum rk_status (*forget)(struct log_store *store); /* all entries; the base is {0, 0} */
+    /* Deletes all entries; base becomes {0, 0}. */
+    enum rk_status (*forget)(struct log_store *store);
     enum rk_status (*maintain)(struct log_store *store);
     enum rk_status (*set_erasing)(struct log_store *store, bool is_erasing);
     enum rk_status (*scrub)(struct log_store *store, enum log_scrub *ret);
     void (*close)(struct log_store *store);
 };
 
-/* First member of every implementation, which fills it once, at open. From then on log_store.c
- * moves bounds and hard_state, so that no implementation can get them wrong. */
+/* The first member of every implementation, which initializes it at open. After that, only log_store.c
+ * updates bounds and hard_state. */
 struct log_store {
     const struct log_store_ops *ops;
-    bool
-        has_failed; /* a write, a checkpoint or a read failed: everything is refused from then on */
+    bool has_failed; /* a write, checkpoint or read failed, so all later calls fail */
     struct log_bounds bounds;
     struct raft_hard_state hard_state;
     struct log_identity identity;
     struct log_snapshot snapshots[LOG_SNAPSHOTS_MAX]; /* ascending by index; configs are owned */
     uint32_t snapshots_count;
-    bool is_compacting; /* the last slice has left some for another */
+    bool is_compacting; /* a compaction has further steps to run */
     bool is_erasing;    /* see log_store_set_erasing() */
-    uint64_t commit_us; /* of the last write: how long its commit took; 0: there is none */
+    uint64_t commit_us; /* commit duration of the last write; 0 if not measured */
     /* The caller sets this to the cluster's feature level. The store's format stays readable for every version of
      * RaftKV that could still join the cluster. */
     uint32_t feature_level;
 };
 
-/* Makes all of `writes`, in order, durable in one transaction with one fsync: after RK_OK they
- * survive any crash. Entries carry sealed frames (base/frame.h). The snapshot that a write names is
- * one that was added before (asserted): the log then goes on after it, with its chain.
- * Errors: RK_IO, RK_FULL (disk full), RK_CORRUPT (what a truncation would continue fails its
- * check). Bounds and hard state are then unchanged in memory and the
- * caller must stop the process: a failed fsync may not be retried, the kernel may already have
- * dropped the pages (correctness F2). Every later call on the store returns RK_IO. */
+/* Applies `writes` in order, in one transaction with one fsync. After RK_OK they survive any crash. Entry
+ * frames must be sealed (base/frame.h). A write's snapshot must have been added before (asserted); the log
+ * and its hash chain then continue from that snapshot.
+ * Errors: RK_IO, RK_FULL, RK_CORRUPT (the entry before a truncation is corrupt). The bounds and hard state
+ * in memory are then unchanged, all later calls return RK_IO, and the process must stop. A failed fsync
+ * cannot be retried, because the kernel may already have dropped the pages. */
 RK_MUST_USE enum rk_status log_store_write(struct log_store *store,
                                            const struct raft_write *const *writes,
                                            uint32_t writes_count);
@@ -112,29 +112,28 @@ RK_MUST_USE enum rk_status log_store_read(struct log_store *store, raft_index fi
                                           raft_index last, size_t bytes_max, struct rk_buf *buf,
                                           raft_index *ret_last);
 
-/* Deletes the oldest entries, up to `index` at most and no more than `entries_max` of them, in one
- * transaction: what is left begins after a new base. `index` is that of a snapshot in the list or
- * before it (asserted): what no snapshot stands for is never deleted (pitfall 59). *ret_is_more says
- * that entries up to `index` are left. Errors: as for a write. */
+/* Deletes up to `entries_max` of the oldest entries, no further than `index`, in one transaction, and
+ * advances the base. A recorded snapshot must cover `index` (asserted). *ret_is_more reports that entries
+ * up to `index` remain. Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_compact(struct log_store *store, raft_index index,
                                              uint32_t entries_max, bool *ret_is_more);
 
-/* Notes a snapshot down, durably: its file was synced, renamed and read back before. Its index is
- * above that of all in the list, which has room (asserted). Errors: as for a write. */
+/* Durably records a snapshot whose file has been synced, renamed and verified. It must be newer than all
+ * recorded snapshots, and the list must have room (asserted). Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_add_snapshot(struct log_store *store,
                                                   const struct log_snapshot *snapshot);
 
-/* Forgets the snapshot at `index`, durably; none there: nothing happens. The caller removes the file
- * afterwards, so that no row is without its file. Errors: as for a write. */
+/* Durably removes the record of the snapshot at `index`, if any. Delete the file afterwards, so that no
+ * record refers to a missing file. Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_remove_snapshot(struct log_store *store, raft_index index);
 
-/* Gives all entries up, durably: the log is empty and begins at 0; term, vote and the list of snapshots
- * stay. For a node that begins anew from its leader and whose promises are kept elsewhere
- * (high_water.h). Errors: as for a write. */
+/* Durably deletes all entries and resets the base to 0, keeping the term, vote and snapshot list. This is
+ * for a node that rebuilds its state from the leader; high_water.h remembers what it had acknowledged.
+ * Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_forget(struct log_store *store);
 
-/* Called between batches, when no write waits: checkpoints the WAL when it has grown enough to be
- * worth it, and gives room that compaction has left back to the file system, a little at a time. Errors: RK_IO, RK_FULL, RK_CORRUPT: as for a write. */
+/* Call between batches when no write is waiting. Checkpoints a large WAL, and gradually returns space
+ * freed by compaction to the file system. Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_maintain(struct log_store *store);
 
 /* Durably marks that erased values may still be in the node's files, or removes the mark.
@@ -145,18 +144,17 @@ RK_MUST_USE enum rk_status log_store_set_erasing(struct log_store *store, bool i
  * removed, entries are overwritten when they are deleted. Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_scrub(struct log_store *store, enum log_scrub *ret);
 
-/* What a start learns from the log; everything is checked on the way: contiguity, terms that never
- * fall, CRCs, the hash chain from base to last. `on_entry` is called for every entry in order and
- * may keep nothing of it; a status other than RK_OK ends the scan with it.
- * Errors: RK_IO, RK_CORRUPT, what on_entry returned; *ret_bad_index then names the entry. */
+/* Scans the log at startup and verifies contiguous indexes, nondecreasing terms, CRCs and the hash chain.
+ * Calls `on_entry` for each entry in order; the entry is valid only during the call.
+ * Errors: RK_IO, RK_CORRUPT, or an error from on_entry, which stops the scan. *ret_bad_index is then set. */
 typedef enum rk_status log_store_visit(void *context, const struct raft_entry *entry);
 RK_MUST_USE enum rk_status log_store_scan(struct log_store *store, log_store_visit *on_entry,
                                           void *context, raft_index *ret_bad_index);
 
-/* For implementations, at open: appends a copy of what was stored to the list. */
+/* For implementations, at open: appends a copy of `snapshot` to store->snapshots. */
 void log_snapshots_push(struct log_store *store, const struct log_snapshot *snapshot);
 
-/* Frees the store and all it lent. NULL is allowed. */
+/* Frees the store, which invalidates all pointers into it. NULL is allowed. */
 void log_store_close(struct log_store *store);
 
 #endif

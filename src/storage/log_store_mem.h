@@ -1,8 +1,6 @@
-/* log_store_mem.h -- log store in memory, for the simulator, unit tests and log-store = memory.
+/* log_store_mem.h -- an in-memory log store for the simulator, unit tests and log-store = memory.
  *
- * It holds a copy of every frame. It models a disk that may fail: `write_fault_at` names the write
- * that returns RK_IO, `bytes_max` the room there is.
- */
+ * It copies every frame. `write_fault_at` simulates an I/O error, and `bytes_max` a full disk. */
 #ifndef RK_STORAGE_LOG_STORE_MEM_H
 #define RK_STORAGE_LOG_STORE_MEM_H
 
@@ -11,7 +9,7 @@
 struct log_store_mem_options {
     const char *node_name;
     uint64_t incarnation;
-    uint64_t bytes_max;      /* a write past it returns RK_FULL; 0: no ceiling */
+    uint64_t bytes_max;      /* a write beyond this returns RK_FULL; 0: no limit */
     uint32_t write_fault_at; /* 1-based number of the log_store_write() that fails; 0: never */
 };
 

@@ -1,21 +1,15 @@
-/* log_vfs.h -- what stands between SQLite and its files: writes that follow one another are gathered and
- * reach the file in one call.
+/* log_vfs.h -- an SQLite VFS that merges adjacent writes into one system call.
  *
- * Why: SQLite writes each page of a transaction to its WAL with two system calls, and each page of a
- * checkpoint with one. Only a sync makes them durable, so until then they may as well wait here: they
- * reach the file before anything reads it, cuts it, asks for its size or syncs it. An error of a write
- * that had waited is told by the call that made it go, at the latest by the sync, and every call after it
- * fails with the same one, as after a sync that failed: nothing is written or synced a second time (F2,
- * pitfall 48). A sync of a file that has not changed since its last one is spared.
+ * SQLite makes two system calls per WAL page and one per checkpointed page. Writes are not durable before
+ * a sync anyway, so they are buffered until the next read, truncation, size query or sync. The call that
+ * flushes the buffer reports any write error. After a failed write or sync, all later calls return the
+ * same error, because a retry could falsely succeed. Syncing an unchanged file is skipped.
  *
- * Thread: any; a file has one user, as in SQLite. Memory: one buffer of GATHER_SIZE for each file that
- * was written to.
- */
+ * Thread: any, with one user per file. Memory: one GATHER_SIZE buffer for each written file. */
 #ifndef RK_STORAGE_LOG_VFS_H
 #define RK_STORAGE_LOG_VFS_H
 
-/* The name to open a database by, after sqlite3_open_v2(). It stands upon what is SQLite's default when
- * it is first asked for. */
+/* Returns the VFS name for sqlite3_open_v2(). It wraps the VFS that was the default at the first call. */
 const char *log_vfs_name(void);
 
 #endif

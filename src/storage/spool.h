@@ -1,8 +1,7 @@
-/* spool.h -- bytes that are too many to hold, until somebody works on them: a file without a name, gone
- * with the process whatever becomes of it.
+/* spool.h -- an unnamed temporary file for data that is too large for memory. It disappears when the
+ * process exits or crashes.
  *
- * Thread: one at a time. Nothing is synced: what is here is nobody's only copy.
- */
+ * Thread: one at a time. The file is never synced. */
 #ifndef RK_STORAGE_SPOOL_H
 #define RK_STORAGE_SPOOL_H
 
@@ -13,7 +12,7 @@
 
 struct spool;
 
-/* An empty one, in the file system of `directory`. Errors: RK_IO, RK_FULL; *ret is then untouched. */
+/* Creates a spool on the file system of `directory`. Errors: RK_IO, RK_FULL; *ret is then unchanged. */
 RK_MUST_USE enum rk_status spool_open(const char *directory, struct spool **ret);
 void spool_close(struct spool *spool); /* NULL is allowed */
 
