@@ -1,9 +1,7 @@
-/* internal.h -- the state of the core (Figure 3.1) and what its files offer one another.
+/* internal.h -- the state of the Raft core (Figure 3.1) and the functions that its files share.
  *
- * Only src/raft includes this. One file per concern: raft.c takes events apart and holds the term
- * rule; election.c, loss_hint.c, append.c, replicate.c, commit.c, read.c, lease.c, transfer.c and snapshot.c
- * each do what their name says; invariants.c states what holds between steps.
- */
+ * Private to src/raft. raft.c dispatches events and handles term changes, and invariants.c checks the
+ * state between steps. Each other file implements the mechanism that it is named after. */
 #ifndef RK_RAFT_INTERNAL_H
 #define RK_RAFT_INTERNAL_H
 
@@ -16,24 +14,24 @@
 
 enum {
     RAFT_BURST_MAX = 16,  /* appends to one peer in one step */
-    RAFT_ROUNDS_MAX = 64, /* latest heartbeat rounds that a lease can be counted from */
+    RAFT_ROUNDS_MAX = 64, /* recent heartbeat rounds whose send times are kept for leases */
 };
 
-/* Every peer gets at most a heartbeat and an append when a leader begins; later steps send to all
- * once, or to one peer in a burst. */
+/* A new leader sends each peer at most a heartbeat and an append. Any other step sends one message to
+ * every peer, or a burst to one peer. */
 _Static_assert(2 * RAFT_MEMBERS_MAX + RAFT_BURST_MAX <= RAFT_OUT_MESSAGES_MAX,
                "what a step can send fits the outputs");
 
 struct raft_pending_read {
-    uint64_t number;       /* the node's name for it */
-    uint64_t round;        /* heartbeat round that confirms it, from `assigned` on; else 0 */
+    uint64_t number;       /* the caller's ID for the read */
+    uint64_t round;        /* heartbeat round that confirms it; 0 until assigned */
     raft_index read_index; /* commit_index when the round began */
 };
 
-/* A snapshot that the leader offered and that this node waits for. */
+/* A snapshot that the leader has offered and that this node is receiving. */
 struct raft_install {
     struct raft_snapshot snapshot; /* id {0, 0}: none */
-    struct raft_message offer;     /* the latest question for it, not answered yet */
+    struct raft_message offer;     /* the latest request, which still needs a response */
 };
 
 /* This node's own observation that the leader `heard` is gone. All zero: none. */
@@ -47,99 +45,103 @@ struct raft_loss_hint {
 struct raft {
     struct raft_options options;
     struct rk_prng prng;
-    uint64_t now_ms;          /* of the event being handled, or the last one */
-    uint64_t boot_ms;         /* the same, by the clock for leases */
-    uint64_t deadline_ms;     /* as last given out */
+    uint64_t now_ms;          /* time of the current or last event */
+    uint64_t boot_ms;         /* time of that event on the lease clock */
+    uint64_t deadline_ms;     /* last value of outputs.deadline_ms */
     struct raft_outputs *out; /* the caller's; valid inside raft_step() only */
 
-    /* Persistent on all nodes: as of the latest write handed out. */
-    struct raft_hard_state hard_state; /* term never falls; vote changes once a term */
-    uint64_t hard_state_write;         /* number of the write that carries it */
+    /* Persistent state on all nodes, including writes that are not yet durable. */
+    struct raft_hard_state hard_state; /* the term never decreases; one vote per term */
+    uint64_t hard_state_write;         /* number of the write that persists hard_state */
     struct trail trail;                /* last entry's term <= hard_state.term */
     struct config_log configs;         /* index <= trail's last index */
     struct writes writes;              /* durable_index <= trail's last index */
     struct raft_snapshot snapshot;     /* the newest; base <= its index <= commit_index */
 
     /* Volatile on all nodes. */
-    raft_index commit_index; /* >= base, <= last, never falls */
-    raft_index last_applied; /* <= commit_index, never falls */
+    raft_index commit_index; /* between base and last index; never decreases */
+    raft_index last_applied; /* <= commit_index; never decreases */
     enum raft_role role;
-    raft_node_id leader;           /* of hard_state.term; own id exactly when leader; 0: unknown */
-    raft_node_id heard;            /* the latest leader that was heard, in whatever term */
-    uint64_t leader_contact_ms;    /* when that was */
-    uint64_t silent_until_ms;      /* after a restart: no votes before this (pitfall 105) */
-    uint64_t election_timeout_ms;  /* drawn from [T, 2T), anew for every campaign */
-    uint64_t election_deadline_ms; /* campaign then; no meaning for a leader */
+    raft_node_id leader;           /* in the current term, possibly this node; 0: unknown */
+    raft_node_id heard;            /* the last leader heard from, in any term */
+    uint64_t leader_contact_ms;    /* time of the last message from `heard` */
+    uint64_t silent_until_ms;      /* no votes until then after a restart, to protect leases */
+    uint64_t election_timeout_ms;  /* random in [T, 2T); redrawn for each campaign */
+    uint64_t election_deadline_ms; /* when to campaign; unused by a leader */
     struct raft_install install;   /* on followers */
     raft_term leaseless_term; /* the latest term whose leader has declared that it holds no lease */
     struct raft_loss_hint hint;
 
-    /* Volatile on candidates of either kind. */
-    uint64_t campaign;       /* number of the latest try, rising */
+    /* Volatile on candidates and pre-candidates. */
+    uint64_t campaign;       /* increases with each campaign */
     uint64_t campaign_write; /* the candidate's vote for itself counts once this is durable */
-    bool is_transfer;        /* by TimeoutNow; ends with the campaign (pitfall 12) */
+    bool is_transfer;        /* this campaign was started by TimeoutNow */
 
     /* Volatile on leaders. */
     uint64_t heartbeat_deadline_ms;
-    uint64_t quorum_floor_ms; /* contact counts as no older than this: start, or after a stall */
-    raft_index term_start;    /* the term's no-op: reads and configurations wait for its commit */
-    struct raft_entry noop;   /* lent in outputs.write */
-    uint64_t round;           /* latest heartbeat round; rises over the whole life */
-    uint64_t rounds_sent_ms[RAFT_ROUNDS_MAX]; /* by boot_ms, of round r at r % RAFT_ROUNDS_MAX */
-    uint64_t lease_round_min;                 /* leases count from this round on */
-    bool is_lease_given_up;                   /* for the rest of the term */
-    raft_node_id transfer_peer;               /* being handed leadership; 0: nobody */
+    /* CheckQuorum counts from here at the earliest: the election or a process pause. */
+    uint64_t quorum_floor_ms;
+    /* Index of the term's no-op; reads and configuration changes wait for its commit. */
+    raft_index term_start;
+    struct raft_entry noop; /* outputs.write points to it */
+    uint64_t round;         /* latest heartbeat round; never reset */
+    /* Send time (boot_ms) of round r, at r % RAFT_ROUNDS_MAX. */
+    uint64_t rounds_sent_ms[RAFT_ROUNDS_MAX];
+    uint64_t lease_round_min;   /* earlier rounds cannot grant a lease */
+    bool is_lease_given_up;     /* for the rest of the term */
+    raft_node_id transfer_peer; /* target of a leadership transfer, or 0 */
     uint64_t transfer_deadline_ms;
     bool is_transfer_sent;
 
-    /* Reads: first those of a round under way, then those that wait for the next. */
+    /* Ring of pending reads: first those assigned to a heartbeat round, then those waiting for the next. */
     uint32_t reads_first;
     uint32_t reads_count;
     uint32_t reads_assigned; /* <= reads_count */
     struct raft_pending_read reads[RAFT_READS_MAX];
 
-    /* The other members of the configuration in force, in any order. */
+    /* The other members of the current configuration, in any order. */
     uint32_t peers_count;
     struct progress peers[RAFT_MEMBERS_MAX];
 };
 
 /* raft.c */
 
-/* The write of this step; its number is given at the first call. */
+/* Returns this step's disk write. The first call in a step assigns the write number. */
 struct raft_write *raft_stage(struct raft *raft);
-/* Term and vote from now on. The term may not fall; a vote is not changed within a term. */
+/* Sets the term and vote. The term must not decrease, and a vote must not change within a term. */
 void raft_set_hard_state(struct raft *raft, struct raft_hard_state hard_state);
-/* The entry run has been put into the trail and is staged to be written. */
+/* Adds entries, which are already in the trail, to this step's write. */
 void raft_stage_entries(struct raft *raft, const struct raft_entry *entries, uint32_t count);
-/* The write that everything promised so far waits for; 0: all is durable. */
+/* Returns the write that an acknowledgment must wait for, or 0 if all writes are durable. */
 uint64_t raft_promise(const struct raft *raft);
-/* A message that is no answer. Lent until the step ends. */
+/* Adds a request to the outputs. The pointer is valid until the step ends. */
 struct raft_message *raft_send(struct raft *raft, enum raft_message_type type, raft_node_id to);
-/* The one answer to `question`. is_promise: it leaves only when all that was handed out is
- * durable; else it waits for its term alone. */
+/* Adds the response to `question` to the outputs. With `is_promise`, it is sent only when all pending
+ * writes are durable. Otherwise it waits only until its term is durable. */
 struct raft_message *raft_answer(struct raft *raft, enum raft_message_type type,
                                  const struct raft_message *question, bool is_promise);
-/* Follower in `term`, the current one or a newer. What belonged to the former role is forgotten. */
+/* Becomes a follower in the current or a later term, and clears the state of the previous role. */
 void raft_become_follower(struct raft *raft, raft_term term, raft_node_id leader);
-/* The peer's progress, or NULL when it is no member. */
+/* Returns the peer's progress, or NULL if it is not a member. */
 struct progress *raft_peer(struct raft *raft, raft_node_id id);
-/* The same, of another voter of the configuration in force: that is a peer (asserted). */
+/* Like raft_peer(), for another voter of the current configuration. Never returns NULL (asserted). */
 const struct progress *raft_voter(const struct raft *raft, raft_node_id id);
-/* Another configuration is in force: peers follow it, those that stay keep what is known. */
+/* Updates `peers` after a configuration change. Remaining peers keep their progress. */
 void raft_update_peers(struct raft *raft);
 bool raft_is_storage_stalled(const struct raft *raft);
 
 /* election.c */
-void raft_election_arm(struct raft *raft);                        /* with a timeout drawn anew */
-void raft_election_heard(struct raft *raft, raft_node_id leader); /* of the current term */
+void raft_election_arm(struct raft *raft); /* restarts the timer with a new random timeout */
+/* Records contact with the leader of the current term. */
+void raft_election_heard(struct raft *raft, raft_node_id leader);
 void raft_election_timeout(struct raft *raft);
 void raft_election_campaign(struct raft *raft, bool is_transfer); /* skips the pre-vote */
-void raft_election_tally(struct raft *raft); /* an own vote may have become durable */
+void raft_election_tally(struct raft *raft); /* recounts, as the own vote may now be durable */
 bool raft_election_is_recovering(const struct raft *raft);
-/* Once nothing is missing, nothing is: what a leader takes back later was not lost. */
+/* Ends recovery permanently once the log has caught up. A later truncation by a leader is not data loss. */
 void raft_election_recovered(struct raft *raft);
 bool raft_election_may_stand(const struct raft *raft);
-/* A vote request that must not disturb: it is refused and its term is not taken over (4.2.3). */
+/* Whether leader stickiness applies: the vote request is refused and its term is not adopted (4.2.3). */
 bool raft_election_is_sticky(const struct raft *raft, const struct raft_message *message);
 void raft_election_request(struct raft *raft, const struct raft_message *message);
 void raft_election_response(struct raft *raft, const struct raft_message *message);
@@ -154,13 +156,13 @@ void raft_loss_hint_note_refusal(struct raft *raft);                      /* of 
 void raft_loss_hint_deadline(struct raft *raft); /* campaigns if it is this node's turn */
 
 /* append.c */
-/* False for a message of a former term, or of a second leader in this one. */
+/* Returns false for a message from an earlier term, or from a second leader in this term. */
 bool raft_append_is_from_leader(const struct raft *raft, const struct raft_message *message);
 void raft_append_request(struct raft *raft, const struct raft_message *message);
 void raft_append_heartbeat(struct raft *raft, const struct raft_message *message);
 
 /* replicate.c */
-void raft_replicate_begin(struct raft *raft); /* the election is won */
+void raft_replicate_begin(struct raft *raft); /* after winning an election */
 void raft_replicate_deadline(struct raft *raft);
 void raft_replicate_heartbeat(struct raft *raft); /* starts a new round */
 enum rk_status raft_replicate_propose(struct raft *raft, struct raft_entry *entries,
@@ -169,41 +171,42 @@ void raft_replicate_response(struct raft *raft, const struct raft_message *messa
 void raft_replicate_heartbeat_response(struct raft *raft, const struct raft_message *message);
 void raft_replicate_snapshot_response(struct raft *raft, const struct raft_message *message);
 void raft_replicate_unreachable(struct raft *raft, raft_node_id peer);
-/* What the node says of the transfer to `peer`: it goes on, or it is over without success. */
+/* Records that the snapshot transfer to `peer` is progressing (`is_alive`) or has failed. */
 void raft_replicate_snapshot_moved(struct raft *raft, raft_node_id peer, bool is_alive);
-/* When a quorum last answered, self counting as now. */
+/* Returns when a quorum last responded. This node counts as having responded now. */
 uint64_t raft_replicate_quorum_ms(const struct raft *raft);
 
 /* commit.c */
-bool raft_commit_has_term(const struct raft *raft);          /* leader: its no-op is committed */
-void raft_commit_advance(struct raft *raft);                 /* leader: some match rose */
+bool raft_commit_has_term(const struct raft *raft); /* leader: its no-op is committed */
+void raft_commit_advance(struct raft *raft);        /* leader: after a match_index increased */
 void raft_commit_learn(struct raft *raft, raft_index index); /* follower: from the leader */
 
 /* read.c */
 enum rk_status raft_read_add(struct raft *raft, uint64_t read_number);
-void raft_read_assign(struct raft *raft);         /* a round begins: all that wait are in it */
-void raft_read_advance(struct raft *raft);        /* starts the next round when none is under way */
-void raft_read_emit(struct raft *raft);           /* at the end of a step: the confirmed ones */
-bool raft_read_is_ready(const struct raft *raft); /* some were confirmed, yet did not fit */
+void raft_read_assign(struct raft *raft);         /* assigns all waiting reads to the new round */
+void raft_read_advance(struct raft *raft);        /* starts the next round if none is in flight */
+void raft_read_emit(struct raft *raft);           /* outputs confirmed reads at the end of a step */
+bool raft_read_is_ready(const struct raft *raft); /* confirmed reads are left to output */
 void raft_read_forget(struct raft *raft);
 
 /* snapshot.c */
 void raft_snapshot_compacted(struct raft *raft, const struct raft_snapshot *snapshot,
                              raft_index base_index, uint64_t lag_max);
 void raft_snapshot_request(struct raft *raft, const struct raft_message *message);
-/* The append left before the offer that this node waits for (pitfall 67). One that left after it,
- * or in another term, means that the leader has given the transfer up: then so does this node. */
+/* Returns true if `append` was sent before the snapshot that is being installed, and must not be written.
+ * An append sent later, or in another term, means that the leader has abandoned the transfer, so this node
+ * abandons it too. */
 bool raft_snapshot_is_busy(struct raft *raft, const struct raft_message *append);
 bool raft_snapshot_is_installing(const struct raft *raft);
-void raft_snapshot_abandon(struct raft *raft); /* and says so; nothing when none is under way */
+void raft_snapshot_abandon(struct raft *raft); /* rejects the pending offer, if any */
 enum rk_status raft_snapshot_installed(struct raft *raft, struct raft_entry_id id);
 void raft_snapshot_install_failed(struct raft *raft, struct raft_entry_id id);
 
 /* lease.c */
-void raft_lease_note_round(struct raft *raft);       /* raft->round leaves */
+void raft_lease_note_round(struct raft *raft);       /* records the send time of raft->round */
 void raft_lease_drop(struct raft *raft);             /* until a later round is acknowledged */
 void raft_lease_give_up(struct raft *raft);          /* for the rest of the term */
-uint64_t raft_lease_end_ms(const struct raft *raft); /* as in the view */
+uint64_t raft_lease_end_ms(const struct raft *raft); /* see raft_view.lease_end_ms */
 
 /* transfer.c */
 enum rk_status raft_transfer_start(struct raft *raft, raft_node_id peer);

@@ -117,7 +117,7 @@ void raft_loss_hint_deadline(struct raft *raft)
     }
     if (!raft_loss_hint_is_active(raft) || !raft_election_may_stand(raft)) {
         hint->campaign_ms = 0;
-    } else if (writes_pending(&raft->writes)) { /* pitfall 36 */
+    } else if (writes_pending(&raft->writes)) { /* campaign only with a durable log */
         hint->campaign_ms = raft->now_ms + grace_ms(raft);
     } else if (is_awaiting_votes(raft)) {
         raft_loss_hint_postpone(raft);

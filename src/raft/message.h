@@ -1,9 +1,8 @@
-/* message.h -- the messages between nodes, one struct per message (dissertation, Figure 3.1).
+/* message.h -- the Raft RPC messages (dissertation, Figure 3.1).
  *
- * A request carries `request`, a number of the transport's that the core copies into the response
- * it makes, so that the answer leaves on the exchange the question came by. Every request gets
- * exactly one response, possibly held until a write is durable.
- */
+ * The transport numbers each incoming request, and the core copies that number (`request`) into the
+ * response so that the transport can match the two. Every request gets exactly one response, which may be
+ * delayed until a write is durable. */
 #ifndef RK_RAFT_MESSAGE_H
 #define RK_RAFT_MESSAGE_H
 
@@ -26,28 +25,28 @@ enum raft_message_type {
 /* RequestVote (3.4) and PreVote (9.6). */
 struct raft_vote_request {
     bool pre_vote;             /* message.term is then the term it would campaign in */
-    bool transfer;             /* by TimeoutNow: stickiness (4.2.3) does not apply */
+    bool transfer;             /* leadership transfer; overrides stickiness (4.2.3) */
     struct raft_entry_id last; /* the candidate's last entry */
-    uint64_t campaign;         /* number of this try; a response to another try is not counted */
+    uint64_t campaign;         /* echoed, so that responses to earlier campaigns are ignored */
 };
 
 struct raft_vote_response {
     bool pre_vote;
     bool granted;
-    raft_term request_term; /* the term asked about: a pre-vote grant echoes it (pitfall 7) */
+    raft_term request_term; /* echoed, since a pre-vote does not raise the voter's own term */
     uint64_t campaign;
 };
 
-/* AppendEntries (3.5): entries previous.index + 1 .. entries_last. When it leaves the core,
- * `entries` is NULL and the node fills in the bytes, perhaps as several messages; when it enters
- * the core, `entries` are the decoded ones, contiguous after previous. */
+/* AppendEntries (3.5) for entries previous.index + 1 .. entries_last. In outgoing messages, `entries` is
+ * NULL: the node adds the data, and may split the message. In incoming messages, `entries` holds the
+ * decoded entries that follow `previous`. */
 struct raft_append_request {
     struct raft_entry_id previous;
     raft_index leader_commit;
-    raft_index entries_last; /* = previous.index: no entries, a probe */
+    raft_index entries_last; /* equals previous.index in an empty probe */
     const struct raft_entry *entries;
     uint32_t entries_count;
-    uint64_t sequence; /* of this leader to this peer, rising: tells an old answer from a new one */
+    uint64_t sequence; /* increases per leader and peer; detects stale responses */
 };
 
 struct raft_append_response {
@@ -58,33 +57,32 @@ struct raft_append_response {
     uint64_t sequence;         /* echoed */
 };
 
-/* A heartbeat never waits behind entries; it carries authority and the read round, no log. */
+/* Asserts leadership and confirms reads. It has no entries, and is never queued behind entries. */
 struct raft_heartbeat_request {
-    raft_index commit; /* at most the peer's match_index (pitfall 27) */
-    uint64_t round;    /* read confirmation round of this leader and term (6.4), rising */
+    raft_index commit; /* at most the peer's match_index, so only verified entries commit */
+    uint64_t round;    /* increasing round number that confirms reads (6.4) */
     bool is_leaseless; /* the leader holds no lease at any time in this term */
 };
 
 struct raft_heartbeat_response {
     uint64_t round;  /* echoed */
-    raft_index last; /* the peer's durable last index: a leader that knows better probes */
+    raft_index last; /* the peer's last durable index; lets the leader detect lost entries */
     raft_index commit_index;
     raft_index last_applied; /* for status only */
-    bool is_recovering;      /* its log lost its end: it gives no vote */
+    bool is_recovering;      /* the peer has lost log entries and does not vote */
 };
 
-/* InstallSnapshot (5.3), the offer: the node sends the file along, in as many pieces as it likes.
- * `snapshot` is lent: by the core until its next step, to the core for the step. */
+/* InstallSnapshot (5.3). The message only offers the snapshot; the node transfers the file in chunks.
+ * `snapshot` is valid until the next step if outgoing, and is borrowed for one step if incoming. */
 struct raft_snapshot_request {
     const struct raft_snapshot *snapshot;
-    uint64_t
-        sequence; /* counted with the appends: an append that left later takes the offer back */
+    uint64_t sequence; /* shared with appends; a later append cancels the offer */
 };
 
-/* Leaves when the snapshot is installed and durable, or need not or cannot be. */
+/* Sent once the snapshot is installed and durable, or turns out to be unnecessary, or fails. */
 struct raft_snapshot_response {
     bool accepted;
-    raft_index match;  /* accepted: the log is the leader's up to here, durable */
+    raft_index match;  /* if accepted, the durable log matches the leader's up to here */
     uint64_t sequence; /* echoed */
 };
 
@@ -92,9 +90,9 @@ struct raft_message {
     enum raft_message_type type;
     raft_node_id from;
     raft_node_id to;
-    raft_term term;   /* of the sender; a pre-vote request's: the term asked for */
-    uint64_t request; /* see above; 0 in a message that is no answer and came from no exchange */
-    uint64_t after_write; /* outputs: leaves only when this write is durable; 0: at once */
+    raft_term term;       /* the sender's term, or the proposed term in a pre-vote request */
+    uint64_t request;     /* the transport's request number; 0 in an outgoing request */
+    uint64_t after_write; /* outgoing: send once this write is durable; 0: immediately */
     union {
         struct raft_vote_request vote_request;
         struct raft_vote_response vote_response;

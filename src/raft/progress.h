@@ -1,17 +1,16 @@
-/* progress.h -- what a node knows of one peer; all transitions of it are here.
+/* progress.h -- the replication state of one peer, and all its transitions.
  *
- *   PROBE       where the logs meet is unknown: one append under way, next_index stands still
- *   REPLICATE   they meet at match_index: appends leave one after another, up to the window
- *   SNAPSHOT    what it needs next is not in the log any more: a snapshot is under way, no appends
+ *    PROBE       searching for the last matching entry: one append in flight, next_index does not advance
+ *    REPLICATE   the logs match up to match_index: appends are pipelined up to the window size
+ *    SNAPSHOT    the next entry has been compacted: a snapshot is being sent instead of appends
  *
- *        accepted: PROBE -> REPLICATE
- *        refused, lost, unreachable: REPLICATE -> PROBE at match_index + 1
- *        next_index <= base: PROBE, REPLICATE -> SNAPSHOT
- *        installed, failed, nothing heard of it: SNAPSHOT -> PROBE at match_index + 1
+ *         accepted: PROBE -> REPLICATE
+ *         refused, lost, unreachable: REPLICATE -> PROBE at match_index + 1
+ *         next_index <= base: PROBE, REPLICATE -> SNAPSHOT
+ *         installed, failed, timed out: SNAPSHOT -> PROBE at match_index + 1
  *
- * Window slots are freed by index, not by message: the transport may carry one append as several
- * requests, each of whose answers moves match_index (10.2.1).
- */
+ * Window slots are freed by index, not by message, because the transport may split an append into several
+ * requests, and each response advances match_index (10.2.1). */
 #ifndef RK_RAFT_PROGRESS_H
 #define RK_RAFT_PROGRESS_H
 
@@ -27,87 +26,86 @@ enum progress_vote { PROGRESS_VOTE_NONE = 0, PROGRESS_VOTE_GRANTED, PROGRESS_VOT
 
 struct progress {
     raft_node_id id;
-    enum progress_vote vote; /* in the campaign under way */
+    enum progress_vote vote; /* in the current campaign */
 
     enum progress_state state;
-    raft_index match_index; /* known to be durable there (Figure 3.1); never falls but by a loss */
-    raft_index next_index;  /* first entry to send (Figure 3.1); > match_index (pitfall 30) */
-    uint64_t sequence;      /* of the latest append or offer of a snapshot */
+    raft_index match_index; /* durable on the peer; decreases only if the peer loses data */
+    raft_index next_index;  /* next entry to send; always > match_index */
+    uint64_t sequence;      /* number of the latest append or snapshot offer */
 
-    uint64_t probe_sequence;    /* of the probe under way; 0: none */
-    raft_index probe_last;      /* its last entry */
-    bool is_paused;             /* unreachable: nothing more until it has answered something */
-    uint64_t pipeline_sequence; /* refusals of appends up to this one are of an earlier pipeline */
-    uint64_t loss_sequence;     /* answers to appends up to this one promise what was lost since */
+    uint64_t probe_sequence;    /* sequence of the probe in flight, or 0 */
+    raft_index probe_last;      /* last entry of that probe */
+    bool is_paused;             /* unreachable; no appends until the peer responds */
+    uint64_t pipeline_sequence; /* rejections up to this sequence are stale */
+    uint64_t loss_sequence;     /* acks up to this sequence predate a data loss */
     raft_index snapshot_index;  /* SNAPSHOT: the last entry it covers; else 0 */
-    uint64_t moved_ms; /* when match_index last rose, sending began with nothing under way, or the
-                          snapshot moved */
+    /* Last time that match_index or the snapshot advanced, or that sending began with an empty window. */
+    uint64_t moved_ms;
 
-    uint64_t contact_ms;   /* when it last answered in this term; 0: never */
-    uint64_t round_acked;  /* greatest heartbeat round it answered (6.4) */
-    uint64_t anchor_round; /* heartbeat that left when anchor_match was known; 0: none */
+    uint64_t contact_ms;  /* time of the last response in this term, or 0 */
+    uint64_t round_acked; /* highest heartbeat round acknowledged (6.4) */
+    /* A heartbeat round (0: none), and match_index when it was sent. If the response reports a shorter
+     * log, the peer has lost entries. */
+    uint64_t anchor_round;
     raft_index anchor_match;
-    raft_index commit_index; /* as it last reported */
+    raft_index commit_index; /* as last reported by the peer */
     raft_index last_applied;
-    bool is_recovering; /* so too: gives no vote */
+    bool is_recovering; /* as last reported; such a peer does not vote */
 
     uint32_t inflight_first;
     uint32_t inflight_count;
-    raft_index inflight[RK_INFLIGHT_MAX]; /* ring: last entry of each append under way */
+    raft_index inflight[RK_INFLIGHT_MAX]; /* ring: last index of each append in flight */
 };
 
-/* A peer that nothing is known of. */
 void progress_init(struct progress *progress, raft_node_id id);
 
-/* A leader begins with this peer: probe, first with the entries from `next_index` on. */
+/* Resets the state for a new leader, which starts probing at `next_index`. */
 void progress_reset(struct progress *progress, raft_index next_index, uint64_t now_ms);
 
-/* True when an append may leave now. */
+/* Whether an append may be sent now. */
 bool progress_may_send(const struct progress *progress, uint32_t inflight_max);
 
-/* True while where the logs meet still has to be found out. */
+/* Whether the last matching entry is still unknown. */
 bool progress_is_unsure(const struct progress *progress);
 
-/* An append up to `entries_last` (next_index - 1: without entries) leaves; returns its sequence.
- * progress_may_send() held. */
+/* Records sending an append up to `entries_last` (next_index - 1 if it is empty), and returns its
+ * sequence. Requires progress_may_send(). */
 uint64_t progress_sent(struct progress *progress, raft_index entries_last, uint64_t now_ms);
 
-/* A snapshot up to `snapshot_index` is offered; returns the sequence of the offer. What else was
- * under way is given up. progress_may_send() held. */
+/* Records offering a snapshot, and returns the offer's sequence. Appends in flight are abandoned. Requires
+ * progress_may_send(). */
 uint64_t progress_snapshot(struct progress *progress, raft_index snapshot_index, uint64_t now_ms);
 
-/* The snapshot is still on its way. */
+/* Restarts the timeout of the snapshot transfer. */
 void progress_snapshot_moved(struct progress *progress, uint64_t now_ms);
 
-/* The snapshot will not come: probe again, and so offer one again, once the peer has answered
- * something. */
+/* Handles a failed transfer. Once the peer responds, probing resumes and offers a snapshot again. */
 void progress_snapshot_failed(struct progress *progress);
 
-/* The peer holds the leader's log up to `match`, by the answer to append `sequence`. True when
- * match_index rose. */
+/* Handles the acknowledgment of append `sequence` up to `match`. Returns true if match_index increased. */
 bool progress_accepted(struct progress *progress, uint64_t sequence, raft_index match,
                        uint64_t now_ms);
 
-/* Append `sequence`, which followed entry `previous`, was refused; `next_index` is where the hint
- * points. Ignored unless it names the probe under way, or an append of this pipeline (then back
- * to probing at match_index + 1): next_index never falls to match_index or below (pitfall 30).
- * A hint that leads nowhere new leaves the probe standing, to be sent again by the clock. */
+/* Handles the rejection of append `sequence`, which followed entry `previous`. `next_index` comes from the
+ * conflict hint. Only the probe in flight and appends of the current pipeline count; the latter restart
+ * probing at match_index + 1. next_index always stays above match_index. If the hint gives no new
+ * position, the probe is resent after its timeout. */
 void progress_refused(struct progress *progress, uint64_t sequence, raft_index previous,
                       raft_index next_index);
 
-/* Back to probing at match_index + 1; what is under way is given up. */
+/* Abandons the appends in flight and restarts probing at match_index + 1. */
 void progress_probe(struct progress *progress);
 
-/* A message was lost for certain: nothing more, until the peer has answered something; then probe,
- * if it was replicating. A snapshot on its way has a fate of its own. */
+/* Handles a lost message: pauses sending until the peer responds, and falls back from REPLICATE to PROBE.
+ * A snapshot transfer is not affected. */
 void progress_unreachable(struct progress *progress);
 
-/* Called at a sign of life: appends that had no answer for `patience_ms`, and a snapshot that was
- * not heard of for four times that, count as lost (pitfall 40). */
+/* Called when the peer responds. Treats appends as lost after `patience_ms` without progress, and a
+ * snapshot after four times as long, so that they are resent. */
 void progress_expire(struct progress *progress, uint64_t now_ms, uint64_t patience_ms);
 
-/* The peer's log ends at `last_index`, before what it acknowledged: it is refilled from there and
- * no longer counts for what it lost. */
+/* Handles a peer that lost acknowledged entries after `last_index`. The entries are resent, and the peer
+ * no longer counts toward their quorum. */
 void progress_lost(struct progress *progress, raft_index last_index, uint64_t now_ms);
 
 #endif

@@ -1,9 +1,7 @@
-/* quorum.h -- the only majority arithmetic in the tree (pitfall 79).
+/* quorum.h -- all majority calculations.
  *
- * Votes, commit, check-quorum and read confirmation all ask the same question: what has a quorum
- * reached? A joint configuration (4.3) needs a majority of both halves, and because there is one
- * function, no caller can forget the old half.
- */
+ * Elections, commits, CheckQuorum and read confirmation all need the highest value that a quorum has
+ * reached. They share one function so that none can forget the old voters of a joint configuration (4.3). */
 #ifndef RK_RAFT_QUORUM_H
 #define RK_RAFT_QUORUM_H
 
@@ -11,10 +9,10 @@
 
 #include "raft/types.h"
 
-/* What `voter` has reached: its match_index, the time of its last answer, 1 for a granted vote. */
+/* Returns a voter's value, such as its match_index, its last response time, or 1 for a granted vote. */
 typedef uint64_t quorum_value(const void *context, raft_node_id voter);
 
-/* Voters that make a majority of `voters_count`. */
+/* Returns the size of a majority of `voters_count` voters. */
 uint32_t quorum_size(uint32_t voters_count);
 
 /* The greatest value that a quorum of `config` has reached: a majority of voters and, while the

@@ -1,13 +1,12 @@
-/* trail.h -- the log without its payloads: which term the entry at each index has.
+/* trail.h -- the "trail", an in-memory map from log index to term.
  *
- * The core decides by (index, term) alone, so it keeps runs of equal terms instead of entries: a
- * lookup needs no disk, and the whole log fits the fixed memory of the core.
+ * The core needs only the index and term of an entry, so it stores runs of entries with the same term.
+ * Lookups need no disk access, and the whole log fits in the core's fixed memory.
  *
- *   base            runs[0]       runs[1]              last
- *   (snapshot) | i  i  i  i  i | i  i  i  i  i  i  i  i |
+ *    base            runs[0]       runs[1]              last
+ *    (snapshot) | i  i  i  i  i | i  i  i  i  i  i  i  i |
  *
- * Thread and memory: embedded in struct raft.
- */
+ * Thread and memory: embedded in struct raft. */
 #ifndef RK_RAFT_TRAIL_H
 #define RK_RAFT_TRAIL_H
 
@@ -32,10 +31,10 @@ void trail_init(struct trail *trail, struct raft_entry_id base, struct raft_entr
 /* The last entry; base when the log is empty. */
 struct raft_entry_id trail_last(const struct trail *trail);
 
-/* True for base.index .. last_index: where trail_term() may be asked. */
+/* Whether `index` is in base.index .. last_index. */
 bool trail_has(const struct trail *trail, raft_index index);
 
-/* Never guesses: `index` must be one that trail_has() (asserted; pitfall 37). */
+/* Returns the term at `index`. Requires trail_has() (asserted), so it never invents a term. */
 raft_term trail_term(const struct trail *trail, raft_index index);
 
 /* True when the log holds exactly this entry (Log Matching, 3.5). */
@@ -45,18 +44,16 @@ bool trail_matches(const struct trail *trail, struct raft_entry_id id);
  * No entry between it and id.index can be shared with a log that has `id` (conflict hint, 3.5). */
 struct raft_entry_id trail_guess(const struct trail *trail, struct raft_entry_id id);
 
-/* How many runs are still free. */
+/* Returns the number of runs that can still be added. */
 uint32_t trail_room(const struct trail *trail);
 
-/* `count` entries of `term` follow the last one. The term may not fall, and a new term needs room
- * for a run (both asserted). */
+/* Appends `count` entries. `term` must not decrease, and a new term needs a free run (both asserted). */
 void trail_append(struct trail *trail, raft_term term, uint32_t count);
 
-/* The entries up to `index` are gone, base is the last of them; base.index <= index <= last_index
- * (asserted). */
+/* Drops the entries up to `index`, the new base; base.index <= index <= last_index (asserted). */
 void trail_compact(struct trail *trail, raft_index index);
 
-/* All entries are gone, and the log goes on after `base`. */
+/* Drops all entries. The log continues after `base`. */
 void trail_reset(struct trail *trail, struct raft_entry_id base);
 
 /* Drops the entries from `from` on; base.index < from <= last_index (asserted). */

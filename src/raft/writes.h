@@ -1,13 +1,10 @@
-/* writes.h -- the writes handed out and not yet durable, and what of the log that leaves durable.
+/* writes.h -- tracks pending disk writes and derives the log's durable index.
  *
- * Completions name a write number. A truncation lowers what every write before it stands for, so
- * the completion of a write whose entries are gone says nothing about the entries that took their
- * place (pitfall 35).
+ * Writes are completed by number. A truncation lowers the last index of all earlier writes, so completing
+ * a write of truncated entries does not mark their replacements as durable.
  *
- * Bounded: when the ring is full, the newest slot takes the next write in, keeping the older
- * time. Completions of single writes inside it then only count together, which is late, never
- * wrong.
- */
+ * When the ring is full, a new write is merged into the newest slot, which keeps its older time. Merged
+ * writes count as durable only when the last one completes, which is late but safe. */
 #ifndef RK_RAFT_WRITES_H
 #define RK_RAFT_WRITES_H
 
@@ -18,13 +15,13 @@
 enum { WRITES_SLOTS_MAX = 64 };
 
 struct writes_slot {
-    uint64_t number;       /* of the newest write in it */
-    raft_index last_index; /* its entries end here, as far as they are still in the log */
-    uint64_t since_ms;     /* when the oldest write in it was handed out */
+    uint64_t number;       /* newest write in this slot */
+    raft_index last_index; /* last written entry that is still in the log */
+    uint64_t since_ms;     /* when the slot's oldest write was issued */
 };
 
-/* Invariants: persisted <= newest; slots ascend in number, never fall in last_index;
- * without slots persisted == newest. */
+/* Invariants: persisted <= newest, with equality if there are no slots. From slot to slot, `number`
+ * increases and last_index does not decrease. */
 struct writes {
     uint64_t newest;          /* number of the latest write; 0 before the first */
     uint64_t persisted;       /* every write up to here is durable */
@@ -34,22 +31,22 @@ struct writes {
     struct writes_slot slots[WRITES_SLOTS_MAX];
 };
 
-/* Nothing is under way, the log is durable up to `durable_index`. */
+/* Starts with no pending writes and a log that is durable up to `durable_index`. */
 void writes_init(struct writes *writes, raft_index durable_index);
 
-/* Write `newest` has been filled: the log ends at `last_index` after it. */
+/* Records write `newest` as pending. After that write, the log ends at `last_index`. */
 void writes_add(struct writes *writes, raft_index last_index, uint64_t now_ms);
 
-/* The log is cut: entries from `from` on are no longer those that were written. */
+/* Records a truncation: earlier writes no longer count for entries >= `from`. */
 void writes_truncate(struct writes *writes, raft_index from);
 
-/* Every write up to `number` is durable. Repetitions and old numbers change nothing. */
+/* Marks all writes up to `number` as durable. Repeated and old numbers are ignored. */
 void writes_persisted(struct writes *writes, uint64_t number);
 
-/* False when all that was handed out is durable. */
+/* Whether any write is not yet durable. */
 bool writes_pending(const struct writes *writes);
 
-/* How long the oldest pending write has been under way; 0 when none is. */
+/* Returns the age of the oldest pending write, or 0 if there is none. */
 uint64_t writes_age_ms(const struct writes *writes, uint64_t now_ms);
 
 #endif
