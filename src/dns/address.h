@@ -1,4 +1,4 @@
-/* address.h -- the address of a node or an instance, as records carry it. Pure. Thread: any. */
+/* address.h -- the address of a node or instance in DNS record format. Pure. Thread: any. */
 #ifndef RK_DNS_ADDRESS_H
 #define RK_DNS_ADDRESS_H
 
@@ -8,8 +8,8 @@
 #include "dns/message.h"
 
 struct dns_address {
-    enum dns_type type; /* DNS_A, DNS_AAAA; DNS_CNAME: the text was a name */
-    uint8_t bytes[16];  /* 0 where unused */
+    enum dns_type type; /* DNS_A, DNS_AAAA, or DNS_CNAME for a host name */
+    uint8_t bytes[16];  /* unused bytes are 0 */
 };
 
 struct dns_address dns_address_parse(struct rk_bytes text);
@@ -17,7 +17,7 @@ struct dns_address dns_address_parse(struct rk_bytes text);
  * otherwise `primary`. */
 struct dns_address dns_address_choose(const struct dns_address *primary, struct dns_tagged tagged,
                                       enum dns_type type);
-/* The data of its A or AAAA record, lent from `address`. */
+/* Returns the data of the A or AAAA record, which points into `address`. */
 struct rk_bytes dns_address_data(const struct dns_address *address);
 /* Appends <hex>.addr.DATACENTER.consul., the name that resolves to this IP address. */
 void dns_address_put_name(const struct dns_address *address, const char *datacenter,

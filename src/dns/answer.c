@@ -11,7 +11,7 @@ static void put_u16(uint8_t *at, uint32_t value)
     at[1] = (uint8_t)value;
 }
 
-/* ---- what a record says ---- */
+/* ---- record data ---- */
 
 void dns_data_bytes(struct dns_data *data, struct rk_bytes bytes)
 {
@@ -64,7 +64,7 @@ void dns_data_name(struct dns_data *data, struct rk_bytes name)
     data->is_bad |= data->size - before > DNS_NAME_SIZE_MAX;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 void dns_answer_begin(struct dns_answer *answer, const struct dns_query *query, uint8_t *memory,
                       uint32_t size_max)
@@ -134,7 +134,7 @@ void dns_answer_clear(struct dns_answer *answer)
     memset(answer->counts, 0, sizeof(answer->counts));
 }
 
-/* The root's name, and what an answer can be said to have no room for: its own size is kept free. */
+/* Appends the OPT record. It always fits, because dns_answer_begin() reserved space for it. */
 static void put_edns(struct dns_answer *answer, enum dns_code code)
 {
     uint8_t *at = answer->data + answer->size;

@@ -24,7 +24,7 @@ void dns_cache_clear(struct dns_cache *cache)
     cache->bytes_size = 0;
 }
 
-/* For the largest service that there can be: its size is known only once it has been walked. */
+/* Makes room for the largest possible service, since the actual size is known only after iterating. */
 static void make_room(struct dns_cache *cache)
 {
     if (cache->endpoints_count + DNS_SERVICE_INSTANCES_MAX > DNS_CACHE_ENDPOINTS ||

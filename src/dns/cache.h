@@ -1,10 +1,9 @@
-/* cache.h -- the healthy instances of services, encoded for answers and kept while a service's index stands.
+/* cache.h -- caches the encoded healthy instances of each service until the service's index changes.
  *
- * Finding and judging ten instances costs more than receiving a question and sending its answer. The cache
- * has a fixed size, and forgets everything when it is full. All zeros are an empty one.
+ * Looking up and filtering ten instances costs more than receiving a query and sending its response. The
+ * cache has a fixed size and is cleared when it is full. A zeroed struct is an empty cache.
  *
- * Pure but for the catalog: no allocation. Thread: one at a time.
- */
+ * No allocation, and no side effects other than catalog calls. Thread: one at a time. */
 #ifndef RK_DNS_CACHE_H
 #define RK_DNS_CACHE_H
 
@@ -22,7 +21,7 @@ enum dns_use { DNS_USE_SRV, DNS_USE_A, DNS_USE_AAAA, DNS_USES };
 
 struct dns_endpoint {
     struct dns_address addresses[DNS_USES]; /* SRV records use the primary address */
-    struct rk_bytes srv; /* the data of its SRV record; empty: its address is no legal name */
+    struct rk_bytes srv; /* SRV record data; empty if the address is not a valid name */
 };
 
 struct dns_endpoints {
@@ -45,16 +44,17 @@ struct dns_cache_entry {
 };
 
 struct dns_cache {
-    uint64_t generation; /* entries of an earlier one are forgotten */
+    uint64_t generation; /* entries of earlier generations are invalid */
     uint32_t endpoints_count;
     uint32_t bytes_size;
-    struct dns_cache_entry entries[DNS_CACHE_ENTRIES]; /* by hash; the newer one wins */
+    struct dns_cache_entry entries[DNS_CACHE_ENTRIES]; /* by hash; a collision overwrites */
     struct dns_endpoint endpoints[DNS_CACHE_ENDPOINTS];
     uint8_t bytes[DNS_CACHE_SIZE];
 };
 
-/* What catalog->instances() would give now; the catalog is held, and both names have at most
- * DNS_NAME_SIZE_MAX bytes. Lent until the next call. The caller may reorder the preferred ones, and the others. */
+/* Returns the current result of catalog->instances(), valid until the next call. The catalog must be held,
+ * and both names have at most DNS_NAME_SIZE_MAX bytes. The caller may reorder endpoints within the
+ * preferred group and within the rest. */
 struct dns_endpoints dns_cache_get(struct dns_cache *cache, const struct dns_catalog *catalog,
                                    struct rk_bytes service, struct rk_bytes tag);
 /* The same for catalog->prepared_instances(). */
@@ -62,7 +62,7 @@ struct dns_endpoints dns_cache_get_prepared(struct dns_cache *cache,
                                             const struct dns_catalog *catalog, struct rk_bytes name,
                                             const struct dns_prepared *prepared,
                                             const uint8_t client[RK_IP_SIZE]);
-/* Forgets everything, in constant time. */
+/* Empties the cache in constant time. */
 void dns_cache_clear(struct dns_cache *cache);
 
 #endif

@@ -1,8 +1,7 @@
-/* catalog.h -- what names are looked up in: a port that src/server fills in from the node's own state.
- * Services, tags and nodes are asked for in lower case, and found in any.
+/* catalog.h -- the interface for DNS lookups, which src/server implements on the node's local state.
+ * Service, tag and node names are passed in lower case and matched case-insensitively.
  *
- * Thread: the DNS server's; what is lent lives until release().
- */
+ * Thread: the DNS server's. Returned data is valid until release(). */
 #ifndef RK_DNS_CATALOG_H
 #define RK_DNS_CATALOG_H
 
@@ -12,7 +11,7 @@
 #include "base/net/network.h"
 #include "dns/message.h"
 
-/* Walking so many takes some milliseconds, in which nobody else is answered. Those beyond have no names. */
+/* Further instances are ignored. Iterating over this many already blocks other queries for milliseconds. */
 enum { DNS_SERVICE_INSTANCES_MAX = 1 << 13 };
 
 /* The tagged addresses lan_ipv4 and lan_ipv6, which take precedence in A and AAAA records. Either may be empty. */
@@ -34,7 +33,7 @@ struct dns_node {
     struct rk_bytes name;
     struct rk_bytes address;
     struct dns_tagged tagged;
-    struct rk_bytes meta; /* a list of keys and values: next_text() takes them off */
+    struct rk_bytes meta; /* keys and values; iterate with next_text() */
 };
 
 /* The result of a reverse lookup. */
@@ -60,13 +59,12 @@ struct dns_prepared {
 struct dns_catalog {
     void *context;
     const char *datacenter;
-    /* Around a few questions: what is lent between them is of one state. False: queries get SERVFAIL. */
+    /* Pins one version of the state for a batch of queries. If it returns false, they get SERVFAIL. */
     bool (*hold)(void *context);
     void (*release)(void *context);
-    /* Changes with anything that instances() gives of the service. 0: it has no instance. */
+    /* Returns an index that changes whenever the result of instances() does, or 0 without instances. */
     uint64_t (*service_index)(void *context, struct rk_bytes service);
-    /* Gives `take` each healthy instance, of those with the tag where it is not empty; at most
-     * DNS_SERVICE_INSTANCES_MAX. */
+    /* Calls `take` for up to DNS_SERVICE_INSTANCES_MAX healthy instances. A non-empty `tag` filters them. */
     void (*instances)(void *context, struct rk_bytes service, struct rk_bytes tag,
                       void (*take)(void *of, const struct dns_instance *instance), void *of);
     /* Finds a prepared query by name or ID. Returns DNS_NO_ERROR, DNS_NO_NAME or DNS_FAILED. */

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "dns/recursor.h"
 
-/* Only a socket that listens on every address has to be told which one was asked. */
+/* Makes the kernel report each query's destination address. Only a wildcard socket needs this. */
 static bool destinations_ask(int socket)
 {
     union {
@@ -25,7 +25,7 @@ static bool destinations_ask(int socket)
            setsockopt(socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on)) == 0;
 }
 
-/* The interface is left to the routes, as the way back may be another; but a link-local address needs its own. */
+/* Sets the source address. Routes may be asymmetric, so the interface is fixed only if it is link-local. */
 static void source_set(struct msghdr *answer, const struct msghdr *question)
 {
     struct cmsghdr *control = CMSG_FIRSTHDR(question);
@@ -93,7 +93,7 @@ static bool defer(struct dns_datagrams *all, const struct msghdr *response)
                               rk_monotonic_ms());
 }
 
-/* Answers go out in the order in which the questions came, less those that get none or a later one. */
+/* Builds the responses in query order, skipping dropped and deferred queries. Returns their number. */
 static uint32_t answer_all(struct dns_datagrams *all, uint32_t count)
 {
     uint32_t answers = 0;

@@ -1,5 +1,5 @@
-/* datagrams.h -- questions that come over UDP, a batch at a time. An answer leaves from the address that was
- * asked: clients take no other. Thread: the DNS server's. */
+/* datagrams.h -- serves DNS queries over UDP in batches. Each response is sent from the query's
+ * destination address, because clients reject any other source. Thread: the DNS server's. */
 #ifndef RK_DNS_DATAGRAMS_H
 #define RK_DNS_DATAGRAMS_H
 
@@ -8,7 +8,7 @@
 
 #include "dns/streams.h"
 
-enum { DNS_BATCH = 32 }; /* questions taken at once */
+enum { DNS_BATCH = 32 }; /* queries received per system call */
 
 struct dns_datagrams {
     int socket;
@@ -23,9 +23,9 @@ struct dns_datagrams {
     uint8_t answers[DNS_BATCH][DNS_UDP_SIZE_MAX];
 };
 
-/* `socket` is bound; it and `resolver` are borrowed. False: the system refused, errno says why. */
+/* `socket` must be bound. It and `resolver` are borrowed. Returns false and sets errno on failure. */
 bool dns_datagrams_init(struct dns_datagrams *all, int socket, struct dns_resolver *resolver);
-/* Answers one batch, without waiting. True: there may be more. */
+/* Serves one batch without blocking. Returns true if more queries may be waiting. */
 bool dns_datagrams_run(struct dns_datagrams *all);
 
 #endif

@@ -135,7 +135,7 @@ static struct rk_bytes add_zone_name(struct dns_lookup *lookup, enum dns_type ty
     struct dns_data data = {.size = 0};
 
     dns_data_name(&data, name);
-    data.size--; /* the root comes later */
+    data.size--; /* drop the root label, since more labels follow */
     dns_data_label(&data, dns_bytes_of(keyword));
     dns_data_label(&data, dns_bytes_of(lookup->resolver->catalog->datacenter));
     dns_data_name(&data, DNS_TEXT("consul"));

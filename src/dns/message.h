@@ -1,9 +1,8 @@
-/* message.h -- DNS messages (RFC 1035, 6891): a question is read, an answer written, in memory that is given.
+/* message.h -- parses DNS queries and builds responses (RFC 1035, 6891) in the caller's memory.
  *
- * Of our own, and small: ldns takes memory for each name and record that it reads or writes, which costs more
- * than all that a question does here. tests/unit/dns_compare.py holds both readings against each other.
- * Pure: no socket, no allocation. Thread: any.
- */
+ * ldns is not used because it allocates for each name and record, which costs more than serving the whole
+ * query. tests/unit/dns_compare.py compares this parser with a reference implementation.
+ * Pure: no socket, no allocation. Thread: any. */
 #ifndef RK_DNS_MESSAGE_H
 #define RK_DNS_MESSAGE_H
 
@@ -14,12 +13,12 @@
 enum {
     DNS_HEADER_SIZE = 12,
     DNS_LABEL_SIZE_MAX = 63,
-    DNS_NAME_SIZE_MAX = 255, /* as it goes over the wire */
+    DNS_NAME_SIZE_MAX = 255, /* in wire format */
     DNS_LABELS_MAX = 127,
     DNS_RECORD_HEADER_SIZE = 10, /* type, class, TTL and data size */
     DNS_CLASS_IN = 1,
-    DNS_UDP_SIZE = 512,      /* of who says nothing else */
-    DNS_UDP_SIZE_MAX = 4096, /* of answers, whatever is offered */
+    DNS_UDP_SIZE = 512,      /* response limit for clients without EDNS */
+    DNS_UDP_SIZE_MAX = 4096, /* response limit even if the client offers more */
     DNS_MESSAGE_SIZE_MAX = 65535,
 };
 
@@ -60,15 +59,15 @@ struct dns_query {
     uint16_t id;
     uint8_t opcode;
     bool wants_recursion;
-    enum dns_code fault; /* what it is to be answered with; DNS_NO_ERROR: it can be looked up */
-    struct rk_bytes question; /* as it stands: an answer repeats it */
+    enum dns_code fault;      /* error to respond with; DNS_NO_ERROR if the query is valid */
+    struct rk_bytes question; /* raw question section, which the response repeats */
     struct dns_labels labels;
     uint16_t type;
     bool has_edns;
-    uint16_t udp_size; /* that its sender can take */
+    uint16_t udp_size; /* largest UDP response that the client accepts */
 };
 
-/* Everything is lent from `message`. False: it is no question, and gets no answer. */
+/* *ret points into `message`. Returns false if the message is not a query and must be dropped. */
 bool dns_query_read(struct rk_bytes message, struct dns_query *ret);
 
 enum dns_section { DNS_ANSWERS, DNS_AUTHORITY, DNS_ADDITIONAL, DNS_SECTIONS };
@@ -78,34 +77,34 @@ struct dns_answer {
     uint8_t *data;
     uint32_t size;
     uint32_t records_offset;
-    uint32_t size_max; /* less what the end needs */
+    uint32_t size_max; /* excludes the space reserved for the OPT record */
     uint16_t counts[DNS_SECTIONS];
     bool has_edns;
     bool is_full; /* a record did not fit */
     bool is_cut;  /* that record was not just an additional one (RFC 2181 9) */
 };
 
-/* What a record says, name by name and number by number. */
+/* A buffer for building the data (RDATA) of one record. */
 struct dns_data {
     uint8_t bytes[3 * DNS_NAME_SIZE_MAX];
     uint32_t size;
-    bool is_bad; /* a label of 0 or over 63 bytes, or too much of all */
+    bool is_bad; /* a label was empty or over 63 bytes, or the buffer overflowed */
 };
 void dns_data_u16(struct dns_data *data, uint16_t value);
 void dns_data_u32(struct dns_data *data, uint32_t value);
 void dns_data_bytes(struct dns_data *data, struct rk_bytes bytes);
 void dns_data_label(struct dns_data *data, struct rk_bytes label);
-/* Labels with dots between them; a dot at the end is none. Then the root. */
+/* Appends a dotted name and the root label. A trailing dot is ignored. */
 void dns_data_name(struct dns_data *data, struct rk_bytes name);
 
-/* In `memory` of that size, which has room for the question and an EDNS record (asserted). */
+/* Starts a response in `memory`. `size_max` must cover the question and an EDNS record (asserted). */
 void dns_answer_begin(struct dns_answer *answer, const struct dns_query *query, uint8_t *memory,
                       uint32_t size_max);
-/* A record of a section, which may not come before an earlier one (asserted). `owner` is a name as it goes over
- * the wire, or dns_name_at(). False: there is no room. */
+/* Appends a record, or returns false if it does not fit. Sections must be filled in order (asserted).
+ * `owner` is a name in wire format or a pointer from dns_name_at(). */
 bool dns_answer_add(struct dns_answer *answer, enum dns_section section, struct rk_bytes owner,
                     enum dns_type type, uint32_t ttl_s, const struct dns_data *data);
-/* The same with data that is encoded already. */
+/* Like dns_answer_add(), for data that is already encoded. */
 bool dns_answer_add_bytes(struct dns_answer *answer, enum dns_section section,
                           struct rk_bytes owner, enum dns_type type, uint32_t ttl_s,
                           struct rk_bytes data);
@@ -113,10 +112,10 @@ bool dns_answer_add_bytes(struct dns_answer *answer, enum dns_section section,
 void dns_answer_set_ttl(struct dns_answer *answer, uint32_t data_offset, uint32_t ttl_s);
 /* Removes all records. */
 void dns_answer_clear(struct dns_answer *answer);
-/* Returns the whole size. */
+/* Finishes the response and returns its size. */
 uint32_t dns_answer_end(struct dns_answer *answer, enum dns_code code);
 
-/* A name that stands in the answer already, as two bytes. False: it lies too far behind. */
+/* Encodes a compression pointer to the name at `offset`. Returns false if the offset is too large. */
 bool dns_name_at(uint32_t offset, uint8_t ret[2]);
 
 static inline struct rk_bytes dns_bytes_of(const char *text)

@@ -15,7 +15,7 @@ static bool label_is(struct rk_bytes label, const char *word)
            strncasecmp((const char *)label.data, word, label.size) == 0;
 }
 
-/* Labels in lower case, with dots between them. A name fits: it came over the wire with a byte for each label. */
+/* Joins the labels with dots, in lower case. The result fits, because each dot replaces a length byte. */
 static void join(char *ret, const struct rk_bytes *labels, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
@@ -38,7 +38,7 @@ static enum dns_name_kind kind_of(struct rk_bytes label)
                                       : DNS_NAME_UNKNOWN;
 }
 
-/* _NAME._TAG, as RFC 2782 writes services; else [TAG.]NAME. */
+/* Parses _NAME._TAG (RFC 2782) or [TAG.]NAME. */
 static void read_service(struct dns_name *name, const struct rk_bytes *labels, uint32_t count)
 {
     const bool is_underscored = count == 2 && labels[0].data[0] == '_' && labels[1].data[0] == '_';
@@ -77,7 +77,7 @@ static int hex_digit(char byte)
                                             : -1;
 }
 
-/* False: not as many hex digits, two for each byte. */
+/* Returns false unless `text` is exactly 2 * size hex digits. */
 static bool read_hex(const char *text, uint8_t *ret, size_t size)
 {
     if (strlen(text) != 2 * size) {
@@ -140,7 +140,7 @@ static void read_short_form(struct dns_name *name, const struct rk_bytes *labels
     }
 }
 
-/* What stands before the domain. */
+/* Parses the labels before ".consul". */
 static void read_own(struct dns_name *name, const struct rk_bytes *labels, uint32_t count,
                      const char *datacenter)
 {
@@ -189,7 +189,7 @@ static void read_reverse_4(struct dns_name *name, const struct rk_bytes *labels)
     name->kind = inet_pton(AF_INET, name->name, bytes) == 1 ? DNS_NAME_REVERSE : DNS_NAME_UNKNOWN;
 }
 
-/* 32 digits, the last one first. */
+/* Parses the 32 hex digits of an ip6.arpa name, which are in reverse order. */
 static void read_reverse_6(struct dns_name *name, const struct rk_bytes *labels)
 {
     char digits[33] = "";

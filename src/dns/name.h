@@ -1,12 +1,12 @@
-/* name.h -- what a name under .consul asks for. Pure. Thread: any. */
+/* name.h -- parses a queried name into the kind of lookup and its arguments. Pure. Thread: any. */
 #ifndef RK_DNS_NAME_H
 #define RK_DNS_NAME_H
 
 #include "dns/message.h"
 
 enum dns_name_kind {
-    DNS_NAME_FOREIGN, /* not under .consul, nor of an address backwards */
-    DNS_NAME_UNKNOWN, /* under .consul, and nothing has it */
+    DNS_NAME_FOREIGN, /* neither under .consul nor a reverse lookup */
+    DNS_NAME_UNKNOWN, /* matches none of the forms below */
     DNS_NAME_APEX,    /* consul. */
     DNS_NAME_EMPTY,   /* exists only as a parent of other names, such as service.consul */
     DNS_NAME_SERVICE, /* [TAG.]NAME.service[.DC].consul, _NAME._TAG[.service][.DC].consul (_tcp, _udp: no tag) */
@@ -20,7 +20,7 @@ struct dns_name {
     enum dns_name_kind kind;
     bool is_in_zone;                  /* under .consul */
     char name[DNS_NAME_SIZE_MAX + 1]; /* of the service, query or node, or the address as a text */
-    char tag[DNS_NAME_SIZE_MAX + 1];  /* "": any */
+    char tag[DNS_NAME_SIZE_MAX + 1];  /* "" matches any tag */
 };
 
 /* Name and tag come out in lower case. The datacenter DC may also be written DC.dc. */

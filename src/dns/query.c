@@ -3,7 +3,7 @@
 
 enum {
     CLASS_ANY = 255,
-    RECORDS_MAX = 16, /* of a question's: one at most has a meaning */
+    RECORDS_MAX = 16, /* per query; only the OPT record is used */
 };
 
 struct reader {
@@ -34,7 +34,7 @@ static void skip(struct reader *reader, uint32_t size)
     reader->rest.size -= size;
 }
 
-/* The next label of a name; empty: its end. A name in a question has no pointers. */
+/* Returns the next label, which is empty at the end of the name. Rejects compression pointers. */
 static struct rk_bytes take_label(struct reader *reader)
 {
     struct rk_bytes label = {.data = reader->rest.data};
@@ -74,7 +74,7 @@ bool dns_labels_read(struct rk_bytes name, struct dns_labels *ret)
     return !reader.is_bad;
 }
 
-/* Of any record: with pointers. */
+/* Skips a record's name, which may end in a compression pointer. */
 static void skip_name(struct reader *reader)
 {
     while (reader->rest.size > 0 && !reader->is_bad) {
@@ -91,14 +91,14 @@ static void skip_name(struct reader *reader)
     reader->is_bad = true;
 }
 
-/* Its class is the size, and its time to live has the version (RFC 6891). */
+/* Parses an OPT record. Its class field holds the UDP size and its TTL the version (RFC 6891). */
 static void take_edns(struct reader *reader, struct dns_query *query)
 {
     const uint16_t size = take_u16(reader);
     const uint16_t version = take_u16(reader) & 0xff;
 
     (void)take_u16(reader);
-    reader->is_bad |= query->has_edns; /* one is enough */
+    reader->is_bad |= query->has_edns; /* a second OPT record is an error */
     query->has_edns = true;
     query->udp_size = size < DNS_UDP_SIZE ? DNS_UDP_SIZE : size;
     if (version != 0) {

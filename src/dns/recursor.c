@@ -20,7 +20,7 @@ enum {
 };
 
 struct recursion {
-    int socket; /* -1: free */
+    int socket; /* -1 if the slot is free */
     uint32_t server;
     uint32_t attempts_count;
     uint64_t deadline_ms;

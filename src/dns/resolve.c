@@ -9,7 +9,7 @@ enum {
 };
 
 static const struct rk_bytes asked = {.data = (const uint8_t *)"\xc0\x0c",
-                                      .size = 2}; /* the question's name */
+                                      .size = 2}; /* pointer to the queried name */
 static const struct rk_bytes apex = {.data = (const uint8_t *)"\6consul", .size = 8};
 
 /* ---- one name ---- */
@@ -20,11 +20,11 @@ static void add_soa(struct dns_lookup *lookup, enum dns_section section)
 
     dns_data_name(&data, DNS_TEXT("ns.consul"));
     dns_data_name(&data, DNS_TEXT("hostmaster.consul"));
-    dns_data_u32(&data, 1); /* there are no copies that would ask for newer ones */
+    dns_data_u32(&data, 1); /* the serial is constant, since there are no secondary servers */
     dns_data_u32(&data, SOA_REFRESH_S);
     dns_data_u32(&data, SOA_RETRY_S);
     dns_data_u32(&data, SOA_EXPIRE_S);
-    dns_data_u32(&data, 0); /* how long it may be remembered that something is not there */
+    dns_data_u32(&data, 0); /* TTL for negative caching */
     (void)dns_answer_add(&lookup->answer, section, apex, DNS_SOA, lookup->resolver->ttl_s, &data);
 }
 
@@ -46,7 +46,7 @@ static enum dns_code look_up_service(struct dns_lookup *lookup, const struct dns
     struct dns_resolver *resolver = lookup->resolver;
     const struct dns_endpoints endpoints = dns_cache_get(
         &resolver->cache, resolver->catalog, dns_bytes_of(name->name), dns_bytes_of(name->tag));
-    const bool is_parent = name->name[0] == '_' && name->tag[0] == '\0'; /* of _NAME._TAG */
+    const bool is_parent = name->name[0] == '_' && name->tag[0] == '\0'; /* parent of _NAME._TAG */
 
     dns_lookup_instances(lookup, endpoints);
     return endpoints.count > 0 || is_parent ? DNS_NO_ERROR : DNS_NO_NAME;

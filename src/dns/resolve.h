@@ -1,7 +1,6 @@
-/* resolve.h -- from a question to its answer, in one go and without waiting for anybody.
+/* resolve.h -- builds the response to a DNS query without blocking.
  *
- * Pure but for the catalog. Thread: one at a time for each resolver.
- */
+ * No side effects other than catalog calls. Thread: one at a time for each resolver. */
 #ifndef RK_DNS_RESOLVE_H
 #define RK_DNS_RESOLVE_H
 
@@ -10,7 +9,7 @@
 #include "dns/message.h"
 
 enum {
-    DNS_INSTANCES_MAX = 1024, /* in one answer, drawn by lot from more */
+    DNS_INSTANCES_MAX = 1024, /* per response; chosen at random if there are more */
     DNS_ALIASES_MAX = 8,      /* CNAME records in one chain */
 };
 
@@ -26,9 +25,9 @@ struct dns_recursor;
 
 struct dns_resolver {
     const struct dns_catalog *catalog;
-    struct rk_prng prng; /* the order of instances */
+    struct rk_prng prng; /* shuffles instances */
     uint32_t ttl_s;
-    bool is_ready; /* else names of ours get DNS_FAILED: who asks goes on to another server */
+    bool is_ready; /* if false, local names get SERVFAIL so that clients try another server */
     uint8_t client[RK_IP_SIZE];       /* the sender of the next query */
     struct dns_unresolved unresolved; /* of the last dns_resolve() */
     struct dns_recursor
@@ -36,8 +35,8 @@ struct dns_resolver {
     struct dns_cache cache;
 };
 
-/* Writes the answer to `message` into `memory`, DNS_MESSAGE_SIZE_MAX bytes, and returns its size; 0: none is due.
- * Over UDP it is no longer than the sender can take. */
+/* Writes the response to `message` into `memory` (DNS_MESSAGE_SIZE_MAX bytes). Returns its size, or 0 if
+ * there is nothing to send. A UDP response stays within the client's size limit. */
 uint32_t dns_resolve(struct dns_resolver *resolver, struct rk_bytes message, bool is_udp,
                      uint8_t *memory);
 

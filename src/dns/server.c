@@ -20,7 +20,7 @@
 
 enum {
     EVENTS = 64,
-    BATCHES_MAX = 16, /* before TCP has its turn */
+    BATCHES_MAX = 16, /* UDP batches per iteration, so that TCP is not starved */
     CACHE_AGE_MAX_MS = 1000,
     MAINTENANCE_INTERVAL_MS = 1000,
     TAG_STOP = 0,
@@ -66,12 +66,12 @@ static int wait_ms(const struct dns_server *server)
     return deadline_ms == UINT64_MAX ? -1 : deadline_ms <= now_ms ? 0 : (int)(deadline_ms - now_ms);
 }
 
-/* False: it is to stop. */
+/* Handles one epoll event. Returns false if the server must stop. */
 static bool event_run(struct dns_server *server, uint32_t tag, uint64_t now_ms)
 {
     if (tag == TAG_UDP) {
         for (uint32_t i = 0; i < BATCHES_MAX && dns_datagrams_run(&server->datagrams); i++) {
-            /* there may be more */
+            /* more queries may be waiting */
         }
     } else if (tag == TAG_LISTENER) {
         accept_all(server, now_ms);
@@ -83,7 +83,7 @@ static bool event_run(struct dns_server *server, uint32_t tag, uint64_t now_ms)
     return tag != TAG_STOP;
 }
 
-/* A replica that differed and was repaired has other instances under the same indexes. */
+/* Clears the cache periodically: repairing a diverged replica changes instances but not their indexes. */
 static void cache_expire(struct dns_server *server, uint64_t now_ms)
 {
     if (now_ms - server->cache_cleared_ms >= CACHE_AGE_MAX_MS) {
@@ -133,7 +133,7 @@ static bool watch(const struct dns_server *server, int fd, uint32_t tag)
     return fd >= 0 && epoll_ctl(server->epoll, EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-/* Where the listener is, whose port the system may have chosen. */
+/* Binds a UDP socket to the TCP listener's address, whose port the kernel may have chosen. */
 static int udp_open(const struct http_listener *listener)
 {
     struct sockaddr_storage name = {.ss_family = AF_UNSPEC};

@@ -1,7 +1,6 @@
-/* server.h -- answers questions over UDP and TCP, on one port and a thread of its own.
+/* server.h -- the DNS server. It serves UDP and TCP on one port and runs in its own thread.
  *
- * Thread: whoever starts it stops it.
- */
+ * Thread: start and stop it from the same thread. */
 #ifndef RK_DNS_SERVER_H
 #define RK_DNS_SERVER_H
 
@@ -18,10 +17,10 @@ struct dns_server_options {
     struct rk_ip_ports recursors; /* for host names in the catalog; may be empty */
 };
 
-/* Answers from then on. Errors: RK_INVALID, RK_IO, RK_BUSY; `error`, HTTP_LISTENER_ERROR_SIZE bytes, says why. */
+/* Errors: RK_INVALID, RK_IO, RK_BUSY, with the reason in `error` (HTTP_LISTENER_ERROR_SIZE bytes). */
 RK_MUST_USE enum rk_status dns_server_start(const struct dns_server_options *options,
                                             struct dns_server **ret, char *error);
-void dns_server_stop(struct dns_server *server); /* and frees it; NULL is allowed */
+void dns_server_stop(struct dns_server *server); /* also frees it; NULL is allowed */
 
 uint16_t dns_server_port(const struct dns_server *server);
 

@@ -11,7 +11,7 @@
 
 enum {
     LENGTH_SIZE = 2,
-    STEPS_MAX = 8, /* reads and answers, before the others have their turn */
+    STEPS_MAX = 8, /* reads and responses before yielding to other connections */
 };
 
 void dns_streams_init(struct dns_streams *streams, int epoll, struct dns_resolver *resolver)
@@ -39,7 +39,7 @@ void dns_streams_close(struct dns_streams *streams)
     }
 }
 
-/* A free one, or the one that is due first. */
+/* Returns a free slot, or else the connection with the earliest deadline. */
 static struct dns_stream *place_find(struct dns_streams *streams)
 {
     struct dns_stream *first = &streams->items[0];
@@ -55,7 +55,7 @@ static struct dns_stream *place_find(struct dns_streams *streams)
     return first;
 }
 
-/* Also when it is watched already, epoll then tells of it as soon as there is room for an answer. */
+/* Registers or re-arms the socket. In both cases, epoll reports it as soon as it is writable. */
 static bool watch(const struct dns_streams *streams, const struct dns_stream *stream, int operation)
 {
     struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
@@ -81,9 +81,9 @@ void dns_streams_add(struct dns_streams *streams, int socket, uint32_t tag, uint
     }
 }
 
-/* ---- a turn ---- */
+/* ---- serving a connection ---- */
 
-/* False: the peer is gone. */
+/* Sends pending output. Returns false if the connection has failed. */
 static bool flush(struct dns_stream *stream)
 {
     while (stream->out_sent < stream->out_size) {
@@ -152,7 +152,7 @@ static void defer(struct dns_streams *streams, struct dns_stream *stream, uint64
     }
 }
 
-/* False: what came is no question. */
+/* Builds the response to the first buffered message. Returns false if it is not a query. */
 static bool answer(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
 {
     const uint32_t size = question_size(stream);

@@ -1,5 +1,5 @@
-/* streams.h -- questions that come over TCP: one after the other on each connection, which is closed when nothing
- * has come for a while. Of too many, the one that has been silent longest goes. Thread: the DNS server's. */
+/* streams.h -- serves DNS queries over TCP, sequentially on each connection. Idle connections time out. At
+ * the connection limit, the one that has been idle longest is closed. Thread: the DNS server's. */
 #ifndef RK_DNS_STREAMS_H
 #define RK_DNS_STREAMS_H
 
@@ -8,24 +8,24 @@
 enum {
     DNS_STREAMS_MAX = 128,
     DNS_STREAM_TIMEOUT_MS = 10000,
-    DNS_QUESTION_SIZE_MAX = 1024, /* with all its records */
+    DNS_QUESTION_SIZE_MAX = 1024, /* size of a whole query message */
 };
 
 struct dns_stream {
-    int socket;   /* -1: free */
-    uint32_t tag; /* by which epoll tells of it */
+    int socket;   /* -1 if the slot is free */
+    uint32_t tag; /* identifies the connection in epoll events */
     uint64_t deadline_ms;
     uint64_t recursion; /* identifies the response that the recursor is completing; 0: none */
     uint8_t client[RK_IP_SIZE];
     uint32_t in_size;
     uint8_t in[2 + DNS_QUESTION_SIZE_MAX];
-    uint8_t *out; /* what the socket has not taken yet; NULL: nothing */
+    uint8_t *out; /* partly sent response, or NULL */
     uint32_t out_size;
     uint32_t out_sent;
 };
 
 struct dns_streams {
-    int epoll; /* the server's */
+    int epoll; /* owned by the server */
     struct dns_resolver *resolver;
     uint64_t recursions_count;
     struct dns_stream items[DNS_STREAMS_MAX];
@@ -34,9 +34,9 @@ struct dns_streams {
 void dns_streams_init(struct dns_streams *streams, int epoll, struct dns_resolver *resolver);
 void dns_streams_close(struct dns_streams *streams);
 
-/* `socket` is the streams'; epoll tells `tag` + its number of it. */
+/* Takes ownership of `socket`. Its epoll tag is `tag` plus its slot number. */
 void dns_streams_add(struct dns_streams *streams, int socket, uint32_t tag, uint64_t now_ms);
-/* There is something to read or room to write. Answers a few questions; epoll tells of it again for the rest. */
+/* Serves a few queries on a readable or writable connection. If more remain, epoll reports it again. */
 void dns_streams_run(struct dns_streams *streams, uint32_t number, uint64_t now_ms);
 void dns_streams_expire(struct dns_streams *streams, uint64_t now_ms);
 uint64_t dns_streams_deadline_ms(const struct dns_streams *streams); /* UINT64_MAX: none */
