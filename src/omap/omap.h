@@ -1,16 +1,14 @@
-/* omap.h -- an ordered map of byte-string keys, copy-on-write: an old root stays as it was.
+/* omap.h -- a copy-on-write ordered map with byte-string keys. Published roots never change.
  *
- * A B+ tree. A change copies the nodes on its path, once per version: what the version that is
- * being built has made itself is changed in place. Every branch knows count, greatest
- * modify_index and digest of each child, so a count, the index of a prefix or a checksum is a
- * walk down, and a whole range is cut out at its two borders.
+ * It is a B+ tree. A change copies the nodes on its path, except that nodes created in the current,
+ * unpublished version are modified in place. Each branch stores the count, greatest modify_index and
+ * digest of each child. A count, prefix index or checksum therefore takes only a descent, and deleting a
+ * range touches only its two ends.
  *
- * What a change replaces is retired with the version that is being built: roots of that version
- * and later do not reach it, roots before it may. omap_heap_reclaim() frees it in slices once
- * nobody holds a root that old.
+ * Replaced nodes and items are retired with the current version, meaning that only older roots can reach
+ * them. omap_heap_reclaim() frees them incrementally once no such root is held.
  *
- * Thread: readers any, each on a root that somebody holds; the rest one owner.
- */
+ * Thread: any thread may read a root that is held. All other functions belong to one owner. */
 #ifndef RK_OMAP_OMAP_H
 #define RK_OMAP_OMAP_H
 
@@ -23,10 +21,10 @@
 #include "base/status.h"
 
 enum { OMAP_DEPTH_MAX = 12 };
-/* A stored key, with a little before it. */
+/* Leaves room for a short internal prefix before a user's key. */
 enum { OMAP_KEY_SIZE_MAX = RK_KEY_SIZE_MAX + 32 };
 
-struct omap_item; /* one key and what belongs to it; immutable */
+struct omap_item; /* an immutable key with its value and metadata */
 struct omap_node;
 struct omap_retired_chunk;
 struct omap_spares;
@@ -50,11 +48,11 @@ static inline uint64_t omap_size_of(uint32_t key_size, uint32_t value_size)
     return (uint64_t)OMAP_ITEM_OVERHEAD + key_size + value_size;
 }
 
-/* Of all items below a place. All zero: none. */
+/* Aggregates over a subtree or range. All zero if it is empty. */
 struct omap_total {
     uint64_t count;
     uint64_t index_max; /* greatest modify_index */
-    uint64_t digest;    /* sum of the items' hashes modulo 2^64: no matter in which shape */
+    uint64_t digest;    /* sum of item hashes modulo 2^64; independent of the tree's shape */
     uint64_t size;      /* sum of omap_size_of() */
 };
 
@@ -71,7 +69,7 @@ struct omap_retired {
 
 /* Memory and version of any number of maps that are published together. */
 struct omap_heap {
-    uint64_t version; /* being built; rises when the owner publishes */
+    uint64_t version; /* the unpublished version; increases when the owner publishes */
     uint64_t memory;  /* bytes of nodes and items, retired ones included */
     uint64_t pinned;  /* the version of a root that is held for long; 0: none */
     struct omap_retired retired;
@@ -90,33 +88,32 @@ struct omap {
 void omap_heap_init(struct omap_heap *heap, uint64_t version);
 /* Makes an empty heap reuse up to 512 KiB of freed nodes and items, which pays for large maps that change often. */
 void omap_heap_keep_spares(struct omap_heap *heap);
-/* Frees all that is retired, whoever holds it; every map on `heap` was cleared before. */
+/* Frees all retired memory, even if roots are still held. Clear every map on `heap` first. */
 void omap_heap_done(struct omap_heap *heap);
-/* Frees what was retired while a version <= `oldest_version` was built, that is: every root held
- * has at least that version. At most `budget` nodes and items. True: there is more to free. */
+/* Frees up to `budget` nodes and items retired in versions <= `oldest_version`. No older root may still be
+ * held. Returns true if there is more to free. */
 bool omap_heap_reclaim(struct omap_heap *heap, uint64_t oldest_version, uint32_t budget);
 /* The same for the nodes that the pinned root cannot reach, so `oldest_version` may ignore it. */
 bool omap_heap_reclaim_unpinned(struct omap_heap *heap, uint64_t oldest_version, uint32_t budget);
 
 void omap_init(struct omap *map, struct omap_heap *heap);
-/* Empties the map; what was in it is retired. O(1). */
+/* Empties the map and retires its contents. O(1). */
 void omap_clear(struct omap *map);
-/* Sets the key to the entry, which is copied. */
+/* Inserts or replaces an item with a copy of `entry`. */
 void omap_put(struct omap *map, const struct omap_entry *entry);
-/* False: no such key. */
+/* Returns false if the key does not exist. */
 bool omap_delete(struct omap *map, struct rk_bytes key);
-/* Deletes all keys with the prefix, returns how many. O(log n): the inside goes as whole
- * subtrees, only the borders are touched. */
+/* Deletes all keys with the prefix and returns their number. O(log n), since it retires whole subtrees. */
 uint64_t omap_delete_prefix(struct omap *map, struct rk_bytes prefix);
 
-/* < 0, 0, > 0: byte by byte, then the shorter first. */
+/* Compares like memcmp(). A string sorts before longer strings that start with it. */
 int omap_bytes_compare(struct rk_bytes a, struct rk_bytes b);
 
-/* Everything below takes a root, NULL for an empty map, and lends as long as the root is held. */
+/* The readers below take a root, which is NULL for an empty map. Results are valid while it is held. */
 
-/* NULL: no such key. */
+/* Returns NULL if the key does not exist. */
 const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes key);
-/* Is it what it was when it was set? */
+/* Whether the item still matches its digest, which detects memory corruption. */
 bool omap_item_is_whole(const struct omap_item *item);
 /* What an item with this entry adds to omap_total.digest. */
 uint64_t omap_entry_hash(const struct omap_entry *entry);
@@ -126,11 +123,11 @@ void omap_item_read(const struct omap_item *item, struct omap_entry *ret);
 struct omap_total omap_total(const struct omap_node *root);
 struct omap_total omap_prefix_total(const struct omap_node *root, struct rk_bytes prefix);
 
-/* A cut between two keys of the order. */
+/* A cut is a position between two keys in sort order. */
 enum omap_cut_side {
-    OMAP_BEFORE,       /* just before the key, or the first key that begins with it */
+    OMAP_BEFORE,       /* before the key and all keys with it as a prefix */
     OMAP_AFTER,        /* just after the key */
-    OMAP_AFTER_PREFIX, /* after the last key that begins with it */
+    OMAP_AFTER_PREFIX, /* after all keys with this prefix */
 };
 struct omap_cut {
     struct rk_bytes key;
@@ -148,7 +145,7 @@ uint64_t omap_delete_range(struct omap *map, struct omap_cut low, struct omap_cu
  * less than the total size. O(log n). */
 const struct omap_item *omap_item_at_size(const struct omap_node *root, uint64_t offset);
 
-/* A place in a leaf; item NULL: past the end. */
+/* A cursor into a leaf. `item` is NULL past the end. */
 struct omap_place {
     const struct omap_item *item;
     const struct omap_node *leaf;
@@ -158,7 +155,7 @@ struct omap_place omap_place_at(const struct omap_node *leaf, uint32_t slot);
 /* The first item after the cut, and the last one before it. */
 struct omap_place omap_first_after(const struct omap_node *root, struct omap_cut cut);
 struct omap_place omap_last_before(const struct omap_node *root, struct omap_cut cut);
-/* The item after `place`, which holds one. O(1) amortised. */
+/* Returns the item after `place`, which must not be past the end. Amortized O(1). */
 struct omap_place omap_next(const struct omap_node *root, struct omap_place place);
 
 /* Keys that are about to be searched. */
@@ -172,15 +169,15 @@ struct omap_batch {
  * To save cache misses, it compares only parts of the keys, so it may load a nearby item instead. */
 void omap_prefetch_paths(const struct omap_node *root, struct omap_batch *batch, size_t item_size);
 
-/* What was set later than an index. */
+/* A search for the items modified after an index. */
 struct omap_changes {
     uint64_t after;
     uint32_t budget; /* items that may still be visited; counted down */
     void (*visit)(void *context, const struct omap_item *item);
     void *context;
 };
-/* Visits every item whose modify_index is above `after`, in the order of the keys. The walk enters
- * only nodes that have such an item below them. False: the budget did not suffice. */
+/* Visits, in key order, every item whose modify_index is above `after`. Unchanged subtrees are skipped.
+ * Returns false if the budget ran out. */
 RK_MUST_USE bool omap_visit_changes(const struct omap_node *root, struct omap_changes *changes);
 /* The first item after the cut whose modify_index is above `after`; NULL: there is none. O(log n). */
 const struct omap_item *omap_next_change(const struct omap_node *root, struct omap_cut cut,

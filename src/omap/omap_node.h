@@ -20,16 +20,16 @@
 
 enum {
     OMAP_FANOUT = 32,
-    OMAP_FILL_MIN = 8, /* below it a deletion joins the node with a neighbour */
+    OMAP_FILL_MIN = 8, /* a deletion rebalances a node with fewer entries */
     OMAP_COMMON_SIZE = 42,
     OMAP_CACHE_LINE_SIZE = 64,
 };
 
-/* Numbers kept only when they are not the usual one, in this order behind the fixed part. */
+/* Optional fields, stored in this order after the fixed part if they differ from their defaults. */
 enum omap_extra {
-    OMAP_EXTRA_FLAGS = 1,  /* usually 0 */
-    OMAP_EXTRA_CREATE = 2, /* usually modify_index */
-    OMAP_EXTRA_LOCK = 4,   /* usually 0 */
+    OMAP_EXTRA_FLAGS = 1,  /* default: 0 */
+    OMAP_EXTRA_CREATE = 2, /* default: modify_index */
+    OMAP_EXTRA_LOCK = 4,   /* default: 0 */
 };
 
 struct omap_item {
@@ -43,10 +43,10 @@ struct omap_item {
 };
 
 struct omap_node {
-    uint64_t version; /* that made it; read by the owner only */
+    uint64_t version; /* version that created the node; only the owner reads it */
     uint16_t count;   /* entries, 1 .. OMAP_FANOUT */
     uint16_t level;   /* 0: leaf */
-    uint16_t skip;    /* bytes that all keys have in common; maybe not all of them */
+    uint16_t skip;    /* length of a prefix shared by all keys, not always the longest */
     uint8_t common[OMAP_COMMON_SIZE];
     uint64_t hints[OMAP_FANOUT];
     struct omap_item *keys[OMAP_FANOUT]; /* leaf: items. Branch: separators, keys[0] is NULL */
@@ -55,12 +55,12 @@ struct omap_node {
 struct omap_branch {
     struct omap_node node;
     struct omap_node *children[OMAP_FANOUT];
-    struct omap_total totals[OMAP_FANOUT]; /* of the child in the same place */
+    struct omap_total totals[OMAP_FANOUT]; /* totals[i] covers children[i] */
 };
 
 enum omap_retired_kind { OMAP_RETIRED_NODE, OMAP_RETIRED_ITEM, OMAP_RETIRED_SUBTREE };
 
-/* Keeps `thing` until reclaim. A NODE goes alone, a SUBTREE with all below. NULL is allowed. */
+/* Queues `thing` for omap_heap_reclaim(). Only a SUBTREE includes its descendants. NULL is allowed. */
 void omap_retire(struct omap_heap *heap, enum omap_retired_kind kind, void *thing);
 
 /* The memory of items and nodes. Both functions update heap->memory. */
@@ -71,10 +71,10 @@ void omap_spares_done(struct omap_heap *heap);
 
 /* Items. */
 struct omap_item *omap_item_new(struct omap_heap *heap, const struct omap_entry *entry);
-/* The shortest key that is above `left`'s and not above `right`'s. */
+/* Creates the shortest separator with left < separator <= right. */
 struct omap_item *omap_separator_new(struct omap_heap *heap, const struct omap_item *left,
                                      const struct omap_item *right);
-void omap_item_free(struct omap_heap *heap, struct omap_item *item); /* at once */
+void omap_item_free(struct omap_heap *heap, struct omap_item *item); /* without retiring it */
 bool omap_cut_is_above(struct omap_cut cut, const struct omap_item *item);
 
 static inline struct omap_total omap_item_total(const struct omap_item *item)
@@ -130,13 +130,13 @@ static inline struct omap_node *omap_descend(const struct omap_node *branch, uin
 
 /* Nodes. */
 struct omap_node *omap_node_new(struct omap_heap *heap, uint32_t level);
-void omap_node_free(struct omap_heap *heap, struct omap_node *node); /* it alone, at once */
-/* It alone: at once if no published root can reach it, else it is retired. */
+void omap_node_free(struct omap_heap *heap, struct omap_node *node); /* immediate; not recursive */
+/* Frees the node, or retires it if a published root can reach it. Not recursive. */
 void omap_node_discard(struct omap_heap *heap, struct omap_node *node);
-/* `node` if this version made it, else a copy, and `node` is retired. */
+/* Returns a writable node: `node` if this version created it, or else a copy, retiring `node`. */
 struct omap_node *omap_node_own(struct omap_heap *heap, struct omap_node *node);
 struct omap_branch *omap_branch(struct omap_node *node);                  /* level > 0 (asserted) */
-const struct omap_branch *omap_branch_read(const struct omap_node *node); /* the same */
+const struct omap_branch *omap_branch_read(const struct omap_node *node); /* level > 0 too */
 void omap_node_sum(const struct omap_node *node, struct omap_total *ret);
 
 /* NULL: the leaf has no such key. */
@@ -145,22 +145,22 @@ const struct omap_item *omap_leaf_find(const struct omap_node *leaf, struct rk_b
 uint32_t omap_leaf_slot(const struct omap_node *leaf, struct rk_bytes key, bool *found);
 /* Slot of the child whose range holds `key`. */
 uint32_t omap_branch_slot(const struct omap_node *branch, struct rk_bytes key);
-/* First slot behind the cut: of a leaf the first key above it, of a branch the child it is in. */
+/* Returns the slot of a leaf's first key after the cut, or of the branch's child that contains the cut. */
 uint32_t omap_node_cut_slot(const struct omap_node *node, struct omap_cut cut);
 /* Like omap_node_cut_slot(), but a key that has the same hint as the cut counts as before the cut and is not read. */
 uint32_t omap_node_guess_cut_slot(const struct omap_node *node, struct omap_cut cut);
 
-/* Changing nodes that were owned before. */
+/* The following functions require writable nodes; see omap_node_own(). */
 void omap_leaf_insert(struct omap_node *leaf, uint32_t slot, struct omap_item *item);
 void omap_leaf_remove(struct omap_heap *heap, struct omap_node *leaf, uint32_t from, uint32_t to);
 void omap_branch_insert(struct omap_branch *branch, uint32_t slot, struct omap_item *separator,
                         struct omap_node *child);
 /* Takes child `slot` out of the branch and retires its separator, not the child. */
 void omap_branch_take(struct omap_heap *heap, struct omap_branch *branch, uint32_t slot);
-/* Moves the entries from `at` on to a new node; *separator goes between the two. */
+/* Moves the entries from `at` onward to a new node, and stores their separator in *separator. */
 struct omap_node *omap_node_split(struct omap_heap *heap, struct omap_node *node, uint32_t at,
                                   struct omap_item **separator);
-/* Joins children `slot` and `slot + 1`, or evens them out if one node cannot hold both. */
+/* Merges children `slot` and `slot + 1`, or rebalances them if they do not fit in one node. */
 void omap_branch_even(struct omap_heap *heap, struct omap_branch *branch, uint32_t slot);
 
 #endif
