@@ -267,7 +267,7 @@ static void find_expiry(const struct loading *loading)
     }
 }
 
-/* What the other nodes would say, found before this one is cut off from them. */
+/* Verifies this node's certificate as its peers would, so that a bad one cannot isolate the node. */
 static const char *check_as_peer(const struct loading *loading)
 {
     struct tls_chain borrowed = {.count = loading->peer.chain.count};

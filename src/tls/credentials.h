@@ -1,8 +1,7 @@
-/* credentials.h -- certificates, keys and CAs as they were read at one moment, with the modes of that moment.
+/* credentials.h -- one loaded set of certificates, keys, CAs and TLS modes.
  *
- * Counted, because a connection keeps what its handshake began with. Thread: any; once in force only their
- * atomic fields change.
- */
+ * It is reference-counted, because a connection keeps the set from its handshake across reloads.
+ * Thread: any. Once it is in use, only its atomic fields change. */
 #ifndef RK_TLS_CREDENTIALS_H
 #define RK_TLS_CREDENTIALS_H
 
@@ -26,11 +25,13 @@ struct tls_credentials {
     gnutls_certificate_credentials_t x509; /* with the certificate of the client port */
     gnutls_certificate_credentials_t peer_x509;
     gnutls_priority_t priorities;
-    gnutls_datum_t ticket_key; /* their own, so that no session of an older trust is resumed */
+    /* New for each set, so that sessions do not resume across a reload. */
+    gnutls_datum_t ticket_key;
 };
 
-/* With one holder. NULL: a file is missing or malformed, the key is another certificate's, the certificate
- * is not valid now, peers would refuse it, or a handshake with it fails; `message` says which. */
+/* Returns credentials with one reference. Returns NULL and sets `message` if a file is missing or
+ * malformed, the key does not match, or the certificate is not currently valid, would be rejected by peers
+ * or fails a handshake. */
 struct tls_credentials *tls_credentials_load(const struct tls_settings *settings, char *message,
                                              size_t message_size);
 void tls_credentials_drop(struct tls_credentials *credentials); /* NULL is allowed */

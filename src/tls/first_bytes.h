@@ -1,4 +1,4 @@
-/* first_bytes.h -- whether a new connection speaks TLS. Thread: any. */
+/* first_bytes.h -- detects whether a new connection uses TLS. Thread: any. */
 #ifndef RK_TLS_FIRST_BYTES_H
 #define RK_TLS_FIRST_BYTES_H
 
@@ -11,15 +11,15 @@ enum {
 };
 
 enum tls_first_bytes {
-    TLS_FIRST_NONE, /* nothing has come */
+    TLS_FIRST_NONE, /* no data yet */
     TLS_FIRST_PLAIN,
-    TLS_FIRST_PARTIAL, /* TLS, but not yet worth the memory of a session */
+    TLS_FIRST_PARTIAL, /* an incomplete TLS record; do not allocate a session yet */
     TLS_FIRST_RECORD,  /* a whole handshake record, or one that GnuTLS refuses at once */
 };
 
 enum tls_first_bytes tls_first_bytes_parse(struct rk_bytes bytes);
 
-/* Leaves them unread and never waits. A connection that has ended without a byte is plain. */
+/* Neither consumes data nor blocks. A connection that closed without sending data counts as plaintext. */
 enum tls_first_bytes tls_first_bytes_peek(int socket);
 
 #endif

@@ -57,7 +57,7 @@ void tls_pem_free(gnutls_datum_t *text)
     *text = (gnutls_datum_t){.data = NULL};
 }
 
-/* Takes `part` over from GnuTLS. */
+/* Appends `part`, then wipes and frees it. */
 static void append(gnutls_datum_t *text, gnutls_datum_t part)
 {
     text->data = rk_heap_realloc(text->data, (size_t)text->size + part.size + 1);

@@ -18,7 +18,7 @@ static ssize_t receive(struct tls_session *session, void *data, size_t size)
     return got;
 }
 
-/* GnuTLS asks for a record's head and its rest apart: a small one takes one system call all the same. */
+/* GnuTLS reads a record's header and body separately. Buffering saves a system call for small records. */
 static ssize_t read_ahead(struct tls_session *session)
 {
     if (session->ahead_size > 0) {
@@ -119,7 +119,7 @@ void tls_session_begin(struct tls_session *session)
 {
     session->credentials = tls_hold(session->state);
     set_credentials(session);
-    gnutls_handshake_set_timeout(session->gnutls, 0); /* the owner has the deadline */
+    gnutls_handshake_set_timeout(session->gnutls, 0); /* the owner enforces the timeout */
     gnutls_handshake_set_max_packet_length(session->gnutls, HANDSHAKE_SIZE_MAX);
     gnutls_handshake_set_hook_function(session->gnutls, GNUTLS_HANDSHAKE_ANY, GNUTLS_HOOK_POST,
                                        on_handshake_message);

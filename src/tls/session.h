@@ -1,7 +1,6 @@
-/* session.h -- the server's end of one TLS connection: credentials, verification and the socket.
+/* session.h -- the server side of a TLS connection: credentials, verification and socket I/O.
  *
- * Thread: the loop's that has the socket. Nothing waits.
- */
+ * Thread: the event loop that owns the socket. No function blocks. */
 #ifndef RK_TLS_SESSION_H
 #define RK_TLS_SESSION_H
 
@@ -12,16 +11,16 @@ enum { TLS_READ_AHEAD_SIZE = 768 };
 
 struct tls_session {
     /* The owner sets these and leaves the others zero. */
-    gnutls_session_t gnutls; /* the owner's; its transport pointer becomes this struct */
+    gnutls_session_t gnutls; /* borrowed; its transport pointer is set to this struct */
     struct tls_state *state;
     enum tls_port port;
     int socket;
     uint8_t from[RK_IP_SIZE];
-    bool *has_moved;                                     /* set when bytes come or go */
+    bool *has_moved;                                     /* set when data is sent or received */
     void (*on_established)(struct tls_session *session); /* the handshake has ended; may be NULL */
 
     struct tls_credentials *credentials;
-    uint32_t verified_generation; /* 0: never */
+    uint32_t verified_generation; /* tls_generation() at the last verification, or 0 */
     struct tls_verdict verdict;
     bool has_negotiated; /* a version and a cipher suite were agreed */
     bool is_disconnected;
@@ -31,7 +30,7 @@ struct tls_session {
     uint8_t ahead[TLS_READ_AHEAD_SIZE];
 };
 
-/* Before the handshake. The struct stays where it is until tls_session_end(), which comes after
+/* Call before the handshake. The struct must not move until tls_session_end(), which must follow
  * gnutls_deinit(). */
 void tls_session_begin(struct tls_session *session);
 void tls_session_end(struct tls_session *session);
@@ -41,8 +40,8 @@ void tls_session_end(struct tls_session *session);
  * May be called after gnutls_deinit(). */
 void tls_session_report_incomplete(const struct tls_session *session);
 
-/* Before each request: why what is in force now does not let the other end in (static), or NULL. Verifies
- * once after a resumption, and once after each reload. */
+/* Call before each request. Returns a static reason if the current settings reject the client, or NULL.
+ * Verifies the certificate again after a session resumption and after each reload. */
 const char *tls_session_refusal(struct tls_session *session);
 
 #endif

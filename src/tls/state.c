@@ -14,7 +14,7 @@ struct tls_state {
     tls_source source;
     const void *context;
     pthread_mutex_t reloading;
-    pthread_mutex_t lock; /* of `current`; never held while files are read */
+    pthread_mutex_t lock; /* protects `current`; never held while files are read */
     struct tls_credentials *current;
     _Atomic uint32_t generation;
     _Atomic enum rk_client_tls client;
@@ -62,7 +62,7 @@ void tls_state_free(struct tls_state *state)
     }
 }
 
-/* A configuration file that is being written looks like one that turns everything off. */
+/* Guards against reloading a partly written configuration file, which would appear to disable TLS. */
 static bool falls_too_far(struct rk_tls_modes old, struct rk_tls_modes new, char *message,
                           size_t message_size)
 {

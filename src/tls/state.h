@@ -1,7 +1,6 @@
-/* state.h -- the TLS settings and credentials that are in force, and their replacement while the node runs.
+/* state.h -- the current TLS settings and credentials, which can be reloaded at run time.
  *
- * Thread: any. A NULL state stands for no TLS wherever a state is only read.
- */
+ * Thread: any. Functions that only read the state treat NULL as "TLS disabled". */
 #ifndef RK_TLS_STATE_H
 #define RK_TLS_STATE_H
 
@@ -11,11 +10,11 @@
 #include "base/net/tls_modes.h"
 #include "base/status.h"
 
-/* The DNS name in the certificate of every node, and of nothing else. */
+/* The DNS name that identifies a cluster member's certificate. No other certificate may have it. */
 #define TLS_PEER_ROLE "server.raftkv"
 
 enum { TLS_PATH_SIZE = 4096 };
-enum { TLS_PEER_REFUSED_STATUS = 426 }; /* of HTTP, at the peer port: nothing was done */
+enum { TLS_PEER_REFUSED_STATUS = 426 }; /* HTTP status; the peer's request had no effect */
 enum tls_port { TLS_CLIENT_PORT, TLS_PEER_PORT };
 
 struct tls_settings {
@@ -32,7 +31,7 @@ struct tls_settings {
     bool is_startup; /* a certificate that only libcurl rejects causes a warning, not an error */
 };
 
-/* Reads the settings anew. Errors: RK_INVALID; `message` says why. */
+/* Callback that rereads the settings. Errors: RK_INVALID, with the reason in `message`. */
 typedef enum rk_status (*tls_source)(const void *context, struct tls_settings *ret, char *message,
                                      size_t message_size);
 
@@ -46,15 +45,15 @@ RK_MUST_USE enum rk_status tls_state_new(const struct tls_settings *settings, tl
                                          size_t message_size);
 void tls_state_free(struct tls_state *state); /* NULL is allowed */
 
-/* Asks the source, reads the files, and puts all of it in force or nothing; the log says which. Waits
- * for the files, and for a reload under way. Errors: RK_INVALID; `message` says why. */
+/* Rereads the settings and files, applies all or none of them, and logs the result. Blocks on file I/O and
+ * on a concurrent reload. Errors: RK_INVALID, with the reason in `message`. */
 RK_MUST_USE enum rk_status tls_reload(struct tls_state *state, char *message, size_t message_size);
 
 struct rk_tls_modes tls_modes(struct tls_state *state);
 struct tls_credentials *
-tls_hold(struct tls_state *state); /* not of NULL; until tls_credentials_drop() */
+tls_hold(struct tls_state *state); /* not for NULL; release with tls_credentials_drop() */
 
-/* These take no lock. The generation grows with each reload; it is 0 for NULL alone. */
+/* These are lock-free. The generation increases with each reload, and is 0 only for a NULL state. */
 uint32_t tls_generation(const struct tls_state *state);
 bool tls_is_accepted(const struct tls_state *state, enum tls_port port);
 bool tls_is_required(const struct tls_state *state, enum tls_port port);

@@ -40,7 +40,7 @@ void tls_chain_done(struct tls_chain *chain)
     }
 }
 
-/* Neither a wildcard nor the common name gives it: who signs those does not mean to make a member. */
+/* Wildcards and the common name do not count, since a CA may sign them without intending membership. */
 bool tls_has_role(gnutls_x509_crt_t cert)
 {
     int type = 0;

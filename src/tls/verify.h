@@ -1,4 +1,4 @@
-/* verify.h -- whether a certificate lets its holder in at a port. Thread: any. */
+/* verify.h -- verifies the certificates that clients and peers present. Thread: any. */
 #ifndef RK_TLS_VERIFY_H
 #define RK_TLS_VERIFY_H
 
@@ -8,7 +8,7 @@
 enum { TLS_CHAIN_MAX = 8 };
 
 struct tls_chain {
-    gnutls_x509_crt_t certs[TLS_CHAIN_MAX]; /* owned; the holder's first */
+    gnutls_x509_crt_t certs[TLS_CHAIN_MAX]; /* owned; leaf certificate first */
     unsigned count;
 };
 void tls_chain_done(struct tls_chain *chain);
@@ -20,16 +20,16 @@ bool tls_has_role(gnutls_x509_crt_t cert);
 gnutls_x509_crt_t tls_find_issuer(gnutls_x509_crt_t cert, const struct tls_certs *cas);
 
 struct tls_verdict {
-    const char *cause; /* static; NULL: let in */
+    const char *cause; /* static reason for rejection; NULL if accepted */
     gnutls_alert_description_t alert;
 };
 
-/* The chain, which is not empty, leads to a CA, is valid now, and is made for TLS clients. At the peer port
- * it is made for servers too, and has the role. */
+/* Checks that the non-empty chain leads to a trusted CA, is currently valid and permits client
+ * authentication. The peer port also requires server authentication and TLS_PEER_ROLE. */
 struct tls_verdict tls_verify(const struct tls_credentials *credentials, struct tls_chain *chain,
                               enum tls_port port);
 
-/* The same of what the other end of `session` has shown, as far as the modes ask for a certificate. */
+/* Like tls_verify(), for the remote chain of `session`, if the TLS modes call for a certificate. */
 struct tls_verdict tls_verify_session(const struct tls_credentials *credentials,
                                       gnutls_session_t session, enum tls_port port);
 
