@@ -7,7 +7,7 @@
 
 struct list {
     struct rk_json *json;
-    enum metrics_type type; /* of what it holds */
+    enum metrics_type type; /* type of the metrics in this list */
     double span_s;
 };
 
@@ -28,7 +28,7 @@ static void write_number(struct rk_json *json, const char *name, double value)
     rk_json_number(json, (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)size});
 }
 
-/* A counter is as if it had been raised once, by all that it has. */
+/* A counter is reported as a single increment by its total value. */
 static struct sample sample_of(const struct metrics_series *series)
 {
     const struct rk_histogram_values *values = series->histogram;

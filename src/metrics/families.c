@@ -5,7 +5,7 @@
 struct walk {
     const struct metrics_reading *reading;
     const struct metrics_format *format;
-    struct metrics_family family; /* the one that is being told */
+    struct metrics_family family; /* the current family */
 };
 
 static void begin(struct walk *walk, struct metrics_family family)
@@ -106,7 +106,7 @@ static void walk_stages(struct walk *walk)
     }
 }
 
-/* A family each: their units differ. */
+/* Each size histogram is a separate family, because their units differ. */
 static void walk_sizes(struct walk *walk)
 {
     char name[64];
@@ -122,7 +122,7 @@ static void walk_sizes(struct walk *walk)
             add(walk, (struct metrics_series){.histogram = &walk->reading->meters.measures[i]});
         }
     }
-    walk->family = (struct metrics_family){.name = NULL}; /* its texts end here */
+    walk->family = (struct metrics_family){.name = NULL}; /* `name` and `help` go out of scope */
 }
 
 void metrics_walk(const struct metrics_reading *reading, const struct metrics_format *format)

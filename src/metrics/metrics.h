@@ -1,7 +1,6 @@
-/* metrics.h -- a reading of a node, written for Prometheus or for clients of Consul.
+/* metrics.h -- formats a node's metrics for Prometheus or for Consul clients.
  *
- * Thread: any; nothing is kept. A buffer that is too small says so itself (rk_buf_status()).
- */
+ * Thread: any; no state. Check rk_buf_status() for overflow. */
 #ifndef RK_METRICS_METRICS_H
 #define RK_METRICS_METRICS_H
 
@@ -15,7 +14,7 @@ void metrics_write_prometheus(const struct metrics_reading *reading, struct rk_b
 /* Writes the object of Consul's /v1/agent/metrics, with the same names and units. */
 void metrics_write_consul(const struct metrics_reading *reading, struct rk_json *json);
 
-/* Sets this process's CPU time, memory and descriptors; METRIC_ABSENT where the system does not say. */
+/* Reads the CPU time, memory and descriptor use of the process. Unavailable values are METRIC_ABSENT. */
 void metrics_read_process(uint64_t values[METRICS_COUNT]);
 
 #endif

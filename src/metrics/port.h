@@ -1,14 +1,13 @@
-/* port.h -- all that this folder knows of a node: one reading, as plain data. table.c says what each number is.
+/* port.h -- a reading: the values of all of a node's metrics at one time. table.c describes each value.
  *
- * Texts are borrowed while the reading is written.
- */
+ * Strings are borrowed while the reading is formatted. */
 #ifndef RK_METRICS_PORT_H
 #define RK_METRICS_PORT_H
 
 #include "base/meter.h"
 #include "raft/types.h"
 
-/* Not known, or without meaning on this node: the series is left out. */
+/* Marks a value that is unknown or does not apply to this node. Its series is omitted. */
 #define METRIC_ABSENT UINT64_MAX
 
 enum metric {
@@ -109,7 +108,7 @@ struct metrics_reading {
     uint32_t answers_count;
     struct metrics_answers answers[RK_TALLY_PAIRS_MAX + 1];
     uint32_t http_loops_count;
-    struct rk_meters_values meters; /* since the start */
+    struct rk_meters_values meters; /* cumulative since startup */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* process.c -- what the kernel knows of this process. */
+/* process.c -- reads process metrics from the kernel. */
 #include <dirent.h>
 #include <stdio.h>
 #include <sys/resource.h>
@@ -8,7 +8,7 @@
 
 #include "metrics/metrics.h"
 
-enum { FDS_LISTED_MAX = 1024 }; /* a longer list would hold up the loop that answers */
+enum { FDS_LISTED_MAX = 1024 }; /* listing more would stall the HTTP loop */
 
 static uint64_t cpu_us(void)
 {
@@ -37,7 +37,7 @@ static void read_memory(uint64_t values[METRICS_COUNT])
 
 static uint64_t fds_listed(void)
 {
-    enum { OTHERS = 3 }; /* ".", "..", and the listing's own */
+    enum { OTHERS = 3 }; /* ".", ".." and the descriptor of opendir() itself */
     DIR *dir = opendir("/proc/self/fd");
     uint64_t count = 0;
 
@@ -51,7 +51,7 @@ static uint64_t fds_listed(void)
     return count >= OTHERS && count < FDS_LISTED_MAX ? count - OTHERS : METRIC_ABSENT;
 }
 
-/* From Linux 6.2 on the directory's size is their number. */
+/* Since Linux 6.2, the size of this directory is the number of open descriptors. */
 static uint64_t fds_count(void)
 {
     struct stat dir;

@@ -2,13 +2,13 @@
 #include "metrics/families.h"
 #include "metrics/metrics.h"
 
-/* Buckets end at powers of two, where the node's own do, so that no count is estimated. */
+/* Bucket bounds are powers of two, as in the internal histograms, so all counts are exact. */
 struct bounds {
     uint64_t first;
     uint64_t last;
     uint64_t factor;
     uint64_t
-        less; /* a whole number below 8 is at most 7; a time below 8 may be anything up to it */
+        less; /* Subtracted from each bound: an integer below 8 is at most 7, but a time is not. */
 };
 static const struct bounds time_bounds = {.first = 16, .last = 1 << 24, .factor = 2};
 static const struct bounds size_bounds = {.first = 2, .last = 1 << 25, .factor = 4, .less = 1};
@@ -43,7 +43,7 @@ struct lines {
     const struct metrics_series *series;
 };
 
-/* True: it has labels, and their brace is open. */
+/* Writes the name and labels. Returns true if there are labels, whose brace is left open. */
 static bool line_begin(const struct lines *lines, const char *suffix)
 {
     const struct metrics_label *labels = lines->series->labels;

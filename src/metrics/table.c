@@ -1,4 +1,4 @@
-/* table.c -- the names of the single numbers. Users' alerts depend on them: a released name stays. */
+/* table.c -- names and help texts of gauges and counters. Alerts use them, so never rename a released one. */
 #include "metrics/families.h"
 
 #define GAUGE(name, scale, help)   .family = {name, METRICS_GAUGE, METRICS_##scale, help}
