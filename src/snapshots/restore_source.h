@@ -1,8 +1,6 @@
-/* restore_source.h -- the backup that somebody sent, as what a restore works through: checked whole
- * first, then record after record.
+/* restore_source.h -- an uploaded backup. A restore validates all of it, then reads it record by record.
  *
- * Thread: one at a time: the snapshot worker's, while a job has it.
- */
+ * Thread: one at a time; the snapshot worker while a job uses it. */
 #ifndef RK_SNAPSHOTS_RESTORE_SOURCE_H
 #define RK_SNAPSHOTS_RESTORE_SOURCE_H
 
@@ -17,26 +15,27 @@
 struct restore_source {
     struct spool *spool;
     uint64_t unpacked_max;
-    struct backup_summary summary; /* once it is checked */
+    struct backup_summary summary; /* set by restore_source_check() */
     const char *why;               /* borrowed: what is wrong with it; NULL: nothing was found */
     struct backup_reader *reader;
 };
 
-/* Takes the spool over. */
+/* Takes ownership of `spool`. */
 struct restore_source *restore_source_new(struct spool *spool, uint64_t unpacked_max);
 void restore_source_free(struct restore_source *source); /* NULL is allowed */
 
-/* Reads all of it once: what enters the log has been seen whole. Errors: RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (source->why), RK_IO. */
+/* Validates the whole backup before any of it enters the Raft log. Errors: RK_INVALID, RK_CORRUPT,
+ * RK_TOO_LARGE (see source->why), RK_IO. */
 RK_MUST_USE enum rk_status restore_source_check(struct restore_source *source);
 
 enum { RESTORE_PIECE_SIZE = 512 * 1024, RESTORE_PIECE_SIZE_MAX = 2 << 20 };
 
-/* Appends the next records, each as u8 type, u32 size, body; at least one, about RESTORE_PIECE_SIZE
- * bytes, unless there is none any more. Errors: as above; after a check that went well, only of the disk. */
+/* Appends about RESTORE_PIECE_SIZE bytes of records, each as u8 type, u32 size, body. Appends nothing only
+ * at the end. Errors: as above, but only disk errors after a successful check. */
 RK_MUST_USE enum rk_status restore_source_read(struct restore_source *source,
                                                struct rk_buf *records);
 
-/* Takes one off the front of what was read; false: there are no more. */
+/* Consumes the first record of *rest. Returns false if there is none. */
 bool restore_record_next(struct rk_bytes *rest, uint8_t *ret_type, struct rk_bytes *ret_body);
 
 #endif

@@ -1,11 +1,9 @@
-/* thread.h -- the thread that works on snapshots' files: taking, sending and receiving them,
- * and building a state of one. It sleeps when there is nothing of that.
+/* thread.h -- the worker thread that writes, reads and loads snapshot files.
  *
- * Jobs are done in the order they were submitted, but for the one that takes a snapshot, which is
- * done between them. A finished job comes back through the results queue.
+ * Jobs run in submission order, except that SNAP_TAKE is interleaved with the others. Finished jobs are
+ * returned through the results queue.
  *
- * Thread: submit and results on the node thread.
- */
+ * Thread: the node thread submits jobs and reads the results. */
 #ifndef RK_SNAPSHOTS_THREAD_H
 #define RK_SNAPSHOTS_THREAD_H
 
@@ -16,17 +14,16 @@ enum { SNAP_JOBS_MAX = 64 };
 
 struct snap_thread;
 
-/* Takes `store` over. */
+/* Takes ownership of `store`. */
 struct snap_thread *snap_thread_start(struct snap_store *store);
 
-/* Gives up what is being taken, does what was submitted else, joins, closes the store. NULL is
- * allowed. */
+/* Cancels SNAP_TAKE, finishes the other jobs, joins the thread and closes the store. NULL is allowed. */
 void snap_thread_stop(struct snap_thread *snaps);
 
-/* Hands a job over. Never more than SNAP_JOBS_MAX are under way (asserted). */
+/* Queues a job. At most SNAP_JOBS_MAX may be outstanding (asserted). */
 void snap_submit(struct snap_thread *snaps, struct snap_job *job);
 
-/* The queue that finished jobs (struct snap_job *) come back by. */
+/* Returns the queue of finished jobs (struct snap_job *). */
 struct rk_queue *snap_results(struct snap_thread *snaps);
 
 #endif

@@ -1,11 +1,9 @@
-/* work.h -- jobs on snapshots' files, and how they are done: no thread and no queue here.
+/* work.h -- executes snapshot jobs. The thread and its queues are in thread.h.
  *
- * Everything but the taking of a snapshot is done at once. A snapshot is taken in slices, between
- * the other jobs, so that those who are being sent one do not wait for it; the root that it is
- * taken of is held by the submitter until the job comes back.
+ * SNAP_TAKE runs in slices between other jobs so that it does not delay transfers to peers. The submitter
+ * must hold its state root until the job returns. All other jobs run in one step.
  *
- * Thread: that of the caller, one at a time: the snapshot worker's.
- */
+ * Thread: one at a time, normally the snapshot worker. */
 #ifndef RK_SNAPSHOTS_WORK_H
 #define RK_SNAPSHOTS_WORK_H
 
@@ -19,7 +17,7 @@
 #include "storage/log_store.h"
 #include "storage/snap_store.h"
 
-enum { SNAP_PIECE_SIZE = 1 << 20 }; /* sent to a peer at once */
+enum { SNAP_PIECE_SIZE = 1 << 20 }; /* chunk size of a transfer to a peer */
 
 enum snap_job_type {
     SNAP_TAKE = 1,
@@ -32,7 +30,7 @@ enum snap_job_type {
     SNAP_RECORDS,
 };
 
-/* A snapshot, what it stands for and what its file comes to. */
+/* The metadata of a snapshot and its file. */
 struct snap_info {
     struct snap_ref ref;
     uint64_t chain;
@@ -42,56 +40,55 @@ struct snap_info {
 
 struct snap_job {
     enum snap_job_type type;
-    enum rk_status status; /* set when it comes back */
+    enum rk_status status; /* result of the job */
 
-    /* TAKE: of `root`, which is of entry info.ref.id; size and digest are the result. A part that
-     * fails leaves nothing. RK_DIFFERS: memory has changed by itself, in what entry `offset` wrote.
-     * BUILD: the received file, whole, becomes a snapshot and a state
-     * machine, `sm`, the caller's; RK_CORRUPT: it is not what info.ref said. */
+    /* TAKE: writes `root`, the state at entry info.ref.id, and sets the size and digest. A failure leaves
+     * no file. RK_DIFFERS means memory corruption in data written by entry `offset`.
+     * BUILD: publishes the received file and loads it into `sm`, which the caller then owns. RK_CORRUPT
+     * means that the file does not match info.ref. */
     struct sm_root root;
     struct snap_info info;
-    struct sm *sm; /* FREE: this one goes, with all its roots */
+    struct sm *sm; /* FREE: the state machine to free, with all its roots */
 
-    /* PIECE: up to SNAP_PIECE_SIZE bytes of the snapshot info.ref.id from `offset` on, for `peer`.
-     * RECEIVE: `bytes` at `offset` of info.ref, when exactly so much of it is there; whatever
-     * comes of it, `offset` then says how much is. */
+    /* PIECE: reads up to SNAP_PIECE_SIZE bytes at `offset` of snapshot info.ref.id, for `peer`.
+     * RECEIVE: appends `bytes` to the partial file of info.ref if its size is exactly `offset`. In either
+     * case, sets `offset` to the file's size. */
     raft_node_id peer;
     uint64_t offset;
     struct rk_buf bytes;
 
-    /* CHECK, RECORDS: of a backup that somebody sent; the submitter's. RECORDS: the next ones are in
-     * `bytes`. */
+    /* CHECK, RECORDS: an uploaded backup, owned by the submitter. RECORDS returns its data in `bytes`. */
     struct restore_source *restore;
 
-    /* RETAIN: all others are removed. */
-    struct raft_entry_id ids[LOG_SNAPSHOTS_MAX + 3]; /* beside those noted down: taken, received */
+    /* RETAIN: the snapshots to keep. All others are removed. */
+    struct raft_entry_id ids[LOG_SNAPSHOTS_MAX + 3]; /* recorded ones, plus taken and received */
     uint32_t ids_count;
     bool drops_received; /* RETAIN: also remove the partial file that is being received */
 };
 
 struct snap_job *snap_job_new(enum snap_job_type type);
-void snap_job_free(struct snap_job *job); /* and the state machine that is still in it */
+void snap_job_free(struct snap_job *job); /* also frees job->sm */
 
-/* What the jobs are done on. */
+/* The worker's state between jobs. */
 struct snap_work {
-    struct snap_store *store; /* owned by whoever runs this */
-    struct snap_ref received; /* of the open part */
-    struct snap_job *taking;  /* NULL: none */
+    struct snap_store *store; /* owned by the caller */
+    struct snap_ref received; /* the snapshot being received */
+    struct snap_job *taking;  /* the SNAP_TAKE in progress, or NULL */
     struct sm_image_writer writer;
     struct snap_sum sum;
 };
 
-/* Does the job. False: it is being taken, in slices; one at a time (asserted). */
+/* Runs the job. Returns false if it is a SNAP_TAKE that needs snap_work_slice(); only one may (asserted). */
 RK_MUST_USE bool snap_work_run(struct snap_work *work, struct snap_job *job);
 
-/* Goes on taking; returns the job when it is done. Only while work->taking is not NULL. */
+/* Writes the next slice of work->taking, which must be set. Returns the job once it has finished. */
 struct snap_job *snap_work_slice(struct snap_work *work);
 
-/* Gives up what is being taken; returns its job, NULL if there is none. */
+/* Cancels the snapshot being taken. Returns its job, or NULL if there is none. */
 struct snap_job *snap_work_stop(struct snap_work *work);
 
-/* Builds the state of a snapshot and reads all about it. Errors: RK_NOT_FOUND, RK_IO, RK_CORRUPT;
- * the results are then untouched. */
+/* Loads a snapshot into a new state machine and returns its metadata. Errors: RK_NOT_FOUND, RK_IO,
+ * RK_CORRUPT; the outputs are then unchanged. */
 RK_MUST_USE enum rk_status snap_load(struct snap_store *store, struct raft_entry_id id,
                                      struct sm **ret_sm, struct snap_info *ret);
 
