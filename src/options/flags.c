@@ -5,7 +5,7 @@
 #include "options/load.h"
 #include "options/table.h"
 
-/* One argument that was taken apart: --name, --name=value or --name value. */
+/* A parsed flag: --name, --name=value or --name value. */
 struct flag {
     const char *name;
     size_t name_size;
@@ -23,7 +23,7 @@ static bool flag_is(const struct flag *flag, const char *name)
     return flag->name_size == strlen(name) && memcmp(flag->name, name, flag->name_size) == 0;
 }
 
-/* A flag without a value, or none at all. */
+/* Validates a flag that takes no value, or reports an unknown flag. */
 static enum rk_status bare_check(const struct options_loading *loading, const char *argument,
                                  const struct flag *flag)
 {
@@ -44,7 +44,7 @@ static enum rk_status bare_check(const struct options_loading *loading, const ch
     return options_loading_refuse(loading, "command line", argument, NULL, why);
 }
 
-/* Takes argv[*at] apart and moves *at behind it. */
+/* Parses the flag at argv[*at] and advances *at past it. */
 static enum rk_status flag_next(const struct options_loading *loading, int *at, struct flag *ret)
 {
     const char *typed = loading->argv[(*at)++];
@@ -63,7 +63,7 @@ static enum rk_status flag_next(const struct options_loading *loading, int *at, 
     if (ret->value != NULL) {
         return RK_OK;
     }
-    /* A flag behind it means that the value was forgotten: "--node-id --data-dir x". */
+    /* If another flag follows, the value is missing: "--node-id --data-dir x". */
     if (*at >= loading->argc || strncmp(loading->argv[*at], "--", 2) == 0) {
         return options_loading_refuse(loading, "command line", argument, NULL, "needs a value");
     }
@@ -71,7 +71,6 @@ static enum rk_status flag_next(const struct options_loading *loading, int *at, 
     return RK_OK;
 }
 
-/* Finds what must be known before the values are read, and checks the form of every flag. */
 enum rk_status options_flags_scan(struct options_loading *loading)
 {
     for (int at = 1; at < loading->argc;) {
@@ -102,7 +101,7 @@ enum rk_status options_flags_apply(const struct options_loading *loading)
     for (int at = 1; at < loading->argc;) {
         struct flag flag = {.name = NULL};
         const enum rk_status status = flag_next(loading, &at, &flag);
-        RK_ASSERT(status == RK_OK); /* options_flags_scan() has been here */
+        RK_ASSERT(status == RK_OK); /* already validated by options_flags_scan() */
         const struct options_row *row = options_row_find(flag.name, flag.name_size);
         if (row == NULL) {
             continue;

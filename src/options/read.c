@@ -1,5 +1,4 @@
-/* read.c -- the bytes of a configuration file, which may be a pipe: /dev/stdin, or what a shell
- * makes of <(command). */
+/* read.c -- reads a configuration file, which may be a pipe such as /dev/stdin or <(command). */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -17,7 +16,7 @@ static enum rk_status refuse(const char *reason, char *why, size_t why_size)
     return RK_INVALID;
 }
 
-/* False: nothing came. After a second it says what it waits for. */
+/* Waits for input, and logs a warning after one second. Returns false on timeout. */
 static bool wait_for_text(int file, const char *path, uint32_t silence_ms_max)
 {
     struct pollfd wanted = {.fd = file, .events = POLLIN};
@@ -63,7 +62,7 @@ static enum rk_status read_all(int file, const char *path, uint32_t silence_ms_m
 enum rk_status options_file_read(const char *path, uint32_t silence_ms_max, struct rk_buf *text,
                                  char *why, size_t why_size)
 {
-    /* Without O_NONBLOCK opening a pipe waits for its writer, for good. */
+    /* Without O_NONBLOCK, opening a FIFO blocks until it has a writer. */
     const int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     struct stat status;
 

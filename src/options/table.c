@@ -615,7 +615,7 @@ const char *options_nearest(const char *text, const char *const *others)
         const char byte = text[i];
         key[i] = byte == '_' ? '-' : (char)rk_ascii_lower((uint8_t)byte);
     }
-    found_distance = (uint32_t)strlen(text) / 4 + 1; /* more is another word */
+    found_distance = (uint32_t)strlen(text) / 4 + 1; /* this far away, it is not a typo */
     for (size_t i = 0; i < rows_count || *others != NULL; i++) {
         const char *name = i < rows_count ? rows[i].key : *others++;
         const uint32_t distance = rk_typed_distance(key, name);

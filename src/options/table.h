@@ -1,7 +1,6 @@
-/* table.h -- the rows of the configuration and how one value is read.
+/* table.h -- the table of settings and the parser for their values.
  *
- * Thread: the main one. Memory: rows are static; nothing is allocated.
- */
+ * Thread: main. Memory: rows are static; nothing is allocated. */
 #ifndef RK_OPTIONS_TABLE_H
 #define RK_OPTIONS_TABLE_H
 
@@ -12,13 +11,13 @@ enum options_kind {
     OPTIONS_PATH,        /* a file name */
     OPTIONS_SECRET,      /* printable ASCII without spaces; no message shows it */
     OPTIONS_ADDRESS,     /* host:port */
-    OPTIONS_CLUSTER,     /* name=host:port, comma between */
-    OPTIONS_NETWORKS,    /* addresses and networks, comma between */
+    OPTIONS_CLUSTER,     /* comma-separated name=host:port */
+    OPTIONS_NETWORKS,    /* comma-separated addresses and networks */
     OPTIONS_DNS_SERVERS, /* comma-separated IP addresses, each with an optional port */
     OPTIONS_ORIGINS,     /* comma-separated scheme://host[:port] */
     OPTIONS_HOSTS,       /* comma-separated host names */
     OPTIONS_DURATION,    /* whole milliseconds */
-    OPTIONS_TIME,        /* the same, shown as seconds or minutes: long spans */
+    OPTIONS_TIME,        /* a long duration, displayed in seconds or minutes */
     OPTIONS_COUNT,
     OPTIONS_SIZE, /* bytes */
     OPTIONS_PERCENT,
@@ -31,32 +30,32 @@ struct options_row {
     const char *key;
     enum options_kind kind;
     const char *value;   /* the default as text; "" when options_load() derives it */
-    const char *derived; /* what it derives, for people; NULL: value is the default */
+    const char *derived; /* help text for a derived default, or NULL */
     const char *example; /* a valid value, shown if the default is derived */
-    uint64_t min;        /* of numbers: milliseconds, bytes, per cent, or a plain count */
+    uint64_t min;        /* for numbers, in the unit of the kind */
     uint64_t max;        /* above UINT32_MAX, the field has 64 bits */
-    const char *words;   /* of choices: "a|b|c" */
+    const char *words;   /* for choices: "a|b|c" */
     uint32_t offset;     /* in struct options */
     const char *help;
 };
 
-/* The rows, *ret_count of them, in the order in which people read them. */
+/* Returns all rows in the order of --help. */
 const struct options_row *options_rows(uint32_t *ret_count);
 
 /* The row of that key, or NULL. */
 const struct options_row *options_row_find(const char *key, size_t key_size);
 
-/* The key, or word of `others` (NULL ends them), that was probably meant by `text`; NULL: none is
- * near. '_' and capitals are what they are in the names of variables. */
+/* Suggests the key, or word in the NULL-terminated `others`, that is closest to the misspelled `text`.
+ * Returns NULL if none is close. Ignores case and treats '_' as '-'. */
 const char *options_nearest(const char *text, const char *const *others);
 
-/* "WHAT; did you mean PREFIX-and-nearest? ...", or where to look. */
+/* Formats "WHAT; did you mean PREFIX<nearest>?", or refers to the help if nothing is close. */
 void options_say_unknown(const char *what, const char *prefix, const char *text,
                          const char *const *others, char *why, size_t why_size);
 
-/* Reads `text` into the row's field of *options: as people write it, with blanks or a pair of quotes
- * around it, with units as in base/text/typed.h, choices in capitals. Errors: RK_INVALID; `why` then holds a clause
- * without the key's place: what is wrong and what is allowed. */
+/* Parses `text` into the row's field of *options. Accepts surrounding whitespace or quotes, the units of
+ * base/text/typed.h, and choices in upper case. Errors: RK_INVALID; `why` then gives the problem and the
+ * allowed values, but not the source of the setting. */
 RK_MUST_USE enum rk_status options_row_set(const struct options_row *row, const char *text,
                                            struct options *options, char *why, size_t why_size);
 
@@ -64,10 +63,10 @@ RK_MUST_USE enum rk_status options_row_set(const struct options_row *row, const 
 bool options_is_secret(const char *text, size_t size);
 bool options_is_name(const char *text, size_t size);
 
-/* Takes the blanks around `text` away, the no-break space too. */
+/* Removes leading and trailing whitespace, including no-break spaces. */
 void options_trim(char *text);
 
-/* Ends `text` before the first blank that has a '#' behind it. */
+/* Removes a trailing comment, which starts with whitespace followed by '#'. */
 void options_cut_comment(char *text);
 
 #endif

@@ -1,4 +1,4 @@
-/* tls.c -- the settings of TLS, which are the ones that a reload reads again. */
+/* tls.c -- the TLS settings, which can be reloaded at run time. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,7 @@ static void settings_of(const struct options *options, struct tls_settings *ret)
     (void)snprintf(ret->system_ca, sizeof ret->system_ca, "%s", system_ca != NULL ? system_ca : "");
 }
 
-/* Nothing else is taken either: the same edit may lower TLS because it counts on tokens. */
+/* Changing one of these fails the whole reload: the same edit may relax TLS because it relies on ACLs. */
 static bool needs_restart(const struct options *first, const struct options *now, char *message,
                           size_t message_size)
 {

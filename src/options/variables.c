@@ -1,4 +1,4 @@
-/* variables.c -- the environment: RAFTKV_KEY, and what else begins like that. */
+/* variables.c -- reads settings from RAFTKV_* environment variables and detects unknown ones. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -21,8 +21,7 @@ static void variable_name(const char *key, char ret[64])
     }
 }
 
-/* A variable that is set to nothing counts as not set: that is how compose files and shells take
- * one away. */
+/* An empty variable counts as unset, because Compose files and shells often clear variables that way. */
 const char *options_variable(const char *key, char name[64])
 {
     variable_name(key, name);
@@ -30,7 +29,7 @@ const char *options_variable(const char *key, char name[64])
     return value != NULL && *value != '\0' ? value : NULL;
 }
 
-/* Whether `name` is what Kubernetes tells each container of a service whose name begins with raftkv:
+/* Whether `name` is a variable that Kubernetes injects for a service whose name begins with raftkv:
  * RAFTKV_SERVICE_HOST, RAFTKV_PORT_8500_TCP_ADDR, RAFTKV_CLIENT_PORT=tcp://10.0.0.1:8500 ... */
 static bool is_service_link(const char *name, const char *value)
 {
@@ -43,8 +42,8 @@ static bool is_service_link(const char *name, const char *value)
                                             : port[5] == '_' && port[6] >= '0' && port[6] <= '9');
 }
 
-/* The key part of "RAFTKV_KEY=value" if nobody here has a use for it; else NULL. `name` gets the whole
- * name, as much of it as there is room for. */
+/* Returns the KEY of "RAFTKV_KEY=value" if the variable is unrecognized, or NULL. Stores the full name,
+ * truncated if necessary, in `name`. */
 static const char *unknown_variable(const char *entry, char name[64])
 {
     static const char *const others[] = {
@@ -74,7 +73,7 @@ static const char *unknown_variable(const char *entry, char name[64])
     return is_service_link(name, entry + size) ? NULL : name + prefix_size;
 }
 
-/* A setting that takes no effect because of a letter is found today, not at the first outage. */
+/* Rejects variables that look like misspelled settings, which would otherwise have no effect. */
 static enum rk_status misspelt_check(const struct options_loading *loading)
 {
     static const char *const others[] = {"config", NULL};
