@@ -1,7 +1,7 @@
 /* message.h -- parses DNS queries and builds responses (RFC 1035, 6891) in the caller's memory.
  *
  * ldns is not used because it allocates for each name and record, which costs more than serving the whole
- * query. tests/unit/dns_compare.py compares this parser with a reference implementation.
+ * query.
  * Pure: no socket, no allocation. Thread: any. */
 #ifndef RK_DNS_MESSAGE_H
 #define RK_DNS_MESSAGE_H
