@@ -1,11 +1,9 @@
-/* buf.h -- a growable byte buffer that is told its ceiling when it is made.
+/* buf.h -- a growable byte buffer with a mandatory size limit.
  *
- * Why a ceiling: every buffer that input can fill must have one, and a buffer that knows it
- * cannot be forgotten. The first append that would pass the ceiling fails, and so do all after
- * it until rk_buf_reset(): a writer appends freely and asks rk_buf_status() once at the end.
+ * An append that would exceed the limit fails, and so do all later appends until rk_buf_reset(). Callers
+ * can therefore append freely and check rk_buf_status() once at the end.
  *
- * Thread: the owner's. Memory: rk_heap; rk_buf_done() frees.
- */
+ * Thread: the owner's. Memory: allocated with rk_heap and freed by rk_buf_done(). */
 #ifndef RK_BASE_BUF_H
 #define RK_BASE_BUF_H
 
@@ -22,23 +20,22 @@ struct rk_buf {
     uint8_t *data;   /* NULL while capacity is 0 */
     size_t size;     /* bytes in use */
     size_t capacity; /* bytes allocated, <= size_max */
-    size_t size_max; /* the ceiling */
-    bool overflowed; /* an append was refused; the bytes before it are whole */
-    bool is_lent;    /* `data` is not the buffer's own: see rk_buf_lend() */
+    size_t size_max;
+    bool overflowed; /* an append failed; earlier data is intact */
+    bool is_lent;    /* `data` is borrowed; see rk_buf_lend() */
 };
 
 /* Makes an empty buffer; nothing is allocated yet. */
 void rk_buf_init(struct rk_buf *buf, size_t size_max);
 
-/* Gives the buffer, which has no memory yet (asserted), the first `size` bytes to fill: as long as
- * they do, nothing is allocated. They must live as long as what is in the buffer is used; who takes
- * its memory over must see that it is not lent. */
+/* Provides initial storage to a buffer that has none (asserted). The buffer allocates only when it
+ * outgrows `size`. `memory` must outlive the contents. Check is_lent before taking ownership of `data`. */
 void rk_buf_lend(struct rk_buf *buf, void *memory, size_t size);
 
 /* Frees the bytes; the buffer may be initialised again. */
 void rk_buf_done(struct rk_buf *buf);
 
-/* Empties the buffer, keeps its memory, forgets an overflow. */
+/* Empties the buffer and clears its overflow flag, but keeps its memory. */
 void rk_buf_reset(struct rk_buf *buf);
 
 /* RK_OK, or RK_TOO_LARGE once an append was refused. */
@@ -58,15 +55,14 @@ void rk_buf_append_hex64(struct rk_buf *buf, uint64_t value);  /* 16 lower-case 
 /* Writes `value` in decimal at `text`, without a NUL; returns how many digits it has. */
 uint32_t rk_u64_write(uint64_t value, char text[RK_U64_DIGITS_MAX]);
 
-/* Makes `size` more bytes part of the buffer and lends the place to fill, valid until the next
- * call on `buf`; NULL when refused (and then overflowed is set). */
+/* Grows the buffer by `size` bytes and returns a pointer to them, valid until the next call on `buf`.
+ * Returns NULL and sets `overflowed` if they do not fit. */
 uint8_t *rk_buf_extend(struct rk_buf *buf, size_t size);
 
-/* Copies what stands behind *offset, at most `size` bytes, to `data` and moves *offset behind it.
- * Returns how many; 0 at the end. */
+/* Copies up to `size` bytes from *offset and advances *offset. Returns the count, or 0 at the end. */
 size_t rk_buf_read(const struct rk_buf *buf, size_t *offset, uint8_t *data, size_t size);
 
-/* Lends the contents until the next call on `buf`. Asserts size <= UINT32_MAX. */
+/* Returns the contents, valid until the next call on `buf`. Asserts size <= UINT32_MAX. */
 struct rk_bytes rk_buf_bytes(const struct rk_buf *buf);
 
 #endif

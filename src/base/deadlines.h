@@ -1,8 +1,7 @@
-/* deadlines.h -- a priority queue of deadlines, any of which can be cancelled.
+/* deadlines.h -- a priority queue of cancellable deadlines.
  *
- * It is a heap of pointers, so setting and cancelling cost O(log n), and the next deadline is exact to the
- * millisecond however distant it is. It is needed because suspended connections never time out by themselves
- * (pitfall 138).
+ * It is a heap of pointers, so setting and cancelling cost O(log n), and even distant deadlines are exact
+ * to the millisecond. It is needed because libmicrohttpd never times out suspended connections.
  *
  * Thread: the owner's. Memory: the caller embeds each deadline in its own struct. */
 #ifndef RK_BASE_DEADLINES_H
@@ -10,10 +9,10 @@
 
 #include <stdint.h>
 
-/* Zeroed: not set. */
+/* A zeroed deadline is not set. */
 struct deadline {
     uint64_t at_ms;
-    uint32_t place; /* in the heap, from 1; 0: not set */
+    uint32_t place; /* 1-based heap position; 0 if not set */
 };
 
 struct deadlines {
@@ -25,7 +24,7 @@ struct deadlines {
 void deadlines_init(struct deadlines *deadlines);
 void deadlines_done(struct deadlines *deadlines);
 
-/* `deadline` is not set (asserted). */
+/* `deadline` must not already be set (asserted). */
 void deadlines_set(struct deadlines *deadlines, struct deadline *deadline, uint64_t at_ms);
 /* Nothing happens if it is not set. */
 void deadlines_cancel(struct deadlines *deadlines, struct deadline *deadline);

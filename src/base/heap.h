@@ -1,28 +1,26 @@
-/* heap.h -- the only caller of malloc.
+/* heap.h -- memory allocation; the only module that calls malloc().
  *
- * Out of memory ends the process with a message: half the callers apply committed entries, where
- * failing on one node and not on another would make replicas differ (style: errors). Hence no
- * function here returns NULL. Bounded growth is the business of the limits, not of malloc.
+ * No function returns NULL. Running out of memory exits the process with a message, because many callers
+ * apply committed entries, and a failure on only one node would make the replicas diverge. Callers bound
+ * their memory use with explicit limits.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_BASE_HEAP_H
 #define RK_BASE_HEAP_H
 
 #include <stddef.h>
 
-enum { RK_HEAP_ARENAS = 2 }; /* they hold less idle memory than one for each thread */
+enum { RK_HEAP_ARENAS = 2 }; /* malloc arenas; one per thread would waste memory */
 
-/* For a process of a few threads that pass memory on to one another all the time. Once, before any
- * other thread is started. */
+/* Tunes malloc for a few threads that often free each other's memory. Call once, before starting threads. */
 void rk_heap_tune(void);
 
-/* `size` bytes, uninitialised; size may be 0 (a unique pointer comes back all the same). */
+/* Allocates `size` uninitialized bytes. A size of 0 still returns a unique pointer. */
 void *rk_heap_alloc(size_t size) __attribute__((malloc, returns_nonnull));
-/* The same, zeroed; count * size may not overflow (asserted). */
+/* Allocates zeroed memory. count * size must not overflow (asserted). */
 void *rk_heap_zalloc(size_t count, size_t size) __attribute__((malloc, returns_nonnull));
 void *rk_heap_realloc(void *memory, size_t size) __attribute__((returns_nonnull));
-char *rk_heap_text(const char *text) __attribute__((malloc, returns_nonnull)); /* a copy */
+char *rk_heap_text(const char *text) __attribute__((malloc, returns_nonnull)); /* like strdup() */
 void rk_heap_free(void *memory);                                               /* NULL is allowed */
 
 /* Ends the process as a failed allocation does. For libraries and system calls that report a lack

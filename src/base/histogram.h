@@ -1,14 +1,11 @@
-/* histogram.h -- how often a number came, by size: cheap enough for every request, exact enough to
- * say a percentile.
+/* histogram.h -- a fixed-size histogram for percentiles that is cheap enough to update on every request.
  *
- * Buckets are log-linear: below 8 one for each number, above that eight for each power of two. So a
- * percentile is off by at most a sixteenth of its size, whatever the numbers are, and a histogram
- * has one small size. Numbers are microseconds, counts or bytes; from 2^27 on (134 s, 128 MiB) all
- * share the last bucket. Sum and greatest number are exact.
+ * Buckets are log-linear: one per value below 8, then eight per power of two. A percentile therefore has a
+ * relative error of at most 1/16. Values are microseconds, counts or bytes. Those from 2^27 (134 s, 128
+ * MiB) upward share the last bucket. The sum and maximum are exact.
  *
- * Thread: one writes, any may read at the same time. A reader sees each counter whole; a number that
- * is just being added may be in the buckets and not in the sum yet.
- */
+ * Thread: one writer and any number of concurrent readers. Each counter is atomic, but a reader may see a
+ * new value in the buckets before it is in the sum. */
 #ifndef RK_BASE_HISTOGRAM_H
 #define RK_BASE_HISTOGRAM_H
 
@@ -16,9 +13,9 @@
 #include <stdint.h>
 
 enum {
-    RK_HISTOGRAM_STEPS = 8,      /* buckets of a power of two */
-    RK_HISTOGRAM_STEPS_LOG2 = 3, /* 2^3 of them */
-    RK_HISTOGRAM_BITS = 27,      /* what has more is counted as if it had these */
+    RK_HISTOGRAM_STEPS = 8, /* buckets per power of two */
+    RK_HISTOGRAM_STEPS_LOG2 = 3,
+    RK_HISTOGRAM_BITS = 27, /* wider values go into the last bucket */
     RK_HISTOGRAM_BUCKETS = RK_HISTOGRAM_STEPS * (1 + RK_HISTOGRAM_BITS - RK_HISTOGRAM_STEPS_LOG2),
 };
 
@@ -28,7 +25,7 @@ struct rk_histogram {
     _Atomic uint64_t max;
 };
 
-/* What a reader has of one or several. */
+/* A copy of one histogram, or the sum of several. */
 struct rk_histogram_values {
     uint64_t buckets[RK_HISTOGRAM_BUCKETS];
     uint64_t count;
@@ -48,14 +45,14 @@ static inline uint32_t rk_histogram_bucket(uint64_t value)
     return shift * RK_HISTOGRAM_STEPS + (uint32_t)(value >> shift);
 }
 
-/* One writer: a load and a store, where an atomic addition would lock the bus. */
+/* Adds to a single-writer counter. A load and a store are cheaper than a locked atomic addition. */
 static inline void rk_histogram_raise(_Atomic uint64_t *counter, uint64_t by)
 {
     atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + by,
                           memory_order_relaxed);
 }
 
-/* Counts `value` as having come `times` times. */
+/* Records `times` occurrences of `value`. */
 static inline void rk_histogram_add(struct rk_histogram *histogram, uint64_t value, uint64_t times)
 {
     rk_histogram_raise(&histogram->buckets[rk_histogram_bucket(value)], times);
@@ -65,23 +62,23 @@ static inline void rk_histogram_add(struct rk_histogram *histogram, uint64_t val
     }
 }
 
-/* Adds what has come so far to *values. */
+/* Adds the histogram's current contents to *values. */
 void rk_histogram_collect(const struct rk_histogram *histogram, struct rk_histogram_values *values);
 
-/* Leaves in *values what came after `earlier`, an older reading of the same. The greatest number is
- * then that of its bucket, unless it is the greatest of all. */
+/* Subtracts an earlier copy of the same histogram from *values. The maximum is then estimated from its
+ * bucket, unless it is the all-time maximum. */
 void rk_histogram_since(struct rk_histogram_values *values,
                         const struct rk_histogram_values *earlier);
 
-/* The number that `per_ten_thousand` of all (1 .. 10,000) do not exceed: 9,900 for the 99th
- * percentile. It is the middle of a bucket, and never more than the greatest. 0: nothing came. */
+/* Returns a percentile; `per_ten_thousand` is 1 .. 10,000, such as 9,900 for p99. The result is the
+ * midpoint of a bucket, capped at the maximum, or 0 if the histogram is empty. */
 uint64_t rk_histogram_percentile(const struct rk_histogram_values *values,
                                  uint32_t per_ten_thousand);
 
-/* How many numbers were less than `end`; exact for a power of two below 2^27. */
+/* Counts the values below `end`. The result is exact if `end` is a power of two below 2^27. */
 uint64_t rk_histogram_count_below(const struct rk_histogram_values *values, uint64_t end);
 
-/* The least number and the standard deviation, as exact as the buckets are. 0: nothing came. */
+/* These estimate the minimum and standard deviation from the buckets. An empty histogram gives 0. */
 uint64_t rk_histogram_least(const struct rk_histogram_values *values);
 uint64_t rk_histogram_deviation(const struct rk_histogram_values *values);
 

@@ -1,4 +1,4 @@
-/* le.h -- little-endian integers at any address: the byte order of disk and wire. */
+/* le.h -- unaligned little-endian integers, as used on disk and on the wire. */
 #ifndef RK_BASE_LE_H
 #define RK_BASE_LE_H
 

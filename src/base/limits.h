@@ -1,37 +1,36 @@
-/* limits.h -- every maximum of the program, each with its reason, related by static assertions.
+/* limits.h -- compile-time limits, with static assertions on how they relate.
  *
- * What an operator may lower is an option (options/table.c); these are the ceilings that the
- * options, the buffers and the wire format are built for. Sizes are bytes.
- */
+ * Options (options/table.c) can lower some of them, but buffers and the wire format are sized for these
+ * values. Sizes are in bytes. */
 #ifndef RK_BASE_LIMITS_H
 #define RK_BASE_LIMITS_H
 
 enum {
-    RK_KEY_SIZE_MAX = 4096,         /* a key; a fully escaped one is three times as long */
-    RK_VALUE_SIZE_MAX = 512 * 1024, /* a value: stock clients write chunks of exactly this */
-    RK_REQUEST_SIZE_MAX = 8 << 20,  /* a client's request body, swallowed before a 413 */
-    RK_TARGET_SIZE_MAX = 16 * 1024, /* a request line holds a fully escaped key */
-    RK_TARGET_AND_ANSWER_FIELD_SIZE_MAX = 15 * 1024, /* a long target and a long field of its answer
-                                                         * share the memory of a connection */
-    RK_HEADERS_MAX = 64,                             /* header fields of one request */
-    RK_QUERY_PARAMETERS_MAX = 64,                    /* parameters of one query string */
+    RK_KEY_SIZE_MAX = 4096,         /* percent-encoding can triple this */
+    RK_VALUE_SIZE_MAX = 512 * 1024, /* Consul clients write chunks of exactly this size */
+    RK_REQUEST_SIZE_MAX = 8 << 20,  /* bytes of a request body read before a 413 */
+    RK_TARGET_SIZE_MAX = 16 * 1024, /* fits a fully percent-encoded key */
+    /* A request target and a long response header share one connection's memory. */
+    RK_TARGET_AND_ANSWER_FIELD_SIZE_MAX = 15 * 1024,
+    RK_HEADERS_MAX = 64,          /* header fields of one request */
+    RK_QUERY_PARAMETERS_MAX = 64, /* parameters of one query string */
 
     RK_COMMAND_SIZE_MAX = 1 << 20, /* one encoded command: key, value and a fixed part */
-    RK_FRAME_SIZE_MAX = RK_COMMAND_SIZE_MAX + 64, /* header, type, command, check */
-    RK_APPEND_BYTES_TARGET = 1 << 20,             /* an append stops taking entries here */
-    RK_PEER_BODY_SIZE_MAX = 8 << 20,              /* a body on the peer listener, whole */
+    RK_FRAME_SIZE_MAX = RK_COMMAND_SIZE_MAX + 64, /* header, type, command, CRC */
+    RK_APPEND_BYTES_TARGET = 1 << 20,             /* no more entries are added beyond this */
+    RK_PEER_BODY_SIZE_MAX = 8 << 20,              /* request body on the peer port */
     RK_FORWARD_ITEMS_MAX = 256,                   /* writes in one forwarded batch */
-    RK_INFLIGHT_MAX = 256,                        /* appends under way to one peer */
+    RK_INFLIGHT_MAX = 256,                        /* appends in flight to one peer */
     RK_TXN_OPS_MAX = 2048,                        /* operations of one transaction */
 
     RK_NODE_NAME_SIZE_MAX = 64, /* node-id, without the terminating NUL */
     RK_ADDRESS_SIZE_MAX = 261,  /* host:port; a DNS name is at most 253 bytes */
     RK_PROTOCOL_VERSION = 1,    /* of the peer messages */
-    RK_FEATURE_LEVEL_FIRST = 1, /* of a cluster that nobody has raised: statemachine/feature.h */
-    RK_FEATURE_LEVEL_MAX = 9,   /* what this version reads */
+    RK_FEATURE_LEVEL_FIRST = 1, /* initial level; see statemachine/feature.h */
+    RK_FEATURE_LEVEL_MAX = 9,   /* highest level that this version supports */
 };
 
-/* What is accepted must replicate: an entry that no append could carry would block the log. */
+/* Every accepted write must fit in an append, or it would block replication. */
 _Static_assert(RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX + 256 <= RK_COMMAND_SIZE_MAX,
                "a put fits one command");
 _Static_assert(RK_APPEND_BYTES_TARGET + RK_FRAME_SIZE_MAX + 4096 <= RK_PEER_BODY_SIZE_MAX,

@@ -1,21 +1,19 @@
-/* log.h -- structured log lines on stderr: level, subsystem, event, then key=value pairs.
+/* log.h -- structured logging to stderr: level, subsystem, event, then key=value pairs.
  *
- *   rk_log(RK_LOG_INFO, "raft", "became_leader", RK_U64("term", 7), RK_TEXT("leader", "n1"), RK_END);
- *   -> time=2026-01-02T03:04:05.678Z level=info sub=raft event=became_leader term=7 leader=n1
+ *    rk_log(RK_LOG_INFO, "raft", "became_leader", RK_U64("term", 7), RK_TEXT("leader", "n1"), RK_END);
+ *    -> time=2026-01-02T03:04:05.678Z level=info sub=raft event=became_leader term=7 leader=n1
  *
- * With a node name set up, self=<name> follows the level. Event names are snake_case words; what
- * a reader greps for never contains prose. Values are escaped (quotes and control bytes) and cut
- * at 256 bytes. Never log keys or values of clients above debug. error: an operator must act;
- * warn: degraded but going on; info: role, membership, lifecycle; debug: per message. A line is
- * written with one write(2) and ends at 4096 bytes (a field that does not fit is left out whole).
+ * If a node name is set, self=<name> follows the level. Event names are snake_case identifiers, for grep.
+ * Values are escaped and truncated to 256 bytes. A line takes one write(2) and at most 4096 bytes; fields
+ * that do not fit are omitted. Never log clients' keys or values above the debug level.
+ * Levels: error (an operator must act), warn (degraded), info (role, membership, lifecycle), debug (per
+ * message).
  *
- * After rk_log_start() nobody waits for whoever reads the lines: a thread of the log's own writes them, in
- * order, and up to 1 MiB wait for it. What finds no room there or cannot be written is lost; a line
- * event=lines_lost stands in its place, with their count, as soon as lines can be written again. Without
- * rk_log_start() the caller writes, and waits.
+ * Logging is synchronous until rk_log_start(). After that it never blocks: a background thread writes the
+ * lines in order from a 1 MiB queue. Lines that do not fit or cannot be written are dropped, and an
+ * event=lines_lost line with their count marks the gap.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_BASE_LOG_H
 #define RK_BASE_LOG_H
 
@@ -48,24 +46,24 @@ void rk_log_setup(enum rk_log_level level, enum rk_log_format format, const char
 void rk_log_set_level(enum rk_log_level level);
 bool rk_log_wants(enum rk_log_level level); /* for standard error or a tap (log_tap.h) */
 
-/* Whether each line begins with its syslog priority, which systemd's journal takes off: <7> debug, <6> info,
- * <4> warn, <3> error and last words. Off by default; set before other threads. */
+/* Prefixes each line with its syslog priority for journald: <7> debug, <6> info, <4> warn, <3> error and
+ * fatal messages. Off by default. Call it before starting other threads. */
 void rk_log_set_priorities(bool is_on);
 
-/* Lines since the start: those made at a level, and those that were told as `lines_lost` or will be. */
+/* The number of lines logged at `level`, and the number of lines dropped, since startup. */
 uint64_t rk_log_count(enum rk_log_level level);
 uint64_t rk_log_lost_count(void);
-void rk_log_lost_add(uint64_t count); /* lost on their way to another file */
+void rk_log_lost_add(uint64_t count); /* counts lines dropped by log_file.h */
 
-/* Once, before what must not wait for a reader; it lasts until the process ends. Errors: RK_BUSY (the
- * system gives no thread). */
+/* Starts the background writer, which runs until exit. Call once. Errors: RK_BUSY (cannot create a
+ * thread). */
 RK_MUST_USE enum rk_status rk_log_start(void);
 
-/* Before the process ends: waits until all is written, for half a second at most. */
+/* Flushes the log before exit, waiting at most half a second. */
 void rk_log_finish(void);
 
-/* Why the process ends right after this: `text` as a line of its own, behind all others, and then the same
- * as rk_log_finish(). It needs no heap, and a lock that is never let go only delays it. */
+/* Logs the fatal message `text` as the last line, then flushes like rk_log_finish(). It does not allocate,
+ * and returns even if the log's lock is never released. */
 void rk_log_last_words(const char *text);
 
 /* `fields` ends with a field of kind RK_LOG_KIND_END; use the macro. */

@@ -18,25 +18,25 @@ struct rk_log_file {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t has_work;
-    bool wants_reopen; /* these three under the mutex */
+    bool wants_reopen; /* the mutex protects this field and the next two */
     bool is_closing;
     struct log_queue queue;
 
-    /* The thread's own. */
+    /* Used only by the writer thread. */
     int fd;
     bool is_failing;
-    bool is_in_line; /* the last write ended in the middle of one */
+    bool is_in_line; /* the last write ended in the middle of a line */
     uint64_t lost_count;
     char batch[BATCH_SIZE];
 };
 
-/* A pipe whose reader has stopped must hold up neither the start nor the end. */
+/* O_NONBLOCK keeps a pipe with a stalled reader from blocking startup or shutdown. */
 static int path_open(const char *path)
 {
     return open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK | O_NOCTTY, 0600);
 }
 
-/* Without the <priority> that lines for the journal begin with. */
+/* Formats a line without the <priority> prefix for journald. */
 static size_t line_make(const struct rk_log_file *file, char *line, const char *event,
                         const struct rk_log_field *fields)
 {
@@ -55,7 +55,7 @@ static void say_failed(const struct rk_log_file *file, const char *event)
            RK_TEXT("cause", strerror_r(errno, cause, sizeof(cause))), RK_END);
 }
 
-/* Returns how many lines were not written whole. */
+/* Returns the number of lines that were not completely written. */
 static uint64_t lines_write(struct rk_log_file *file, const char *text, size_t size)
 {
     const char *end = text + size;
@@ -101,8 +101,8 @@ static void reopen(struct rk_log_file *file)
 }
 
 struct work {
-    size_t size;         /* of the lines in the batch */
-    uint64_t lost_count; /* behind them */
+    size_t size;         /* bytes in the batch */
+    uint64_t lost_count; /* lines dropped after the batch */
     bool reopens;
     bool is_last;
 };

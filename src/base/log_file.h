@@ -1,10 +1,9 @@
-/* log_file.h -- lines like the log's, appended to a file of their own by a thread of its own.
+/* log_file.h -- a separate log file, in the format of log.h, with its own writer thread.
  *
- * Nobody waits for the file: up to 1 MiB of lines wait for the thread. What finds no room or cannot be
- * written is lost; a line event=lines_lost with the count stands in its place, and the log is told.
+ * Callers never block: up to 1 MiB of lines are queued. Lines that do not fit or cannot be written are
+ * dropped. An event=lines_lost line with their count marks the gap, and the main log is notified.
  *
- * Thread: open and close the owner's, the others any.
- */
+ * Thread: the owner's for open and close; any for the others. */
 #ifndef RK_BASE_LOG_FILE_H
 #define RK_BASE_LOG_FILE_H
 
@@ -12,17 +11,17 @@
 
 struct rk_log_file;
 
-/* `path` and `subsystem` are borrowed. A new file is its owner's alone. NULL: errno says why. */
+/* `path` and `subsystem` are borrowed. A new file gets mode 0600. Returns NULL and sets errno on failure. */
 struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem);
-/* Writes what waits, first. NULL is allowed. */
+/* Flushes the queue and closes the file. NULL is allowed. */
 void rk_log_file_close(struct rk_log_file *file);
 
 /* `fields` as for rk_log_write(). */
 void rk_log_file_write(struct rk_log_file *file, const char *event,
                        const struct rk_log_field *fields);
-/* A quarter of the room is taken: lines that matter less should leave the rest to the others. */
+/* Whether the queue is a quarter full. Callers should then skip less important lines. */
 bool rk_log_file_is_behind(struct rk_log_file *file);
-/* Later lines go to what has the path then; if that cannot be opened, the log says so and the old one stays. */
+/* Reopens the path, for log rotation. On failure, it logs the error and keeps the old file. */
 void rk_log_file_reopen(struct rk_log_file *file);
 
 #endif

@@ -11,7 +11,7 @@
 #include "base/utf8.h"
 
 enum {
-    TAIL_SIZE = 2, /* always left free: the closing brace and the newline */
+    TAIL_SIZE = 2, /* reserved for the closing brace and the newline */
     VALUE_SIZE_MAX = 256,
 };
 
@@ -58,7 +58,7 @@ __attribute__((format(printf, 2, 3))) static void put_format(struct line *line, 
     put(line, text, (size_t)size);
 }
 
-/* Control characters, those past ASCII (C1) too: they would steer the reader's terminal. */
+/* Whether the character is an ASCII or C1 control, which a terminal would interpret. */
 static bool is_control(const char *at, uint32_t size)
 {
     const uint8_t first = (uint8_t)at[0];
@@ -66,7 +66,7 @@ static bool is_control(const char *at, uint32_t size)
                      : size == 2 && first == 0xc2 && (uint8_t)at[1] < 0xa0;
 }
 
-/* Appends one character of `size` bytes, 0 for a byte that is none. */
+/* Appends one UTF-8 character of `size` bytes. A size of 0 means an invalid byte. */
 static void put_character(struct line *line, const char *at, uint32_t size)
 {
     if (size == 0) {
@@ -101,7 +101,7 @@ static void put_escaped(struct line *line, const char *value)
     }
 }
 
-/* A logfmt value without quotes: printable ASCII that cannot be taken for syntax. */
+/* Whether the value needs no quotes in logfmt. */
 static bool is_plain(const char *value)
 {
     const char *at = value;

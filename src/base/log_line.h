@@ -1,4 +1,4 @@
-/* log_line.h -- what a line of the log looks like: inside base/log*.c only. Thread: any, after the setup. */
+/* log_line.h -- formats log lines. Private to base/log*.c. Thread: any, after log_line_setup(). */
 #ifndef RK_BASE_LOG_LINE_H
 #define RK_BASE_LOG_LINE_H
 
@@ -6,15 +6,13 @@
 
 #include "base/log.h"
 
-enum {
-    LOG_LINE_SIZE_MAX = 4096
-}; /* PIPE_BUF: up to here lines of several programs do not mix in a pipe */
+enum { LOG_LINE_SIZE_MAX = 4096 }; /* PIPE_BUF, so that each line is written to a pipe atomically */
 
 /* Once at start. */
 void log_line_setup(enum rk_log_format format, const char *node_name);
 void log_line_set_priorities(bool is_on);
 
-/* Makes the line in `text`, of LOG_LINE_SIZE_MAX bytes; returns its size, that of its newline too. */
+/* Formats a line into `text` (LOG_LINE_SIZE_MAX bytes). Returns its size including the newline. */
 size_t log_line_make(char *text, enum rk_log_level level, const char *subsystem, const char *event,
                      const struct rk_log_field *fields);
 /* Like log_line_make(), but in the given format and without a syslog priority. */
@@ -22,7 +20,7 @@ size_t log_line_make_as(char *text, enum rk_log_format format, enum rk_log_level
                         const char *subsystem, const char *event,
                         const struct rk_log_field *fields);
 
-/* The same for `words` alone, without any field: they end before they would not fit. */
+/* Like log_line_make(), for a plain message without fields, which is truncated to fit. */
 size_t log_line_plain(char *text, const char *words);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/log_line.h"
 
-/* Before each line; without a line it stands for a gap. */
+/* The header of a queued line. A size of 0 marks a gap. */
 struct mark {
     uint64_t lost_count;
     size_t size;
@@ -30,7 +30,7 @@ static void bytes_take(struct log_queue *queue, void *bytes, size_t size)
     memcpy(bytes, &queue->bytes[queue->first], first);
     memcpy((char *)bytes + first, queue->bytes, size - first);
     queue->size -= size;
-    /* Empty, it begins anew: only as much of its memory is touched as was ever needed. */
+    /* Rewind an empty queue, so that only as many pages are touched as the backlog needs. */
     queue->first = queue->size == 0 ? 0 : (queue->first + size) % LOG_QUEUE_SIZE;
 }
 
@@ -69,7 +69,7 @@ size_t log_queue_take(struct log_queue *queue, char *line, uint64_t *lost_count)
 
     RK_ASSERT(!log_queue_is_empty(queue));
     if (queue->size == 0) {
-        queue->lost_count = 0; /* nothing came after them */
+        queue->lost_count = 0; /* the gap is at the end of the queue */
     } else {
         bytes_take(queue, &mark, sizeof(mark));
         bytes_take(queue, line, mark.size);

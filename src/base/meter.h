@@ -1,15 +1,11 @@
-/* meter.h -- what a node measures of itself: how long each stage of a request takes, how large its
- * batches are, how busy its loops.
+/* meter.h -- internal instrumentation: request stage latencies, batch sizes and event loop utilization.
  *
- * Each loop has a meter of its own and is the only one to write it; anybody may read all of them,
- * while they run. A meter costs an addition for each number and takes the loop's clock readings as
- * they are, so it is always on.
+ * Each loop writes only to its own meter, and any thread may read all meters concurrently. Recording is
+ * cheap and reuses the loop's clock readings, so it is always enabled.
  *
- * Which numbers there are is one table (rk_measures): what is shown, documented and scraped follows
- * from it.
+ * The table rk_measures defines the measures for status output, documentation and metrics.
  *
- * Thread: the writing functions are the loop's own; rk_meters_keep() is the node's; rk_meters_read() any.
- */
+ * Thread: the owning loop for writes; the node thread for rk_meters_keep(); any for rk_meters_read(). */
 #ifndef RK_BASE_METER_H
 #define RK_BASE_METER_H
 
@@ -22,7 +18,7 @@
 
 enum rk_meter_role { RK_METER_NODE, RK_METER_DISK, RK_METER_HTTP };
 
-/* Of a role they are neighbours; rk_measures says what each is. */
+/* The IDs of each role are contiguous. rk_measures describes them. */
 enum rk_measure_id {
     RK_MEASURE_MAILBOX,
     RK_MEASURE_PROPOSE,
@@ -58,8 +54,8 @@ enum rk_measure_id {
 struct rk_measure {
     const char *name; /* in JSON, tables and metrics */
     bool is_time;     /* microseconds; else a size or a count */
-    const char *per;  /* what is counted once */
-    const char *text; /* what it is */
+    const char *per;  /* the event that produces one sample */
+    const char *text; /* description */
 };
 
 extern const struct rk_measure rk_measures[RK_MEASURES];
@@ -67,35 +63,35 @@ extern const struct rk_measure rk_measures[RK_MEASURES];
 enum {
     RK_METER_HTTP_MAX = 64,
     RK_METERS_MAX = 2 + RK_METER_HTTP_MAX,
-    RK_METER_KEEP_US = 30 * 1000 * 1000, /* "recent" reaches back once to twice as far */
+    RK_METER_KEEP_US = 30 * 1000 * 1000, /* the "recent" window is 1 to 2 times this long */
 };
 
-/* One loop's. Each is memory of its own: no two loops write to one line of the cache. */
+/* One loop's meter. Each is allocated separately to avoid false sharing. */
 struct rk_meter {
     enum rk_measure_id first;
     uint32_t count;
-    _Atomic uint64_t busy_us;         /* not waiting for something to do */
-    uint64_t woke_us;                 /* when the turn began; 0: no turn yet */
-    struct rk_tally *answers;         /* of an HTTP loop: by route and status */
-    struct rk_histogram histograms[]; /* of first .. first + count - 1 */
+    _Atomic uint64_t busy_us;         /* total time spent working */
+    uint64_t woke_us;                 /* start of the current iteration, or 0 */
+    struct rk_tally *answers;         /* HTTP loops: responses by route and status */
+    struct rk_histogram histograms[]; /* for IDs first .. first + count - 1 */
 };
 
-/* A reading of all: loops of one role together, but for how busy each was. */
+/* A copy of all meters. Histograms are summed over the loops of a role; busy time is per loop. */
 struct rk_meters_values {
-    uint64_t span_us; /* it is of so long */
+    uint64_t span_us; /* length of the period covered */
     struct rk_histogram_values measures[RK_MEASURES];
     uint64_t busy_us[RK_METERS_MAX];
 };
 
 /* Single numbers. Each is written by one thread, unless noted. */
 enum rk_figure {
-    /* the node's */
+    /* Written by the node thread. */
     RK_FIGURE_WATCHERS,
     RK_FIGURE_SNAPSHOT_INDEX,
     RK_FIGURE_DISK_FREE_BYTES,
-    RK_FIGURE_DISK_LIMIT_BYTES, /* 0: no disk has been looked at */
+    RK_FIGURE_DISK_LIMIT_BYTES, /* 0 if the disk has not been checked */
     RK_FIGURE_LEADER_CHANGES,
-    /* the checker's: checks in the registry, and probes that ended here */
+    /* Written by the health checker: checks in the catalog, and probes completed on this node. */
     RK_FIGURE_CHECKS_PASSING,
     RK_FIGURE_CHECKS_WARNING,
     RK_FIGURE_CHECKS_CRITICAL,
@@ -124,42 +120,42 @@ struct rk_meters {
     _Atomic uint64_t figures[RK_FIGURES];
     uint64_t started_us;
     uint32_t http_count;
-    uint64_t keep_due_us; /* the node's */
+    uint64_t keep_due_us; /* used only by the node thread */
     pthread_mutex_t lock;
-    struct rk_meters_values *kept[2]; /* under the lock: the older, the newer; since the start */
+    struct rk_meters_values *kept[2]; /* older and newer saved totals; protected by `lock` */
     struct rk_meter *meters[];        /* node, disk, HTTP loops */
 };
 
 struct rk_meters *rk_meters_new(uint32_t http_count, uint64_t now_us);
 void rk_meters_free(struct rk_meters *meters); /* NULL is allowed */
 
-/* Of the HTTP loop `loop`, or of the other roles (loop 0). Lent for the life of `meters`. */
+/* Returns a role's meter, valid as long as `meters`. `loop` selects an HTTP loop, and is otherwise 0. */
 struct rk_meter *rk_meter_of(struct rk_meters *meters, enum rk_meter_role role, uint32_t loop);
 
-/* `value` came `times` times; `id` is of the meter's role (asserted). `meter` NULL: nobody measures. */
+/* Records `times` occurrences of `value`. `id` must belong to the meter (asserted). `meter` may be NULL. */
 static inline void rk_meter_add(struct rk_meter *meter, enum rk_measure_id id, uint64_t value,
                                 uint64_t times)
 {
     if (meter != NULL) {
-        RK_ASSERT(id - meter->first < meter->count); /* below `first` it wraps */
+        RK_ASSERT(id - meter->first < meter->count); /* an ID below `first` wraps around */
         rk_histogram_add(&meter->histograms[id - meter->first], value, times);
     }
 }
 
-/* A time that ends now; clocks of threads may differ by what the system rounds. */
+/* Records a duration. It is clamped at 0, because clock readings of different threads may be out of order. */
 static inline void rk_meter_since(struct rk_meter *meter, enum rk_measure_id id, uint64_t from_us,
                                   uint64_t now_us, uint64_t times)
 {
     rk_meter_add(meter, id, now_us > from_us ? now_us - from_us : 0, times);
 }
 
-/* An HTTP loop has answered a request. `route` NULL: it had none. */
+/* Counts an HTTP response. `route` is NULL if no route matched. */
 static inline void rk_meter_answered(struct rk_meter *meter, const void *route, uint32_t status)
 {
     rk_tally_add(meter->answers, route, status, 1);
 }
 
-/* `meters` NULL: nobody measures. */
+/* Does nothing if `meters` is NULL. */
 static inline void rk_figure_set(struct rk_meters *meters, enum rk_figure figure, uint64_t value)
 {
     if (meters != NULL) {
@@ -182,7 +178,7 @@ static inline void rk_figure_add(struct rk_meters *meters, enum rk_figure figure
     }
 }
 
-/* The loop has something to do; and goes to wait again. */
+/* rk_meter_wake() and rk_meter_rest() mark the start and end of a loop's busy period. */
 static inline void rk_meter_wake(struct rk_meter *meter, uint64_t now_us)
 {
     if (meter != NULL) {
@@ -197,10 +193,10 @@ static inline void rk_meter_rest(struct rk_meter *meter, uint64_t now_us)
     }
 }
 
-/* Remembers, every RK_METER_KEEP_US, where the counters stand, for readings of what is recent. */
+/* Saves the totals every RK_METER_KEEP_US, as the baseline for recent readings. */
 void rk_meters_keep(struct rk_meters *meters, uint64_t now_us);
 
-/* Since the start, or, `recent`, the last 30 to 60 s; what is younger is as old as the start. */
+/* Reads the totals since startup or, if `recent`, for the last 30 to 60 s (less just after startup). */
 void rk_meters_read(struct rk_meters *meters, uint64_t now_us, bool recent,
                     struct rk_meters_values *ret);
 

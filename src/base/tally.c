@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-/* The pair's cell; a free one is given to it for good. */
+/* Returns the pair's cell, permanently assigning a free one if necessary. */
 static struct rk_tally_cell *cell_of(struct rk_tally *tally, const void *thing, uint32_t code)
 {
     const uintptr_t first = (uintptr_t)thing / sizeof(void *) + code;
@@ -20,7 +20,7 @@ static struct rk_tally_cell *cell_of(struct rk_tally *tally, const void *thing, 
     return &tally->cells[RK_TALLY_PAIRS_MAX];
 }
 
-/* The release makes the pair visible to whoever sees a count. */
+/* The release store publishes the key to readers that see a nonzero count. */
 void rk_tally_add(struct rk_tally *tally, const void *thing, uint32_t code, uint64_t times)
 {
     struct rk_tally_cell *cell = cell_of(tally, thing, code);

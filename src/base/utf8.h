@@ -1,4 +1,4 @@
-/* utf8.h -- which bytes are a well-formed UTF-8 character (RFC 3629). */
+/* utf8.h -- UTF-8 validation (RFC 3629). */
 #ifndef RK_BASE_UTF8_H
 #define RK_BASE_UTF8_H
 

@@ -1,8 +1,7 @@
-/* http.h -- a request and its answer as plain data: what the resource handlers see of HTTP.
+/* http.h -- HTTP requests and responses as plain data.
  *
- * The server fills requests and sends responses; handlers in api/ and network/ never see a
- * socket, so that a test drives them with a struct.
- */
+ * The server fills in requests and sends responses. Handlers in api/ and network/ never see a socket, so
+ * tests can call them directly. */
 #ifndef RK_BASE_NET_HTTP_H
 #define RK_BASE_NET_HTTP_H
 
@@ -29,32 +28,30 @@ struct http_field {
     const char *value;
 };
 
-/* Where a body goes that is too large to be gathered. */
+/* Receives a request body that is too large to buffer. */
 struct http_sink {
-    uint64_t size_max; /* bytes; past it: 413, and the connection is closed */
-    /* Takes the next part of the body. False: no more of it is wanted; fault_status and fault_text,
-     * static, then say what is answered, and the connection is closed. */
+    uint64_t size_max; /* a larger body gets 413, and the connection is closed */
+    /* Consumes the next chunk. To reject the request, set fault_status and a static fault_text and return
+     * false. The server sends that response and closes the connection. */
     bool (*write)(struct http_sink *sink, const uint8_t *data, size_t size);
     uint32_t fault_status;
     const char *fault_text;
-    /* Called exactly once, whole or not, when the exchange is over. */
+    /* Called exactly once when the exchange ends, even if the body is incomplete. */
     void (*close)(struct http_sink *sink);
 };
 
 enum { HTTP_PEER_SIZE = 16 };
 
-/* Everything is lent for the life of the exchange. */
+/* All pointers are borrowed, and valid until the exchange ends. */
 struct http_request {
     enum http_method method;
-    const char *method_name; /* as it came, for "method X not allowed" */
-    const char *target;      /* raw, undecoded, as it stood in the request line */
+    const char *method_name; /* as received, for "method X not allowed" */
+    const char *target;      /* from the request line, not percent-decoded */
     const struct http_field *headers;
     uint32_t headers_count;
     struct rk_bytes body;
-    uint8_t
-        peer[HTTP_PEER_SIZE]; /* the IPv6 address it came from, in which an IPv4 one is mapped; all
-                                   * zero: not known */
-    struct http_sink *sink;   /* not NULL: the body has gone there, and `body` is empty */
+    uint8_t peer[HTTP_PEER_SIZE]; /* client address, IPv6 or IPv4-mapped; zero if unknown */
+    struct http_sink *sink;       /* if set, it received the body, and `body` is empty */
 };
 
 /* The first header of that name (any case), or NULL. */
@@ -63,13 +60,13 @@ const char *http_request_header(const struct http_request *request, const char *
  * DELETE. */
 bool http_request_is_from_browser(const struct http_request *request);
 
-/* A body that is made while it is sent, for answers too large to hold. */
+/* A response body that is generated while it is sent. */
 struct http_stream {
-    /* Fills up to `size` bytes; returns how many, 0 at the end. Never blocks: HTTP_STREAM_WAIT says
-     * that there is nothing now, where the server has been told when to ask again; HTTP_STREAM_BROKEN
-     * that it cannot go on: the connection ends in the middle of the answer, for its reader to see. */
+    /* Produces up to `size` bytes without blocking, and returns their number, or 0 at the end. Returns
+     * HTTP_STREAM_WAIT if there is no data yet and the exchange has been paused. HTTP_STREAM_BROKEN aborts
+     * the connection, so that the client sees an incomplete response. */
     size_t (*read)(struct http_stream *stream, uint8_t *data, size_t size);
-    /* Called exactly once, sent whole or not. */
+    /* Called exactly once, even if the response was not completely sent. */
     void (*close)(struct http_stream *stream);
 };
 
@@ -85,28 +82,28 @@ enum { HTTP_RESPONSE_HEADERS_MAX = 16, HTTP_RESPONSE_ARENA_SIZE = 1024 };
 
 struct http_response {
     uint32_t status;
-    struct http_field headers[HTTP_RESPONSE_HEADERS_MAX]; /* names: static text */
+    struct http_field headers[HTTP_RESPONSE_HEADERS_MAX]; /* names are static strings */
     uint32_t headers_count;
-    char arena[HTTP_RESPONSE_ARENA_SIZE]; /* holds the header values that are not static text */
+    char arena[HTTP_RESPONSE_ARENA_SIZE]; /* storage for copied header values */
     uint32_t arena_size;
-    struct rk_buf long_value;           /* owned: a header value that the arena would not hold */
+    struct rk_buf long_value;           /* owned; one header value too long for the arena */
     struct rk_buf body;                 /* owned; ignored when stream is set */
     struct http_body_owner *body_owner; /* see http_response_share_body(); usually NULL */
-    struct http_stream *stream;         /* owned; NULL: body */
-    bool close_connection;              /* the connection may not be used again */
-    bool is_bulk;                       /* who takes too little of it at a time is cut off */
+    struct http_stream *stream;         /* owned; if NULL, `body` is sent */
+    bool close_connection;              /* close the connection after this response */
+    bool is_bulk;                       /* disconnect a client that reads it too slowly */
 };
 
-/* An empty 200 without headers; `body_size_max` is the body's ceiling. */
+/* Initializes an empty 200 response whose body is limited to `body_size_max` bytes. */
 void http_response_init(struct http_response *response, size_t body_size_max);
 /* Frees body and header values, and closes the stream. */
 void http_response_done(struct http_response *response);
-/* `name` is static text; `value` is copied. Asserts that there is room. */
+/* Adds a header. `name` must be static; `value` is copied. Asserts that there is room. */
 void http_response_header(struct http_response *response, const char *name, const char *value);
-/* `value` is static text too: no copy. */
+/* Adds a header whose name and value are both static. */
 void http_response_header_static(struct http_response *response, const char *name,
                                  const char *value);
-/* The value, of any length, is taken out of `value`; asserts that it is the first such one. */
+/* Adds a header of any length, taking ownership of `value`'s memory. Once per response (asserted). */
 void http_response_header_long(struct http_response *response, const char *name,
                                struct rk_buf *value);
 void http_response_header_u64(struct http_response *response, const char *name, uint64_t value);
@@ -117,7 +114,7 @@ void http_response_header_copy(struct http_response *response, const struct http
  * the response no longer needs the bytes. The body must not be changed afterwards. */
 void http_response_share_body(struct http_response *response, const struct rk_buf *body,
                               struct http_body_owner *owner);
-/* Sets status and a text/plain body in one. */
+/* Sets the status and a text/plain body. */
 void http_response_text(struct http_response *response, uint32_t status, const char *text);
 
 #endif

@@ -47,7 +47,7 @@ void rk_ip_write(const uint8_t address[RK_IP_SIZE], char text[RK_IP_TEXT_SIZE])
     }
 }
 
-/* The bits of an IPv4 network come behind those that map it. */
+/* Parses a prefix length. For IPv4, it adds the 96 bits of the mapping prefix. */
 static bool bits_parse(const char *text, size_t size, bool is_v4, uint8_t *ret)
 {
     const uint64_t before = is_v4 ? 8 * MAPPED_SIZE : 0;

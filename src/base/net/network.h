@@ -1,8 +1,7 @@
-/* network.h -- IP addresses and networks as texts and as bytes: 10.0.0.1, 10.0.0.0/8, fd00::/8.
+/* network.h -- parses and formats IP addresses and networks: 10.0.0.1, 10.0.0.0/8, fd00::/8.
  *
- * An address is 16 bytes, an IPv6 one, in which an IPv4 address is mapped (::ffff:10.0.0.1).
- * Thread: any. Nothing is allocated; nothing is resolved.
- */
+ * Every address is stored as 16 bytes, with IPv4 mapped into IPv6 (::ffff:10.0.0.1).
+ * Thread: any. No allocation and no name resolution. */
 #ifndef RK_BASE_NET_NETWORK_H
 #define RK_BASE_NET_NETWORK_H
 
@@ -16,7 +15,7 @@ struct rk_networks {
     uint32_t count;
     struct rk_network {
         uint8_t address[RK_IP_SIZE];
-        uint8_t bits; /* that an address of it has in common with this one */
+        uint8_t bits; /* prefix length, out of 128 */
     } network[RK_NETWORKS_MAX];
 };
 
@@ -28,13 +27,13 @@ struct rk_ip_ports {
     } items[RK_IP_PORTS_MAX];
 };
 
-/* An address of `size` bytes. False: it is none; ret is then undefined. */
+/* Parses `size` bytes of `text`. Returns false, leaving `ret` undefined, if they are not an address. */
 bool rk_ip_parse(const char *text, size_t size, uint8_t ret[RK_IP_SIZE]);
-/* As people write it, with a NUL. */
+/* Formats the address as a NUL-terminated string. */
 void rk_ip_write(const uint8_t address[RK_IP_SIZE], char text[RK_IP_TEXT_SIZE]);
 
-/* Addresses and networks, a comma between; blanks around each are allowed. False: something is neither, or
- * there are too many; *ret is then undefined. */
+/* Parses comma-separated addresses and networks, ignoring surrounding whitespace. Returns false, leaving
+ * *ret undefined, if one is invalid or there are too many. */
 bool rk_networks_parse(const char *text, struct rk_networks *ret);
 bool rk_networks_have(const struct rk_networks *networks, const uint8_t address[RK_IP_SIZE]);
 

@@ -22,7 +22,7 @@ struct lookup {
 
 struct resolver {
     resolver_function resolve;
-    int event; /* counts the answered */
+    int event; /* eventfd that counts finished lookups */
     uint32_t lookups_max;
     pthread_mutex_t mutex; /* guards all below */
     TAILQ_HEAD(lookups, lookup) lookups;
@@ -143,7 +143,7 @@ static void *work(void *context)
     return NULL;
 }
 
-/* Whether at least one runs afterwards. */
+/* Tries to start another worker. Returns whether at least one is running. */
 static bool add_thread(struct resolver *resolver)
 {
     pthread_t thread;

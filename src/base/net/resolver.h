@@ -1,10 +1,9 @@
-/* resolver.h -- names to addresses, without blocking the caller.
+/* resolver.h -- asynchronous host name resolution.
  *
- * Lookups run on a few threads that exist only while there is work. A name is looked up once however many
- * ask for it meanwhile, so one that hangs holds one thread. Nothing is cached.
+ * Lookups run on a few threads that exist only while there is work. Concurrent requests for a name share
+ * one lookup, so a name that hangs blocks only one thread. Nothing is cached.
  *
- * Thread: the owner's.
- */
+ * Thread: the owner's. */
 #ifndef RK_BASE_NET_RESOLVER_H
 #define RK_BASE_NET_RESOLVER_H
 
@@ -38,12 +37,12 @@ typedef uint32_t (*resolver_function)(const char *name, struct target_address *r
 /* The system's resolver_function. Blocks; stores at most `max` addresses and returns their number. */
 uint32_t resolver_system(const char *name, struct target_address *ret, uint32_t max);
 
-/* NULL: no descriptors are left. */
+/* Returns NULL if out of descriptors. */
 struct resolver *resolver_new(resolver_function resolve, uint32_t lookups_max);
-/* Does not wait: the last lookup that is under way frees what is left. NULL is allowed. */
+/* Does not block: if lookups are running, the last one frees the resolver. NULL is allowed. */
 void resolver_free(struct resolver *resolver);
 
-/* An answer with this name will come. False: lookups_max are open, or the system gives no thread. */
+/* Starts a lookup. Returns false if lookups_max are pending or no thread can be created. */
 bool resolver_ask(struct resolver *resolver, const char *name);
 /* Readable as long as resolver_take() has an answer. */
 int resolver_fd(const struct resolver *resolver);

@@ -1,4 +1,4 @@
-/* tls_modes.h -- how far a node uses TLS, in the words and order of its settings. Thread: any. */
+/* tls_modes.h -- the values of the TLS mode settings, from weakest to strictest. Thread: any. */
 #ifndef RK_BASE_NET_TLS_MODES_H
 #define RK_BASE_NET_TLS_MODES_H
 

@@ -8,7 +8,7 @@
 
 enum {
     POLL_US_MAX = 1000,
-    POLLERS_MAX = 4, /* a tenth more is not worth all cores of a large machine */
+    POLLERS_MAX = 4, /* a 10% gain does not justify spinning on every core */
 };
 
 static struct {
@@ -35,7 +35,7 @@ void rk_busy_poll_count(uint64_t work_count)
     }
 }
 
-/* By whichever thread comes first: reads under a lease never wake the node's. */
+/* Any thread may end the time slice, because lease reads never wake the node thread. */
 static void end_slice_if_due(uint64_t now_us)
 {
     if (now_us < shared.slice_end_us || pthread_mutex_trylock(&shared.mutex) != 0) {
@@ -57,7 +57,7 @@ static bool shall_poll(void)
     return shared.is_polling && shared.pollers_count < POLLERS_MAX;
 }
 
-/* Between two looks whoever else wants the processor gets it. The time spent goes off *timeout_ms. */
+/* Calls `look` repeatedly, yielding the CPU in between. Subtracts the elapsed time from *timeout_ms. */
 static bool poll_until(bool (*look)(void *context), void *context, uint32_t *timeout_ms)
 {
     const uint64_t began_us = rk_monotonic_us();

@@ -1,9 +1,8 @@
-/* busy_poll.h -- how the threads on a request's way wait for work: asleep, or, while that pays
- * (poll_policy.h), by looking for it for up to a millisecond first.
+/* busy_poll.h -- adaptive busy polling. While it raises throughput (poll_policy.h), threads on the request
+ * path poll for up to a millisecond before they sleep.
  *
- * Waking an idle processor takes longer than most steps of a request. There is one verdict for the process,
- * because a request passes all its threads. Thread: any.
- */
+ * Waking an idle CPU takes longer than most stages of a request. The decision applies to the whole
+ * process, because a request passes through all these threads. Thread: any. */
 #ifndef RK_BASE_OS_BUSY_POLL_H
 #define RK_BASE_OS_BUSY_POLL_H
 
@@ -13,19 +12,19 @@
 #include "base/os/poll_policy.h"
 #include "base/queue.h"
 
-/* Until this is called, once, threads only sleep. */
+/* Call once. Polling is disabled until then. */
 void rk_busy_poll_enable(void);
 
-/* So many requests were taken, or entries applied: what polling is judged by. */
+/* Counts requests received or entries applied, which the policy uses to measure throughput. */
 void rk_busy_poll_count(uint64_t work_count);
 
-/* epoll_wait() and rk_queue_pop_wait(), with their results and errors. `timeout_ms` is not negative. */
+/* Polling replacements for epoll_wait() and rk_queue_pop_wait(). `timeout_ms` must not be negative. */
 int rk_busy_poll_epoll(int epoll, struct epoll_event *events, int max, int timeout_ms);
 uint32_t rk_busy_poll_queue(struct rk_queue *queue, void *items, uint32_t max, uint32_t timeout_ms);
 
-/* Since the start. */
+/* Totals since startup. */
 struct rk_busy_poll_totals {
-    uint64_t spent_us; /* by all threads together, on the clock */
+    uint64_t spent_us; /* elapsed time spent polling, summed over all threads */
     struct rk_poll_trials trials;
 };
 

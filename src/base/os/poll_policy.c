@@ -7,8 +7,8 @@
 enum {
     SECOND_US = 1000 * 1000,
     RATE_MIN = 500,        /* below it, requests are further apart than a thread would poll */
-    GAIN_PERCENT_MIN = 10, /* less is not worth a processor */
-    GAIN_PERCENT_MAX = 35, /* counted, either way: no stall of a disk decides alone */
+    GAIN_PERCENT_MIN = 10, /* a smaller gain does not justify the CPU time */
+    GAIN_PERCENT_MAX = 35, /* caps gains and losses, so one disk stall cannot dominate */
     SCORE_PER_DOUBLING = 12,
     SCORE_MAX = 6 * SCORE_PER_DOUBLING,  /* on for 0.64 s */
     SCORE_MIN = -8 * SCORE_PER_DOUBLING, /* off for 2.56 s */
@@ -41,7 +41,7 @@ static void begin_trial(struct rk_poll_policy *policy, uint64_t rate)
     policy->is_polling = rk_prng_below(&policy->prng, 2) == 1;
 }
 
-/* Against the mean of both rates, so that chance gains as much as it loses. */
+/* The gain is relative to the mean of both rates, so that noise cancels out. */
 static int32_t trial_score(int64_t sleeping, int64_t polling)
 {
     const int64_t gain_percent = 200 * (polling - sleeping) / (polling + sleeping + 1);
@@ -84,9 +84,9 @@ static void after_half(struct rk_poll_policy *policy, uint64_t rate)
     policy->is_polling = !policy->is_polling;
 }
 
-/* -- between them -- */
+/* -- between trials -- */
 
-/* A neighbour that becomes busy is noticed in one slice, and so is the end of the load. */
+/* Starts a trial early if throughput drops, because the load ended or another process needs the CPU. */
 static void after_on(struct rk_poll_policy *policy, uint64_t rate)
 {
     policy->slices_left--;
@@ -101,7 +101,7 @@ static bool is_unlike(uint64_t rate, uint64_t tried_rate)
            (rate * OTHER_LOAD_FACTOR < tried_rate || rate > tried_rate * OTHER_LOAD_FACTOR);
 }
 
-/* What a crowd has taught says little of the client that stays when it has left. */
+/* Discounts the score after a lasting change in load, since earlier trials no longer apply. */
 static void after_off(struct rk_poll_policy *policy, uint64_t rate, uint64_t slices)
 {
     policy->unlike_count = is_unlike(rate, policy->sleeping_rate) ? policy->unlike_count + 1 : 0;

@@ -1,16 +1,15 @@
-/* poll_policy.h -- whether busy polling pays, found out by trying it.
+/* poll_policy.h -- decides by experiment whether busy polling raises throughput.
  *
- * A look that finds work proves nothing: under a steady load all do, and the node answers no more than it would
- * have. So a trial compares two slices of time, one asleep and one polling, and is won only if clearly more work
- * is done while polling. That is so where clients wait for each answer and a processor is free. It is not so
- * under a fixed rate, under large batches, or beside busy neighbours.
+ * Successful polls prove nothing, because under steady load every poll finds work. A trial therefore
+ * compares two time slices, one sleeping and one polling, and is won only if polling completes clearly
+ * more work. That happens when clients wait for each response and a CPU is free, but not with a fixed
+ * request rate, large batches or competing processes.
  *
- * Trials add up to a score. Its sign says whether threads poll until the next trial, its size how long that is.
- * A trial that speaks against the score is repeated at once. Chance decides which half comes first, so that no
- * rhythm of the load looks like a gain.
+ * Trial results accumulate in a score. Its sign decides whether threads poll, and its magnitude sets the
+ * time until the next trial. A trial that contradicts the score is repeated immediately. The two slices
+ * run in random order, so that periodic load does not bias the result.
  *
- * Pure: time and work are passed in. Thread: one at a time.
- */
+ * Pure: time and work are passed in. Thread: one at a time. */
 #ifndef RK_BASE_OS_POLL_POLICY_H
 #define RK_BASE_OS_POLL_POLICY_H
 
@@ -28,7 +27,7 @@ enum rk_poll_phase {
     RK_POLL_SECOND_HALF,
 };
 
-/* Since the start. Work is scaled to slices of equal length: polling against sleeping is what was gained. */
+/* Totals since startup. Work is scaled to slices of equal length, so the two sums are comparable. */
 struct rk_poll_trials {
     uint64_t won_count;
     uint64_t lost_count;
@@ -36,17 +35,17 @@ struct rk_poll_trials {
     uint64_t polling_work;
 };
 
-/* Begins zeroed, with `prng` seeded. Rates are units of work a second. */
+/* Initialize by zeroing it and seeding `prng`. Rates are units of work per second. */
 struct rk_poll_policy {
     enum rk_poll_phase phase;
-    uint64_t began_us; /* this slice */
+    uint64_t began_us; /* start of the current slice */
     bool is_polling;
     uint64_t sleeping_rate; /* in the last trial */
     uint64_t polling_rate;
-    uint32_t unlike_count; /* slices in a row whose load was far from that */
+    uint32_t unlike_count; /* consecutive slices with a rate far from sleeping_rate */
     struct rk_prng prng;
     int32_t score;
-    uint32_t slices_left; /* of RK_POLL_ON or RK_POLL_OFF */
+    uint32_t slices_left; /* in RK_POLL_ON or RK_POLL_OFF, until the next trial */
     struct rk_poll_trials trials;
 };
 

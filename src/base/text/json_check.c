@@ -1,5 +1,5 @@
-/* json_check.c -- whether a document is JSON, and what it is instead: people save files with other
- * programs, and the reason has to lead them to what is wrong. */
+/* json_check.c -- validates JSON syntax. It recognizes common mistakes in hand-edited files, so that the
+ * error message can name the cause. */
 #include "base/text/json_check.h"
 
 #include <string.h>
@@ -10,10 +10,10 @@ static const char no_end[] = "unexpected end of JSON input";
 
 struct scan {
     struct rk_bytes rest;
-    const char *reason; /* NULL: no fault yet */
+    const char *reason; /* NULL until the first error */
     uint32_t depth;
     uint32_t depth_max;
-    uint32_t element; /* of the outermost array, from 1 */
+    uint32_t element; /* 1-based position in the outermost array */
 };
 
 static void step(struct scan *scan, uint32_t size)
@@ -35,9 +35,9 @@ static void skip_blanks(struct scan *scan)
     }
 }
 
-/* --- what is wrong --- */
+/* --- errors --- */
 
-/* What stands where JSON has something else, and comes from editors, spreadsheets and other languages. */
+/* Invalid syntax that commonly comes from editors, spreadsheets and other languages. */
 static const struct {
     const char *text;
     const char *reason;
@@ -61,7 +61,7 @@ static const struct {
     {"```", "Markdown code fence: remove the backticks"},
 };
 
-/* All return false. The first reason stays. */
+/* Records the error, unless there is an earlier one, and returns false. */
 static bool fail_here(struct scan *scan, const char *reason)
 {
     if (scan->reason == NULL) {
@@ -70,7 +70,7 @@ static bool fail_here(struct scan *scan, const char *reason)
     return false;
 }
 
-/* Between values, where a stranger may stand. */
+/* Like fail_here(), but prefers a more specific message from `strangers`. For errors between values. */
 static bool fail(struct scan *scan, const char *reason)
 {
     for (size_t i = 0; i < sizeof(strangers) / sizeof(strangers[0]); i++) {
@@ -130,7 +130,7 @@ static bool scan_number(struct scan *scan)
     return true;
 }
 
-/* The four digits behind `\u`. */
+/* Parses the four hex digits after `\u`. */
 static bool scan_code(struct scan *scan, uint32_t *ret)
 {
     static const char digits[] = "0123456789abcdefABCDEF";
@@ -227,7 +227,7 @@ static bool scan_name(struct scan *scan)
     return take(scan, ":") || fail(scan, "expected a colon after the field name");
 }
 
-/* Behind a comma. */
+/* Rejects a trailing comma. The comma has just been consumed. */
 static bool scan_more(struct scan *scan, struct rk_bytes comma)
 {
     skip_blanks(scan);
@@ -297,8 +297,8 @@ static bool scan_value(struct scan *scan)
 
 /* --- the document --- */
 
-/* JSON begins with ASCII: where it is UTF-16 or UTF-32, one of the first two bytes is a NUL, or there
- * is a mark. */
+/* JSON starts with an ASCII character, so UTF-16 input has a byte-order mark or a NUL in its first two
+ * bytes. */
 static bool scan_encoding(struct scan *scan)
 {
     if (starts_with(scan, "\xff\xfe") || starts_with(scan, "\xfe\xff") ||

@@ -7,8 +7,8 @@
 
 #include "base/text/json_read.h"
 
-/* Gives the text of the document's value, without what stands around it. Errors: RK_INVALID, *fault says
- * why; *ret is then untouched. */
+/* Sets *ret to the top-level value without surrounding whitespace. Errors: RK_INVALID, described in
+ * *fault; *ret is then unchanged. */
 RK_MUST_USE enum rk_status rk_json_check(struct rk_bytes document, uint32_t depth_max,
                                          struct rk_bytes *ret, struct rk_json_fault *fault);
 

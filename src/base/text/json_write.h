@@ -1,9 +1,8 @@
-/* json_write.h -- JSON out, into a buffer: integers to 2^64 - 1 (jansson's end at 2^63 - 1), member
- * order as written, compact. Strings may hold any bytes: what is not valid UTF-8 becomes U+FFFD,
- * control characters and <>& are escaped as \u00XX.
+/* json_write.h -- writes JSON to a buffer, keeping the order of fields. Integers may reach 2^64 - 1,
+ * whereas Jansson stops at 2^63 - 1. In strings, invalid UTF-8 becomes U+FFFD, and control characters and
+ * <>& are escaped as \u00XX.
  *
- * The writer places the commas. Nesting is asserted, at most RK_JSON_DEPTH_MAX.
- */
+ * The writer inserts commas. Nesting is limited to RK_JSON_DEPTH_MAX (asserted). */
 #ifndef RK_BASE_TEXT_JSON_WRITE_H
 #define RK_BASE_TEXT_JSON_WRITE_H
 
@@ -17,7 +16,7 @@ enum { RK_JSON_DEPTH_MAX = 16 };
 struct rk_json {
     struct rk_buf *buf; /* borrowed */
     uint32_t depth;
-    bool pretty;                            /* four spaces, a newline at the end of the document */
+    bool pretty;                            /* indent by four spaces and end with a newline */
     bool has_member[RK_JSON_DEPTH_MAX + 1]; /* a comma goes before the next member */
     bool after_name;
 };
@@ -27,24 +26,25 @@ void rk_json_object_begin(struct rk_json *json);
 void rk_json_object_end(struct rk_json *json);
 void rk_json_array_begin(struct rk_json *json);
 void rk_json_array_end(struct rk_json *json);
-void rk_json_name(struct rk_json *json, const char *name); /* then exactly one value */
+void rk_json_name(struct rk_json *json, const char *name); /* exactly one value must follow */
 void rk_json_name_bytes(struct rk_json *json, struct rk_bytes name);
 void rk_json_text(struct rk_json *json, const char *text);
-/* False: U+FFFD is in what was written, so that it does not say which bytes `text` has. */
+/* Writes a string. Returns false if the output contains U+FFFD, so that `text` cannot be recovered from
+ * it. */
 bool rk_json_bytes(struct rk_json *json, struct rk_bytes text);
 void rk_json_base64(struct rk_json *json, struct rk_bytes bytes); /* null when empty */
 void rk_json_u64(struct rk_json *json, uint64_t value);
 void rk_json_i64(struct rk_json *json, int64_t value);
-void rk_json_number(struct rk_json *json, struct rk_bytes number); /* well-formed: it is copied */
+void rk_json_number(struct rk_json *json, struct rk_bytes number); /* copied without validation */
 void rk_json_bool(struct rk_json *json, bool value);
 void rk_json_null(struct rk_json *json);
 void rk_json_hex64(struct rk_json *json, uint64_t value); /* as a string of 16 digits */
 
-/* A member that says `bytes` as a text; where that is not exact, `exact_name` has them in base64. */
+/* Writes `bytes` as a string field. If that is lossy, also writes them in base64 as `exact_name`. */
 void rk_json_member_bytes(struct rk_json *json, const char *name, const char *exact_name,
                           struct rk_bytes bytes);
 
-/* A member of an object: its name and its value. */
+/* These write a field's name and value. */
 void rk_json_member_text(struct rk_json *json, const char *name, const char *text);
 void rk_json_member_u64(struct rk_json *json, const char *name, uint64_t value);
 void rk_json_member_bool(struct rk_json *json, const char *name, bool value);

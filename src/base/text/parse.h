@@ -1,8 +1,7 @@
-/* parse.h -- text to numbers and bytes, strictly: no locale, no leading blanks, no overflow; and
- * back, where text has a form of its own.
+/* parse.h -- strict parsing and formatting of numbers, durations, percent-encoding and base64. The parsers
+ * ignore the locale, and reject leading whitespace and overflow.
  *
- * On error the result is untouched. Thread: any. No memory is kept.
- */
+ * On error, the result is unchanged. Thread: any; no state. */
 #ifndef RK_BASE_TEXT_PARSE_H
 #define RK_BASE_TEXT_PARSE_H
 

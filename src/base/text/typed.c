@@ -10,8 +10,8 @@ enum { NUMBER_SIZE_MAX = 32, UNIT_SIZE_MAX = 8, WORD_SIZE_MAX = 64 };
 
 struct unit {
     const char *name;
-    const char *unit; /* of durations: as rk_parse_duration() has it */
-    uint64_t scale;   /* of that unit; of sizes: in bytes */
+    const char *unit; /* for durations: the unit's name in rk_parse_duration() */
+    uint64_t scale;   /* multiple of `unit`, or bytes for sizes */
 };
 
 static const struct unit duration_units[] = {
@@ -40,8 +40,7 @@ static const char *skip_blanks(const char *at)
     return at;
 }
 
-/* Reads a run of `allowed` bytes at *at, or of letters if that is NULL, and moves behind it. False:
- * it has no room in `ret`. */
+/* Consumes a run of `allowed` bytes (letters if NULL) into `ret`. Returns false if it does not fit. */
 static bool take(const char **at, const char *allowed, char *ret, size_t ret_size)
 {
     size_t size = 0;
@@ -60,7 +59,7 @@ static bool take(const char **at, const char *allowed, char *ret, size_t ret_siz
     return true;
 }
 
-/* Takes a number and its unit, one of `units`, with any blanks before, between and behind them. */
+/* Consumes a number and one of `units`, skipping whitespace around both. */
 static const struct unit *take_term(const char **at, const char *allowed, const struct unit *units,
                                     size_t units_count, char number[NUMBER_SIZE_MAX])
 {
@@ -123,7 +122,7 @@ enum rk_status rk_typed_duration(const char *text, int64_t *ret_ns)
     return status;
 }
 
-/* The part behind the point, which must come to whole bytes. */
+/* Converts the digits after the decimal point, which must amount to a whole number of bytes. */
 static enum rk_status fraction_size(const char *fraction, uint64_t scale, uint64_t *ret)
 {
     enum { DIGITS_MAX = 9 };
@@ -196,7 +195,7 @@ static uint32_t least(uint32_t a, uint32_t b)
     return a < b ? a : b;
 }
 
-/* Optimal string alignment: three rows of the table of all pairs of beginnings. */
+/* Optimal string alignment distance, keeping only the last three rows of the matrix. */
 uint32_t rk_typed_distance(const char *a, const char *b)
 {
     const size_t a_size = strnlen(a, WORD_SIZE_MAX);
