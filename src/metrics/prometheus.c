@@ -7,8 +7,7 @@ struct bounds {
     uint64_t first;
     uint64_t last;
     uint64_t factor;
-    uint64_t
-        less; /* Subtracted from each bound: an integer below 8 is at most 7, but a time is not. */
+    uint64_t less; /* subtracted from each bound: for integers, < 8 means <= 7 */
 };
 static const struct bounds time_bounds = {.first = 16, .last = 1 << 24, .factor = 2};
 static const struct bounds size_bounds = {.first = 2, .last = 1 << 25, .factor = 4, .less = 1};

@@ -118,9 +118,8 @@ struct options {
     bool busy_poll;
     bool dev; /* data_dir is temporary, and must be removed at shutdown */
     bool lease_reads;
-    uint32_t
-        /* Highest feature level that the node advertises; at most RK_FEATURE_LEVEL_MAX. */
-        feature_level_max;
+    /* Highest feature level that the node advertises; at most RK_FEATURE_LEVEL_MAX. */
+    uint32_t feature_level_max;
     uint32_t lease_drift_percent;
     bool want_help;    /* --help was seen: nothing else is filled in */
     bool want_version; /* --version was seen: nothing else is filled in */
