@@ -12,7 +12,7 @@
 
 enum { SECRET_SIZE = RK_UUID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
 
-/* --- who asks --- */
+/* --- token lookup --- */
 
 static const char *bearer_of(const struct http_request *request)
 {
@@ -39,7 +39,7 @@ static const char *secret_of(const struct api_call *call)
     return secret == NULL || *secret == '\0' || strcmp(secret, "anonymous") == 0 ? NULL : secret;
 }
 
-/* In constant time. */
+/* Compares in constant time. */
 static bool secrets_are_equal(const char *a, const char *b)
 {
     uint32_t difference = 0;
@@ -55,7 +55,7 @@ static bool is_current(const struct api_token *token, const struct sm_root *root
     return token->acl_index == root->acl_index && token->lineage == root->lineage;
 }
 
-/* The search compares digests, so its time says nothing of any secret. */
+/* The lookup compares digests, so its timing reveals nothing about any secret. */
 static void look_up(const struct api_guard *guard, const char *secret, const struct sm_root *root,
                     struct api_token *ret)
 {
@@ -78,7 +78,7 @@ static void look_up(const struct api_guard *guard, const char *secret, const str
     }
 }
 
-/* Where the secret is remembered, or else where it is to be. */
+/* Returns the cache slot that holds the secret, or else the slot in which to store it. */
 static struct api_known_token *place_find(struct api_guard *guard, const char *secret,
                                           const struct sm_root *root, bool *ret_is_known)
 {
@@ -94,7 +94,7 @@ static struct api_known_token *place_find(struct api_guard *guard, const char *s
     }
 }
 
-/* A secret that is wrong displaces none that is known. */
+/* An invalid secret never evicts a cached token. */
 static void token_find(struct api_access *access, const struct sm_root *root)
 {
     static const char none[RK_UUID_TEXT_SIZE] = "";
@@ -129,7 +129,7 @@ void access_follow(struct api_access *access, const struct sm_root *root)
     }
 }
 
-/* --- what the route needs --- */
+/* --- route permissions --- */
 
 static bool refuse(struct api_access *access, const char *why)
 {
@@ -257,7 +257,7 @@ void access_append_identity(const struct api_access *access, struct rk_buf *buf)
     }
 }
 
-/* --- item by item --- */
+/* --- per-item permissions --- */
 
 bool access_shows(const struct api_access *access, enum acl_resource resource, struct rk_bytes name)
 {

@@ -1,9 +1,10 @@
-/* access.h -- who asks, and what they may see and do. With acl = off a call has no access: NULL allows all.
+/* access.h -- identifies the caller and authorizes requests. With acl = off, the access is NULL, which
+ * allows everything.
  *
- * A request is judged at the root that it begins at, and a read again at the root that answers it.
+ * A request is authorized against the state root at which it begins, and a read again at the root that
+ * serves it.
  *
- * Thread: the HTTP loop that has the request; each loop has a guard of its own.
- */
+ * Thread: the HTTP loop that owns the request. Each loop has its own api_guard. */
 #ifndef RK_API_ACCESS_H
 #define RK_API_ACCESS_H
 
@@ -14,27 +15,27 @@
 
 enum {
     API_KNOWN_TOKENS_COUNT = 256,
-    API_STALE_MS_MAX = 30000, /* without a word from a leader: then a token may be long deleted */
+    API_STALE_MS_MAX = 30000, /* tokens are distrusted after this long without leader contact */
 };
 
-/* A token's rights, which hold at every root with the same lineage and acl_index. */
+/* A token's permissions. They are valid at every root with the same lineage and acl_index. */
 struct api_token {
     uint64_t lineage;
     raft_index acl_index;
     bool exists;
     bool is_of_login;
-    struct rk_bytes description; /* lent, like the rules */
-    struct acl_rights rights;    /* last: its end is mostly unused, and not copied */
+    struct rk_bytes description; /* borrowed, like the rules */
+    struct acl_rights rights;    /* must be last: its unused tail is not copied */
 };
 
 struct jwks_cache; /* auth/jwks_cache.h */
 
-/* Zeroed, but for its first three members. */
+/* Per-thread authorization state. Set the first three fields and zero the rest. */
 struct api_guard {
     void (*sha256)(struct rk_bytes bytes, uint8_t digest[ACL_DIGEST_SIZE]);
     bool allows_by_default;
     struct jwks_cache *jwks; /* borrowed; needed only for logins */
-    struct api_known_token { /* saves hashing and looking up for each request */
+    struct api_known_token { /* a cache that avoids a hash and a lookup per request */
         char secret[RK_UUID_TEXT_SIZE];
         struct api_token token;
     } known[API_KNOWN_TOKENS_COUNT];
@@ -43,32 +44,32 @@ struct api_guard {
 struct api_access {
     /* Set by the server before api_begin_as(). */
     struct api_guard *guard;
-    const struct sm_root *root; /* held until that returns */
+    const struct sm_root *root; /* held until api_begin_as() returns */
     bool has_fetched_jwks;      /* the request has begun again because of jwks_source */
 
-    const char *secret; /* lent from the request; NULL: anonymous */
+    const char *secret; /* borrowed from the request; NULL if anonymous */
     bool is_filtered;   /* the rules may hide a part of what was requested */
-    struct rk_buf why;  /* not empty: refused, whatever the handler answers */
-    void *prepared;     /* owned: what a handler keeps for its answer; NULL: nothing */
+    struct rk_buf why;  /* the reason for a denial; if set, overrides the response */
+    void *prepared;     /* owned; the handler's data for its response, or NULL */
     /* If not empty, wants_refresh asks the server to fetch this key set instead of a fresh root. */
     struct rk_buf jwks_source;
-    /* Of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */
+    /* The subject of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */
     char subject[LOGIN_SUBJECT_SIZE];
     struct api_token token;
 };
 
 /* --- for handlers --- */
 
-/* False: the item is to be left out. */
+/* Return false if the caller may not read the item, which must then be omitted. */
 bool access_shows(const struct api_access *access, enum acl_resource resource,
                   struct rk_bytes name);
 bool access_shows_service(const struct api_access *access, const struct registry_item *instance);
-/* By its instance, or else its node. */
+/* A check is visible if its service is, or, for a node check, if its node is. */
 bool access_shows_check(const struct api_access *access, const struct sm_root *root,
                         const struct registry_item *check);
-/* Whether any key with the prefix could be shown. */
+/* Returns true if some key with the prefix could be visible to the caller. */
 bool access_shows_below(const struct api_access *access, struct rk_bytes prefix);
-/* sm_kv_cursor_next() of the keys that are shown. */
+/* Like sm_kv_cursor_next(), but skips keys that the caller may not read. */
 bool access_next_key(const struct api_access *access, struct sm_kv_cursor *cursor,
                      struct sm_kv_entry *ret);
 
@@ -90,12 +91,12 @@ void access_note_prefix(struct api_access *access, enum acl_resource resource,
 bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id);
 /* False: the caller may not read every key with the prefix, and the request is refused. */
 bool access_may_read_all(struct api_access *access, struct rk_bytes prefix);
-/* False: the request is refused; the handler just returns. */
+/* Authorizes a command. On false the request has been denied, and the handler only has to return. */
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command);
 
-/* Without a request, for an access that has a guard and a secret: its rights become those at this root. An
- * unknown or expired token is shown nothing. */
+/* Reloads the permissions from `root`, for an access that has a guard and a secret but no request. An
+ * unknown or expired token can read nothing. */
 void access_follow(struct api_access *access, const struct sm_root *root);
 
 /* --- for streams --- */
@@ -106,17 +107,17 @@ const char *access_stream_refusal(struct api_call *call, const struct sm_root *r
 /* Returns the time until the token has expired, at most `limit_ms`. */
 uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms);
 
-/* --- for api.c, of a call that has an access --- */
+/* --- for api.c; call->access must not be NULL --- */
 
-/* Finds the token and judges by the route. False, here and below: refused. */
+/* Looks up the token and checks the permissions that the route requires. Returns false if denied. */
 bool access_begin(struct api_call *call, const struct node_view *node);
-/* The same at a later root; cheap while no token or policy has changed. */
+/* Repeats access_begin() at a later root. This is cheap unless a token or policy has changed. */
 bool access_renew(struct api_call *call, const struct sm_root *root, const struct node_view *node);
 /* access_note_name() and access_note_prefix() for all that the route lists. The root is still held. */
 void access_note_route(const struct api_call *call);
-/* The response becomes the 403, if the request was refused; else it gets the header for is_filtered. */
+/* Replaces the response with a 403 if the request was denied. Otherwise adds the header for is_filtered. */
 void access_conclude(const struct api_access *access, struct http_response *response);
-/* The caller has a token, and this node cannot know any more whether it is still good. */
+/* Returns true if the caller has a token and this node has been without a leader too long to trust it. */
 static inline bool access_is_out_of_date(const struct api_access *access,
                                          const struct node_view *node)
 {

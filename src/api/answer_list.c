@@ -4,7 +4,7 @@
 
 enum { SLICE_SIZE = 64 * 1024, STEPS_MAX = 4096 };
 
-/* Bounded by bytes and by what is looked at: most may not be wanted. */
+/* Limits the steps as well as the bytes, because a filter may skip most elements. */
 static void slice_render(struct answer_list *list)
 {
     for (uint32_t i = 0; i < STEPS_MAX && !list->is_done && list->chunk.size < SLICE_SIZE; i++) {
@@ -12,8 +12,8 @@ static void slice_render(struct answer_list *list)
     }
 }
 
-/* Of a slice in which nothing was wanted a blank is sent, which means nothing between two elements: a stream
- * that yields nothing has ended. */
+/* If a whole slice was filtered out, sends a space, which JSON ignores. An empty read would end the
+ * stream. */
 static void slice_next(struct answer_list *list)
 {
     rk_buf_reset(&list->chunk);
@@ -24,7 +24,7 @@ static void slice_next(struct answer_list *list)
     }
 }
 
-/* An element past all bounds ends the answer in its middle, for its reader to see. */
+/* An oversized element aborts the response, so that the client notices the truncation. */
 static size_t list_read(struct http_stream *stream, uint8_t *data, size_t size)
 {
     struct answer_list *list = (struct answer_list *)stream;
@@ -62,7 +62,7 @@ void answer_list_finish(struct answer_list *list, struct http_response *response
         return;
     }
     rk_buf_done(&response->body);
-    response->body = list->chunk; /* taken over, not copied */
+    response->body = list->chunk; /* moves ownership */
     rk_buf_init(&list->chunk, ANSWER_ELEMENT_SIZE_MAX);
     list_close(&list->stream);
 }

@@ -1,6 +1,6 @@
 /* attribution.h -- the author and the message that the key history records with a write.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_ATTRIBUTION_H
 #define RK_API_ATTRIBUTION_H

@@ -1,7 +1,6 @@
-/* body.h -- a request's body as JSON: read, and refused, alike for every resource.
+/* body.h -- parses JSON request bodies, with the same error responses for every route.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_BODY_H
 #define RK_API_BODY_H
 
@@ -10,12 +9,12 @@
 #include "api/api.h"
 #include "base/text/json_read.h"
 
-/* Gives what the body says. False: it is no JSON, and the response is a 400 that says why.
- * Fields that the caller does not look up cause a warning; see api/warning.h. */
+/* Parses the body. If it is not valid JSON, responds with 400 and returns false. Fields that the caller
+ * does not look up cause a warning; see api/warning.h. */
 RK_MUST_USE bool body_read(const struct api_call *call, struct http_response *response,
                            struct rk_json_value *ret);
 
-/* Appends why a body is no JSON, and where. */
+/* Appends the cause and position of a JSON syntax error. */
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text);
 
 #endif

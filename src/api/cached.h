@@ -4,7 +4,7 @@
  * is in contact with a leader (a miss). Otherwise it is a stale read (a hit), provided that the last contact is
  * recent enough for the request's Cache-Control header.
  *
- * Thread: the HTTP loop that has the request. */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CACHED_H
 #define RK_API_CACHED_H
 

@@ -13,7 +13,7 @@ static bool is_forwarded_for(const char *name)
     return name[i] == '\0' && wanted[i] == '\0';
 }
 
-/* Takes the last element off the first *size bytes of a list; blanks around it are left out. */
+/* Removes and returns the last element, trimmed, of the comma-separated list in the first *size bytes. */
 static struct rk_bytes last_take(const char *list, size_t *size)
 {
     size_t end = *size;
@@ -33,8 +33,8 @@ static struct rk_bytes last_take(const char *list, size_t *size)
                              .size = (uint32_t)(end - begin)};
 }
 
-/* Goes back from proxy to proxy; `address` is where it came to. False: nothing that stands before it is to be
- * believed: it is no proxy's, or the one before it is no address. */
+/* Walks `list` backwards while `address` is a trusted proxy, updating `address`. Returns false if earlier
+ * entries cannot be trusted, because it reached an untrusted address or a malformed entry. */
 static bool go_back(const struct rk_networks *proxies, const char *list,
                     uint8_t address[RK_IP_SIZE])
 {

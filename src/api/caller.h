@@ -1,6 +1,6 @@
 /* caller.h -- the IP address of the client that sent a request. Behind trusted proxies, it comes from X-Forwarded-For.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_CALLER_H
 #define RK_API_CALLER_H

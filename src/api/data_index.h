@@ -8,7 +8,7 @@
  * A route opts in to caching by naming its kind of data. Its responses must not depend on the time, on chance, on
  * request headers, or on the caller other than through its rights.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_DATA_INDEX_H
 #define RK_API_DATA_INDEX_H

@@ -1,8 +1,7 @@
-/* error.h -- what an enum rk_status is to a client: status code, text, and what became of a write.
+/* error.h -- maps an enum rk_status to an HTTP status, an error text and a write outcome.
  *
- * The codes are those that the contract's clients act on (design.md 3): they retry on 500 alone,
- * so a missing leader is 500 and never 503. Thread: any. All texts are static.
- */
+ * Consul clients retry only on 500, so a missing leader is reported as 500 and never as 503. Thread: any.
+ * All texts are static. */
 #ifndef RK_API_ERROR_H
 #define RK_API_ERROR_H
 
@@ -10,17 +9,17 @@
 
 #include "base/status.h"
 
-/* The HTTP status code, as base/status.h has it. */
+/* Returns the HTTP status code listed in base/status.h. */
 uint32_t error_http_status(enum rk_status status);
 
 /* The text for a failed write, the same from every node. */
 const char *error_write_text(enum rk_status status);
 
-/* The text for a failed read: whatever cost the leader its standing, no read was served. */
+/* The text for a failed read. Unlike a write, a read has no unknown outcome when leadership is lost. */
 const char *error_read_text(enum rk_status status);
 
-/* X-Raftkv-Outcome of a failed write: "not-done" (never appended, safe to send again) or
- * "unknown" (it may still be committed). Only what surely never entered a log is not-done. */
+/* Returns X-Raftkv-Outcome for a failed write: "not-done" if it certainly never entered any log and is
+ * safe to retry, otherwise "unknown" (it may still be committed). */
 const char *error_outcome(enum rk_status status);
 
 #endif

@@ -1,7 +1,6 @@
-/* extra.h -- what the writes of user events, coordinates and prepared queries share.
+/* extra.h -- helpers for writing user events, coordinates and prepared queries (the "extra" tables).
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_EXTRA_H
 #define RK_API_EXTRA_H
 
@@ -10,17 +9,17 @@
 #include "registry/extra.h"
 #include "statemachine/command.h"
 
-/* Writes a random UUID into `text`, and lends it without its NUL. */
+/* Writes a random UUID into `text` and returns it without the NUL. */
 struct rk_bytes extra_id_draw(char text[RK_UUID_TEXT_SIZE]);
 
-/* The bytes of a parameter; NULL has none. */
+/* Wraps a C string as rk_bytes. NULL yields empty bytes. */
 struct rk_bytes extra_bytes(const char *text);
 
-/* False: the body is no JSON object of at most 32 KiB, and the response says so. */
+/* Returns false, with an error response, unless the body is a JSON object of at most 32 KiB. */
 bool extra_body_take(const struct api_call *call, struct http_response *response,
                      struct rk_json_value *ret);
 
-/* Proposes a struct sm_command_extra; name and record are legal. Returns API_PROPOSE. */
+/* Proposes a struct sm_command_extra. `name` and `record` must be valid. Returns API_PROPOSE. */
 enum api_action extra_propose(struct api_call *call, enum sm_command_type type,
                               struct rk_bytes name, struct rk_bytes record);
 

@@ -7,7 +7,7 @@
 #include "base/utf8.h"
 #include "registry/read.h"
 
-/* U+FFFD stands where something was no character. */
+/* Returns true for a printable character. U+FFFD is rejected because it replaces invalid input. */
 static bool is_shown(const uint8_t *character, uint32_t size)
 {
     switch (size) {
@@ -38,7 +38,7 @@ const char *name_fault(enum registry_kind kind, struct rk_bytes name)
     return NULL;
 }
 
-/* In brackets or not; a zone (`fe80::1%eth0`) is the host's own word. */
+/* Brackets are optional. A zone (`fe80::1%eth0`) is host-specific and is not validated. */
 static bool is_ipv6(struct rk_bytes text)
 {
     uint8_t address[RK_IP_SIZE];

@@ -1,7 +1,6 @@
-/* needs.h -- the permission that stands in each row of the route table: `.needs = NEEDS(OPERATOR, READ)`.
+/* needs.h -- declares the ACL permission that a route requires: `.needs = NEEDS(OPERATOR, READ)`.
  *
- * A row without one stops the build (scripts/check-routes), and would be refused to every token.
- */
+ * A route without one fails the build (scripts/check-routes), and would be denied to every token. */
 #ifndef RK_API_NEEDS_H
 #define RK_API_NEEDS_H
 
@@ -10,14 +9,14 @@
 struct api_needs {
     enum api_scope {
         API_SCOPE_UNSET,
-        API_SCOPE_OPEN,    /* the token is not even looked at */
-        API_SCOPE_TOKEN,   /* any that exists, or none */
-        API_SCOPE_WHOLE,   /* a resource without a name; of `agent`, this node */
-        API_SCOPE_REST,    /* what the path names; of a listing of keys, each */
-        API_SCOPE_EACH,    /* the handler asks about every item that it shows (access.h) */
+        API_SCOPE_OPEN,    /* the token is ignored */
+        API_SCOPE_TOKEN,   /* any valid token, or none */
+        API_SCOPE_WHOLE,   /* an unnamed resource; for `agent`, this node */
+        API_SCOPE_REST,    /* the item named in the path; in a key listing, each key */
+        API_SCOPE_EACH,    /* the handler authorizes each item that it returns (access.h) */
         API_SCOPE_COMMAND, /* all that the command touches (statemachine/access/authorize.h) */
     } scope;
-    enum acl_resource resource; /* of the last two, the chief one: tests hold the handlers to it */
+    enum acl_resource resource; /* for EACH and COMMAND, the main resource; verified by tests */
     enum acl_level level;
     uint32_t filters; /* a bit for each resource by which items are left out of the response */
     bool or_agent; /* with API_SCOPE_WHOLE: the same level of `agent` on this node suffices too */

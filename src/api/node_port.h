@@ -1,7 +1,6 @@
-/* node_port.h -- what the API may know of the node it runs in: a moment's view, as plain data.
+/* node_port.h -- a point-in-time view of the node's status for the API, as plain data.
  *
- * The node publishes a new view when something in it changed; an HTTP loop copies the latest one.
- */
+ * The node publishes a new view whenever it changes, and each HTTP loop copies the latest one. */
 #ifndef RK_API_NODE_PORT_H
 #define RK_API_NODE_PORT_H
 
@@ -13,7 +12,7 @@
 #include "base/net/tls_modes.h"
 #include "raft/types.h"
 
-enum { NODE_REASON_SIZE = 1024 }; /* names two addresses */
+enum { NODE_REASON_SIZE = 1024 }; /* room for two addresses */
 
 struct node_view_member {
     raft_node_id id;
@@ -23,29 +22,29 @@ struct node_view_member {
     bool is_voter;
     bool is_learner;
     bool wants_vote;       /* a learner that becomes a voter once it has caught up */
-    raft_node_id replaces; /* who goes when it votes; 0: nobody */
-    bool is_seen;          /* false: its incarnation is not written down yet */
-    bool has_progress;     /* this node leads and has heard from it: the following are set */
+    raft_node_id replaces; /* the member to remove when this one is promoted, or 0 */
+    bool is_seen;          /* its incarnation is recorded in the configuration */
+    bool has_progress;     /* the next fields are set: this node leads and has heard from it */
     raft_index match_index;
     raft_index commit_index;
     raft_index last_applied;
-    uint32_t catch_up_rounds; /* so many it was too slow in, one after the other (4.2.1) */
-    uint64_t snapshot_sent;   /* bytes of a snapshot that it has */
-    uint64_t snapshot_size;   /* of how many; 0: it is not being sent one */
-    uint64_t contact_age_ms;  /* since it last answered */
-    bool is_alive;            /* this node leads: it is this one, or answered within a timeout */
-    uint32_t feature_level;   /* that it reads, as it said to this node; 0: it did not yet */
-    raft_index differs;       /* where its state was found to differ; 0: it was not */
+    uint32_t catch_up_rounds; /* consecutive catch-up rounds that took too long (4.2.1) */
+    uint64_t snapshot_sent;   /* snapshot bytes that it has received */
+    uint64_t snapshot_size;   /* total bytes; 0 if no snapshot is being sent */
+    uint64_t contact_age_ms;  /* time since its last response */
+    bool is_alive;            /* on the leader: it is this node, or responded recently */
+    uint32_t feature_level;   /* the highest level that it supports; 0 if not yet reported */
+    raft_index differs;       /* the index at which it diverged, or 0 */
     uint64_t stable_since_ms; /* Unix time at which is_alive last changed, as this node saw it */
 };
 
 struct node_view {
     char node_name[RK_NODE_NAME_SIZE_MAX + 1];
-    raft_node_id node_id; /* 0: of no cluster yet */
+    raft_node_id node_id; /* 0 until the node belongs to a cluster */
     char cluster_id[33];  /* "": none yet */
-    const char *role;     /* static text: follower, pre_candidate, candidate, leader,
-                             recovering (its log lost its end or was damaged), or, outside a
-                             cluster, forming, waiting (refused: see not_ready_reason) */
+    /* Static text: follower, pre_candidate, candidate, leader or recovering (the log is truncated or
+     * corrupt). Outside a cluster: forming, or waiting (rejected; see not_ready_reason). */
+    const char *role;
     raft_term term;
     bool has_leader;
     raft_node_id leader;
@@ -55,10 +54,10 @@ struct node_view {
     raft_index last_applied;
     raft_index last_index;
     raft_index durable_index;
-    uint64_t leader_contact_age_ms;          /* 0 on the leader; UINT64_MAX: never heard of one */
+    uint64_t leader_contact_age_ms;          /* 0 on the leader; UINT64_MAX: no contact yet */
     bool is_ready;                           /* would serve a linearizable read now */
     char not_ready_reason[NODE_REASON_SIZE]; /* "" when ready */
-    bool is_alive;                           /* every loop has turned within its bound */
+    bool is_alive;                           /* no event loop is stalled */
     char not_alive_reason[96];
     bool is_disk_nearly_full;
     uint64_t state_size;  /* as max-state-size counts it */
@@ -67,15 +66,15 @@ struct node_view {
     int64_t
         clock_offset_ms; /* on the leader: by how much the next member's clock is ahead; 0: all agree */
     char clock_offset_member[RK_NODE_NAME_SIZE_MAX + 1];
-    raft_index differs;         /* this node's own state was found to differ there; 0: it was not */
-    uint32_t feature_level;     /* the cluster's, as far as applied here */
-    uint32_t feature_level_max; /* that this node reads */
-    raft_index config_index;    /* of the configuration in force */
-    bool is_changing;           /* on the leader: that is joint, or not committed yet */
-    uint32_t failure_tolerance; /* this node leads: voters that may fail, of those that answer */
-    struct rk_meters *meters;   /* what the node measures of itself; lent for the process's life */
+    raft_index differs;         /* the index at which this node diverged, or 0 */
+    uint32_t feature_level;     /* the cluster's level, as applied on this node */
+    uint32_t feature_level_max; /* the highest level that this node supports */
+    raft_index config_index;    /* log index of the current configuration */
+    bool is_changing;           /* on the leader: the configuration is joint or uncommitted */
+    uint32_t failure_tolerance; /* on the leader: how many more voters can fail safely */
+    struct rk_meters *meters;   /* the node's metrics; valid until the process exits */
 
-    /* In a whole view only: what is in force, and what a reload changes (lent; NULL: nothing). */
+    /* Set only in a full view: the active TLS modes, and the reloadable TLS state (borrowed; may be NULL). */
     struct rk_tls_modes tls;
     struct tls_state *tls_state;
 

@@ -1,5 +1,5 @@
-/* What is said of parameters that are at fault: one place for all routes. Clients look for these texts,
- * which are Go's where Consul's are. */
+/* Error responses for invalid query parameters on all routes. Clients match these texts, so they reproduce
+ * the Go error messages that Consul returns. */
 #include "api/answer.h"
 #include "api/parameters.h"
 #include "api/request.h"
@@ -67,10 +67,10 @@ static void legal_say(enum api_parameter parameter, const char *value,
         .status = 400, .text = name " is not supported: only \"default\" exists" \
     }
 
-/* Where there is nothing here, what is legal is told. */
+/* A parameter without an entry here gets a generic error that describes the valid values. */
 static const struct fault {
     uint32_t status;
-    const char *text; /* or */
+    const char *text; /* a fixed message; if NULL, `say` builds the response */
     void (*say)(const struct api_call *call, const char *value, struct http_response *response);
 } faults[API_PARAMETERS_COUNT] = {
     [API_PARAMETER_max_stale_ns] = {.say = max_stale_say},

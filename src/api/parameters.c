@@ -23,7 +23,7 @@ enum kind {
 
 static const struct parameter {
     const char *name;
-    size_t offset; /* of the member in struct api_parameters */
+    size_t offset; /* offset of the field in struct api_parameters */
     enum kind kind;
     uint64_t least; /* KIND_UNSIGNED */
     uint64_t most;
@@ -82,7 +82,7 @@ enum api_parameter parameter_find(parameter_set declared, const char *name)
     return API_PARAMETERS_COUNT;
 }
 
-/* -- each takes a value into its member; false: it is at fault -- */
+/* -- value parsers; each returns false on invalid input -- */
 
 static bool switch_take(const char *text, bool *ret)
 {
@@ -158,7 +158,7 @@ static bool value_take(const struct parameter *parameter, const char *text, stru
     return false;
 }
 
-/* What parameters are to each other. */
+/* Returns the invalid parameters, including those that conflict with another. */
 static parameter_set faults_together(const struct api_parameters *given)
 {
     static const struct {

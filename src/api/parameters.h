@@ -1,23 +1,22 @@
-/* parameters.h -- every query parameter that there is, and what a request says in its own.
+/* parameters.h -- the table of all query parameters, and their parsed values.
  *
- * A row of API_PARAMETERS is a member of struct api_parameters, the name in a query, and a type. With it
- * a parameter is parsed, checked, and given to the handlers of the routes that declare it; a name that
- * means one thing here and another there has two rows. Of two parameters at fault the answer tells the one
- * that stands first here. tests/unit/api/test_api_openapi.c holds openapi.yaml equal to this.
+ * Each row of API_PARAMETERS has a field of struct api_parameters, a query name and a type. It controls
+ * parsing and validation for the routes that declare the parameter. A name whose meaning depends on the
+ * route has several rows. If several parameters are invalid, the first in the table is reported.
+ * tests/unit/api/test_api_openapi.c verifies that openapi.yaml matches the table.
  *
- * | type | member | legal |
- * |---|---|---|
- * | FLAG | bool | anything, `false` too: it is on because it is there |
- * | SWITCH | bool | a truth value as Go reads it; a bare name is true |
- * | UNSIGNED(least, most) | uint64_t | digits |
- * | INDEX | uint64_t | digits, or nothing: 0 |
- * | DURATION(least, most) | int64_t, nanoseconds | a duration as Go writes it, or nothing: 0 |
- * | TEXT | const char *, NULL without one | anything |
- * | KEY | struct rk_bytes, empty without one | a key as in a path, which is not empty |
- * | ONLY(text) | const char *, NULL without one | nothing, or `text`; with NULL the datacenter's name |
+ *  | type | field | valid values |
+ *  |---|---|---|
+ *  | FLAG | bool | anything; true whenever present, even as `=false` |
+ *  | SWITCH | bool | a Go boolean; a bare name is true |
+ *  | UNSIGNED(least, most) | uint64_t | digits |
+ *  | INDEX | uint64_t | digits, or empty for 0 |
+ *  | DURATION(least, most) | int64_t, nanoseconds | a Go duration, or empty for 0 |
+ *  | TEXT | const char *, NULL if absent | anything |
+ *  | KEY | struct rk_bytes, empty if absent | a non-empty key, as in a path |
+ *  | ONLY(text) | const char *, NULL if absent | empty or `text`; NULL stands for the datacenter's name |
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_PARAMETERS_H
 #define RK_API_PARAMETERS_H
 
@@ -28,7 +27,7 @@
 
 enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
 
-/* The flags that most requests have come first: they are found first. */
+/* The most common flags come first, because the table is searched in order. */
 #define API_PARAMETERS(ROW)                                         \
     ROW(raw, "raw", FLAG)                                           \
     ROW(stale, "stale", FLAG)                                       \
@@ -125,11 +124,11 @@ static inline enum api_parameter parameter_set_first(parameter_set set)
      PARAMETER(max_stale_ns))
 #define PARAMETERS_NAMESPACE \
     (PARAMETER(ns) | PARAMETER(partition) | PARAMETER(peer) | PARAMETER(sameness_group))
-/* What every read of the state takes, and, as clients send the same with them, most writes. */
+/* Accepted by every read, and by most writes, because clients send the same parameters with both. */
 #define PARAMETERS_READ                                                                   \
     (PARAMETERS_LOCAL | PARAMETERS_FRESHNESS | PARAMETERS_NAMESPACE | PARAMETER(pretty) | \
      PARAMETER(index) | PARAMETER(wait_ns))
-/* Lists of the catalog may be asked for any peer. */
+/* Catalog listings accept any value for ?peer. */
 #define PARAMETERS_CATALOG ((PARAMETERS_READ & ~PARAMETER(peer)) | PARAMETER(peer_name))
 
 #define API_MEMBER_FLAG                  bool
@@ -141,10 +140,10 @@ static inline enum api_parameter parameter_set_first(parameter_set set)
 #define API_MEMBER_KEY                   struct rk_bytes
 #define API_MEMBER_ONLY(text)            const char *
 
-/* What the request does not have, or its route does not declare, is false, 0 or NULL. */
+/* A parameter that is absent, or that the route does not declare, is false, 0 or NULL. */
 struct api_parameters {
-    parameter_set given;  /* the set of those that the request has */
-    parameter_set faults; /* of these, the set of those that are malformed or exclude each other */
+    parameter_set given;  /* the parameters present in the request */
+    parameter_set faults; /* the subset that is malformed or conflicting */
 #define API_ROW(member, name, type) API_MEMBER_##type member;
     API_PARAMETERS(API_ROW)
 #undef API_ROW
@@ -153,11 +152,11 @@ struct api_parameters {
 struct api_call;
 struct http_response;
 
-/* Fills call->parameters from what the query has of those that the route declares. Of a repeated one the
- * first value counts. */
+/* Parses the parameters that the route declares into call->parameters. A repeated one keeps its first
+ * value. */
 void parameters_take(struct api_call *call);
 
-/* False: one of the set `which` is at fault, and the response says so. */
+/* Returns false, with an error response, if a parameter in `which` is invalid. */
 bool parameters_check(const struct api_call *call, parameter_set which,
                       struct http_response *response);
 
@@ -167,10 +166,10 @@ enum api_parameter parameter_find(parameter_set declared, const char *name);
 /* Whether the parameter is a FLAG and `value` looks like an attempt to turn it off. */
 bool parameter_is_false_flag(enum api_parameter parameter, const char *value);
 
-/* As it stands in a query. */
+/* Returns the name used in query strings. */
 const char *parameter_name(enum api_parameter parameter);
 
-/* "between [1=10000]", "between [1ms=1h0m0s]", "a key ...": of an UNSIGNED, a DURATION, a KEY. */
+/* Describes the valid values of an UNSIGNED, DURATION or KEY parameter, such as "between [1=10000]". */
 void parameter_append_legal(enum api_parameter parameter, struct rk_buf *buf);
 
 #endif

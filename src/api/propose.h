@@ -1,16 +1,14 @@
-/* propose.h -- a resource's command, framed for the log.
+/* propose.h -- encodes a handler's command as a log frame.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_PROPOSE_H
 #define RK_API_PROPOSE_H
 
 #include "api/api.h"
 #include "statemachine/command.h"
 
-/* Makes call->frame of the command, whose keys and values come to `bytes_size`; returns
- * API_PROPOSE. The frame is made whole here, at its final size: nothing parses or copies it before
- * apply. */
+/* Encodes the command into call->frame and returns API_PROPOSE. `bytes_size` is the total size of its keys
+ * and values. The frame is built at its final size and is not parsed or copied again before it is applied. */
 enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size);
 
 /* Whether call->root has a recorded result for the request's Idempotency-Key. */

@@ -4,7 +4,7 @@
  * only on the caller's policies and on the request, never on stored items, so it reveals nothing about hidden ones.
  * With ACLs off only streams have it.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_READABLE_H
 #define RK_API_READABLE_H

@@ -132,7 +132,7 @@ static bool status_take(struct taking *taking, const struct rk_json_value *value
     return number_put(taking, status == 0 ? REGISTRY_CRITICAL : status);
 }
 
-/* --- texts, and lists of them --- */
+/* --- strings and string lists --- */
 
 bool record_text_put(const struct taking *taking)
 {
@@ -225,7 +225,7 @@ static bool fields_take(struct taking *taking, const struct rk_json_value *value
     return record_text_put(taking);
 }
 
-/* --- all --- */
+/* --- dispatch by field type --- */
 
 static bool value_take(struct taking *taking, const struct rk_json_value *value)
 {

@@ -3,7 +3,7 @@
  * Names are case-insensitive, a null counts as absent, and unknown members cause a warning (api/warning.h).
  * A function that returns false has put the error in the response.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_RECORD_JSON_H
 #define RK_API_RECORD_JSON_H

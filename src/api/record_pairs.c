@@ -1,4 +1,4 @@
-/* record_pairs.c -- objects of texts as maps: by rising names. */
+/* record_pairs.c -- parses JSON objects into record maps, sorted by key. */
 #include "api/answer.h"
 #include "api/name.h"
 #include "api/record_taking.h"
@@ -14,7 +14,7 @@ struct pair {
 struct pairs {
     uint32_t count;
     struct pair pair[PAIRS_MAX];
-    struct rk_buf text[PAIRS_MAX]; /* key and value of each */
+    struct rk_buf text[PAIRS_MAX]; /* storage for each pair's key and value */
 };
 
 static int compare(struct rk_bytes a, struct rk_bytes b)
@@ -25,7 +25,7 @@ static int compare(struct rk_bytes a, struct rk_bytes b)
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-/* Of two with the same name the last one counts. */
+/* Inserts in sorted order. For duplicate keys, the last one wins. */
 static void pair_insert(struct pairs *pairs, struct pair pair)
 {
     uint32_t at = pairs->count;
@@ -81,7 +81,7 @@ static bool meta_check(const struct taking *taking, const struct pair *pair)
     return false;
 }
 
-/* Of a service's addresses each has its port before it. */
+/* Validates a tagged address. For a service, the stored value starts with the port. */
 static bool place_check(const struct taking *taking, const struct pair *pair)
 {
     const uint32_t skipped = taking->field.type == REGISTRY_ENDPOINTS ? PORT_SIZE : 0;
@@ -108,7 +108,7 @@ static bool address_read(const struct rk_json_value *value, struct rk_buf *ret)
     return record_text_read(&address, ret);
 }
 
-/* `text` has no memory yet, and keeps what the pair points into. */
+/* Initializes `text` as the storage that *ret points into. */
 static bool pair_read(struct taking *taking, struct rk_bytes name,
                       const struct rk_json_value *value, struct rk_buf *text, struct pair *ret)
 {

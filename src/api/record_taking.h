@@ -1,4 +1,4 @@
-/* record_taking.h -- what record_json.c and record_pairs.c share. */
+/* record_taking.h -- internals shared by record_json.c and record_pairs.c. */
 #ifndef RK_API_RECORD_TAKING_H
 #define RK_API_RECORD_TAKING_H
 
@@ -8,22 +8,23 @@
 
 enum { RECORD_TEXT_SIZE_MAX = 64 * 1024 };
 
-/* A member being taken. */
+/* The state for parsing one JSON field. */
 struct taking {
     struct registry_field field;
     struct registry_writer *writer;
     struct http_response *response;
-    struct rk_buf text; /* what it comes to */
+    struct rk_buf text; /* the encoded value */
 };
 
-/* The response says WHAT is wrong with the member; returns false. */
+/* Responds with the error `what` for this field, and returns false. */
 bool record_taking_fault(const struct taking *taking, const char *what);
-/* Appends what a text says. False: it is none, or has a 0: names are told apart by it. */
+/* Appends a JSON string's content. Fails if it is not a string or contains NUL, which separates names in
+ * keys. */
 bool record_text_read(const struct rk_json_value *value, struct rk_buf *ret);
-/* What was gathered is the member's field. */
+/* Writes taking->text to the record as the field's value. */
 bool record_text_put(const struct taking *taking);
 
-/* An object of texts, of metadata or of addresses. */
+/* Parses a JSON object of metadata or tagged addresses. */
 bool record_pairs_take(struct taking *taking, const struct rk_json_value *value);
 
 #endif

@@ -1,5 +1,5 @@
 /* redirect.h -- redirects a path such as //v1/kv/a, which clients send if their base URL ends with a slash.
- * Thread: the HTTP loop that has the request. */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_REDIRECT_H
 #define RK_API_REDIRECT_H
 

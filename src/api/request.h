@@ -1,11 +1,10 @@
-/* request.h -- a raw request target taken apart: path, key bytes and query parameters.
+/* request.h -- parses a raw request target into path, key and query parameters.
  *
- * Every escape is undone exactly once, here, and from the target as it stood in the request line
- * (contract 1.11, correctness 4.1): a second decoder would turn the key `%252F` into a slash.
+ * Percent-escapes are decoded exactly once, here, from the original request line. Decoding twice would
+ * turn the key `%252F` into a slash.
  *
- * Thread: the HTTP loop that has the request. Memory: results point into the target or into the
- * call's buffers.
- */
+ * Thread: the HTTP loop that owns the request. Memory: results point into the target or the call's
+ * buffers. */
 #ifndef RK_API_REQUEST_H
 #define RK_API_REQUEST_H
 
@@ -16,7 +15,7 @@
 #include "filter/filter.h"
 #include "statemachine/session.h"
 
-/* What can be wrong with a target; each has its text in answer.c. */
+/* Errors in a request target. Their messages are in answer.c. */
 enum request_fault {
     REQUEST_OK,
     REQUEST_MALFORMED,           /* neither origin-form nor absolute-form, a broken escape, a ';' */
@@ -34,10 +33,10 @@ struct request_target {
  * REQUEST_MALFORMED; *ret is then untouched. */
 RK_MUST_USE enum request_fault request_split(const char *target, struct request_target *ret);
 
-/* True when every '%' of `text` starts a whole escape. */
+/* Returns true if every '%' in `text` starts a complete escape. */
 bool request_escapes_are_whole(struct rk_bytes text);
 
-/* What is wrong with these bytes as a key: REQUEST_KEY_TOO_LONG, REQUEST_CONTROL_BYTE. */
+/* Validates a key. Returns REQUEST_OK, REQUEST_KEY_TOO_LONG or REQUEST_CONTROL_BYTE. */
 enum request_fault request_key_fault(const struct api_options *options, struct rk_bytes key);
 
 /* Decodes the rest of a path into call->key; '+' stays a plus. Faults:
@@ -48,19 +47,19 @@ RK_MUST_USE enum request_fault request_decode_key(struct api_call *call, struct 
  * REQUEST_CONTROL_BYTE, REQUEST_TOO_MANY_PARAMETERS. */
 RK_MUST_USE enum request_fault request_parse_query(struct api_call *call, struct rk_bytes query);
 
-/* The text of a parameter that the request has: its first value, "" for a bare name. */
+/* Returns the first value of a parameter that is present, or "" if it has no value. */
 const char *request_parameter(const struct api_call *call, enum api_parameter parameter);
 
-/* Appends all parameters as a query string, sorted by name, with its escapes. */
+/* Appends all parameters as an escaped query string, sorted by name. */
 void request_encode_query(const struct api_call *call, struct rk_buf *buf);
 
-/* The session that a text names; all zero, which nobody has, if no session can have that id. */
+/* Parses a session ID. Malformed text yields all zeros, which matches no session. */
 void request_session_id(struct rk_bytes text, struct rk_uuid *ret);
 
-/* What a text says of a key, in a path or a body: leading slashes do not belong to it. */
+/* Strips leading slashes, which are not part of a key in a path or a body. */
 struct rk_bytes request_strip_slashes(struct rk_bytes text);
 
-/* The decoded key, or the name where the route has one; lent while the call lives. */
+/* Returns the decoded key or name from the path. It is valid as long as the call. */
 struct rk_bytes request_key(const struct api_call *call);
 
 /* Compiles ?filter=. *ret is NULL if the request has no filter. Returns false and sets *fault on a syntax error. */

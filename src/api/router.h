@@ -1,11 +1,10 @@
-/* router.h -- everything this API answers: one row per path and method.
+/* router.h -- the route table, with one row per path and method.
  *
- * Each resource has its rows in a table of its own, beside the functions that they name; router.c gathers
- * the tables. Lookup, 405 and Allow, the parameters that a request may have, and the test that holds
- * openapi.yaml equal to them (tests/unit/api/test_api_openapi.c) all read the rows.
+ * Each resource defines its table next to its handlers, and router.c combines them. The rows drive lookup,
+ * 405 and Allow, parameter validation, and the comparison with openapi.yaml
+ * (tests/unit/api/test_api_openapi.c).
  *
- * Thread: any; the tables are constant.
- */
+ * Thread: any; the tables are constant. */
 #ifndef RK_API_ROUTER_H
 #define RK_API_ROUTER_H
 
@@ -18,34 +17,34 @@
 #include "base/buf.h"
 #include "base/net/http.h"
 
-/* What is not said is not there. */
+/* A field that is left zero disables its feature. */
 struct api_route {
     enum http_method method;
     bool takes_get;   /* a write that clients for Consul before 1.0 send as GET */
-    const char *path; /* whole; or, with `rest`, up to and with the slash before the rest */
+    const char *path; /* the full path or, with `rest`, its prefix including the final slash */
     struct api_needs needs;
-    bool is_of_acl;     /* 401 with acl = off; else a write begins at a fresh root */
+    bool is_of_acl;     /* an ACL route: 401 with acl = off; writes need an up-to-date root */
     bool has_raw_body;  /* the body is used without body_read(): api/warning.h */
     bool takes_message; /* a write that can change keys: api/attribution.h */
     bool is_rescue;     /* ?stale accepts a token however long the node has been without a leader */
-    const char *rest;   /* the name of the rest of the path: any bytes, may be empty */
-    const char *rest_missing; /* what is answered, with 400, where the rest is empty */
-    bool rest_is_key;         /* decode the rest into call->key; slashes before it are left out */
-    bool rest_is_name;        /* the same of a name, which is all of the rest */
-    enum sm_topic_kind topic; /* what a read with ?index waits for, where that is no key */
+    const char *rest;   /* the name of the path's variable suffix, which may be empty */
+    const char *rest_missing; /* if set, the text of the 400 for an empty suffix */
+    bool rest_is_key;         /* decode the suffix into call->key, without leading slashes */
+    bool rest_is_name;        /* the same, but keep leading slashes */
+    enum sm_topic_kind topic; /* what a blocking query watches, unless that is a key */
     enum api_data data;       /* what a cached response depends on */
-    parameter_set parameters; /* those that mean something here; checked before `begin` */
+    parameter_set parameters; /* the supported parameters; validated before `begin` */
     parameter_set
         ignored; /* those of `parameters` that are validated but have no effect: api/warning.h */
     const char *filter; /* what ?filter= may ask of the items: one of api/catalog/filter_shapes.h */
-    /* Says what the request needs; without it that is a root to read. */
+    /* Returns the action that the request needs. If NULL, the action is API_READ. */
     enum api_action (*begin)(struct api_call *call, const struct node_view *node,
                              struct http_response *response);
-    /* For a read that blocks by the content of its answer: whether that is still what the client has. It may
-     * narrow call->topic. `begin` sets call->after to 0, so that this is asked before anybody waits. */
+    /* For a read that blocks on its content: returns true if the client's copy is still current. May
+     * narrow call->topic. `begin` sets call->after to 0, so that this runs before the first wait. */
     bool (*is_unchanged)(struct api_call *call, const struct sm_root *root,
                          const struct node_view *node);
-    /* What was asked for is there. One for each action that `begin` may return. */
+    /* Build the response once the action has completed. Set one for each action that `begin` may return. */
     void (*finish_write)(struct api_call *call, const struct sm_result *result,
                          struct http_response *response);
     void (*finish_read)(struct api_call *call, const struct sm_root *root,
@@ -57,7 +56,7 @@ struct api_route {
                            struct http_response *response);
 };
 
-/* One table a resource, in the file of that name; a row without a path ends it. */
+/* One table per resource, defined in the resource's file and terminated by a row without a path. */
 extern const struct api_route absent_routes[];
 extern const struct api_route acl_routes[];
 extern const struct api_route acl_read_routes[];
@@ -94,7 +93,7 @@ extern const struct api_route ui_routes[];
 extern const struct api_route usage_routes[];
 extern const struct api_route watch_routes[];
 
-/* The row at this place of all, or NULL behind the last one. */
+/* Returns the row at this position across all tables, or NULL past the end. */
 const struct api_route *route_at(uint32_t place);
 
 enum route_match {
@@ -103,14 +102,14 @@ enum route_match {
     ROUTE_UNKNOWN,       /* no such path; *ret is untouched */
 };
 
-/* Looks up a still escaped path. With ROUTE_FOUND, *ret_rest is what `rest` names. */
+/* Looks up a percent-encoded path. With ROUTE_FOUND, *ret_rest is the path's variable suffix. */
 enum route_match route_find(struct rk_bytes path, enum http_method method,
                             const struct api_route **ret, struct rk_bytes *ret_rest);
 
-/* Appends the Allow value of the row's path: "OPTIONS," and the methods, no blanks. */
+/* Appends the Allow value for the route's path: "OPTIONS," and its methods, without spaces. */
 void route_append_allow(const struct api_route *route, struct rk_buf *buf);
 
-/* "GET", "PUT", ...; for the methods that rows have. */
+/* Returns "GET", "PUT", etc. Only methods that routes use are supported. */
 const char *route_method_name(enum http_method method);
 
 #endif

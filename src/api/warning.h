@@ -11,7 +11,7 @@
  * To accept a field silently, look it up. To warn about a field that was looked up, pass it to
  * rk_json_mark_ignored(). For anything else, call warning_add() or warning_ignored_parameter().
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_WARNING_H
 #define RK_API_WARNING_H

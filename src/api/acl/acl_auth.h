@@ -1,7 +1,6 @@
-/* acl_auth.h -- auth methods and binding rules as clients write and read them, and logins.
+/* acl_auth.h -- converts auth methods and binding rules from and to JSON, and handles logins.
  *
- * Thread: the HTTP loop that has the request, whose call has an access.
- */
+ * Thread: the HTTP loop that owns the request. call->access must not be NULL. */
 #ifndef RK_API_ACL_ACL_AUTH_H
 #define RK_API_ACL_ACL_AUTH_H
 

@@ -1,7 +1,6 @@
-/* acl_json.h -- tokens, policies and roles as clients write and read them.
+/* acl_json.h -- converts tokens, policies and roles from and to JSON.
  *
- * Thread: the HTTP loop that has the request, whose call has an access.
- */
+ * Thread: the HTTP loop that owns the request. call->access must not be NULL. */
 #ifndef RK_API_ACL_ACL_JSON_H
 #define RK_API_ACL_ACL_JSON_H
 
@@ -18,9 +17,9 @@ struct acl_form {
     struct api_call *call;
     struct http_response *response;
     struct rk_json_value body;
-    struct acl_item item; /* as it is stored; create_index 0: it is new */
+    struct acl_item item; /* the stored form; create_index is 0 for a new object */
     struct rk_buf fields[ACL_FIELDS_COUNT];
-    char secret[ACL_WORD_SIZE]; /* of a new token; else ACL_HIDDEN */
+    char secret[ACL_WORD_SIZE]; /* a new token's secret, otherwise ACL_HIDDEN */
 };
 
 void acl_form_init(struct acl_form *form, struct api_call *call, enum acl_table table,
@@ -31,7 +30,7 @@ void acl_form_seal(struct acl_form *form);
 /* Seals the form and appends its record. */
 void acl_form_write(struct acl_form *form, struct rk_buf *record);
 
-/* False, for all that fill a form: its response says what is wrong. */
+/* These functions fill a form. On failure they return false and put the error in form->response. */
 bool acl_form_body(struct acl_form *form);
 bool acl_form_token(struct acl_form *form);
 bool acl_form_first_token(struct acl_form *form);
@@ -40,13 +39,13 @@ bool acl_form_role(struct acl_form *form);
 bool acl_form_policy(struct acl_form *form);
 void acl_form_management(struct acl_form *form);
 
-/* What these share. A fault is a 500, as Consul's. */
+/* Helpers for the functions above. acl_form_fault() responds with status 500, as Consul does. */
 bool acl_form_fault(struct acl_form *form, const char *text);
 bool acl_form_text(struct acl_form *form, const char *member, enum acl_field field,
                    uint32_t size_max);
-/* A member that is a UUID; *id stays as it is where the member is absent or empty. */
+/* Parses a JSON field as a UUID. Leaves *id unchanged if the field is absent or empty. */
 bool acl_form_uuid(struct acl_form *form, const char *member, struct rk_uuid *id);
-/* The description, and the ID: that of a new item is given or drawn, another's cannot change. */
+/* Reads the description and the ID. A new object's ID is supplied or random; an existing ID cannot change. */
 bool acl_form_common(struct acl_form *form, const char *id_member);
 /* Rejects an "ID" for a new object, unless the request has ?keep-id. */
 bool acl_form_id_check(struct acl_form *form);
@@ -65,13 +64,13 @@ bool acl_form_rights_check(struct acl_form *form);
 bool acl_name_is_valid(struct rk_bytes name);
 /* Returns the text of a string, or "" if the value is not a string, is too long or contains NUL. */
 const char *acl_word_of(const struct rk_json_value *value, char word[ACL_WORD_SIZE]);
-/* Absent, null, "" or []. */
+/* Returns true if the value is absent, null, "" or []. */
 bool acl_value_is_empty(const struct rk_json_value *value);
 /* Accepts both cases. */
 bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret);
 struct rk_uuid acl_id_draw(void);
 
-/* Members of an open object: all but the indexes. */
+/* Render all fields except the indexes into an open JSON object. */
 void acl_token_render(struct rk_json *json, const struct api_guard *guard,
                       const struct omap_node *rows, const struct acl_item *token,
                       const char *secret);

@@ -1,4 +1,4 @@
-/* A policy from JSON and to JSON: acl_json.h. */
+/* Converts ACL policies from and to JSON; see acl_json.h. */
 #include <stdio.h>
 
 #include "api/acl/acl_json.h"
@@ -72,7 +72,7 @@ static void asterisk_check(struct acl_form *form)
     }
 }
 
-/* A policy for other datacenters has no rules here. */
+/* A policy that is restricted to other datacenters compiles to an empty rule set. */
 static bool compile(struct acl_form *form)
 {
     const struct rk_bytes datacenters = rk_buf_bytes(&form->fields[ACL_POLICY_DATACENTERS]);

@@ -1,4 +1,4 @@
-/* A token from JSON and to JSON: acl_json.h. */
+/* Converts ACL tokens from and to JSON; see acl_json.h. */
 #include <stdio.h>
 
 #include "api/acl/acl_json.h"
@@ -37,14 +37,14 @@ bool acl_form_rights_check(struct acl_form *form)
            record_fault(form->response, "Roles", "must not give a token more than 128 policies");
 }
 
-/* --- what is settled when it is made --- */
+/* --- fields that are fixed at creation --- */
 
 static void time_put(struct rk_buf *field, uint64_t time_ms)
 {
     rk_le_put_u64(rk_buf_extend(field, sizeof(time_ms)), time_ms);
 }
 
-/* *ret_ms stays as it is where the body names no end. */
+/* Leaves *ret_ms unchanged if the body specifies no expiration. */
 static bool expiry_read(struct acl_form *form, uint64_t *ret_ms)
 {
     const struct rk_json_value ttl = record_pick(&form->body, "ExpirationTTL", NULL);
@@ -157,7 +157,8 @@ static bool new_take(struct acl_form *form, uint64_t expires_ms)
     return method_take(form) && secret_take(form, "SecretID", created_ms, expires_ms);
 }
 
-/* Clients send back what they read. */
+/* Returns true if the update keeps the secret. ACL_HIDDEN is accepted because clients send back what they
+ * read. */
 static bool secret_stays(const struct acl_form *form)
 {
     const struct rk_json_value given = record_pick(&form->body, "SecretID", NULL);

@@ -1,4 +1,5 @@
-/* Bootstrap, and changes of ACL objects. They begin at a fresh root, so a name means what it means now. */
+/* ACL bootstrap and writes to ACL objects. They run on an up-to-date root, so names resolve to current
+ * objects. */
 #include "api/acl/api_acl.h"
 
 #include "acl/identity.h"
@@ -11,7 +12,8 @@
 #include "base/clock.h"
 #include "base/heap.h"
 
-/* All of the answer but its indexes: only the node that was asked ever has the secret. */
+/* The response without its indexes. It is rendered in advance because only the receiving node knows the
+ * secret. */
 struct prepared {
     struct rk_json json;
     raft_index create_index;

@@ -1,4 +1,4 @@
-/* api_acl.h -- the parts that the routes below /v1/acl share. Thread: the HTTP loop that has the request. */
+/* api_acl.h -- helpers shared by the /v1/acl routes. Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_ACL_API_ACL_H
 #define RK_API_ACL_API_ACL_H
 
@@ -24,7 +24,7 @@ struct acl_login {
     const struct acl_item *method; /* determines the token's lifetime and locality */
     struct rk_bytes description;   /* see login_subject.h */
     struct rk_bytes policies;      /* distinct IDs, RK_UUID_SIZE bytes each */
-    struct rk_bytes roles;         /* the same */
+    struct rk_bytes roles;         /* same format as `policies` */
     struct rk_bytes identities;    /* from acl_identity_add() */
 };
 /* Proposes the token, with a new secret. The request needs no ACL token. Responds with an error if a limit is

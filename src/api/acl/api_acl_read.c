@@ -96,7 +96,7 @@ static void item_render(struct rk_json *json, const struct api_guard *guard,
     acl_item_end(json, item->create_index, item->modify_index);
 }
 
-/* --- one --- */
+/* --- single objects --- */
 
 /* Renders the linked objects that are not in `seen` yet, and adds them to it. */
 static void linked_render(struct rk_json *json, const struct api_guard *guard,
@@ -199,10 +199,10 @@ static void self_finish(struct api_call *call, const struct sm_root *root,
     }
 }
 
-/* --- all --- */
+/* --- lists --- */
 
 struct list {
-    struct answer_list base; /* first */
+    struct answer_list base; /* must be first */
     const struct api_guard *guard;
     const struct omap_node *rows;
     struct acl_item last;
@@ -315,9 +315,9 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
     answer_read_headers(response, node, root->acl_index);
 }
 
-/* --- the rest --- */
+/* --- other routes --- */
 
-/* Without what follows in the path: there that was a secret. */
+/* Returns the path without its suffix, which in the legacy API was a secret. */
 static const char *legacy_path_of(const char *target)
 {
     static const char *const paths[] = {"/v1/acl/create", "/v1/acl/update", "/v1/acl/destroy",

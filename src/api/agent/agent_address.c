@@ -9,7 +9,7 @@
 
 enum { PORT_SIZE = 2 };
 
-/* In the order of their bytes, as they stand in the record. */
+/* Sorted bytewise, like the keys in the record. */
 static const struct tag {
     const char *name;
     bool is_v4;
@@ -50,7 +50,7 @@ static bool given_check(struct rk_bytes map, struct http_response *response)
     return true;
 }
 
-/* Those of `map` and, in their places, the tags that are missing. */
+/* Copies `map` to `ret` and inserts the missing tags in sorted order. */
 static void map_join(struct rk_bytes map, const struct registry_record *service, bool is_v4,
                      struct rk_buf *ret)
 {
@@ -89,7 +89,7 @@ bool agent_addresses_take(struct registration *registration)
     const bool is_legal = registry_record_read(
         REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record), &service);
 
-    RK_ASSERT(is_legal); /* it was taken */
+    RK_ASSERT(is_legal); /* validated during parsing */
     const struct rk_bytes given = registry_text(&service, REGISTRY_SERVICE_TAGGED_ADDRESSES);
     const struct rk_bytes address = registry_text(&service, REGISTRY_SERVICE_ADDRESS);
     if (!given_check(given, registration->response)) {

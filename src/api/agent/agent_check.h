@@ -1,7 +1,6 @@
-/* agent_check.h -- checks as an agent takes them: with the definition beside their names.
+/* agent_check.h -- parses checks in the agent API's format, where the definition's fields are not nested.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_AGENT_AGENT_CHECK_H
 #define RK_API_AGENT_AGENT_CHECK_H
 
@@ -13,13 +12,14 @@
 bool agent_check_take(struct registration *registration, const struct rk_json_value *check,
                       const struct registration_check *with);
 
-/* The checks in a service's registration; without any, that of check-by-default. */
+/* Parses the checks of a service registration. If there are none, check-by-default may add one. */
 bool agent_service_checks_take(struct registration *registration, const struct rk_json_value *body);
 
-/* The registration is that of the host. */
+/* Makes `host` the registration's catalog node. */
 void agent_host_take(struct registration *registration, const struct host *host);
 
-/* What is answered to a registration; to one that is about a service there, which may be unknown. */
+/* Respond to a registration. The second is for requests about an existing service, which may turn out
+ * unknown. */
 void agent_registered_finish(struct api_call *call, const struct sm_result *result,
                              struct http_response *response);
 void agent_service_finish(struct api_call *call, const struct sm_result *result,

@@ -1,6 +1,6 @@
 #include "api/agent/agent_render.h"
 
-/* Tells one registration from another, and holds off nobody: no cryptographic hash. */
+/* The hash only detects changed registrations, so it need not be cryptographic. */
 static uint64_t hash_field(uint64_t state, struct rk_bytes field)
 {
     for (uint32_t i = 0; i < field.size; i++) {

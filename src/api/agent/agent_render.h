@@ -1,15 +1,14 @@
-/* agent_render.h -- an instance as an agent shows it: other members, in another order, than the catalog.
+/* agent_render.h -- renders an instance in the agent API's format, whose fields differ from the catalog's.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_API_AGENT_AGENT_RENDER_H
 #define RK_API_AGENT_AGENT_RENDER_H
 
 #include "api/catalog/catalog_render.h"
 
-/* Of all that is registered of it. */
+/* Returns a hash of the instance's whole registration. */
 uint64_t agent_service_hash(const struct registry_item *service);
-/* `has_hash`: as agent/service/ID shows it. */
+/* `has_hash` adds the content hash, as in /v1/agent/service/ID. */
 void agent_service_render(struct rk_json *json, const char *datacenter,
                           const struct registry_item *service, bool has_hash);
 

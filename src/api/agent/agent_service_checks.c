@@ -7,7 +7,7 @@
 
 #define DEFAULT_INTERVAL_NS UINT64_C(10000000000)
 
-/* `{}` and `null` are none. */
+/* `{}` and `null` do not define a check. */
 static bool says_something(const struct rk_json_value *check)
 {
     struct rk_json_walk walk;
@@ -26,7 +26,7 @@ static bool says_something(const struct rk_json_value *check)
     return false;
 }
 
-/* "service:ID", or, of several, "service:ID:NUMBER". */
+/* Writes "service:ID", or "service:ID:NUMBER" if the service has several checks. */
 static void default_id(const struct registration *registration, uint32_t number, uint32_t count,
                        struct rk_buf *ret)
 {
@@ -45,7 +45,7 @@ static struct registry_record service_of(const struct registration *registration
     const bool is_legal = registry_record_read(
         REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record), &service);
 
-    RK_ASSERT(is_legal); /* it was taken */
+    RK_ASSERT(is_legal); /* validated during parsing */
     return service;
 }
 
@@ -61,7 +61,7 @@ static void default_name(const struct registration *registration, struct rk_buf 
 }
 
 struct numbering {
-    uint32_t number; /* of the last one */
+    uint32_t number; /* the number of the latest check */
     uint32_t count;
     struct rk_buf id;
     struct rk_buf name;
@@ -105,7 +105,7 @@ static bool checks_take(struct registration *registration, const struct rk_json_
     return true;
 }
 
-/* "address:port"; to a check, localhost is the instance's host. */
+/* Writes "address:port". In a check's target, localhost means the instance's host. */
 static void target_write(const struct registry_record *service, struct rk_buf *ret)
 {
     const struct rk_bytes own = registry_text(service, REGISTRY_SERVICE_ADDRESS);
@@ -139,7 +139,7 @@ static void tcp_check_add(struct registration *registration, const struct number
     rk_buf_done(&record);
 }
 
-/* Without a port there is nothing to connect to. */
+/* Adds the default TCP check, unless the service has no port. */
 static void default_check_add(struct registration *registration, struct numbering *numbering)
 {
     const struct registry_record service = service_of(registration);

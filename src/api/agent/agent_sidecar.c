@@ -38,7 +38,7 @@ static bool service_take(struct registration *sidecar, const struct registration
 
     const bool is_legal =
         registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&parent->service_record), &service);
-    RK_ASSERT(is_legal); /* it was taken */
+    RK_ASSERT(is_legal); /* validated during parsing */
     rk_buf_init(&name, REGISTRY_TEXT_SIZE_MAX);
     const bool is_good =
         name_make(rk_buf_bytes(&parent->service_id), &sidecar->service_id, sidecar->response) &&
@@ -49,7 +49,7 @@ static bool service_take(struct registration *sidecar, const struct registration
     return is_good;
 }
 
-/* By it the sidecar fails with its parent, and is reaped if that went without it. */
+/* Adds an alias check, so that the sidecar fails with its parent and is reaped if it is orphaned. */
 static void alias_add(struct registration *sidecar, const struct registration *parent)
 {
     const struct registry_record check = {

@@ -1,8 +1,7 @@
-/* agent_sidecar.h -- `Connect.SidecarService` of a registration: a second instance, which is only listed. There
- * is no service mesh that would configure a proxy, or choose a port for it.
+/* agent_sidecar.h -- registers `Connect.SidecarService` as a second instance. The sidecar is only a
+ * catalog entry: there is no service mesh to configure a proxy or choose its port.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_AGENT_AGENT_SIDECAR_H
 #define RK_API_AGENT_AGENT_SIDECAR_H
 

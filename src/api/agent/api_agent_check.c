@@ -1,4 +1,4 @@
-/* The agent's calls about checks. */
+/* The /v1/agent routes for health checks. */
 #include <string.h>
 
 #include "api/agent/agent_check.h"
@@ -27,7 +27,7 @@ static bool body_take(const struct api_call *call, struct http_response *respons
            (ret->kind == RK_JSON_OBJECT || record_fault(response, "the body", "must be an object"));
 }
 
-/* Of the word for a status; 0: it is none. */
+/* Parses a status name. Returns 0 if it is invalid. */
 static uint32_t status_of(struct rk_bytes word)
 {
     for (uint32_t status = REGISTRY_PASSING; status <= REGISTRY_CRITICAL; status++) {
@@ -103,11 +103,11 @@ static void check_register_finish(struct api_call *call, const struct sm_result 
     rk_buf_append_text(&response->body, "\" does not exist");
 }
 
-/* --- what is said of one that is there --- */
+/* --- operations on an existing check --- */
 
 static bool id_check(const struct api_call *call, struct http_response *response)
 {
-    /* A host's serfHealth is the cluster's, not the agent's. */
+    /* The cluster manages serfHealth, so the agent API does not expose it. */
     if (registry_id_is_legal(REGISTRY_CHECK, request_key(call)) &&
         catalog_bytes_compare(request_key(call), REGISTRY_BYTES(REGISTRY_HOST_CHECK)) != 0) {
         return true;
@@ -142,7 +142,7 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
         return API_RESPOND;
     }
     output.size = rk_utf8_prefix_size(output.data, output.size, REGISTRY_TEXT_SIZE_MAX);
-    call->token = NULL; /* a heartbeat that is sent again is one more sign of life */
+    call->token = NULL; /* no deduplication: a retried TTL update must also renew the TTL */
     const struct sm_command command = {
         .type = SM_COMMAND_CHECK_SET,
         .check = {
@@ -238,9 +238,9 @@ static void set_finish(struct api_call *call, const struct sm_result *result,
     }
 }
 
-/* --- what the host registered --- */
+/* --- listing the host's checks --- */
 
-/* Indexes are the catalog's: an agent shows none. */
+/* The agent API reports the indexes as 0; only the catalog API has them. */
 static void check_render(const struct catalog_list *list, struct rk_json *json,
                          struct registry_item *check)
 {
@@ -264,7 +264,7 @@ static bool checks_step(struct answer_list *base)
         return false;
     }
     if (registry_check_is_of_host(&check)) {
-        return true; /* the cluster's, not the agent's */
+        return true; /* the agent API does not expose serfHealth */
     }
     if (!access_shows_check(list->wants.access, &list->root, &check)) {
         return true;

@@ -1,6 +1,6 @@
-/* What Consul's agent can be told about the cluster and itself. Here members come and go when an administrator
- * says so (api_members.c), and settings are read when a server starts: what asks for what holds anyway is
- * fine, all else is refused. */
+/* Consul's agent commands for the cluster and the agent itself. In RaftKV, only an administrator changes
+ * the membership (api_members.c), and settings are read at startup. A request therefore succeeds if it
+ * asks for what is already true, and is rejected otherwise. */
 #include <string.h>
 
 #include "api/answer.h"

@@ -1,4 +1,4 @@
-/* How a service of the host is, by its checks. */
+/* The /v1/agent/health routes: the aggregated check status of a host's services. */
 #include <string.h>
 
 #include "api/agent/agent_render.h"
@@ -36,7 +36,8 @@ static void check_judge(struct registry_item *check, const struct registry_item 
     }
 }
 
-/* The worst of all checks of the instance and of its node; `json` NULL: they are only looked at. */
+/* Returns the worst status among the checks of the instance and its node. Renders them unless `json` is
+ * NULL. */
 static uint64_t checks_judge(const struct registry_root *root, const struct registry_item *service,
                              struct api_access *access, struct rk_json *json)
 {
@@ -98,7 +99,8 @@ static bool wants_text(const struct api_call *call)
            (accept != NULL && strcmp(accept, "text/plain") == 0);
 }
 
-/* True: the bare word is the answer. */
+/* Sets the status. Returns true if the client asked for plain text, in which case the response is
+ * complete. */
 static bool word_say(const struct api_call *call, uint64_t state, uint32_t status,
                      struct http_response *response)
 {
@@ -148,7 +150,7 @@ static void health_id_finish(struct api_call *call, const struct sm_root *root,
     }
 }
 
-/* All instances of the service that the host has; the worst of them is how the service is. */
+/* Lists the host's instances of the service. The worst instance determines the overall status. */
 static void health_name_finish(struct api_call *call, const struct sm_root *root,
                                const struct node_view *node, struct http_response *response,
                                bool *ret_streams)

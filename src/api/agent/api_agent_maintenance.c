@@ -1,4 +1,5 @@
-/* The agent's calls about maintenance: while it lasts, an instance, a host or each instance of a service has a critical check. */
+/* The maintenance routes. Maintenance adds a critical check to an instance, a host or all instances of a
+ * service. */
 #include <string.h>
 
 #include "api/agent/agent_check.h"
@@ -18,7 +19,7 @@ static struct rk_bytes text_bytes(const char *text)
     return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
 }
 
-/* As Go reads a truth value. False: the response says what is wrong. */
+/* Parses ?enable like Go's strconv.ParseBool. Returns false with an error response if it is invalid. */
 static bool enable_take(const struct api_call *call, struct http_response *response, bool *ret)
 {
     static const char *const words[] = {"1", "t", "T", "true",  "TRUE",  "True",
@@ -45,7 +46,7 @@ static bool enable_take(const struct api_call *call, struct http_response *respo
 }
 
 struct maintenance {
-    struct rk_bytes service; /* empty: of the host */
+    struct rk_bytes service; /* empty for host maintenance */
     struct rk_buf check_id;
     const char *name;
     const char *default_reason;
@@ -64,7 +65,7 @@ static enum api_action maintenance_end(struct api_call *call, const struct host 
                    sizeof(host->name) + maintenance->check_id.size + maintenance->service.size);
 }
 
-/* False: the response says what is wrong. */
+/* Encodes the maintenance check. Returns false with an error response on failure. */
 static bool check_write(const struct api_call *call, const struct maintenance *maintenance,
                         struct rk_buf *record, struct http_response *response)
 {
@@ -153,7 +154,7 @@ static enum api_action node_maintenance_begin(struct api_call *call, const struc
     return action;
 }
 
-/* --- of a whole service --- */
+/* --- maintenance of a whole service --- */
 
 static enum api_action name_unknown(const struct api_call *call, struct http_response *response)
 {

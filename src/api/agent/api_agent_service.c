@@ -1,4 +1,4 @@
-/* The agent's calls about services: the cluster is the agent of every host that speaks to it (host.h). */
+/* The /v1/agent routes for services. The cluster acts as the Consul agent of every calling host (host.h). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -146,7 +146,7 @@ void agent_service_finish(struct api_call *call, const struct sm_result *result,
     }
 }
 
-/* --- what the host registered --- */
+/* --- reading the host's services --- */
 
 static bool services_step(struct answer_list *base)
 {
@@ -196,7 +196,7 @@ static enum api_action service_begin(struct api_call *call, const struct node_vi
     return host_read_begin(call, node, response);
 }
 
-/* Only here is the instance's service known, whose changes are enough to wait for. */
+/* Also narrows the watch to the instance's service, whose name is not known before this lookup. */
 static bool service_is_unchanged(struct api_call *call, const struct sm_root *root,
                                  const struct node_view *node)
 {

@@ -1,4 +1,4 @@
-/* The lists of a service mesh, of which there is none here: they are empty. */
+/* Consul's service mesh listings. RaftKV has no service mesh, so they are always empty. */
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"

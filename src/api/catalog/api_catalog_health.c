@@ -1,4 +1,4 @@
-/* Checks, and instances with their checks, as Consul's clients list them. */
+/* The /v1/health routes, which list checks, or instances with their checks. */
 #include <string.h>
 
 #include "api/answer.h"
@@ -86,7 +86,7 @@ static void health_checks_finish(struct api_call *call, const struct sm_root *ro
     catalog_list_service(call, root, node, response, ret_streams, service_checks_step);
 }
 
-/* -- the checks of a node, and those in a state -- */
+/* -- checks by node and by status -- */
 
 static bool wants_check(const struct catalog_list *list, const struct registry_item *check)
 {
@@ -190,7 +190,7 @@ static void health_node_finish(struct api_call *call, const struct sm_root *root
     catalog_list_finish(list, call, node, sm_checks_index(root), response, ret_streams);
 }
 
-/* 0: any; a word that is no state is that of no check. */
+/* Returns 0 for "any". An unknown name yields a value that matches no check. */
 static uint64_t status_of(struct rk_bytes word)
 {
     static const char *const words[] = {"any", "passing", "warning", "critical"};

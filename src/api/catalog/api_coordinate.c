@@ -1,5 +1,5 @@
-/* Network coordinates. Nobody measures any here, and nothing is sorted by them: what a client says of a node
- * is stored and shown. Numbers are kept as they were written, so that every member shows the same digits. */
+/* Network coordinates. RaftKV neither measures nor sorts by them; it only stores and returns what clients
+ * submit. Numbers are stored as text, so that every member returns the same digits. */
 #include <stdlib.h>
 
 #include "api/answer.h"
@@ -9,7 +9,7 @@
 
 enum { DIMENSIONS = 8, SCALARS_COUNT = 3, NUMBER_SIZE_MAX = 32 };
 
-/* They follow the vector in the record's list. */
+/* In the record's list, these scalars follow the vector. */
 static const char *const scalars[SCALARS_COUNT] = {"Error", "Adjustment", "Height"};
 static const char *const scalars_at_origin[SCALARS_COUNT] = {"1.5", "0", "0.00001"};
 
@@ -28,7 +28,7 @@ static bool number_take(const struct rk_json_value *value, struct rk_buf *list)
     return __builtin_isfinite(strtod(text, NULL));
 }
 
-/* What is wrong; NULL: nothing. */
+/* Returns an error message, or NULL on success. */
 static const char *vector_take(const struct rk_json_value *vector, struct rk_buf *list)
 {
     struct rk_json_walk walk;
@@ -118,7 +118,7 @@ static void update_finish(struct api_call *call, const struct sm_result *result,
 
 /* --- reads --- */
 
-/* A restored backup may hold any text here. */
+/* Validates the stored number, because a restored backup may contain arbitrary text. */
 static void number_render(struct rk_json *json, struct rk_bytes *list, const char *otherwise)
 {
     struct rk_json_fault fault;
@@ -158,7 +158,7 @@ static void coordinate_render(struct rk_json *json, const struct registry_extra 
     rk_json_object_end(json);
 }
 
-/* Not that of a node that went, even if another has its name now. */
+/* Returns false if the coordinate belongs to a deregistered node, even if a new node has reused the name. */
 static bool is_current(const struct sm_root *root, const struct registry_extra *coordinate)
 {
     struct catalog_node node;

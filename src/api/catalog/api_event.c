@@ -106,7 +106,7 @@ static enum api_action fire_begin(struct api_call *call, const struct node_view 
     return action;
 }
 
-/* From the result, so that a request that is repeated with its Idempotency-Key gets the first ID. */
+/* Renders the event from the result, so that a retry with the same Idempotency-Key gets the original ID. */
 static void fire_finish(struct api_call *call, const struct sm_result *result,
                         struct http_response *response)
 {
@@ -124,7 +124,7 @@ static void fire_finish(struct api_call *call, const struct sm_result *result,
 /* --- list --- */
 
 struct event_list {
-    struct catalog_list base; /* first */
+    struct catalog_list base; /* must be first */
     struct event_selection left;
 };
 
@@ -141,7 +141,7 @@ static void select_for(const struct api_call *call, const struct sm_root *root,
 static enum api_action list_begin(struct api_call *call, const struct node_view *node,
                                   struct http_response *response)
 {
-    call->after = 0; /* ?index is none of the log: list_is_unchanged() compares it */
+    call->after = 0; /* here ?index is not a log index; list_is_unchanged() compares it */
     return host_read_begin(call, node, response);
 }
 

@@ -1,4 +1,4 @@
-/* Prepared queries: a stored choice among the instances of one service. */
+/* The /v1/query routes. A prepared query is a stored filter over the instances of one service. */
 #include <string.h>
 
 #include "api/answer.h"
@@ -278,7 +278,7 @@ static void execute_respond(const struct api_call *call, const struct sm_root *r
     }
 }
 
-/* An execution does not block: its index is that of the definitions, not of the instances. */
+/* Executing a query never blocks, because its index tracks the definitions and not the instances. */
 static enum api_action read_begin(struct api_call *call, const struct node_view *node,
                                   struct http_response *response)
 {

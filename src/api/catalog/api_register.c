@@ -1,4 +1,5 @@
-/* Nodes, services and checks that a client registers for others: catalog/register and catalog/deregister. */
+/* /v1/catalog/register and /v1/catalog/deregister, which change nodes, services and checks on behalf of
+ * any node. */
 #include <string.h>
 
 #include "api/answer.h"
@@ -24,7 +25,7 @@ static bool is_true(const struct rk_json_value *value)
     return value->kind == RK_JSON_BOOL && *value->text.data == 't';
 }
 
-/* --- what both say: where --- */
+/* --- fields common to both requests --- */
 
 static bool datacenter_check(const struct api_call *call, const struct rk_json_value *body,
                              struct http_response *response)
@@ -96,7 +97,7 @@ static bool service_take(struct registration *registration, const struct rk_json
     return registration_take_service(registration, &service, "Service");
 }
 
-/* A check may name the node, which then must be this one. */
+/* If a check names a node, it must be the node that is being registered. */
 static bool check_node_check(struct registration *registration, const struct rk_json_value *check)
 {
     const struct rk_json_value value = record_pick(check, "Node", NULL);
@@ -207,7 +208,7 @@ static void register_finish(struct api_call *call, const struct sm_result *resul
 
 /* --- deregister --- */
 
-/* Of a service and a check the service counts. */
+/* ServiceID takes precedence over CheckID. With neither, the target is the node. */
 static bool target_take(const struct rk_json_value *body, struct sm_command_deregister *it,
                         struct rk_buf *id, struct http_response *response)
 {

@@ -1,10 +1,9 @@
-/* How much there is in the catalog, as `consul operator usage` asks for it: of the members of the cluster too, each
- * with its service `consul`. */
+/* Catalog counts for `consul operator usage`. They include the cluster members and their `consul` service. */
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
 #include "api/router.h"
 
-/* A member that clients registered too is one node. */
+/* A member that clients have also registered counts as one node. */
 static void members_add(const struct sm_root *root, struct registry_counts *counts)
 {
     static const struct rk_bytes own = {.data = (const uint8_t *)SM_SERVICE_OF_MEMBERS,

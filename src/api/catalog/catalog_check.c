@@ -1,4 +1,4 @@
-/* catalog_check.c -- a check as JSON. */
+/* catalog_check.c -- renders a health check as JSON. */
 #include <string.h>
 
 #include "api/catalog/catalog_render.h"
@@ -7,7 +7,7 @@
 
 enum { DURATION_SIZE = 32 };
 
-/* What says of which kind a check is: the first that it has. */
+/* A check's type is determined by the first of these fields that it has. */
 static const struct {
     uint8_t tag;
     const char *type;
@@ -35,7 +35,7 @@ static const char *type_of(const struct registry_item *check)
     return registry_check_is_maintenance(check) ? "maintenance" : "";
 }
 
-/* Empty where none was given. */
+/* An unset duration is rendered as "". */
 static void duration_render(struct rk_json *json, const char *name, uint64_t duration_ns)
 {
     struct rk_buf text;
@@ -48,7 +48,7 @@ static void duration_render(struct rk_json *json, const char *name, uint64_t dur
     rk_buf_done(&text);
 }
 
-/* A field that has several values stands there as often. */
+/* In `list`, a header with several values has one consecutive name-value pair per value. */
 static void header_render(struct rk_json *json, struct rk_bytes list)
 {
     struct rk_bytes before = {.data = NULL, .size = 0};
@@ -109,7 +109,8 @@ static void shown_render(struct rk_json *json, const struct registry_record *rec
     }
 }
 
-/* Only what was registered to be shown: a check of an agent may hold a password. */
+/* The definition is empty unless it was registered as visible, because an agent check may contain a
+ * password. */
 static void definition_render(struct rk_json *json, const struct registry_record *record)
 {
     const bool is_shown = registry_number(record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0;

@@ -1,16 +1,15 @@
-/* catalog_checks.h -- what an instance is judged by: its own checks, and those of its node.
+/* catalog_checks.h -- the checks that determine an instance's health: its own and its node's.
  *
- * `serfHealth` is the check of each member's process. An instance on it that has a check of its own is judged
- * by that: a member that is restarted takes no service down.
+ * A member's `serfHealth` check tracks its raftkvd process. It is ignored for an instance that has its own
+ * check, so that restarting a member does not take services down.
  *
- * Thread: any, on a root that somebody holds; what is lent lives as long.
- */
+ * Thread: any. Results borrow from the root, which must stay held. */
 #ifndef RK_API_CATALOG_CATALOG_CHECKS_H
 #define RK_API_CATALOG_CATALOG_CHECKS_H
 
 #include "api/catalog/catalog_view.h"
 
-/* All checks that are shown with an instance, one after the other. Points into itself: not to be copied. */
+/* Iterates over the checks that are listed with an instance. Self-referential: do not copy. */
 struct catalog_checks {
     const struct sm_root *root;
     const struct catalog_instance *instance;
@@ -20,11 +19,11 @@ struct catalog_checks {
 };
 void catalog_checks_begin(struct catalog_checks *checks, const struct sm_root *root,
                           const struct catalog_instance *instance);
-/* *ret_service: whose check it is; NULL: the node's. False: there are no more. */
+/* Sets *ret_service to the check's instance, or NULL for a node check. Returns false at the end. */
 bool catalog_checks_next(struct catalog_checks *checks, struct registry_item *ret,
                          const struct registry_item **ret_service);
 
-/* enum registry_status: the worst of them, passing without any. */
+/* Returns the worst enum registry_status of the checks, or passing if there are none. */
 uint64_t catalog_instance_status(const struct sm_root *root,
                                  const struct catalog_instance *instance);
 

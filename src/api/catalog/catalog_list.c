@@ -100,7 +100,7 @@ void catalog_item_begin(struct catalog_list *list)
     list->before_size = list->list.chunk.size;
 }
 
-/* The object that was rendered, without comma and name before it. */
+/* Returns the object just rendered, without the preceding comma and name. */
 static struct rk_bytes item_rendered(const struct catalog_list *list)
 {
     const struct rk_buf *chunk = &list->list.chunk;
@@ -130,7 +130,7 @@ bool catalog_item_is_taken(struct catalog_list *list)
     return is_taken;
 }
 
-/* One that does not fit ends the answer: it is for its reader to see. */
+/* An item that overflowed is not rolled back, so the response is aborted and the client notices. */
 void catalog_item_end(struct catalog_list *list)
 {
     if (list->filter != NULL && !list->list.chunk.overflowed &&

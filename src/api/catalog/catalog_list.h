@@ -1,11 +1,10 @@
-/* catalog_list.h -- what lists of the catalog have in common: their root, where they are, and what of it is
- * wanted: ?tag, ?node-meta, ?passing, ?filter.
+/* catalog_list.h -- state shared by catalog listings: the root, the position, and the filters (?tag,
+ * ?node-meta, ?passing, ?filter).
  *
- * Lists are in the order of the nodes' names and then of the IDs, in catalog/service and health/service
- * alike: Traefik pairs the two by position.
+ * catalog/service and health/service must use the same order, by node name and then by ID, because Traefik
+ * pairs their elements by position.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_CATALOG_LIST_H
 #define RK_API_CATALOG_CATALOG_LIST_H
 
@@ -16,48 +15,51 @@
 #include "registry/tags.h"
 
 struct catalog_list {
-    struct answer_list list; /* first */
+    struct answer_list list; /* must be first */
     struct sm_root root;
     char datacenter[sizeof(((struct api_options *)NULL)->datacenter)];
     struct catalog_wants wants;
-    uint64_t status; /* of checks; 0: any */
+    uint64_t status; /* the check status to list; 0: any */
 
-    struct filter *filter; /* NULL: all are wanted */
-    struct rk_json before; /* the item that is being rendered */
+    struct filter *filter; /* NULL without ?filter */
+    struct rk_json before; /* the writer's state before the current item, for rollback */
     size_t before_size;
 
-    struct rk_bytes after; /* a name that was looked at last */
-    bool has_members;      /* their own are not all listed */
-    bool is_own_listed;    /* `consul` */
-    bool is_object;        /* by ID, not an array */
+    struct rk_bytes after; /* the last name visited */
+    bool has_members;      /* cluster members remain to be listed */
+    bool is_own_listed;    /* the built-in `consul` service has been listed */
+    bool is_object;        /* the result is an object keyed by ID, not an array */
     struct catalog_instances instances;
     struct registry_walk walk;
 
-    /* Of checks: after them, `walk` visits the instances whose service may be in maintenance. */
+    /* For check listings: after the checks, `walk` visits the instances whose service may be in
+     * maintenance. */
     bool lists_maintenance;
-    bool is_of_node; /* else of all nodes, and `service` is the one being visited */
+    bool is_of_node; /* lists one node; otherwise `service` is the service being visited */
 
-    /* Of catalog/services: the tags of a service, instance by instance. */
+    /* For catalog/services, which collects a service's tags one instance at a time. */
     bool is_gathering;
-    bool is_wanted; /* one of its instances is */
+    bool is_wanted; /* at least one instance matches the filters */
     struct rk_bytes service;
-    struct registry_tags gathered; /* while it is gathering */
+    struct registry_tags gathered; /* valid while is_gathering */
 };
 
-/* What the call lists: `root`, or with ?peer an empty one, as nothing is imported from other clusters. */
+/* Returns `root`, or an empty root with ?peer, because nothing is imported from other clusters. */
 const struct sm_root *catalog_root(const struct api_call *call, const struct sm_root *root);
 
-/* Its `json` is ready for what stands before the elements, which `step` renders: answer_list.h. */
+/* Creates a list. The caller writes its opening to `json`, and `step` renders the elements; see
+ * answer_list.h. */
 struct catalog_list *catalog_list_new(const struct api_call *call, const struct sm_root *root,
                                       struct http_response *response,
                                       bool (*step)(struct answer_list *list));
-/* The same of one that is the first member of something zeroed from rk_heap; that is freed with it. */
+/* The same for a list that is the first field of a zeroed rk_heap allocation, which is freed with the
+ * list. */
 void catalog_list_init(struct catalog_list *list, const struct api_call *call,
                        const struct sm_root *root, struct http_response *response,
                        bool (*step)(struct answer_list *list));
-/* Its `free`, for who replaces that to call. */
+/* The default `free` callback. A replacement must call it. */
 void catalog_list_free(struct answer_list *base);
-/* The answer of a read: the list, and its headers. */
+/* Completes the response with the list and its headers. */
 void catalog_list_finish(struct catalog_list *list, const struct api_call *call,
                          const struct node_view *node, raft_index index,
                          struct http_response *response, bool *ret_streams);
@@ -71,12 +73,14 @@ void catalog_list_service(const struct api_call *call, const struct sm_root *roo
                           const struct node_view *node, struct http_response *response,
                           bool *ret_streams, bool (*step)(struct answer_list *list));
 
-/* Around the rendering of one item, its name included: it is taken back if the filter does not take it. */
+/* Bracket the rendering of one item, including its name. The output is rolled back if ?filter rejects the
+ * item. */
 void catalog_item_begin(struct catalog_list *list);
 void catalog_item_end(struct catalog_list *list);
 /* In place of catalog_item_end(), for an item that turned out to be unwanted. */
 void catalog_item_take_back(struct catalog_list *list);
-/* The same for an item that is only asked about: it is taken back in any case. */
+/* In place of catalog_item_end(): returns whether ?filter accepts the item, and always rolls the output
+ * back. */
 bool catalog_item_is_taken(struct catalog_list *list);
 
 #endif

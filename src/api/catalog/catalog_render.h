@@ -1,8 +1,6 @@
-/* catalog_render.h -- nodes, instances and checks as JSON, in the shapes that the contract has for them
- * (2.5 to 2.7): every member, in Consul's order.
+/* catalog_render.h -- renders nodes, instances and checks as JSON, with Consul's fields in Consul's order.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_CATALOG_RENDER_H
 #define RK_API_CATALOG_CATALOG_RENDER_H
 
@@ -11,7 +9,7 @@
 
 /* "passing", "warning", "critical" */
 const char *catalog_status_text(uint64_t status);
-/* The worst that is not passing is 3, REGISTRY_CRITICAL. */
+/* Returns an enum registry_status. Higher is worse, up to REGISTRY_CRITICAL. */
 uint64_t catalog_check_status(const struct registry_item *check);
 
 /* An element of catalog/nodes. */
@@ -19,17 +17,17 @@ void catalog_node_render(struct rk_json *json, const char *datacenter,
                          const struct catalog_node *node);
 /* The service in catalog/node and in health/service. */
 void catalog_service_render(struct rk_json *json, const struct registry_item *service);
-/* An element of catalog/service: node and service in one. */
+/* An element of catalog/service, which combines node and service fields. */
 void catalog_instance_render(struct rk_json *json, const char *datacenter,
                              const struct catalog_instance *instance);
 /* The members of an element of health/service, without the braces. Returns the worst status of its checks. */
 uint64_t catalog_health_render(struct rk_json *json, const char *datacenter,
                                const struct sm_root *root, const struct catalog_instance *instance);
-/* An element of health/checks; `service` NULL: it is the node's own. */
+/* An element of health/checks. `service` is NULL for a node check. */
 void catalog_check_render(struct rk_json *json, const struct registry_item *check,
                           const struct registry_item *service);
 
-/* Pieces of these. */
+/* Helpers that render single fields. */
 void catalog_member_bytes(struct rk_json *json, const char *name, struct rk_bytes text);
 void catalog_list_render(struct rk_json *json, struct rk_bytes list);
 void catalog_map_render(struct rk_json *json, const char *name, struct rk_bytes map);
@@ -38,7 +36,7 @@ void catalog_weights_render(struct rk_json *json, const char *name,
                             const struct registry_record *service);
 void catalog_connect_render(struct rk_json *json, const char *name,
                             const struct registry_record *service);
-/* Not where it is empty. */
+/* Omits the field if `text` is empty. */
 void catalog_optional_render(struct rk_json *json, const char *name, struct rk_bytes text);
 
 #endif

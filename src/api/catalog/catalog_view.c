@@ -21,7 +21,7 @@ int catalog_bytes_compare(struct rk_bytes a, struct rk_bytes b)
 
 /* --- nodes --- */
 
-/* Of a member that clients registered too, its own word counts: where it is, and who. */
+/* If clients have also registered a member, the member's own address and ID take precedence. */
 static void member_show(struct catalog_node *node)
 {
     const struct sm_node *member = &node->member;
@@ -76,7 +76,7 @@ bool catalog_node_next(const struct sm_root *root, struct rk_bytes after, struct
     return catalog_node_get(root, name, ret);
 }
 
-/* --- what a member has --- */
+/* --- a member's built-in service and check --- */
 
 void catalog_member_service(const struct catalog_node *node, struct catalog_own *ret)
 {

@@ -1,7 +1,6 @@
-/* catalog_wants.h -- which nodes and instances a request asks for: ?tag, ?node-meta, ?passing.
+/* catalog_wants.h -- filters nodes and instances by ?tag, ?node-meta and ?passing.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_CATALOG_WANTS_H
 #define RK_API_CATALOG_CATALOG_WANTS_H
 
@@ -10,12 +9,12 @@
 
 struct catalog_wants {
     struct rk_buf tags;      /* a list (registry/record.h) */
-    struct rk_buf node_meta; /* the same: "key:value" */
+    struct rk_buf node_meta; /* a list of "key:value" */
     bool is_passing;
-    struct api_access *access; /* the call's: what it may not see is not wanted */
+    struct api_access *access; /* borrowed from the call; hidden items never match */
 };
 
-/* Copies what it needs of the call. */
+/* Copies the filter parameters from the call. */
 void catalog_wants_init(struct catalog_wants *wants, const struct api_call *call);
 void catalog_wants_done(struct catalog_wants *wants);
 

@@ -3,13 +3,13 @@
 #include "api/request.h"
 #include "filter/regexp.h"
 
-enum { BUDGET = 256 * 1024, MATCH_COST = 32 }; /* in bytes that are matched */
+enum { BUDGET = 256 * 1024, MATCH_COST = 32 }; /* in bytes of matched text */
 
 struct matcher {
     const struct registry_root *root;
     struct rk_bytes host;
     int64_t budget;
-    struct regexp *node; /* of one event; NULL: any */
+    struct regexp *node; /* the current event's filters; NULL matches anything */
     struct regexp *service;
     struct regexp *tag;
 };

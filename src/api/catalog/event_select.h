@@ -1,8 +1,7 @@
-/* event_select.h -- the user events that a host sees: those whose filters take its name, one of its services,
- * and a tag of that service, as these are now.
+/* event_select.h -- selects the user events that are visible to a host. An event's filters must match the
+ * host's name, one of its current services, and a tag of that service.
  *
- * Thread: any, on a root that somebody holds; what is lent lives as long.
- */
+ * Thread: any. Results borrow from the root, which must stay held. */
 #ifndef RK_API_CATALOG_EVENT_SELECT_H
 #define RK_API_CATALOG_EVENT_SELECT_H
 
@@ -11,13 +10,12 @@
 
 struct event_selection {
     uint32_t count;
-    struct rk_bytes rows[REGISTRY_EVENTS_MAX]; /* their names in the table, the newest first */
-    uint64_t
-        index; /* X-Consul-Index: the xor of the halves of the newest one's ID; without any 1 */
+    struct rk_bytes rows[REGISTRY_EVENTS_MAX]; /* row names, newest first */
+    uint64_t index; /* X-Consul-Index: XOR of the halves of the newest event's ID, or 1 if none */
 };
 
-/* `name`: only events that are called so; empty: all. The work is bounded: once the filters have looked at some
- * thousands of names and tags, older events with filters are left out. So are those that `access` hides. */
+/* Selects the events called `name`, or all if it is empty, except those that `access` hides. To bound the
+ * work, older events that have filters are omitted after a few thousand names and tags have been matched. */
 void event_select(const struct registry_root *root, const struct api_access *access,
                   struct rk_bytes host, struct rk_bytes name, struct event_selection *ret);
 

@@ -13,14 +13,14 @@ static bool is_loopback(const uint8_t address[RK_IP_SIZE])
         .count = 3,
         .network = {{.address = {[10] = 0xff, [11] = 0xff, [12] = 127}, .bits = 104},
                     {.address = {[15] = 1}, .bits = 128},
-                    {.address = {0}, .bits = 128}}}; /* the last: not known */
+                    {.address = {0}, .bits = 128}}}; /* all zeros: unknown address */
 
     return rk_networks_have(&own, address);
 }
 
 /* --- members --- */
 
-/* Whether "host:port" or "[host]:port" is at this host. */
+/* Returns true if `address` ("host:port" or "[host]:port") has this host. */
 static bool is_at(const char *address, const char *host, size_t host_size)
 {
     const bool has_brackets = *address == '[';
@@ -29,7 +29,7 @@ static bool is_at(const char *address, const char *host, size_t host_size)
            address[has_brackets + host_size] == (has_brackets ? ']' : ':');
 }
 
-/* The first by name of those that are there; NULL: none is. */
+/* Returns the first member by name at this host, or NULL. */
 static const struct node_view_member *member_at(const struct node_view *node, const char *host,
                                                 size_t host_size)
 {
@@ -46,11 +46,11 @@ static const struct node_view_member *member_at(const struct node_view *node, co
     return first;
 }
 
-/* Where the member that was asked is, for others: its peer address without the port. */
+/* Returns this member's externally visible address: its peer address without the port. */
 static void own_address(const struct api_call *call, const struct node_view *node,
                         char ret[RK_ADDRESS_SIZE_MAX + 1])
 {
-    const char *address = call->options->peer_advertise; /* until the cluster has formed */
+    const char *address = call->options->peer_advertise; /* used until bootstrap completes */
 
     for (uint32_t i = 0; i < node->members_count; i++) {
         address = node->members[i].id == node->node_id ? node->members[i].peer_address : address;
@@ -80,16 +80,16 @@ static void name_set(struct host *host, const char *name)
     memcpy(host->name, name, size + 1);
 }
 
-/* The caller is on the machine of the member that was asked: the first by name of those there, or a name of its
- * own at the same address. */
+/* Names the host of a caller on this member's machine: `named` if given, else the machine's first member
+ * by name. */
 static void neighbour_set(struct host *host, const struct node_view *node, const char *named)
 {
     const struct node_view_member *first =
         *host->address != '\0' ? member_at(node, host->address, strlen(host->address)) : NULL;
 
     name_set(host, named != NULL ? named : first != NULL ? first->name : node->node_name);
-    /* Another member says itself where it is. This one's address goes along: right after the first start the
-     * catalog does not have it yet. */
+    /* Other members publish their own addresses. This member's address is kept, because the catalog does
+     * not have it yet right after the first start. */
     if (named != NULL && strcmp(named, node->node_name) != 0 && is_member(node, named)) {
         host->address[0] = '\0';
     }

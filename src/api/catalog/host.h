@@ -1,12 +1,12 @@
-/* host.h -- whose a registration is: the host that made it, whichever member it asked.
+/* host.h -- determines the host (catalog node) that an agent request belongs to, whichever member receives
+ * it.
  *
- * `?node=` names the host. Else it is the caller's address, behind trusted-proxies the last one of
- * X-Forwarded-For that is no proxy; where a member has that address, or the caller is on
- * the member's own machine, that member's node. Of several members on one machine it is the first by name, so
- * that all of them say the same.
+ * `?node=` names the host. Otherwise the caller's address identifies it; behind trusted-proxies, that is
+ * the last non-proxy address in X-Forwarded-For. A caller at a member's address or on its machine belongs
+ * to that member's node. If several members share a machine, the first by name is used, so that all
+ * members agree.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_HOST_H
 #define RK_API_CATALOG_HOST_H
 
@@ -17,16 +17,16 @@
 
 struct host {
     char name[REGISTRY_NAME_SIZE_MAX + 1];
-    char address[RK_ADDRESS_SIZE_MAX + 1]; /* "": that of the member, who says it */
+    char address[RK_ADDRESS_SIZE_MAX + 1]; /* "" for a member that publishes its own address */
 };
 
-/* False: `?node=` is no name, and the response says so. */
+/* Returns false, with an error response, if `?node=` is not a valid name. */
 bool host_find(const struct api_call *call, const struct node_view *node,
                struct http_response *response, struct host *ret);
-/* The same once that was looked at. */
+/* The same, for a call that host_find() has already validated. */
 void host_of(const struct api_call *call, const struct node_view *node, struct host *ret);
 
-/* Where the call comes from, as other machines would say it, whatever `?node=` says. */
+/* Returns the caller's address as other machines see it, regardless of `?node=`. */
 void host_origin(const struct api_call *call, const struct node_view *node,
                  char ret[RK_ADDRESS_SIZE_MAX + 1]);
 
@@ -37,7 +37,7 @@ bool host_is_remote(const struct api_call *call, const struct node_view *node);
  * otherwise tell that its address has changed. */
 void host_source_header(const struct api_call *call, struct http_response *response);
 
-/* Of a route: a read of what the host has. */
+/* The `begin` function of routes that read the host's registrations. */
 enum api_action host_read_begin(struct api_call *call, const struct node_view *node,
                                 struct http_response *response);
 

@@ -17,13 +17,13 @@ struct found {
 
 /* An execution first collects the names of the selected instances, and then renders them in random order. */
 struct execution {
-    struct catalog_list base; /* first */
+    struct catalog_list base; /* must be first */
     struct query query;
     struct query_client client;
     struct host host;
     char address[RK_IP_TEXT_SIZE];
-    struct rk_buf preferred; /* of struct found; rendered first */
-    struct rk_buf others;    /* of struct found */
+    struct rk_buf preferred; /* array of struct found; rendered first */
+    struct rk_buf others;    /* array of struct found */
     uint64_t limit;          /* the number of instances that may still be rendered */
     struct rk_prng prng;
 };

@@ -1,7 +1,6 @@
-/* query_execute.h -- the instances that a prepared query finds, in a random order.
+/* query_execute.h -- executes a prepared query and renders its instances in random order.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_QUERY_EXECUTE_H
 #define RK_API_CATALOG_QUERY_EXECUTE_H
 

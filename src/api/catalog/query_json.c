@@ -9,9 +9,9 @@
 #include "base/assert.h"
 #include "base/text/parse.h"
 
-/* --- what is not supported --- */
+/* --- unsupported fields --- */
 
-/* Clients send all members, with Go's zero values for those that they do not mean. */
+/* Go clients send every field, so a zero value counts as unset. */
 static bool is_set(const struct rk_json_value *object, const char *name)
 {
     const struct rk_json_value value = record_pick(object, name, NULL);
@@ -118,7 +118,7 @@ static void variables_mark(struct registry_writer *writer)
     }
 }
 
-/* --- what is wrong --- */
+/* --- validation --- */
 
 static bool ttl_is_good(struct rk_bytes ttl)
 {
@@ -198,7 +198,7 @@ bool query_take(const struct rk_json_value *body, struct rk_buf *record,
     return fault_check(fault_of(ret), 500, response) && template_check(ret, response);
 }
 
-/* --- as JSON: lists and maps that are empty are null --- */
+/* --- rendering; empty lists and maps become null --- */
 
 static void list_render(struct rk_json *json, const char *name, struct rk_bytes list)
 {

@@ -1,7 +1,6 @@
-/* query_json.h -- a prepared query, from JSON and as JSON.
+/* query_json.h -- converts prepared queries from and to JSON.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_QUERY_JSON_H
 #define RK_API_CATALOG_QUERY_JSON_H
 
@@ -13,7 +12,7 @@ bool query_take(const struct rk_json_value *body, struct rk_buf *record,
                 struct registry_record *ret, struct http_response *response);
 
 void query_render(struct rk_json *json, const struct registry_extra *query);
-/* Its member `DNS` alone. */
+/* Renders only the query's `DNS` field. */
 void query_dns_render(struct rk_json *json, const struct registry_record *query);
 
 #endif

@@ -51,7 +51,7 @@ static bool is_hex(uint8_t byte)
            (byte >= 'A' && byte <= 'F');
 }
 
-/* 8-4-4-4-12 digits. */
+/* Matches hexadecimal digits in groups of 8-4-4-4-12. */
 static bool is_uuid(struct rk_bytes text)
 {
     enum { SIZE = 36 };
@@ -365,7 +365,7 @@ void registration_log(const struct sm_result *result)
     const char *from = string_take(&rest);
     const char *to = string_take(&rest);
 
-    /* Two machines behind one address would take one another's instances out. */
+    /* Warn, because two machines that share a source address would overwrite each other's instances. */
     if (to != NULL && *to != '\0') {
         rk_log(RK_LOG_WARN, "registry", "address_replaced", RK_TEXT("node", node),
                RK_TEXT("service", id), RK_TEXT("from", from), RK_TEXT("to", to), RK_END);

@@ -1,10 +1,8 @@
-/* registration.h -- what a client registers, read from JSON: the parts that catalog/register and the agent's
- * calls have in common.
+/* registration.h -- parses registrations from JSON, for both catalog/register and the agent routes.
  *
- * Functions that take a part return false when it is refused; the response then says why.
+ * The parsing functions return false on invalid input and put the error in the response.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CATALOG_REGISTRATION_H
 #define RK_API_CATALOG_REGISTRATION_H
 
@@ -18,39 +16,39 @@
 
 struct registration {
     struct http_response *response;
-    struct rk_buf node; /* its name */
+    struct rk_buf node; /* the node's name */
     struct rk_buf node_record;
-    struct rk_buf service_id; /* empty: none */
+    struct rk_buf service_id; /* empty if there is no service */
     struct rk_buf service_record;
     struct rk_buf checks;
     struct rk_buf check_id; /* these two: the check that was parsed last */
     struct rk_buf check_record;
     bool is_of_catalog;                /* from catalog/register or a transaction */
-    const struct api_options *options; /* these two: registration_set_caller() */
+    const struct api_options *options; /* set, like `origin`, by registration_set_caller() */
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };
 
 void registration_init(struct registration *registration, struct http_response *response);
 void registration_done(struct registration *registration);
-/* Before checks are taken: they may connect to where the call comes from. */
+/* Records the caller's address, which checks are allowed to connect to. Call it before parsing checks. */
 void registration_set_caller(struct registration *registration, const struct api_call *call,
                              const struct node_view *node);
 
-/* All but its name. `is_skipped`: it needs no address. */
+/* Parses all node fields except the name. With `is_skipped` (SkipNodeUpdate), the address is optional. */
 bool registration_take_node(struct registration *registration, const struct rk_json_value *node,
                             bool is_skipped);
 
-/* `name` is the member that names the service; without an ID that is the ID too. */
+/* `name` is the JSON field that holds the service's name. The ID defaults to that name. */
 bool registration_take_service(struct registration *registration,
                                const struct rk_json_value *service, const char *name);
 
-/* What is put beside what the check says of itself. */
+/* Context and defaults for parsing a check. */
 struct registration_check {
-    const struct rk_json_value *definition; /* where it says what is looked at */
+    const struct rk_json_value *definition; /* the JSON object that has the check's target */
     bool shows_definition;
-    struct rk_bytes default_id;   /* empty: its name */
+    struct rk_bytes default_id;   /* if empty, the ID defaults to the name */
     struct rk_bytes default_name; /* may be empty */
-    struct rk_bytes service_id;   /* whose it is; empty: it says so itself */
+    struct rk_bytes service_id;   /* the check's instance; if empty, read from the JSON */
 };
 /* Parses a check without adding it. *ret and registration->check_id are valid until the next check is parsed. */
 bool registration_parse_check(struct registration *registration, const struct rk_json_value *check,
@@ -58,16 +56,16 @@ bool registration_parse_check(struct registration *registration, const struct rk
 /* Parses a check and adds it. */
 bool registration_take_check(struct registration *registration, const struct rk_json_value *check,
                              const struct registration_check *with);
-/* Adds one that is legal. */
+/* Adds a check, which must be valid. */
 void registration_add_check(struct registration *registration, struct rk_bytes id,
                             const struct registry_record *check);
 
-/* Proposes it, with the options of `options`, or refuses what is too large. */
+/* Proposes the registration with the flags in `options`, or rejects it if it is too large. */
 enum api_action registration_propose(struct api_call *call, const struct registration *registration,
                                      const struct registry_registration *options);
 /* Logs the instances that an accepted registration has replaced or displaced. */
 void registration_log(const struct sm_result *result);
-/* The state machine refused it. */
+/* Builds the response for a registration that the state machine rejected. */
 void registration_refused(const struct sm_result *result, struct http_response *response);
 
 #endif

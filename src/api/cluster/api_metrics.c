@@ -1,4 +1,4 @@
-/* The node's metrics, from memory: they need no leader, and not the node's thread. */
+/* The metrics routes. They read from memory and need neither a leader nor the node thread. */
 #include <string.h>
 
 #include "api/answer.h"

@@ -1,8 +1,7 @@
-/* api_snapshot.h -- /v1/snapshot: the whole state out, as a backup, and back in.
+/* api_snapshot.h -- /v1/snapshot: saves and restores a backup of the whole state.
  *
- * Thread: the HTTP loop that has the request. The bytes are the server's business: here is what a
- * request may ask for, and the head of its answer.
- */
+ * This module validates the request and builds the response headers; the server transfers the data.
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_CLUSTER_API_SNAPSHOT_H
 #define RK_API_CLUSTER_API_SNAPSHOT_H
 

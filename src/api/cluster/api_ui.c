@@ -1,4 +1,4 @@
-/* The files of the web page. They hold no data, so anybody may have them: the page asks the API like any client. */
+/* Serves the web UI's static files. They need no token: the UI fetches all data through the API. */
 #include <string.h>
 
 #include "api/answer.h"
@@ -38,7 +38,8 @@ static void headers_add(const struct ui_file *file, struct http_response *respon
     http_response_header_static(response, "Cross-Origin-Resource-Policy", "same-origin");
 }
 
-/* The header may list several tags, weak ones too; their quotes keep them apart. */
+/* The header may list several ETags, including weak ones. A substring search is safe because each is
+ * quoted. */
 static bool is_cached(const struct http_request *request, const struct ui_file *file)
 {
     const char *tags = http_request_header(request, "If-None-Match");
@@ -62,7 +63,7 @@ static enum api_action ui_begin(struct api_call *call, const struct node_view *n
     (void)node;
     if (lacks_slash(call)) {
         answer_text(response, 301, "The page is at /ui/\n");
-        /* Relative, so that it holds behind a proxy that adds a prefix. */
+        /* A relative URL also works behind a proxy that adds a path prefix. */
         http_response_header_static(response, "Location", "ui/");
         return API_RESPOND;
     }

@@ -1,5 +1,5 @@
-/* Two lists that Consul's API lacks. Without them a client finds the locks only by reading every value, and the
- * instances only with one request for each service. */
+/* Lists all locks and all instances, which Consul's API cannot do. Clients would otherwise have to read
+ * every value, or send one request per service. */
 #include "api/answer.h"
 #include "api/catalog/catalog_checks.h"
 #include "api/catalog/catalog_list.h"
@@ -10,7 +10,7 @@
 /* -- the locks -- */
 
 struct lock_list {
-    struct answer_list list; /* first */
+    struct answer_list list; /* must be first */
     struct sm_root root;
     struct api_access *access;
     struct sm_held_lock last;

@@ -1,7 +1,6 @@
-/* api_kv.h -- /v1/kv/{key}: put, get, delete, and the listings below a prefix.
+/* api_kv.h -- /v1/kv/{key}: put, get, delete and prefix listings.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_KV_API_KV_H
 #define RK_API_KV_API_KV_H
 
@@ -25,11 +24,11 @@ struct kv_survey {
     uint8_t last[RK_KEY_SIZE_MAX];    /* the page's last element so far */
 };
 
-/* The listing of a GET with `keys` or `recurse` (api_kv_list.c). True: entries, or an empty list at the root;
- * false: nothing below the prefix, the response is untouched. A listing that does not fit
- * KV_LIST_SLICE_SIZE goes on as a stream over `root`. With `limit` it ends after so many elements, and
- * if more follow, X-Raftkv-Continue-After says which `start-after` goes on there. If `at` is not 0, the keys are
- * listed as they were after that index, which history_point_resolve() has returned; that may set call->is_paused. */
+/* kv_list_finish() renders a GET with `keys` or `recurse`. It returns false, leaving the response
+ * untouched, if no key has the prefix, except where the empty prefix yields an empty list. A listing over
+ * KV_LIST_SLICE_SIZE is streamed from `root`. If `limit` truncates it, X-Raftkv-Continue-After has the
+ * next `start-after`. A nonzero `at`, from history_point_resolve(), lists the keys as of that index and
+ * may set call->is_paused. */
 enum { KV_LIST_SLICE_SIZE = 64 * 1024 };
 bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_index at,
                     struct http_response *response, bool *ret_streams);
@@ -38,9 +37,9 @@ bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_inde
 bool kv_list_continuation_add(const struct api_call *call, struct rk_buf *value,
                               struct http_response *response);
 
-/* The members that say which key it is: `Key`, and where that would not name it, `KeyBytes` too. */
+/* Renders `Key`, and also `KeyBytes` if a JSON string cannot represent the key exactly. */
 void kv_key_render(struct rk_json *json, struct rk_bytes key);
-/* One element of an answer, as the contract spells it. */
+/* Renders one entry in Consul's format. */
 void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry);
 
 #endif

@@ -66,7 +66,7 @@ static bool request_check(const struct api_call *call, struct http_response *res
 /* -- the plan -- */
 
 struct plan_list {
-    struct answer_list list; /* first */
+    struct answer_list list; /* must be first */
     struct sm_root root;
     struct sm_revert_plan plan; /* borrows `root` and the two keys */
     bool has_guard;

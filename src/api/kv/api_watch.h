@@ -1,17 +1,17 @@
-/* api_watch.h -- GET /v1/watch/PREFIX: every change of a key below the prefix, as server-sent events.
+/* api_watch.h -- GET /v1/watch/PREFIX: streams every change to keys under the prefix as server-sent
+ * events.
  *
- * Events that can be gone on from have an id: "INDEX" behind the last event of a log entry,
- * "INDEX.N" behind its n-th. A client that comes back with it (Last-Event-ID, or ?since=) gets what
- * followed, without a gap or a duplicate (pitfalls 134, 135). If that is not all there any more, it
- * gets `reset`, everything below the prefix, `listed`, and then what follows.
+ * Resumable events have an ID: "INDEX" for the last event of a log entry, "INDEX.N" for its Nth. A client
+ * that reconnects with an ID (Last-Event-ID or ?since=) gets all later events without gaps or duplicates.
+ * If some are no longer buffered, it gets `reset`, all keys under the prefix, `listed`, and then new
+ * events.
  *
- * GET /v1/watch-service/NAME is served through the same functions: service_watch.h.
+ * The same functions serve GET /v1/watch-service/NAME; see service_watch.h.
  *
- * Pure like the rest of the API: it renders what there is at a root that it is given, and says
- * whether there is more. The server gives the next root, waits, and decides when to stop.
+ * This module only renders the events available at a given root and reports whether more remain. The
+ * server waits, supplies the next root and decides when to stop.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_KV_API_WATCH_H
 #define RK_API_KV_API_WATCH_H
 
@@ -20,10 +20,10 @@
 #include "base/buf.h"
 #include "statemachine/query.h"
 
-/* A stream of events under way. */
+/* The state of an open event stream. */
 struct api_events;
 
-/* Of one rendering: a slice, and what stands on its end. */
+/* Output limits of one api_events_render(): the target size, and the maximum including the last event. */
 enum {
     API_EVENTS_SLICE_SIZE = 64 * 1024,
     API_EVENTS_SIZE_MAX = ANSWER_ELEMENT_SIZE_MAX + 2 * API_EVENTS_SLICE_SIZE
@@ -31,24 +31,24 @@ enum {
 
 enum api_events_status {
     API_EVENTS_MORE, /* there is more at this root; the chunk may be empty */
-    API_EVENTS_DONE, /* there is nothing more before api_events_topic() changes */
-    API_EVENTS_CUT,  /* it cannot go on: `end` says why, nothing may follow */
+    API_EVENTS_DONE, /* caught up; wait for api_events_topic() to change */
+    API_EVENTS_CUT,  /* the stream must close; its `end` event has the reason */
 };
 
 /* Appends to the empty `chunk` (API_EVENTS_SIZE_MAX). */
 enum api_events_status api_events_render(struct api_events *events, const struct sm_root *root,
                                          struct rk_buf *chunk);
 
-/* For what to wait: for an index of this topic above *ret_after. Borrowed from the events. */
+/* Returns the topic to watch until its index exceeds *ret_after. The topic borrows from `events`. */
 struct sm_topic api_events_topic(const struct api_events *events, raft_index *ret_after);
 
-/* Nothing happened for a while: a comment, and the place reached, so that who comes back from a quiet
- * prefix is not told that its place is gone. It is behind all that was rendered (pitfall 136). */
+/* Appends a keep-alive comment and the current position, so that a client of an idle prefix can resume
+ * without a reset. The position never runs ahead of the rendered events. */
 void api_events_keep_alive(const struct api_events *events, struct rk_buf *chunk);
-/* The last event. */
+/* Appends the final `end` event. */
 void api_events_end(const char *reason, struct rk_buf *chunk);
 
-/* The bytes that it holds to remember what its reader has. */
+/* Returns the bytes used to track what the client has received. */
 size_t api_events_memory(const struct api_events *events);
 
 #endif

@@ -110,7 +110,7 @@ bool history_log_check(const struct api_call *call, struct http_response *respon
 /* -- the response -- */
 
 struct page {
-    struct answer_list list; /* first */
+    struct answer_list list; /* must be first */
     uint32_t count;
     uint32_t next;
     struct sm_version versions[]; /* point into the root */

@@ -1,6 +1,6 @@
 /* history_log.h -- GET /v1/kv/{key}?history: the versions of a key or of a prefix, newest first.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_KV_HISTORY_LOG_H
 #define RK_API_KV_HISTORY_LOG_H

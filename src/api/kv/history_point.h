@@ -2,7 +2,7 @@
  *
  * A function that returns false has put the error into the response.
  *
- * Thread: the HTTP loop that has the request.
+ * Thread: the HTTP loop that owns the request.
  */
 #ifndef RK_API_KV_HISTORY_POINT_H
 #define RK_API_KV_HISTORY_POINT_H

@@ -10,7 +10,7 @@
 
 /* --- versions --- */
 
-/* Digests are added up, and sums of plain CRCs of similar names would often be equal. */
+/* Scrambles the CRC, because digests are summed, and sums of plain CRCs of similar names often collide. */
 static uint32_t item_digest(const struct registry_item *service, const struct registry_item *item)
 {
     uint32_t crc = rk_crc32c(item->record.kind, service->node.data, service->node.size);
@@ -176,7 +176,7 @@ static void unchanged_skip(struct service_cursor *cursor)
     }
 }
 
-/* A member's own instance stands before those that are registered on it. */
+/* A member's built-in instance sorts before those registered on its node. */
 static struct rk_bytes sort_id(const struct catalog_instance *instance)
 {
     return instance->is_own ? (struct rk_bytes){.data = NULL, .size = 0} : instance->service.id;

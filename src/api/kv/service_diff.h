@@ -1,33 +1,33 @@
-/* service_diff.h -- compares the instances of a service with what one reader was told of them.
+/* service_diff.h -- compares a service's instances with those that one client has been sent.
  *
- * The registry keeps no history, so each reader has a map of names and versions. A pass merges that map with the
- * instances and updates it. It may stop after any step and go on at a later root: no root is held in between,
- * and each instance is then seen as it was at the start of the pass, or later.
+ * The registry keeps no history, so each client has a map from instance to version. A pass merges that map
+ * with the current instances and updates it. A pass may pause after any step, holding no root, and resume
+ * at a later root. Each instance is then seen in a state no older than the start of the pass.
  *
- * The first pass visits all instances. Later passes skip those that have not changed, so their cost depends only
- * on the number of changes. A restore, a snapshot or the maintenance of the whole service causes another full pass.
+ * The first pass visits all instances. Later passes skip unchanged ones, so their cost depends only on the
+ * number of changes. A restore, a snapshot or service-wide maintenance causes another full pass.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_KV_SERVICE_DIFF_H
 #define RK_API_KV_SERVICE_DIFF_H
 
 #include "api/catalog/catalog_view.h"
 
-enum { SERVICE_DIFF_SIZE_MAX = 128 << 20 }; /* of a map: about 80 bytes and two names an instance */
+enum { SERVICE_DIFF_SIZE_MAX = 128 << 20 }; /* per map; an instance uses 80 bytes + 2 names */
 
-/* Differs whenever the instance's entry in health/service does. All zero: there is no instance. */
+/* Changes whenever the instance's health/service entry does. All zeros means that the instance does not
+ * exist. */
 struct service_version {
-    raft_index modify_index; /* the greatest of the instance, its node and its checks */
-    uint32_t digest; /* of which instance and checks these are: one that goes leaves no index */
-    bool is_shown;   /* the reader has it; for the caller to set */
+    raft_index modify_index; /* the maximum over the instance, its node and its checks */
+    uint32_t digest;         /* identifies the instance and its checks, to detect deletions */
+    bool is_shown;           /* the client has this instance; set by the caller */
 };
 /* The digest leaves out checks that were created after `until`. */
 struct service_version service_version_of(const struct sm_root *root,
                                           const struct catalog_instance *instance,
                                           raft_index until);
 
-/* Points into itself: not to be copied. */
+/* Self-referential: do not copy. */
 struct service_diff {
     struct omap_heap heap;
     struct omap known;  /* by NODE 0 ID, which is the order of the instances */
@@ -44,21 +44,21 @@ void service_diff_done(struct service_diff *diff);
 /* Bytes allocated. */
 size_t service_diff_memory(const struct service_diff *diff);
 
-/* Goes through a pass at one root, which stays held meanwhile. Points into itself: not to be copied. */
+/* Runs a pass at one root, which must stay held. Self-referential: do not copy. */
 struct service_cursor {
     struct service_diff *diff;
     const struct sm_root *root;
     raft_index since;
     struct catalog_instances instances;
     bool has_instance;
-    uint8_t from[REGISTRY_KEY_SIZE_MAX]; /* the names where it began, which `instances` borrows */
+    uint8_t from[REGISTRY_KEY_SIZE_MAX]; /* the start position, which `instances` borrows */
 
-    /* The step, lent until the next one. */
+    /* The current instance, valid until the next step. */
     struct rk_bytes node;
-    struct rk_bytes id;         /* empty: a member's own `consul` */
-    struct service_version was; /* in the last pass */
+    struct rk_bytes id;         /* empty for a member's built-in `consul` instance */
+    struct service_version was; /* the version in the previous pass */
     bool exists;
-    struct catalog_instance instance; /* if it exists */
+    struct catalog_instance instance; /* valid if `exists` */
 };
 
 /* Goes to where the pass stopped. The map must reflect all changes up to `since`. */

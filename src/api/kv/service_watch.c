@@ -7,12 +7,12 @@
 #include "base/assert.h"
 #include "base/heap.h"
 
-enum { STEP_COST = API_EVENTS_SLICE_SIZE / 256 }; /* of looking at an instance, as bytes rendered */
+enum { STEP_COST = API_EVENTS_SLICE_SIZE / 256 }; /* per visited instance, in output bytes */
 
 enum phase {
     PHASE_START,
-    PHASE_AHEAD,    /* the reader's index is beyond this node's */
-    PHASE_RESUMING, /* a pass that sends nothing, to find what the reader has */
+    PHASE_AHEAD,    /* the client's index is ahead of this node's */
+    PHASE_RESUMING, /* a silent pass that reconstructs the client's state */
     PHASE_LISTING,
     PHASE_FOLLOW,
 };
@@ -23,19 +23,20 @@ struct service_watch {
     struct catalog_wants wants;
     struct filter *filter; /* NULL: none */
     enum phase phase;
-    raft_index index;      /* the reader has all changes up to it */
-    uint32_t digest;       /* the sum of those of the versions that it has */
-    uint32_t since_digest; /* of the id that it came with */
-    raft_index pass_index; /* of the root at which the pass began; 0: none is under way */
+    raft_index index;      /* the client has all changes up to this index */
+    uint32_t digest;       /* sum of the digests of the client's instances */
+    uint32_t since_digest; /* the digest in the ID that the client resumed from */
+    raft_index pass_index; /* applied index when the pass began; 0 between passes */
     struct service_diff diff;
 };
 
-/* One rendering. An event is held back until the next one is known: the last of a pass has a later id. */
+/* The state of one render call. Each event is held until the next is known, since a pass's last gets a
+ * later ID. */
 struct slice {
     struct service_watch *watch;
     struct service_cursor cursor;
     struct rk_buf *chunk;
-    struct rk_buf event; /* of this step */
+    struct rk_buf event; /* the current step's event */
     struct rk_buf held;
     size_t cost;
 };
@@ -89,7 +90,7 @@ void service_watch_append_id(const struct service_watch *watch, struct rk_buf *c
     }
 }
 
-/* False: the reader does not want the instance. */
+/* Renders a `put` event. Returns false if the client's filters exclude the instance. */
 static bool put_render(struct slice *slice)
 {
     const struct service_watch *watch = slice->watch;
@@ -149,7 +150,7 @@ static uint32_t shown_digest(struct service_version version)
     return version.is_shown ? version.digest : 0;
 }
 
-/* Its `put` is rendered, if it is shown. */
+/* Queues the event for a change. If now.is_shown, the caller has already rendered the `put`. */
 static void change_tell(struct slice *slice, struct service_version now)
 {
     if (!now.is_shown) {
@@ -160,7 +161,7 @@ static void change_tell(struct slice *slice, struct service_version now)
     slice->watch->digest += shown_digest(now) - shown_digest(slice->cursor.was);
 }
 
-/* False, here and below: the instance, or the list of all, is too large. */
+/* This and the next step function return false if the instance or the map of instances is too large. */
 static bool compare_step(struct slice *slice)
 {
     struct service_cursor *cursor = &slice->cursor;
@@ -182,7 +183,7 @@ static bool compare_step(struct slice *slice)
     return true;
 }
 
-/* What was modified after the reader's index is noted as older, so that the next pass sends it. */
+/* Caps each recorded version at the client's index, so that the next pass sends whatever changed later. */
 static bool resume_step(struct slice *slice)
 {
     struct service_cursor *cursor = &slice->cursor;
@@ -207,7 +208,7 @@ static bool has_changed(const struct service_watch *watch, const struct sm_root 
     return sm_service_index(root, watch->service, &is_absent) > watch->index;
 }
 
-/* Its id is 0, and the listing has none: one that breaks off begins anew. */
+/* `reset` has ID 0 and the listing has no IDs, so an interrupted listing restarts from the beginning. */
 static void reset(struct service_watch *watch, const struct sm_root *root, struct rk_buf *chunk)
 {
     service_diff_done(&watch->diff);

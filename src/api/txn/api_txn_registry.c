@@ -18,7 +18,7 @@ static enum registry_kind kind_of(const char *name)
                                                         : REGISTRY_CHECK;
 }
 
-/* What Go's client says of the other kinds is null. */
+/* Null fields are skipped, because the Go client sends null for the unused kinds. */
 const char *txn_registered_kind(const struct rk_json_value *element, struct rk_json_value *ret)
 {
     const char *found = NULL;
@@ -85,7 +85,7 @@ static bool text_take(const struct rk_json_value *object, const char *name, stru
     return true;
 }
 
-/* The record that is set goes to the parser's value, the ID that follows from it to *ret_id. */
+/* Encodes the record to be stored into parser->value, and its ID into *ret_id. */
 static bool record_make(enum registry_kind kind, const struct rk_json_value *object,
                         struct txn_parser *parser, struct rk_buf *ret_id,
                         struct http_response *response)
@@ -119,7 +119,7 @@ static bool record_make(enum registry_kind kind, const struct rk_json_value *obj
     return is_good;
 }
 
-/* Of one that is not set, it is said by its name. */
+/* Reads the ID for an operation that stores nothing. The ID defaults to the name. */
 static bool id_take(enum registry_kind kind, const struct rk_json_value *object, struct rk_buf *id,
                     struct http_response *response)
 {
@@ -144,7 +144,7 @@ static bool index_take(const struct rk_json_value *object, uint64_t *ret,
            record_fault(response, "ModifyIndex", "is not an unsigned integer");
 }
 
-/* The key of the row, in `texts`. */
+/* Builds the row's key in `texts`. */
 static bool key_make(enum registry_kind kind, struct rk_bytes node, struct rk_bytes id,
                      struct rk_buf *texts, struct txn_op *ret, struct http_response *response)
 {
@@ -175,7 +175,7 @@ bool txn_registered_take(const char *kind_name, const struct rk_json_value *oper
     struct rk_buf id;
 
     ret->kind = kind_name;
-    /* Of a service the node stands beside it. */
+    /* For a service, "Node" is a field of the operation instead of the object. */
     if (!text_take(operation, "Verb", texts, &ret->verb, response) ||
         !text_take(kind == REGISTRY_SERVICE ? operation : &object, "Node", texts, &node,
                    response)) {
@@ -200,7 +200,7 @@ bool txn_registered_take(const char *kind_name, const struct rk_json_value *oper
     return is_good;
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 /* `node "n"`, `service "id" on node "n"` */
 static void name_append(struct rk_buf *what, const struct txn_op *op)
@@ -251,7 +251,7 @@ void txn_registered_render(struct rk_json *json, const char *datacenter,
     struct catalog_node node = {.is_member = false};
 
     if (!registry_item_read(&row, &node.item)) {
-        return; /* said by a node of another version */
+        return; /* the result came from a node of another version */
     }
     const enum registry_kind kind = node.item.record.kind;
     rk_json_object_begin(json);

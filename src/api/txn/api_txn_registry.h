@@ -1,7 +1,6 @@
-/* api_txn_registry.h -- operations of a transaction on nodes, services and checks.
+/* api_txn_registry.h -- transaction operations on nodes, services and checks.
  *
- * Thread: the HTTP loop that has the request.
- */
+ * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_TXN_API_TXN_REGISTRY_H
 #define RK_API_TXN_API_TXN_REGISTRY_H
 
@@ -10,20 +9,20 @@
 #include "statemachine/query.h"
 #include "statemachine/txn.h"
 
-/* The kind of `element`, `{"Node": ...}`, `{"Service": ...}` or `{"Check": ...}`; NULL: none of these. *ret is
- * what it says. */
+/* Returns "Node", "Service" or "Check" if `element` has the form `{"Node": ...}` etc., and stores the
+ * inner object in *ret. Otherwise returns NULL. */
 const char *txn_registered_kind(const struct rk_json_value *element, struct rk_json_value *ret);
 
-/* Makes ret->op of it: its key goes to the parser's texts, its record to its value. False: `response`
- * says what is wrong. A verb that nobody knows is SM_KV_SET. */
+/* Parses the operation into ret->op, storing its key in parser->texts and its record in parser->value. An
+ * unknown verb yields SM_KV_SET. Returns false with an error in `response`. */
 bool txn_registered_take(const char *kind, const struct rk_json_value *operation,
                          struct txn_parser *parser, struct txn_op *ret,
                          struct http_response *response);
 
-/* What is said of one that failed. */
+/* Appends the error message for a failed operation. */
 void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
                          const struct sm_txn_error *error);
-/* What it yields: an element of Results. */
+/* Renders an operation's result as an element of Results. */
 void txn_registered_render(struct rk_json *json, const char *datacenter,
                            const struct sm_kv_entry *row);
 
