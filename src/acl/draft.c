@@ -12,7 +12,7 @@ bool acl_draft_fail(struct acl_draft *draft, struct rk_bytes word, const char *r
     return false;
 }
 
-/* Strings of HCL have the escapes of JSON. */
+/* HCL strings use the same escapes as JSON. */
 static bool unquote(struct acl_draft *draft, struct rk_bytes word, struct rk_bytes *ret)
 {
     const size_t before = draft->words.size;
@@ -90,7 +90,7 @@ bool acl_draft_name(struct acl_draft *draft, struct rk_bytes word)
         return acl_draft_fail(draft, word, "a key name in a rule must not begin with /");
     }
     if (draft->open.resource == ACL_QUERY) {
-        if (name->data != copy) { /* it had no quotes */
+        if (name->data != copy) { /* an unquoted name has not been copied yet */
             rk_buf_append(&draft->words, name->data, name->size);
         }
         *name = acl_query_name(*name, copy);
@@ -116,7 +116,8 @@ bool acl_draft_level(struct acl_draft *draft, struct rk_bytes word)
         draft, word, "expected \"read\", \"write\", \"deny\" or (for key rules only) \"list\"");
 }
 
-/* Intentions are of a service mesh: policies that were written for Consul may name them, to no effect. */
+/* `intentions` is a service mesh attribute. It is accepted and ignored, so that Consul policies still
+ * parse. */
 bool acl_draft_attribute(struct acl_draft *draft, struct rk_bytes word, struct rk_bytes value)
 {
     struct rk_bytes plain;
@@ -131,7 +132,7 @@ bool acl_draft_attribute(struct acl_draft *draft, struct rk_bytes word, struct r
            acl_draft_fail(draft, word, "expected policy");
 }
 
-/* The first that does not sort before the open rule. */
+/* Returns the first rule that does not sort before the open rule. */
 static struct acl_rule *place_find(struct acl_draft *draft)
 {
     uint32_t low = 0;

@@ -1,8 +1,8 @@
-/* draft.h -- rules while their text is parsed: what the words mean, whichever syntax they stand in.
+/* draft.h -- collects rules while a policy is parsed. The HCL and JSON parsers share it. Private to
+ * src/acl.
  *
- * For src/acl alone. A `word` is a slice of the text, bare or with its quotes. False, everywhere: the
- * draft's fault says why.
- */
+ * A `word` is a slice of the policy text, including any quotes. On an error, all functions set
+ * draft->fault and return false. */
 #ifndef RK_ACL_DRAFT_H
 #define RK_ACL_DRAFT_H
 
@@ -15,17 +15,17 @@ struct acl_draft {
     bool is_ignored;      /* the open rule is checked, but not added */
     struct acl_rule sorted[ACL_RULES_MAX];
     uint32_t count;
-    struct rk_buf words; /* without their escapes; in `room`, so they never move */
+    struct rk_buf words; /* unescaped strings; stored in `room`, so they never move */
     uint8_t room[ACL_TEXT_SIZE_MAX];
 };
 
 bool acl_draft_fail(struct acl_draft *draft, struct rk_bytes word, const char *reason);
-/* The parts of a rule, in the order in which they are written. */
+/* Set the parts of the open rule, in source order. */
 bool acl_draft_resource(struct acl_draft *draft, struct rk_bytes word);
 bool acl_draft_name(struct acl_draft *draft, struct rk_bytes word);
 bool acl_draft_attribute(struct acl_draft *draft, struct rk_bytes word, struct rk_bytes value);
 bool acl_draft_level(struct acl_draft *draft, struct rk_bytes word);
-/* The open rule is whole at `word`. */
+/* Adds the completed rule. `word` is the position for error messages. */
 bool acl_draft_add(struct acl_draft *draft, struct rk_bytes word);
 
 bool acl_hcl_parse(struct acl_draft *draft);

@@ -1,13 +1,12 @@
-/* The part of HCL that rules are written in. Commas count as blanks; comments are those of C and the shell.
+/* Parses the subset of HCL that rules use. Commas count as whitespace. C and shell comments are allowed.
  *
- *    rule  = RESOURCE "=" LEVEL | RESOURCE named | RESOURCE ["="] "{" named* "}"
- *    named = NAME ["="] "{" (ATTRIBUTE "=" VALUE)* "}"
- */
+ *     rule  = RESOURCE "=" LEVEL | RESOURCE named | RESOURCE ["="] "{" named* "}"
+ *     named = NAME ["="] "{" (ATTRIBUTE "=" VALUE)* "}" */
 #include "acl/draft.h"
 
 struct scanner {
     struct acl_draft *draft;
-    const uint8_t *at; /* never at a blank or a comment */
+    const uint8_t *at; /* always past any whitespace and comments */
     const uint8_t *end;
 };
 
@@ -16,7 +15,7 @@ static bool has(const struct scanner *scanner, const uint8_t *at, const char *te
     return (size_t)(scanner->end - at) >= strlen(text) && memcmp(at, text, strlen(text)) == 0;
 }
 
-/* One that is not closed is none: it would swallow rules that deny. */
+/* An unterminated comment is not skipped, because it could silently swallow deny rules. */
 static const uint8_t *block_comment_end(const struct scanner *scanner)
 {
     for (const uint8_t *at = scanner->at + 2; at < scanner->end; at++) {

@@ -81,7 +81,7 @@ bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool a
     return exists;
 }
 
-/* Of all policies. Where there is none: ACL_NO_RULE, for the empty name. */
+/* Returns the winning rule across all policies, or ACL_NO_RULE with an empty name if none matches. */
 static inline struct acl_rule best_of(const struct acl_rights *rights, struct acl_rule wanted,
                                       bool (*match)(struct rk_bytes rules, struct acl_rule wanted,
                                                     struct acl_rule *ret))
@@ -137,7 +137,8 @@ bool acl_allows(const struct acl_rights *rights, enum acl_resource resource, str
            (!ignores_case || grants(rights, best_match_any_case(rights, resource, name), level));
 }
 
-/* False: the rule at this place is not of the same resource and form, or there is none. */
+/* Reads the rule at `place`. Returns false if there is none, or its resource or is_prefix differs from
+ * `like`. */
 static bool like_at(struct rk_bytes rules, uint32_t place, const struct acl_rule *like,
                     struct acl_rule *ret)
 {
@@ -148,7 +149,7 @@ static bool like_at(struct rk_bytes rules, uint32_t place, const struct acl_rule
     return ret->resource == like->resource && ret->is_prefix == like->is_prefix;
 }
 
-/* A rule of this policy for a longer name than that of `top` has the verdict, and no other policy overrules it. */
+/* Returns true if a rule of this policy under the prefix top->name yields `verdict` and is not overridden. */
 static bool policy_has_below(const struct acl_rights *rights, struct rk_bytes rules,
                              const struct acl_rule *top, bool verdict)
 {
@@ -165,7 +166,7 @@ static bool policy_has_below(const struct acl_rights *rights, struct rk_bytes ru
     return false;
 }
 
-/* Whether some name that begins with that of `top` gets the verdict. */
+/* Returns true if some name with the prefix top.name gets `verdict` (allowed or denied). */
 static bool has_verdict(const struct acl_rights *rights, struct acl_rule top, bool verdict)
 {
     bool has =

@@ -1,8 +1,7 @@
-/* No bytes: no rules. Else, little-endian:
+/* The compiled form is empty if there are no rules. Otherwise, in little-endian:
  *
- *    u16 offset of each rule, and one more of the end
- *    each rule: u8 resource, u8 is_prefix, u8 level, its name
- */
+ *     u16 offset of each rule, followed by the end offset
+ *     each rule: u8 resource, u8 is_prefix, u8 level, name */
 #include "acl/rules.h"
 
 #include "base/ascii.h"
@@ -68,7 +67,7 @@ int acl_rule_compare(const struct acl_rule *a, const struct acl_rule *b)
     return compare(a, b);
 }
 
-/* Those before it are. */
+/* The preceding rules must already have been validated. */
 static bool rule_is_legal(struct rk_bytes rules, uint32_t place)
 {
     const uint32_t end = offset_at(rules, place + 1);
@@ -128,7 +127,8 @@ static uint32_t common_size(struct rk_bytes a, struct rk_bytes b)
     return size;
 }
 
-/* If the rule just before a name is no prefix of it, no prefix is longer than what the two have in common. */
+/* If the name's predecessor is not a prefix of it, no match is longer than their common prefix: retry with
+ * that. */
 bool acl_rules_match(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret)
 {
     for (uint32_t rank = rank_of(rules, &wanted); rank > 0; rank = rank_of(rules, &wanted)) {

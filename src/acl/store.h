@@ -61,8 +61,8 @@ enum acl_field {
     ACL_IDENTITY_RULES,   /* compiled from the identities */
 
     ACL_TOKEN_CREATED = 3, /* u64 milliseconds since 1970; empty: 0 */
-    ACL_TOKEN_EXPIRES,     /* the same; 0: never */
-    ACL_TOKEN_LOCAL,       /* not empty: true */
+    ACL_TOKEN_EXPIRES,     /* same format; 0: never */
+    ACL_TOKEN_LOCAL,       /* true if not empty */
     ACL_TOKEN_ROLES = 8,   /* IDs of roles, which may have been deleted since */
     ACL_TOKEN_METHOD,      /* the name of the auth method that created the token */
     ACL_TOKEN_METHOD_ID,   /* if not empty, the token is valid only while this auth method exists */
@@ -129,12 +129,12 @@ bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid
               struct acl_item *ret);
 /* O(log n). */
 uint64_t acl_count(const struct omap_node *rows, enum acl_table table);
-/* 0: it never happened. */
+/* Returns the index at which the mark was last set, or 0 if never. */
 raft_index acl_mark_index(const struct omap_node *rows, enum acl_mark mark);
-/* Whether an image may have this row, whose key has two bytes or more. */
+/* Validates a row from a snapshot. Its key must have at least two bytes. */
 bool acl_row_is_legal(const struct omap_entry *row);
 
-/* Adds or replaces an item whose handle no other has. */
+/* Adds or replaces an item. No other item may have the same handle. */
 void acl_put(struct omap *rows, raft_index index, const struct acl_item *item);
 /* Does nothing if the item does not exist. */
 void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id);
