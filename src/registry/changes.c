@@ -1,7 +1,7 @@
 /* changes.c -- see changes.h. */
 #include "registry/changes.h"
 
-/* False: nothing has changed. */
+/* Returns false if nothing has changed. */
 static bool pass_begin(struct registry_changes *changes, const struct registry_root *root)
 {
     changes->pass = omap_total(root->rows).index_max;

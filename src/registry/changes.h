@@ -1,23 +1,23 @@
-/* changes.h -- the checks that were registered or changed since somebody last looked.
+/* changes.h -- iterates over the checks that were registered or changed since the previous iteration.
  *
- * The walk may stop after any check and go on at a later root, so its owner can slice it. It gives every
- * check at least once after its last change. It does not tell of checks that were removed.
+ * The caller may pause after any check and resume at a later root. Every check is returned at least once
+ * after its last change. Removed checks are not reported.
  *
- * Thread: the owner's, on a root that it holds; what is lent lives as long.
- */
+ * Thread: the owner's. Results borrow from the root, which must stay held. */
 #ifndef RK_REGISTRY_CHANGES_H
 #define RK_REGISTRY_CHANGES_H
 
 #include "registry/read.h"
 
-/* Zeroed: no check was seen yet. */
+/* Zero the struct to start with all checks. */
 struct registry_changes {
-    raft_index seen;          /* all changes up to here were given */
-    raft_index pass;          /* what `seen` will be after the pass under way */
-    struct registry_key last; /* given in that pass; size 0: no pass is under way */
+    raft_index seen;          /* all changes up to this index have been returned */
+    raft_index pass;          /* the value of `seen` after the current pass */
+    struct registry_key last; /* the last key returned; size 0 between passes */
 };
 
-/* False: all changes of this root were given. A root is never older than the one before. */
+/* Returns false once all changes in `root` have been returned. `root` must not be older than in the last
+ * call. */
 bool registry_changes_next(struct registry_changes *changes, const struct registry_root *root,
                            struct registry_item *ret);
 

@@ -47,7 +47,7 @@ bool registry_check_is_maintenance(const struct registry_item *check)
            rk_bytes_has_prefix(check->id, REGISTRY_BYTES(REGISTRY_SERVICE_MAINTENANCE));
 }
 
-/* A client's check has an origin only if it connects somewhere. */
+/* A client-defined check has an origin only if it connects to a target. */
 bool registry_check_is_of_host(const struct registry_item *check)
 {
     return has(&check->record, REGISTRY_CHECK_ORIGIN) && !registry_check_connects(&check->record);
@@ -70,7 +70,7 @@ static void tally_key(struct registry_key *key, uint8_t order, enum registry_kin
     registry_key_add(key, (struct rk_bytes){.data = &kind, .size = 1});
 }
 
-/* A key is there while its count, in the flags, is above 0. */
+/* Adjusts the counter in the entry's flags, and deletes the entry when it reaches 0. */
 static void count_add(struct omap *orders, struct rk_bytes key, int by)
 {
     const struct omap_item *item = omap_find(orders->root, key);

@@ -1,13 +1,12 @@
-/* check.h -- of which kind a check is, and how many instances fail theirs.
+/* check.h -- classifies health checks, and counts failing instances and hosts.
  *
- * Thread: any, on a root that somebody holds.
- */
+ * Thread: any thread that holds the root. */
 #ifndef RK_REGISTRY_CHECK_H
 #define RK_REGISTRY_CHECK_H
 
 #include "registry/read.h"
 
-/* IDs that Consul's clients know. That of an instance's maintenance goes on with ":" and its ID. */
+/* Consul's well-known check IDs. An instance's maintenance check appends ":" and the instance ID. */
 #define REGISTRY_HOST_CHECK          "serfHealth"
 #define REGISTRY_NODE_MAINTENANCE    "_node_maintenance"
 #define REGISTRY_SERVICE_MAINTENANCE "_service_maintenance"
@@ -22,33 +21,34 @@
 /* Begins the output of a check that its member declined to run. */
 #define REGISTRY_NOT_RUN_TEXT "This check is not run: "
 
-/* Of a string literal. */
+/* Converts a string literal to rk_bytes. */
 #define REGISTRY_BYTES(text) \
     ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
 enum registry_status registry_check_status(const struct registry_item *check);
 
-/* HTTP, TCP or gRPC: a member connects to what it names. */
+/* Returns true for HTTP, TCP and gRPC checks, for which a member connects to the target. */
 bool registry_check_connects(const struct registry_record *check);
-/* A script or Docker check, which nobody runs. */
+/* Returns true for script and Docker checks, which RaftKV never runs. */
 bool registry_check_is_script(const struct registry_record *check);
 /* Whether RaftKV declines to run the check because of its type, its target or an invalid definition. Its status then
  * says nothing about the instance. Displacement depends on this result, so a change needs a new feature level. */
 bool registry_check_is_declined(const struct registry_record *check);
 bool registry_check_is_maintenance(const struct registry_item *check);
-/* The serfHealth that the registry gives a host which is no member; its origin is the host's address. A
- * check that a client calls so is none. */
+/* Returns true for the serfHealth check that the registry creates for a non-member host; its origin is the
+ * host's address. A client's own check with that ID does not qualify. */
 bool registry_check_is_of_host(const struct registry_item *check);
 /* Finds that check of the catalog node `node`. Returns false if the node has none. */
 bool registry_host_check_get(const struct registry_root *root, struct rk_bytes node,
                              struct registry_item *ret);
-/* Instances are removed if it is critical for long: one of an instance but its maintenance, or a host's. */
+/* A vital check removes instances if it stays critical: a host's serfHealth, or an instance's
+ * non-maintenance check. */
 bool registry_check_is_vital(const struct registry_item *check);
 
-/* Of instances (REGISTRY_SERVICE) or hosts (REGISTRY_NODE), by their vital checks. O(log n). */
+/* Counts instances (REGISTRY_SERVICE) or hosts (REGISTRY_NODE) by their vital checks. O(log n). */
 struct registry_tally {
-    uint64_t checked;  /* with a check */
-    uint64_t critical; /* of these, with a critical one */
+    uint64_t checked;  /* those with at least one check */
+    uint64_t critical; /* those with at least one critical check */
 };
 struct registry_tally registry_tally(const struct registry_root *root, enum registry_kind of);
 

@@ -112,7 +112,7 @@ static void order_begin(struct registry_key *key, uint8_t tag, struct rk_bytes t
     }
 }
 
-/* The rest of the first key that begins with the prefix; empty: there is none. */
+/* Returns the suffix of the first key that has the prefix, or empty bytes if there is none. */
 static struct rk_bytes order_first(const struct registry_root *root, struct rk_bytes prefix)
 {
     const struct omap_cut cut = {.key = prefix, .side = OMAP_BEFORE};
@@ -207,7 +207,7 @@ void registry_extra_remove(struct registry *registry, raft_index index,
     registry_note_gone(registry, index, key.bytes[0]);
 }
 
-/* --- events: their numbers are big-endian, so that they stand in order --- */
+/* --- events; their numbers are big-endian, so that the keys sort numerically --- */
 
 uint64_t registry_event_number(const struct registry_extra *event)
 {

@@ -1,8 +1,7 @@
-/* extra.h -- the small tables beside nodes, instances and checks: user events, network coordinates and
- * prepared queries. Each row is a name and a record; `kind` is REGISTRY_EVENT, _COORDINATE or _QUERY.
+/* extra.h -- the registry's auxiliary tables: user events, network coordinates and prepared queries. Each
+ * row has a name and a record; `kind` is REGISTRY_EVENT, _COORDINATE or _QUERY.
  *
- * Thread: reading any, on a root that somebody holds, and what is lent lives as long; writing the node thread.
- */
+ * Thread: any thread may read a held root, from which results borrow. Only the node thread writes. */
 #ifndef RK_REGISTRY_EXTRA_H
 #define RK_REGISTRY_EXTRA_H
 
@@ -17,10 +16,10 @@ struct registry_extra {
     raft_index modify_index;
 };
 
-/* False: there is none. Any name may be asked for. */
+/* Returns false if the row does not exist. `name` need not be valid. */
 bool registry_extra_get(const struct registry_root *root, enum registry_kind kind,
                         struct rk_bytes name, struct registry_extra *ret);
-/* The row after, or before, one with this name; empty: the first, or the last. False: there is none. */
+/* Find the row after or before `name`, or the first or last if it is empty. Return false if there is none. */
 bool registry_extra_next(const struct registry_root *root, enum registry_kind kind,
                          struct rk_bytes name, struct registry_extra *ret);
 bool registry_extra_previous(const struct registry_root *root, enum registry_kind kind,
@@ -30,7 +29,8 @@ uint64_t registry_extras_count(const struct registry_root *root, enum registry_k
 /* Events are numbered from 1 as they are fired. */
 uint64_t registry_event_number(const struct registry_extra *event);
 
-/* Whether it is found by name: a template's name is a prefix, which may be empty. */
+/* Returns true if the query can be looked up by name. A template always can, even with an empty name
+ * (prefix). */
 static inline bool registry_query_is_named(const struct registry_record *query)
 {
     return registry_text(query, REGISTRY_QUERY_NAME).size > 0 ||
@@ -41,14 +41,14 @@ bool registry_query_is_extended(const struct registry_record *query);
 /* Responses show this text instead of a query's token. In an update, it means that the stored token is kept. */
 #define REGISTRY_QUERY_TOKEN_HIDDEN "<hidden>"
 bool registry_query_keeps_token(const struct registry_record *query);
-/* A query whose field `tag`, REGISTRY_QUERY_NAME or _SESSION, is `text` in any letter case. False: there is none. */
+/* Finds a query whose field `tag` (REGISTRY_QUERY_NAME or _SESSION) equals `text`, ignoring case. */
 bool registry_query_find(const struct registry_root *root, uint8_t tag, struct rk_bytes text,
                          struct registry_extra *ret);
 
-/* What a row says. False: it is none of these tables, or not legal. */
+/* Decodes a row. Returns false if it is invalid or belongs to another table. */
 bool registry_extra_read(const struct omap_entry *row, struct registry_extra *ret);
 
-/* --- writing: names and encoded records are legal, and the caller keeps the limits above --- */
+/* --- writing: the caller validates names and records, and enforces the limits above --- */
 
 struct registry;
 
@@ -56,9 +56,9 @@ void registry_extra_put(struct registry *registry, raft_index index, enum regist
                         struct rk_bytes name, struct rk_bytes record);
 void registry_extra_remove(struct registry *registry, raft_index index,
                            const struct registry_extra *extra);
-/* Past REGISTRY_EVENTS_MAX the oldest one goes. */
+/* Drops the oldest event if there are more than REGISTRY_EVENTS_MAX. */
 void registry_event_append(struct registry *registry, raft_index index, struct rk_bytes record);
-/* Adds to the orders what follows from a row, if it is one of these tables. */
+/* Adds the secondary index entries for a row. Rows of other tables are ignored. */
 void registry_extra_follow(struct registry *registry, const struct omap_entry *row);
 
 #endif

@@ -1,4 +1,4 @@
-/* leave.c -- what is registered goes, with what belongs to it. */
+/* leave.c -- deregisters items, together with the items that depend on them. */
 #include "registry/internal.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};

@@ -1,4 +1,4 @@
-/* limits.c -- whether something may be registered. */
+/* limits.c -- validates a registration's references and limits. */
 #include "base/assert.h"
 #include "registry/internal.h"
 
@@ -20,7 +20,7 @@ static bool refuse(struct registry_fault *fault, enum registry_refusal refusal)
     return false;
 }
 
-/* How many checks come to each instance, by its ID; empty: to the node itself. */
+/* Counts the checks being added per instance ID. The empty ID stands for the node. */
 struct newcomers {
     struct omap_heap heap;
     struct omap counts;
@@ -39,7 +39,7 @@ static uint64_t newcomers_add(struct newcomers *newcomers, struct rk_bytes servi
     return count;
 }
 
-/* One that moves to another instance comes to it, too. */
+/* A check that moves from another instance also counts as new. */
 static bool is_newcomer(const struct registry *registry, struct rk_bytes node, struct rk_bytes id,
                         struct rk_bytes service)
 {
@@ -51,7 +51,7 @@ static bool is_newcomer(const struct registry *registry, struct rk_bytes node, s
                0;
 }
 
-/* Those that are to go count until they are gone. */
+/* Checks that the registration is about to remove still count towards the limit. */
 static bool check_each(const struct registry *registry,
                        const struct registry_registration *registration,
                        struct newcomers *newcomers, struct registry_fault *ret_fault)

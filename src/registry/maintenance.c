@@ -7,21 +7,21 @@
 
 enum { NS_PER_MS = 1000000, TIME_SIZE = 8 };
 
-/* --- when it ends --- */
+/* --- expiry --- */
 
 uint64_t registry_end_ms(struct rk_bytes check, uint64_t time_ms)
 {
     struct registry_record record;
     const bool is_legal = registry_record_read(REGISTRY_CHECK, check, &record);
 
-    RK_ASSERT(is_legal); /* looked at when it came in */
+    RK_ASSERT(is_legal); /* validated on input */
     const uint64_t lasts_ns = registry_number(&record, REGISTRY_CHECK_LASTS);
     return lasts_ns > 0 ? time_ms + (lasts_ns + NS_PER_MS - 1) / NS_PER_MS : 0;
 }
 
 static struct rk_bytes end_key(struct registry_key *key, const struct omap_entry *row)
 {
-    uint8_t time[TIME_SIZE]; /* big-endian, to be in order */
+    uint8_t time[TIME_SIZE]; /* big-endian, so that keys sort by time */
 
     for (int i = 0; i < TIME_SIZE; i++) {
         time[i] = (uint8_t)(row->flags >> (8 * (TIME_SIZE - 1 - i)));
@@ -108,7 +108,7 @@ void registry_maintenance_find_over(const struct registry_root *root, uint64_t t
     }
 }
 
-/* --- of a service --- */
+/* --- service-wide maintenance --- */
 
 static struct rk_bytes row_key(struct registry_key *key, struct rk_bytes service)
 {
@@ -175,7 +175,7 @@ bool registry_maintenance_next(const struct registry_root *root, struct rk_bytes
 static void touch(struct registry *registry, raft_index index, struct rk_bytes service)
 {
     registry_service_changed(registry, index, service);
-    registry_note_gone(registry, index, REGISTRY_ROW_CHECK); /* for who lists all instances */
+    registry_note_gone(registry, index, REGISTRY_ROW_CHECK); /* wakes listings of all instances */
 }
 
 void registry_maintenance_end(struct registry *registry, raft_index index, struct rk_bytes service,

@@ -1,4 +1,4 @@
-/* node.c -- where a node is, and who may say so. */
+/* node.c -- stores catalog nodes, and decides which registrations may change a node's address. */
 #include "base/assert.h"
 #include "registry/internal.h"
 
@@ -9,8 +9,8 @@ static bool is_host(const struct registry_record *node)
     return registry_number(node, REGISTRY_NODE_IS_HOST) != 0;
 }
 
-/* A service without an address of its own is where the call came from. Whoever registers another one, a check,
- * or maintenance may do it for the host, from anywhere. */
+/* Only a service without its own address implies that the host is at the caller's address. Other services,
+ * checks and maintenance may be registered on the host's behalf from anywhere. */
 static bool says_where(const struct registry_registration *registration)
 {
     struct registry_record service;
@@ -20,7 +20,7 @@ static bool says_where(const struct registry_registration *registration)
            registry_text(&service, REGISTRY_SERVICE_ADDRESS).size == 0;
 }
 
-/* What was registered by name outlives the services that come and go on it. */
+/* Returns true to keep the old row. An explicitly registered node is never replaced by an implicit host. */
 static bool stays(const struct registry_registration *registration,
                   const struct registry_record *node, const struct registry_record *old)
 {
@@ -44,8 +44,8 @@ static void record_put(struct registry *registry, raft_index index, struct rk_by
     rk_buf_done(&bytes);
 }
 
-/* A host that has just spoken from this address is alive, until the members find otherwise. A check that a
- * client gave the same ID stays. */
+/* Gives a new or moved host a passing serfHealth check, since it has just sent a request. A client-defined
+ * check with the same ID is kept. */
 static void host_check_put(struct registry *registry, raft_index index, struct rk_bytes name,
                            struct rk_bytes address)
 {
@@ -66,7 +66,8 @@ static void host_check_put(struct registry *registry, raft_index index, struct r
     }
 }
 
-/* A member has the serfHealth of its process, and a node that was registered by name has none. */
+/* Only implicit hosts get a serfHealth here. Members have their own, and explicitly registered nodes have
+ * none. */
 static void node_put(struct registry *registry, raft_index index, struct rk_bytes name,
                      const struct registry_record *node, bool is_member)
 {

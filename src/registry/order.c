@@ -1,12 +1,12 @@
-/* order.c -- what follows from the rows: the orders in which they are read, and the indexes that move. */
+/* order.c -- maintains the secondary indexes (`orders`) and the modify indexes of services. */
 #include "acl/store.h"
 #include "registry/internal.h"
 
 enum {
     TOUCHED_FREELY_MAX = 8
-}; /* instances of a node: going through them costs less than a note */
+}; /* up to this many instances, revisiting a node is cheaper than marking it */
 
-/* --- indexes --- */
+/* --- modify indexes --- */
 
 static void index_set(struct registry *registry, raft_index index, const struct registry_key *key)
 {
@@ -21,7 +21,7 @@ static void service_key(struct registry_key *key, struct rk_bytes service)
     registry_key_add(key, service);
 }
 
-/* Once an entry: a node may have thousands of instances of one service. */
+/* Writes at most once per log entry, because a node may have thousands of instances of one service. */
 static void touch_service(struct registry *registry, raft_index index, struct rk_bytes service)
 {
     const struct registry_root root = registry_view(registry);
@@ -46,7 +46,7 @@ void registry_note_gone(struct registry *registry, raft_index index, uint8_t row
     index_set(registry, index, &key);
 }
 
-/* --- orders: they follow from the rows --- */
+/* --- secondary indexes --- */
 
 static void order_of_service(struct registry_key *key, struct rk_bytes service,
                              struct rk_bytes node, struct rk_bytes id)
@@ -149,7 +149,6 @@ uint64_t registry_checks_count(const struct registry *registry, struct rk_bytes 
     return count_of(&registry->orders, &key);
 }
 
-/* How many things of the kind the node has; without a node: how many there are. */
 uint64_t registry_rows_count(const struct registry *registry, enum registry_kind kind,
                              struct rk_bytes node)
 {
@@ -160,7 +159,7 @@ uint64_t registry_rows_count(const struct registry *registry, enum registry_kind
     return count_of(&registry->rows, &key);
 }
 
-/* A map that is changed on the way cannot be walked: each step looks for its place anew. */
+/* Seeks again on every step, because the caller may modify the map between steps. */
 static bool step(struct registry_walk *walk, const struct registry_key *after, bool has_after,
                  struct registry_item *ret)
 {
@@ -196,9 +195,10 @@ bool registry_check_after(const struct registry *registry, struct rk_bytes node,
     return step(&walk, &after, id.size > 0, ret);
 }
 
-/* --- what changes with what --- */
+/* --- change propagation --- */
 
-/* False: that was done in this entry, which may change hundreds of checks of a node with thousands of services. */
+/* Returns false if this log entry already touched the node. This avoids visiting every service for every
+ * check. */
 static bool touch_begin(struct registry *registry, raft_index index, struct rk_bytes node)
 {
     struct omap_entry touched = {.modify_index = 0};
@@ -247,7 +247,7 @@ void registry_touch_node(struct registry *registry, raft_index index, struct rk_
     }
 }
 
-/* The services with which the check is shown. */
+/* Marks the services whose listings include the check as changed. */
 static void touch_check(struct registry *registry, raft_index index,
                         const struct registry_item *check)
 {
@@ -280,7 +280,7 @@ void registry_service_changed(struct registry *registry, raft_index index, struc
     struct registry_key key;
 
     order_of_service(&order, service, none, none);
-    order.size--; /* the 0 behind the node */
+    order.size--; /* drop the NUL after the node */
     if (count_of(&registry->orders, &order) > 0) {
         touch_service(registry, index, service);
         return;
@@ -291,7 +291,7 @@ void registry_service_changed(struct registry *registry, raft_index index, struc
     registry_note_gone(registry, index, REGISTRY_ROW_INDEX);
 }
 
-/* --- after an image --- */
+/* --- rebuilding after a snapshot is loaded --- */
 
 void registry_follow(struct registry *registry, const struct omap_entry *row)
 {

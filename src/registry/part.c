@@ -1,4 +1,4 @@
-/* part.c -- how commands carry names, records and checks. */
+/* part.c -- encodes names, records and checks inside commands. */
 #include "base/le.h"
 #include "registry/internal.h"
 
@@ -30,7 +30,7 @@ void registry_check_put(struct rk_buf *buf, struct rk_bytes id, struct rk_bytes 
     registry_part_put(buf, record);
 }
 
-/* What is cut behind an ID is left where it is, for the caller to see that it is not all. */
+/* A truncated check is left in *rest, so that the caller can detect it. */
 bool registry_check_next(struct rk_bytes *rest, struct rk_bytes *ret_id,
                          struct rk_bytes *ret_record)
 {

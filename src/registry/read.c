@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "registry/internal.h"
 
-/* Empty is no name, and what begins where a name would stand. */
+/* Also accepts an empty name, which callers use to build a key prefix. */
 static bool may_be_name(struct rk_bytes name)
 {
     return name.size == 0 || registry_name_is_legal(name);
@@ -84,7 +84,7 @@ static void item_read(const struct omap_item *item, struct registry_item *ret)
 
     omap_item_read(item, &row);
     const bool is_legal = registry_item_read(&row, ret);
-    RK_ASSERT(is_legal); /* looked at when it came in */
+    RK_ASSERT(is_legal); /* validated on input */
 }
 
 bool registry_get(const struct registry_root *root, enum registry_kind kind, struct rk_bytes node,
@@ -226,7 +226,7 @@ void registry_walk_checks(struct registry_walk *walk, const struct registry_root
     walk_begin(walk);
 }
 
-/* What an order names. */
+/* Reads the item that a secondary index key refers to. */
 static void order_read(const struct registry_walk *walk, struct rk_bytes key,
                        struct registry_item *ret)
 {
@@ -238,7 +238,7 @@ static void order_read(const struct registry_walk *walk, struct rk_bytes key,
     node = is_check ? node : second;
     const bool is_there =
         registry_get(&walk->root, is_check ? REGISTRY_CHECK : REGISTRY_SERVICE, node, rest, ret);
-    RK_ASSERT(is_there); /* the orders follow from the rows */
+    RK_ASSERT(is_there); /* every index entry has a row */
 }
 
 bool registry_walk_next(struct registry_walk *walk, struct registry_item *ret)

@@ -1,9 +1,8 @@
-/* read.h -- what is registered, at one root: nodes, the instances of services, and checks.
+/* read.h -- reads nodes, service instances and checks from one root.
  *
- * An instance is (node, its ID), a check (node, its ID): the same ID on two nodes is two things.
+ * Instances and checks are identified by (node, ID), so different nodes may use the same ID.
  *
- * Thread: any, on a root that somebody holds; what is lent lives as long.
- */
+ * Thread: any. Results borrow from the root, which must stay held. */
 #ifndef RK_REGISTRY_READ_H
 #define RK_REGISTRY_READ_H
 
@@ -23,33 +22,33 @@ struct registry_root {
 
 struct registry_item {
     struct rk_bytes node;
-    struct rk_bytes id; /* of a node empty */
+    struct rk_bytes id; /* empty for a node */
     struct registry_record record;
     raft_index create_index;
     raft_index modify_index;
 };
 
-/* False: there is none; *ret is then untouched. Any name may be asked for. */
+/* Returns false, leaving *ret untouched, if the item does not exist. The names need not be valid. */
 bool registry_get(const struct registry_root *root, enum registry_kind kind, struct rk_bytes node,
                   struct rk_bytes id, struct registry_item *ret);
 
-/* Goes through items in the order of their names. */
+/* An iterator over items in name order. */
 struct registry_walk {
     struct registry_root root;
     const struct omap_node *map;
     struct omap_place place;
     struct registry_key prefix;
 };
-/* Instances or checks: all there are (`node` empty), or those of a node; by node, then by ID. */
+/* Iterates over a node's instances or checks, or all if `node` is empty, ordered by node and ID. */
 void registry_walk_all(struct registry_walk *walk, const struct registry_root *root,
                        enum registry_kind kind, struct rk_bytes node);
-/* The nodes after this one; empty: all. */
+/* Iterates over the nodes after `after`, or all if it is empty. */
 void registry_walk_nodes(struct registry_walk *walk, const struct registry_root *root,
                          struct rk_bytes after);
 /* The instances of a service: by node, then by ID. */
 void registry_walk_service(struct registry_walk *walk, const struct registry_root *root,
                            struct rk_bytes service);
-/* Moves such a walk behind this instance, which need not exist. The names are legal or empty. */
+/* Seeks a service walk past this instance, which need not exist. The names must be valid or empty. */
 void registry_walk_service_seek(struct registry_walk *walk, struct rk_bytes node,
                                 struct rk_bytes id);
 /* Finds the instances that a reader of such a walk may skip if it knows the service as of the index `since`.
@@ -66,31 +65,31 @@ void registry_walk_checks(struct registry_walk *walk, const struct registry_root
                           struct rk_bytes node, struct rk_bytes id);
 bool registry_walk_next(struct registry_walk *walk, struct registry_item *ret);
 
-/* The service after `after` in the order of names; empty: the first. False: there is none. */
+/* Finds the next service by name, or the first if `after` is empty. Returns false at the end. */
 bool registry_service_next(const struct registry_root *root, struct rk_bytes after,
                            struct rk_bytes *ret);
-/* The index of the last change of all that are of the kind; 0: there was none. */
+/* Returns the index of the last change to any item of this kind, or 0. */
 raft_index registry_index(const struct registry_root *root, enum registry_kind kind);
-/* That of anything that is shown with an instance of the service. *ret_is_absent: it has no instance,
- * and the index is that of the last service that went. */
+/* Returns the index of the last change to the service's instances, their nodes or their checks. If it has
+ * no instances, sets *ret_is_absent and returns the index at which any service was last removed. */
 raft_index registry_service_index(const struct registry_root *root, struct rk_bytes service,
                                   bool *ret_is_absent);
 
 struct registry_counts {
     uint64_t nodes;
-    uint64_t services; /* their names */
+    uint64_t services; /* distinct service names */
     uint64_t instances;
 };
 struct registry_counts registry_counts(const struct registry_root *root);
 
-/* What a row says. False: it is none of a node, an instance or a check, or not legal. */
+/* Decodes a node, instance or check row. Returns false for other or invalid rows. */
 bool registry_item_read(const struct omap_entry *row, struct registry_item *ret);
 
-/* Of a row that has changed: what is shown otherwise since. */
+/* The effect of a changed row on service listings. */
 enum registry_change {
     REGISTRY_NO_SERVICE,
-    REGISTRY_ONE_SERVICE,  /* *ret_service */
-    REGISTRY_SERVICE_WENT, /* one that is not there any more */
+    REGISTRY_ONE_SERVICE,  /* the service *ret_service changed */
+    REGISTRY_SERVICE_WENT, /* some service was removed */
 };
 enum registry_change registry_change_of(const struct omap_entry *row, struct rk_bytes *ret_service);
 

@@ -20,11 +20,11 @@ enum registry_kind {
     REGISTRY_NODE,
     REGISTRY_SERVICE,
     REGISTRY_CHECK,
-    REGISTRY_EVENT, /* from here on: extra.h */
+    REGISTRY_EVENT, /* this and the following kinds: see extra.h */
     REGISTRY_COORDINATE,
     REGISTRY_QUERY,
 };
-enum { REGISTRY_KINDS_COUNT = 3 /* of the catalog */, REGISTRY_ALL_KINDS_COUNT = 6 };
+enum { REGISTRY_KINDS_COUNT = 3 /* catalog kinds */, REGISTRY_ALL_KINDS_COUNT = 6 };
 
 /* Numbers are stored little-endian, without trailing zero bytes. A list is a sequence of strings, each after its u16
  * size. A map is a list of keys and values, sorted by key. */
@@ -45,11 +45,11 @@ enum registry_type {
 };
 
 enum {
-    REGISTRY_NAME_SIZE_MAX = 255, /* of a node, a service, an instance */
+    REGISTRY_NAME_SIZE_MAX = 255, /* for nodes, services and instances */
     REGISTRY_CHECK_ID_SIZE_MAX = 512,
     REGISTRY_TEXT_SIZE_MAX = 4096, /* a check's output, notes, URL, ... */
     REGISTRY_LIST_SIZE_MAX = 8 * 1024,
-    REGISTRY_META_SIZE_MAX = 48 * 1024, /* 64 pairs, each as large as may be, fit */
+    REGISTRY_META_SIZE_MAX = 48 * 1024, /* fits 64 pairs of the maximum size */
     REGISTRY_RECORD_SIZE_MAX = 128 * 1024,
 };
 

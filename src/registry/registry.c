@@ -4,7 +4,7 @@
 #include "base/equal.h"
 #include "registry/internal.h"
 
-/* Another name of an instance, or another instance of a check. */
+/* Drops the old index entries when an instance changes its service, or a check its instance. */
 static void item_leave(struct registry *registry, raft_index index, const struct registry_item *old,
                        const struct registry_item *item)
 {

@@ -1,11 +1,11 @@
-/* registry.h -- the registry's write side: nodes, instances of services and checks come, change and go.
+/* registry.h -- writes to the catalog (the "registry"): adds, updates and removes nodes, instances and
+ * checks.
  *
- * Pure: a part of the replicated state machine, which hands it the index of the entry. What changes nothing
- * gets no new index. A service has an index of its own: it moves with whatever is shown with its instances,
- * which are their checks and their nodes too, and with nothing else.
+ * This is a deterministic part of the state machine, which passes in the log index. A write that changes
+ * nothing advances no index. Each service has its own modify index, which advances exactly when its
+ * instances, their checks or their nodes change.
  *
- * Thread: the node thread.
- */
+ * Thread: the node thread. */
 #ifndef RK_REGISTRY_REGISTRY_H
 #define RK_REGISTRY_REGISTRY_H
 
@@ -21,17 +21,18 @@
 enum {
     REGISTRY_SERVICES_MAX = 1 << 20, /* instances */
     REGISTRY_NODES_MAX = 1 << 18,
-    REGISTRY_NODE_SERVICES_MAX = 1 << 11, /* a change of a node is one of all on it, in one turn */
-    REGISTRY_CHECKS_MAX = 64,             /* of an instance, or of a node itself */
+    REGISTRY_NODE_SERVICES_MAX = 1 << 11, /* bounds the work of applying one node change */
+    REGISTRY_CHECKS_MAX = 64,             /* per instance, and for the node's own checks */
 };
 
-/* Two maps of the state machine's heap. */
+/* Both maps are allocated from the state machine's heap. */
 struct registry {
     struct omap rows; /* see key.h */
     struct omap orders;
     bool has_touched;     /* see registry_entry_end() */
-    raft_index acl_index; /* of the last change of a token or policy; 0: never bootstrapped */
-    /* Told of each check that is put as critical, or removed; it must not change the registry. May be NULL. */
+    raft_index acl_index; /* index of the last ACL change; 0 before ACL bootstrap */
+    /* Called when a check is stored as critical or is removed. It must not modify the registry. May be
+     * NULL. */
     void (*on_check_lost)(void *owner, const struct registry_item *check);
     void *owner;
 };
@@ -48,36 +49,36 @@ struct registry_sidecar {
     struct rk_bytes checks;
 };
 
-/* Everything is borrowed. Records are encoded, and legal. */
+/* All fields are borrowed. Records are encoded and valid. */
 struct registry_registration {
     struct rk_bytes node;
-    bool has_node; /* else the node stays as it is */
+    bool has_node; /* if false, the node is left unchanged */
     struct rk_bytes node_record;
-    bool is_node_known;             /* a member: it needs no row to have services */
-    struct rk_bytes member_address; /* where that is; empty: it is none, or does not say */
+    bool is_node_known;             /* the node is a member, so it needs no row */
+    struct rk_bytes member_address; /* empty if not a member, or unknown */
     uint64_t time_ms;               /* cluster time */
     struct rk_bytes service_id;     /* empty: none */
     struct rk_bytes service_record;
     struct registry_sidecar sidecar;
-    struct rk_bytes checks; /* encoded, one behind the other: registry_check_put() */
-    bool keeps_status;      /* a check that is there keeps status and output */
-    bool adds_only;         /* a check that is there stays as it is */
-    bool replaces_checks;   /* the instance's other checks go */
+    struct rk_bytes checks; /* a sequence encoded by registry_check_put() */
+    bool keeps_status;      /* existing checks keep their status and output */
+    bool adds_only;         /* existing checks are left unchanged */
+    bool replaces_checks;   /* remove the instance's other checks */
 };
 
-/* u32 size, and so many bytes. */
+/* A part is encoded as a u32 size followed by the bytes. */
 void registry_part_put(struct rk_buf *buf, struct rk_bytes part);
 bool registry_part_take(struct rk_bytes *rest, struct rk_bytes *ret);
 
 void registry_check_put(struct rk_buf *buf, struct rk_bytes id, struct rk_bytes record);
-/* Takes one off the front; false: there is none, or it is not legal. */
+/* Consumes one check from *rest. Returns false at the end or if it is invalid. */
 bool registry_check_next(struct rk_bytes *rest, struct rk_bytes *ret_id,
                          struct rk_bytes *ret_record);
 
 enum registry_refusal {
     REGISTRY_NODE_UNKNOWN,
-    REGISTRY_SERVICE_UNKNOWN, /* `check` is of `service` */
-    REGISTRY_TOO_MANY,        /* past a limit above */
+    REGISTRY_SERVICE_UNKNOWN, /* `check` refers to the missing instance `service` */
+    REGISTRY_TOO_MANY,        /* one of the limits above would be exceeded */
 };
 struct registry_fault {
     enum registry_refusal refusal;
@@ -85,50 +86,50 @@ struct registry_fault {
     struct rk_bytes check;
 };
 
-/* All of it; or nothing, and *ret_fault says why. */
+/* Applies the registration atomically. On failure, changes nothing and sets *ret_fault. */
 bool registry_register(struct registry *registry, raft_index index,
                        const struct registry_registration *registration,
                        struct registry_fault *ret_fault);
 
-/* Whether it would change a node that is there, or make one that outlives what is on it. Thread: any. */
+/* Returns true if it would change an existing node, or create one that outlives its services. Thread: any. */
 bool registry_defines_node(const struct registry_root *root,
                            const struct registry_registration *registration);
 
-/* The check, which is there, has another status and output. */
+/* Sets the status and output of an existing check. */
 void registry_check_set(struct registry *registry, raft_index index,
                         const struct registry_item *check, enum registry_status status,
                         struct rk_bytes output);
 
-/* An instance with its checks, a check, or all of the node. False: there was none. A host goes with the last
- * that it had. */
+/* Removes an instance with its checks, a check, or a node with everything on it. Returns false if the item
+ * does not exist. An implicit host is removed with its last service or check. */
 bool registry_deregister(struct registry *registry, raft_index index, enum registry_kind kind,
                          struct rk_bytes node, struct rk_bytes id);
 
-/* A member is at this address (empty: it does not say). The row of the node, if it has one, says so too: its
- * services are still there when it is a member no more. */
+/* Copies a member's address (empty if unknown) to its node row, if there is one, so that its services keep
+ * the address after the member leaves the cluster. */
 void registry_node_move(struct registry *registry, raft_index index, struct rk_bytes name,
                         struct rk_bytes address);
 
-/* The node is a member no more, and was silent before: those of its instances that no check looks at go, as
- * nobody would learn that they have ended. */
+/* Removes the node's instances that have no check, since nothing else would detect their failure. Used for
+ * a failed host, or a member that was unreachable when it was removed. */
 void registry_unchecked_remove(struct registry *registry, raft_index index, struct rk_bytes node);
 
-/* What is shown of the node elsewhere has changed. */
+/* Marks all services on the node as changed, because data that is listed with them has changed. */
 void registry_touch_node(struct registry *registry, raft_index index, struct rk_bytes node);
 
-/* All that was there may be gone, as after a restore: every index is at least this. */
+/* Raises every index to at least `index`. Used after a restore, which may have removed anything. */
 void registry_touch_all(struct registry *registry, raft_index index);
 
-/* After each entry: forgets which nodes it has touched. */
+/* Call this after each log entry to clear the set of touched nodes. */
 void registry_entry_end(struct registry *registry);
 
-/* --- the image --- */
+/* --- loading snapshots --- */
 
-/* Whether an image may have this row. Any set of such rows is a registry. */
+/* Validates a row from a snapshot. Any set of valid rows forms a valid registry. */
 bool registry_row_is_legal(const struct omap_entry *row);
-/* Whether its flags, unless 0, are a cluster time. */
+/* Returns true if the row's flags, unless 0, are an expiry in cluster time. */
 bool registry_row_may_end(const struct omap_entry *row);
-/* A row that was read is put in by the caller; this is what follows from it. */
+/* Updates the derived data for a loaded row, which the caller inserts itself. */
 void registry_follow(struct registry *registry, const struct omap_entry *row);
 void registry_rebuild(struct registry *registry);
 

@@ -19,7 +19,7 @@ bool registry_register_with_sidecar(struct registry *registry, raft_index index,
                                     struct registry_fault *ret_fault)
 {
     RK_ASSERT(registration->sidecar.id.size > 0);
-    /* The first registry_register() sees to it that there is room for two instances. */
+    /* The first registry_register() checks that both instances fit within the limits. */
     const struct registry_registration sidecar = registry_sidecar_of(registration);
     return registry_may_register(registry, &sidecar, ret_fault) &&
            registry_register(registry, index, registration, ret_fault) &&

@@ -28,8 +28,8 @@ void registry_tags_add(struct registry_tags *tags, struct rk_bytes list)
     }
 }
 
-/* The order of a service's instances has their tags: no instance is looked up. Most have those of the one
- * before. */
+/* Reads the tags from the secondary index, which avoids a lookup per instance. Most instances have the
+ * same tags as the previous one and are skipped. */
 void registry_tags_add_service(struct registry_tags *tags, const struct registry_root *root,
                                struct rk_bytes service)
 {

@@ -1,13 +1,12 @@
-/* tags.h -- the tags of many instances, each once, in the order of their bytes.
+/* tags.h -- collects the distinct tags of many instances, sorted bytewise.
  *
- * Thread: the owner's; the root is held.
- */
+ * Thread: the owner's, while it holds the root. */
 #ifndef RK_REGISTRY_TAGS_H
 #define RK_REGISTRY_TAGS_H
 
 #include "registry/read.h"
 
-enum { REGISTRY_TAGS_SIZE_MAX = 2 << 20 }; /* bytes: those past it are left out */
+enum { REGISTRY_TAGS_SIZE_MAX = 2 << 20 }; /* in bytes; further tags are dropped */
 
 struct registry_tags {
     struct omap_heap heap;
@@ -18,10 +17,10 @@ struct registry_tags {
 void registry_tags_init(struct registry_tags *tags);
 void registry_tags_done(struct registry_tags *tags);
 void registry_tags_add(struct registry_tags *tags, struct rk_bytes list);
-/* Those of all instances of the service. */
+/* Adds the tags of all instances of the service. */
 void registry_tags_add_service(struct registry_tags *tags, const struct registry_root *root,
                                struct rk_bytes service);
-/* Appends them as a list (record.h). */
+/* Appends the collected tags as a list (record.h). */
 void registry_tags_list(const struct registry_tags *tags, struct rk_buf *list);
 
 #endif
