@@ -7,7 +7,7 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends \
         autoconf automake make gcc libc6-dev pkg-config \
         libsqlite3-dev libmicrohttpd-dev libcurl4-openssl-dev libjansson-dev libgnutls28-dev zlib1g-dev \
-        libmsgpack-dev libyaml-dev \
+        libmsgpack-dev libunistring-dev libyaml-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .

@@ -9,7 +9,7 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
-    libcurl4-openssl-dev libgnutls28-dev libjansson-dev libmsgpack-dev libyaml-dev zlib1g-dev check curl jq'
+    libcurl4-openssl-dev libgnutls28-dev libjansson-dev libmsgpack-dev libunistring-dev libyaml-dev zlib1g-dev check curl jq'
 check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-yaml python3-consul
     python3-dnspython bind9-dnsutils iproute2 e2fsprogs git ca-certificates json-schema-test-suite'
 # scripts/check-format needs clang-format 14, which later releases do not have.

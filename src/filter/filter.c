@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/heap.h"
 #include "filter/internal.h"
 
@@ -25,11 +26,6 @@ struct rk_bytes filter_text_of(struct filter *filter, const struct rk_json_value
     return rk_buf_bytes(&filter->unescaped);
 }
 
-static bool is_equal(struct rk_bytes a, struct rk_bytes b)
-{
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
-}
-
 bool filter_member(struct filter *filter, const struct rk_json_value *object, struct rk_bytes name,
                    struct rk_json_value *ret)
 {
@@ -38,7 +34,7 @@ bool filter_member(struct filter *filter, const struct rk_json_value *object, st
 
     rk_json_walk_begin(&walk, object);
     while (rk_json_walk_member(&walk, &quoted.text, ret)) {
-        if (is_equal(filter_text_of(filter, &quoted), name)) {
+        if (rk_bytes_equal(filter_text_of(filter, &quoted), name)) {
             return true;
         }
     }
@@ -53,7 +49,7 @@ static bool text_holds(struct filter_match *match, struct rk_bytes text)
 
     switch (match->operator) {
     case FILTER_EQUAL:
-        return is_equal(text, value);
+        return rk_bytes_equal(text, value);
     case FILTER_HOLDS:
         return value.size == 0 || memmem(text.data, text.size, value.data, value.size) != NULL;
     case FILTER_EMPTY:
@@ -88,7 +84,7 @@ static bool list_holds(struct filter *filter, const struct filter_match *match,
             return false;
         }
         if (element.kind == RK_JSON_TEXT &&
-            is_equal(filter_text_of(filter, &element), match->value)) {
+            rk_bytes_equal(filter_text_of(filter, &element), match->value)) {
             return true;
         }
     }

@@ -11,34 +11,48 @@
 struct regexp {
     struct regexp_instruction *code;
     struct regexp_range *ranges;
+    struct regexp_property *properties;
+    struct regexp_lookaround *lookarounds;
+    size_t size;
+    uint32_t lookarounds_count;
     uint32_t code_count;
     uint32_t compile_steps;
 };
+
+static void *copy_into(struct regexp *regexp, const void *data, size_t size)
+{
+    regexp->size += size;
+    return memcpy(rk_heap_alloc(size), data, size);
+}
 
 static struct regexp *regexp_of(const struct regexp_tree *tree,
                                 const struct regexp_instruction *code, uint32_t count)
 {
     struct regexp *regexp = rk_heap_zalloc(1, sizeof(*regexp));
-    const size_t ranges_size = tree->ranges_count * sizeof(tree->ranges[0]);
 
-    regexp->code = rk_heap_alloc(count * sizeof(code[0]));
-    memcpy(regexp->code, code, count * sizeof(code[0]));
-    regexp->ranges = rk_heap_alloc(ranges_size + 1);
-    memcpy(regexp->ranges, tree->ranges, ranges_size);
+    regexp->code = copy_into(regexp, code, count * sizeof(code[0]));
+    regexp->ranges = copy_into(regexp, tree->ranges, tree->ranges_count * sizeof(tree->ranges[0]));
+    regexp->properties =
+        copy_into(regexp, tree->properties, tree->properties_count * sizeof(tree->properties[0]));
+    regexp->lookarounds = copy_into(regexp, tree->lookarounds,
+                                    tree->lookarounds_count * sizeof(tree->lookarounds[0]));
+    regexp->lookarounds_count = tree->lookarounds_count;
     regexp->code_count = count;
     return regexp;
 }
 
-static struct regexp *compile(struct rk_bytes pattern, bool captures, const char **reason)
+enum mode { MODE_RE2, MODE_CAPTURING, MODE_ECMA };
+
+static struct regexp *compile(struct rk_bytes pattern, enum mode mode, const char **reason)
 {
     struct regexp_tree *tree = rk_heap_alloc(sizeof(*tree));
     struct regexp_instruction *code = rk_heap_alloc(REGEXP_CODE_MAX * sizeof(*code));
     struct regexp *regexp = NULL;
 
-    *reason = regexp_parse(tree, pattern);
+    *reason = regexp_parse(tree, pattern, mode == MODE_ECMA);
     if (*reason == NULL) {
         uint32_t steps = 0;
-        const uint32_t count = regexp_write(tree, captures, code, &steps);
+        const uint32_t count = regexp_write(tree, mode == MODE_CAPTURING, code, &steps);
         if (count == 0) {
             *reason = "expression too large";
         } else {
@@ -53,12 +67,22 @@ static struct regexp *compile(struct rk_bytes pattern, bool captures, const char
 
 struct regexp *regexp_new(struct rk_bytes pattern, const char **reason)
 {
-    return compile(pattern, false, reason);
+    return compile(pattern, MODE_RE2, reason);
 }
 
 struct regexp *regexp_new_capturing(struct rk_bytes pattern, const char **reason)
 {
-    return compile(pattern, true, reason);
+    return compile(pattern, MODE_CAPTURING, reason);
+}
+
+struct regexp *regexp_new_ecma(struct rk_bytes pattern, const char **reason)
+{
+    return compile(pattern, MODE_ECMA, reason);
+}
+
+size_t regexp_size(const struct regexp *regexp)
+{
+    return sizeof(*regexp) + regexp->size;
 }
 
 uint32_t regexp_compile_steps(const struct regexp *regexp)
@@ -73,6 +97,8 @@ void regexp_free(struct regexp *regexp)
     }
     rk_heap_free(regexp->code);
     rk_heap_free(regexp->ranges);
+    rk_heap_free(regexp->properties);
+    rk_heap_free(regexp->lookarounds);
     rk_heap_free(regexp);
 }
 
@@ -83,6 +109,11 @@ static bool is_in(const struct regexp *regexp, const struct regexp_class *class,
     for (uint32_t i = 0; i < class->count; i++) {
         const struct regexp_range *range = &regexp->ranges[class->first + i];
         if (rune >= range->from && rune <= range->to) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < class->properties_count; i++) {
+        if (regexp_property_matches(&regexp->properties[class->properties_first + i], rune)) {
             return true;
         }
     }
@@ -113,9 +144,25 @@ static bool is_of_word(uint32_t rune)
 struct gap {
     uint32_t before;
     uint32_t behind;
+    uint32_t lookarounds; /* one bit for each lookaround that is satisfied here */
     bool is_begin;
     bool is_end;
 };
+
+/* Only word boundaries look at `before`. Word characters are ASCII, so the previous byte is enough. */
+static struct gap gap_at(struct rk_bytes text, uint32_t offset, uint32_t *ret_rune_size)
+{
+    struct gap gap = {.before = offset == 0 ? REGEXP_NO_RUNE : text.data[offset - 1],
+                      .behind = REGEXP_NO_RUNE,
+                      .is_begin = offset == 0,
+                      .is_end = offset == text.size};
+
+    if (!gap.is_end) {
+        gap.behind =
+            utf8_rune((struct rk_bytes){text.data + offset, text.size - offset}, ret_rune_size);
+    }
+    return gap;
+}
 
 static bool may_pass(const struct regexp_instruction *instruction, const struct gap *gap)
 {
@@ -130,6 +177,8 @@ static bool may_pass(const struct regexp_instruction *instruction, const struct 
         return is_edge;
     case OP_INSIDE:
         return !is_edge;
+    case OP_LOOKAROUND:
+        return (gap->lookarounds >> instruction->slot & 1) != 0;
     case OP_CLASS:
     case OP_SPLIT:
     case OP_JUMP:
@@ -149,6 +198,9 @@ struct places {
 /* The state of one match. It is separate from the expression so that threads can share the expression. */
 struct run {
     const struct regexp *regexp;
+    struct rk_bytes text;
+    int64_t *budget;
+    uint32_t *lookarounds;          /* gap.lookarounds for each offset; NULL if there are none */
     uint32_t steps;                 /* work that has not been charged yet */
     uint32_t round;                 /* one for each place of the text */
     struct places now;              /* those that take a character */
@@ -166,16 +218,24 @@ static void push(struct run *run, uint32_t at)
     }
 }
 
-/* Follows the program from there to all that take a character; true: it is found. */
-static bool follow(struct run *run, uint32_t from, const struct gap *gap)
+/* Follows the matches in progress, and a new one from `start`, to the instructions that take a character. Returns true
+ * if one of the matches is complete. */
+static bool enter(struct run *run, uint32_t start, const struct gap *gap)
 {
-    push(run, from);
+    bool is_found = false;
+
+    run->now.count = 0;
+    run->round++;
+    push(run, start);
+    for (uint32_t i = 0; i < run->next.count; i++) {
+        push(run, run->next.items[i]);
+    }
     while (run->stack.count > 0) {
         const uint32_t at = run->stack.items[--run->stack.count];
         const struct regexp_instruction *instruction = &run->regexp->code[at];
         if (instruction->op == OP_FOUND) {
-            run->stack.count = 0;
-            return true;
+            is_found = true;
+            continue;
         }
         if (instruction->op == OP_CLASS) {
             run->now.items[run->now.count++] = (uint16_t)at;
@@ -188,20 +248,7 @@ static bool follow(struct run *run, uint32_t from, const struct gap *gap)
             push(run, instruction->or_to);
         }
     }
-    return false;
-}
-
-/* All ways into the gap: those that go on, and one that begins here. */
-static bool enter(struct run *run, const struct gap *gap)
-{
-    run->now.count = 0;
-    run->round++;
-    for (uint32_t i = 0; i < run->next.count; i++) {
-        if (follow(run, run->next.items[i], gap)) {
-            return true;
-        }
-    }
-    return follow(run, 0, gap);
+    return is_found;
 }
 
 static void step(struct run *run, uint32_t rune)
@@ -209,39 +256,61 @@ static void step(struct run *run, uint32_t rune)
     run->next.count = 0;
     for (uint32_t i = 0; i < run->now.count; i++) {
         const struct regexp_instruction *instruction = &run->regexp->code[run->now.items[i]];
-        run->steps += instruction->class.count / 4;
+        run->steps += instruction->class.count / 4 + 2U * instruction->class.properties_count;
         if (takes(run->regexp, &instruction->class, rune)) {
             run->next.items[run->next.count++] = (uint16_t)instruction->to;
         }
     }
 }
 
+/* Without `lookaround`, returns whether the main program matches. Otherwise records every offset at which the lookaround
+ * is satisfied. That takes a single pass, because a reversed lookahead matches where the original one would start. */
+static bool scan(struct run *run, const struct regexp_lookaround *lookaround)
+{
+    const bool is_backward = lookaround != NULL && lookaround->is_ahead;
+    uint32_t offset = is_backward ? run->text.size : 0;
+
+    run->next.count = 0;
+    for (;;) {
+        uint32_t size = 0;
+        struct gap gap = gap_at(run->text, offset, &size);
+        gap.lookarounds = run->lookarounds != NULL ? run->lookarounds[offset] : 0;
+        const bool is_found = enter(run, lookaround != NULL ? lookaround->start : 0, &gap);
+        *run->budget -= run->steps;
+        run->steps = 2;
+        if (lookaround != NULL && is_found != lookaround->is_negated) {
+            run->lookarounds[offset] |= 1U << (lookaround - run->regexp->lookarounds);
+        }
+        if ((is_found && lookaround == NULL) || (is_backward ? gap.is_begin : gap.is_end) ||
+            *run->budget < 0) {
+            return is_found;
+        }
+        step(run, is_backward ? utf8_last_rune((struct rk_bytes){run->text.data, offset}, &size)
+                              : gap.behind);
+        offset = is_backward ? offset - size : offset + size;
+    }
+}
+
 bool regexp_matches_within(const struct regexp *regexp, struct rk_bytes text, int64_t *steps)
 {
-    struct gap gap = {.before = REGEXP_NO_RUNE, .is_begin = true};
     struct run run; /* too large to clear for each match */
 
     run.regexp = regexp;
+    run.text = text;
+    run.budget = steps;
+    run.lookarounds = regexp->lookarounds_count > 0
+                          ? rk_heap_zalloc((size_t)text.size + 1, sizeof(uint32_t))
+                          : NULL;
     run.steps = 2 + regexp->code_count / 64;
     run.round = 0;
-    run.next.count = 0;
     run.stack.count = 0;
     memset(run.seen, 0, regexp->code_count * sizeof(run.seen[0]));
-    for (;;) {
-        uint32_t size = 0;
-        gap.is_end = text.size == 0;
-        gap.behind = gap.is_end ? REGEXP_NO_RUNE : utf8_rune(text, &size);
-        const bool is_found = enter(&run, &gap);
-        *steps -= run.steps;
-        if (is_found || gap.is_end || *steps < 0) {
-            return is_found;
-        }
-        run.steps = 2;
-        step(&run, gap.behind);
-        text.data += size;
-        text.size -= size;
-        gap = (struct gap){.before = gap.behind};
+    for (uint32_t i = 0; i < regexp->lookarounds_count; i++) {
+        (void)scan(&run, &regexp->lookarounds[i]);
     }
+    const bool is_found = scan(&run, NULL);
+    rk_heap_free(run.lookarounds);
+    return is_found;
 }
 
 bool regexp_matches(const struct regexp *regexp, struct rk_bytes text)
@@ -286,17 +355,6 @@ static void job_push(struct search *search, uint32_t target, uint32_t offset, bo
     const struct job job = {(uint16_t)target, (uint16_t)offset, restores_slot};
 
     rk_buf_append(&search->jobs, &job, sizeof(job));
-}
-
-/* Only word boundaries look at `before`. Word characters are ASCII, so the previous byte is enough. */
-static struct gap gap_at(struct rk_bytes text, uint32_t offset, uint32_t *ret_rune_size)
-{
-    const struct rk_bytes rest = {.data = text.data + offset, .size = text.size - offset};
-
-    return (struct gap){.before = offset == 0 ? REGEXP_NO_RUNE : text.data[offset - 1],
-                        .behind = rest.size == 0 ? REGEXP_NO_RUNE : utf8_rune(rest, ret_rune_size),
-                        .is_begin = offset == 0,
-                        .is_end = rest.size == 0};
 }
 
 /* Follows the preferred path until it matches or fails, and queues the alternatives. */

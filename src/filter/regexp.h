@@ -18,6 +18,7 @@ enum {
     REGEXP_CODE_MAX = 4096, /* what repetitions may make of it */
     REGEXP_REPEAT_MAX = 1000,
     REGEXP_DEPTH_MAX = 32, /* of groups */
+    REGEXP_LOOKAROUNDS_MAX = 32,
     REGEXP_CAPTURE_TEXT_SIZE_MAX = 255,
 };
 
@@ -25,6 +26,9 @@ struct regexp;
 
 /* NULL: *reason, static text, says why not. */
 struct regexp *regexp_new(struct rk_bytes pattern, const char **reason);
+/* Like regexp_new(), for the ECMA-262 patterns of JSON Schema. Adds lookahead, lookbehind, \uXXXX, \u{X}, \cX, \0,
+ * \p{...}, \P{...}, [\b], [] and [^]. \s includes Unicode whitespace, and `.` excludes all line terminators. */
+struct regexp *regexp_new_ecma(struct rk_bytes pattern, const char **reason);
 void regexp_free(struct regexp *regexp); /* NULL: nothing */
 
 /* Whether any part of the text matches. */
@@ -34,6 +38,8 @@ bool regexp_matches(const struct regexp *regexp, struct rk_bytes text);
 bool regexp_matches_within(const struct regexp *regexp, struct rk_bytes text, int64_t *steps);
 /* The work that compiling the expression took, in the same unit. */
 uint32_t regexp_compile_steps(const struct regexp *regexp);
+/* The memory that the expression uses, in bytes. */
+size_t regexp_size(const struct regexp *regexp);
 
 /* Like regexp_new(), for an expression that is also used with regexp_capture(). */
 struct regexp *regexp_new_capturing(struct rk_bytes pattern, const char **reason);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Pairs of first and last characters, ascending. */
+/* Pairs of first and last characters, ascending, in UTF-8. */
 struct named {
     const char *name;
     const char *pairs;
@@ -14,6 +14,11 @@ static const struct named escapes[] = {
     {"w", "09AZ__az"},
     {"s", "\t\n\f\r  "},
 };
+
+static const char ecma_spaces[] =
+    "\t\r  \u00a0\u00a0\u1680\u1680\u2000\u200a\u2028\u2029\u202f\u202f"
+    "\u205f\u205f\u3000\u3000\ufeff\ufeff";
+static const char ecma_line_terminators[] = "\n\n\r\r\u2028\u2029";
 
 static const struct named posix[] = {
     {"alnum", "09AZaz"}, {"alpha", "AZaz"}, {"blank", "\t\t  "},  {"digit", "09"},
@@ -38,11 +43,12 @@ static void add_range(struct regexp_tree *tree, struct regexp_class *class, uint
 static void add_named(struct regexp_tree *tree, struct regexp_class *class, const char *pairs,
                       bool is_negated)
 {
+    struct regexp_parser reader = {.rest = {(const uint8_t *)pairs, (uint32_t)strlen(pairs)}};
     uint32_t after = 0; /* the last pair */
 
-    for (const char *pair = pairs; *pair != '\0'; pair += 2) {
-        const uint32_t from = (uint32_t)(unsigned char)pair[0];
-        const uint32_t to = (uint32_t)(unsigned char)pair[1];
+    while (pattern_peek(&reader) >= 0) {
+        const uint32_t from = pattern_rune(&reader);
+        const uint32_t to = pattern_rune(&reader);
         if (!is_negated) {
             add(tree, from, to);
         } else if (from > after) {
@@ -56,13 +62,39 @@ static void add_named(struct regexp_tree *tree, struct regexp_class *class, cons
     class->count = tree->ranges_count - class->first;
 }
 
-bool regexp_class_add_escape(struct regexp_tree *tree, struct regexp_class *class, char letter)
+/* After \p{ or \P{. */
+static void take_property(struct regexp_parser *parser, struct regexp_class *class, bool is_negated)
 {
+    struct regexp_tree *tree = parser->tree;
+    struct rk_bytes name = {.data = parser->rest.data};
+
+    for (; pattern_peek(parser) >= 0 && pattern_peek(parser) != '}'; name.size++) {
+        pattern_skip(parser, 1);
+    }
+    if (!pattern_take(parser, "}") ||
+        !regexp_property_find(name, is_negated, &tree->properties[tree->properties_count])) {
+        (void)pattern_fail(parser, "unknown Unicode property");
+        return;
+    }
+    tree->properties_count++;
+    class->properties_count++;
+}
+
+bool regexp_class_take_escape(struct regexp_parser *parser, struct regexp_class *class)
+{
+    const int letter = pattern_peek(parser);
     const bool is_negated = letter >= 'A' && letter <= 'Z';
 
+    if (parser->is_ecma && (pattern_take(parser, "p{") || pattern_take(parser, "P{"))) {
+        take_property(parser, class, is_negated);
+        return true;
+    }
     for (uint32_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
         if (escapes[i].name[0] == (is_negated ? letter - 'A' + 'a' : letter)) {
-            add_named(tree, class, escapes[i].pairs, is_negated);
+            const bool is_ecma_space = parser->is_ecma && escapes[i].name[0] == 's';
+            add_named(parser->tree, class, is_ecma_space ? ecma_spaces : escapes[i].pairs,
+                      is_negated);
+            pattern_skip(parser, 1);
             return true;
         }
     }
@@ -89,6 +121,7 @@ static bool add_posix(struct regexp_tree *tree, struct regexp_class *class, stru
 struct regexp_class regexp_class_new(const struct regexp_parser *parser)
 {
     return (struct regexp_class){.first = parser->tree->ranges_count,
+                                 .properties_first = parser->tree->properties_count,
                                  .is_folded = parser->is_folded};
 }
 
@@ -97,6 +130,17 @@ struct regexp_class regexp_class_of(const struct regexp_parser *parser, uint32_t
     struct regexp_class class = regexp_class_new(parser);
 
     add_range(parser->tree, &class, rune, rune);
+    return class;
+}
+
+struct regexp_class regexp_class_dot(const struct regexp_parser *parser)
+{
+    struct regexp_class class = regexp_class_new(parser);
+
+    if (parser->has_lines) {
+        add_named(parser->tree, &class, parser->is_ecma ? ecma_line_terminators : "\n\n", false);
+    }
+    class.is_negated = true;
     return class;
 }
 
@@ -123,6 +167,17 @@ static uint32_t take_class_rune(struct regexp_parser *parser)
     return pattern_take(parser, "\\") ? pattern_escaped(parser) : pattern_rune(parser);
 }
 
+static bool take_set(struct regexp_parser *parser, struct regexp_class *class)
+{
+    const struct rk_bytes before = parser->rest;
+
+    if (pattern_take(parser, "\\") && regexp_class_take_escape(parser, class)) {
+        return true;
+    }
+    parser->rest = before;
+    return false;
+}
+
 static void take_range(struct regexp_parser *parser, struct regexp_class *class)
 {
     const uint32_t from = take_class_rune(parser);
@@ -132,6 +187,12 @@ static void take_range(struct regexp_parser *parser, struct regexp_class *class)
     if (has_end) {
         pattern_skip(parser, 1);
     }
+    /* In [+-\d], the hyphen is a literal. */
+    if (has_end && parser->is_ecma && take_set(parser, class)) {
+        add_range(parser->tree, class, from, from);
+        add_range(parser->tree, class, '-', '-');
+        return;
+    }
     const uint32_t to = has_end ? take_class_rune(parser) : from;
     if (parser->fault == NULL && to < from) {
         (void)pattern_fail(parser, "invalid character class range");
@@ -139,23 +200,34 @@ static void take_range(struct regexp_parser *parser, struct regexp_class *class)
     add_range(parser->tree, class, from, to);
 }
 
-/* A ] that comes first is one of the characters. */
+/* A ] at the start of a class is a literal in RE2, and ends the class in ECMA-262. A class such as []a] would leave a
+ * stray ], which ECMA-262 forbids in Unicode patterns, so it keeps RE2's meaning. */
+static bool is_empty_class(const struct regexp_parser *parser)
+{
+    const struct rk_bytes rest = parser->rest;
+    uint32_t at = 1;
+
+    if (!parser->is_ecma || pattern_peek(parser) != ']') {
+        return false;
+    }
+    while (at < rest.size && rest.data[at] != '[' && rest.data[at] != ']') {
+        at += rest.data[at] == '\\' ? 2 : 1;
+    }
+    return at >= rest.size || rest.data[at] == '[';
+}
+
 struct regexp_class regexp_class_take(struct regexp_parser *parser)
 {
     struct regexp_class class = regexp_class_new(parser);
 
     class.is_negated = pattern_take(parser, "^");
-    for (bool is_first = true; is_first || pattern_peek(parser) != ']'; is_first = false) {
+    for (bool is_first = !is_empty_class(parser); is_first || pattern_peek(parser) != ']';
+         is_first = false) {
         if (pattern_peek(parser) < 0) {
             (void)pattern_fail(parser, "missing closing ]");
             return class;
         }
-        const bool is_escape =
-            parser->rest.size > 1 && parser->rest.data[0] == '\\' &&
-            regexp_class_add_escape(parser->tree, &class, (char)parser->rest.data[1]);
-        if (is_escape) {
-            pattern_skip(parser, 2);
-        } else if (!take_posix(parser, &class)) {
+        if (!take_set(parser, &class) && !take_posix(parser, &class)) {
             take_range(parser, &class);
         }
     }

@@ -9,7 +9,9 @@ struct regexp_class regexp_class_new(const struct regexp_parser *parser);
 struct regexp_class regexp_class_of(const struct regexp_parser *parser, uint32_t rune);
 /* What stands behind a [. */
 struct regexp_class regexp_class_take(struct regexp_parser *parser);
-/* `d`, `w`, `s`, or their capitals for all others; false: there is none of that letter. */
-bool regexp_class_add_escape(struct regexp_tree *tree, struct regexp_class *class, char letter);
+/* The characters that `.` matches. */
+struct regexp_class regexp_class_dot(const struct regexp_parser *parser);
+/* After a backslash: adds a set such as \d, \S or \p{L}. Returns false, and reads nothing, for any other escape. */
+bool regexp_class_take_escape(struct regexp_parser *parser, struct regexp_class *class);
 
 #endif

@@ -8,13 +8,15 @@
 
 #include "base/bytes.h"
 #include "filter/regexp.h"
+#include "filter/regexp_property.h"
 
 #define REGEXP_ANY_NUMBER UINT32_MAX
 
 enum {
     REGEXP_RUNE_MAX = 0x10ffff,
     REGEXP_NO_RUNE = 0x110000, /* before the text, behind it, and a byte that is no UTF-8 */
-    REGEXP_RANGES_MAX = 4 * REGEXP_PATTERN_SIZE_MAX,
+    REGEXP_RANGES_MAX = 6 * REGEXP_PATTERN_SIZE_MAX, /* the two bytes of \S make 11 ranges */
+    REGEXP_PROPERTIES_MAX = REGEXP_PATTERN_SIZE_MAX / 5 + 1, /* \p{L} has five bytes */
 };
 
 struct regexp_range {
@@ -26,6 +28,8 @@ struct regexp_range {
 struct regexp_class {
     uint32_t first; /* of its ranges */
     uint32_t count;
+    uint8_t properties_first;
+    uint8_t properties_count;
     bool is_negated;
     bool is_folded; /* a letter of either case will do */
 };
@@ -37,6 +41,7 @@ enum regexp_piece_type {
     PIECE_END,    /* of the text */
     PIECE_EDGE,   /* of a word */
     PIECE_INSIDE, /* neither */
+    PIECE_LOOKAROUND,
 };
 
 /* Numbers are indexes from 1; 0: none. */
@@ -46,7 +51,7 @@ struct regexp_piece {
     uint32_t max; /* REGEXP_ANY_NUMBER */
     uint32_t next;
     uint32_t branches; /* PIECE_GROUP: the first one */
-    uint32_t group;    /* PIECE_GROUP: its number if it captures */
+    uint32_t group;    /* PIECE_GROUP: its number if it captures. PIECE_LOOKAROUND: its index. */
     bool is_lazy;      /* repeats as few times as possible */
     struct regexp_class class;
 };
@@ -56,10 +61,22 @@ struct regexp_branch {
     uint32_t next;
 };
 
+/* A lookahead or lookbehind. It has a program of its own, which for a lookahead reads the text backwards. */
+struct regexp_lookaround {
+    uint16_t branches;
+    uint16_t start; /* the first instruction; set by regexp_write() */
+    bool is_ahead;
+    bool is_negated;
+};
+
 struct regexp_tree {
     struct regexp_piece pieces[REGEXP_PATTERN_SIZE_MAX + 2];
     struct regexp_branch branches[REGEXP_PATTERN_SIZE_MAX + 2];
     struct regexp_range ranges[REGEXP_RANGES_MAX];
+    struct regexp_property properties[REGEXP_PROPERTIES_MAX];
+    struct regexp_lookaround lookarounds[REGEXP_LOOKAROUNDS_MAX]; /* inner ones first */
+    uint8_t properties_count;
+    uint32_t lookarounds_count;
     uint32_t pieces_count;
     uint32_t branches_count;
     uint32_t ranges_count;
@@ -67,7 +84,7 @@ struct regexp_tree {
 };
 
 /* Branch 1 is the first of the whole. NULL: it is read; else why not. */
-const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern);
+const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern, bool is_ecma);
 
 enum regexp_op {
     OP_CLASS,
@@ -77,6 +94,7 @@ enum regexp_op {
     OP_END,
     OP_EDGE,
     OP_INSIDE,
+    OP_LOOKAROUND,
     OP_SAVE,
     OP_FOUND
 };
@@ -86,13 +104,14 @@ struct regexp_instruction {
     enum regexp_op op;
     uint32_t to;
     uint32_t or_to;
-    uint16_t slot; /* OP_SAVE: 2N records where group N starts, and 2N + 1 where it ends */
-    bool is_lazy;  /* OP_SPLIT prefers `or_to` */
+    /* OP_SAVE: 2N records where group N starts, and 2N + 1 where it ends. OP_LOOKAROUND: its index. */
+    uint16_t slot;
+    bool is_lazy; /* OP_SPLIT prefers `or_to` */
     struct regexp_class class;
 };
 
 /* Returns how many instructions `code` has; 0: it would be more than REGEXP_CODE_MAX. */
-uint32_t regexp_write(const struct regexp_tree *tree, bool captures,
-                      struct regexp_instruction *code, uint32_t *ret_steps);
+uint32_t regexp_write(struct regexp_tree *tree, bool captures, struct regexp_instruction *code,
+                      uint32_t *ret_steps);
 
 #endif

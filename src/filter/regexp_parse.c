@@ -44,14 +44,45 @@ static void skip_group_name(struct regexp_parser *parser)
     }
 }
 
+/* After (: reads the opening of a lookahead or lookbehind, if there is one. */
+static bool take_lookaround(struct regexp_parser *parser, struct regexp_lookaround *ret)
+{
+    static const char *const openings[] = {"?=", "?!", "?<=", "?<!"};
+
+    for (uint32_t i = 0; parser->is_ecma && i < sizeof(openings) / sizeof(openings[0]); i++) {
+        if (pattern_take(parser, openings[i])) {
+            *ret = (struct regexp_lookaround){.is_ahead = i < 2, .is_negated = i % 2 == 1};
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_lookaround(struct regexp_parser *parser, struct regexp_piece *piece,
+                           struct regexp_lookaround lookaround)
+{
+    if (parser->tree->lookarounds_count == REGEXP_LOOKAROUNDS_MAX) {
+        (void)pattern_fail(parser, "too many lookaheads and lookbehinds");
+        return;
+    }
+    lookaround.branches = (uint16_t)piece->branches;
+    piece->group = parser->tree->lookarounds_count++;
+    parser->tree->lookarounds[piece->group] = lookaround;
+}
+
 /* Behind (. What flags say ends with the group that they stand in. */
 static struct regexp_piece take_group(struct regexp_parser *parser)
 {
     struct regexp_piece piece = piece_of(PIECE_GROUP);
     const bool was_folded = parser->is_folded;
     const bool had_lines = parser->has_lines;
+    const bool was_reversed = parser->is_reversed;
+    struct regexp_lookaround lookaround = {0};
 
-    if (pattern_take(parser, "?P<") || pattern_take(parser, "?<")) {
+    if (take_lookaround(parser, &lookaround)) {
+        piece.type = PIECE_LOOKAROUND;
+        parser->is_reversed = lookaround.is_ahead;
+    } else if (pattern_take(parser, "?P<") || pattern_take(parser, "?<")) {
         skip_group_name(parser);
         piece.group = ++parser->tree->groups_count;
     } else if (!pattern_take(parser, "?")) {
@@ -67,6 +98,10 @@ static struct regexp_piece take_group(struct regexp_parser *parser)
     parser->depth--;
     parser->is_folded = was_folded;
     parser->has_lines = had_lines;
+    parser->is_reversed = was_reversed;
+    if (piece.type == PIECE_LOOKAROUND) {
+        add_lookaround(parser, &piece, lookaround);
+    }
     if (!pattern_take(parser, ")")) {
         (void)pattern_fail(parser, "missing closing )");
     }
@@ -79,8 +114,7 @@ static struct regexp_piece take_escape(struct regexp_parser *parser)
     struct regexp_class class = regexp_class_new(parser);
     const int letter = pattern_peek(parser);
 
-    if (letter >= 0 && regexp_class_add_escape(parser->tree, &class, (char)letter)) {
-        pattern_skip(parser, 1);
+    if (regexp_class_take_escape(parser, &class)) {
         return piece_of_class(class);
     }
     if (pattern_take(parser, "b") || pattern_take(parser, "B")) {
@@ -90,16 +124,6 @@ static struct regexp_piece take_escape(struct regexp_parser *parser)
         return piece_of(letter == 'A' ? PIECE_BEGIN : PIECE_END);
     }
     return piece_of_class(regexp_class_of(parser, pattern_escaped(parser)));
-}
-
-/* `.`: all but the line feed, or all. */
-static struct regexp_piece dot(const struct regexp_parser *parser)
-{
-    struct regexp_class class =
-        parser->has_lines ? regexp_class_of(parser, '\n') : regexp_class_new(parser);
-
-    class.is_negated = true;
-    return piece_of_class(class);
 }
 
 static struct regexp_piece take_atom(struct regexp_parser *parser)
@@ -114,7 +138,7 @@ static struct regexp_piece take_atom(struct regexp_parser *parser)
         return take_escape(parser);
     }
     if (pattern_take(parser, ".")) {
-        return dot(parser);
+        return piece_of_class(regexp_class_dot(parser));
     }
     if (pattern_take(parser, "^")) {
         return piece_of(PIECE_BEGIN);
@@ -211,7 +235,8 @@ static uint32_t take_pieces(struct regexp_parser *parser)
         const struct regexp_piece piece = take_piece(parser);
         const uint32_t number = ++tree->pieces_count;
         tree->pieces[number] = piece;
-        if (last == 0) {
+        if (last == 0 || parser->is_reversed) {
+            tree->pieces[number].next = first;
             first = number;
         } else {
             tree->pieces[last].next = number;
@@ -237,9 +262,10 @@ static uint32_t take_branches(struct regexp_parser *parser)
     return first;
 }
 
-const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern)
+const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern, bool is_ecma)
 {
-    struct regexp_parser parser = {.tree = tree, .rest = pattern, .has_lines = true};
+    struct regexp_parser parser = {
+        .tree = tree, .rest = pattern, .has_lines = true, .is_ecma = is_ecma};
 
     if (pattern.size > REGEXP_PATTERN_SIZE_MAX) {
         return "expression too long";
@@ -248,6 +274,8 @@ const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern)
     tree->branches_count = 0;
     tree->ranges_count = 0;
     tree->groups_count = 0;
+    tree->properties_count = 0;
+    tree->lookarounds_count = 0;
     (void)take_branches(&parser);
     if (parser.fault == NULL && parser.rest.size > 0) {
         return "unexpected )";

@@ -11,6 +11,8 @@ struct regexp_parser {
     uint32_t depth;    /* of groups */
     bool is_folded;    /* (?i) */
     bool has_lines;    /* `.` takes no line feed; not under (?s) */
+    bool is_ecma;
+    bool is_reversed; /* inside a lookahead, whose pieces are linked from right to left */
 };
 
 /* False. Nothing is left to be read then. */

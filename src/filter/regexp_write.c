@@ -46,6 +46,10 @@ static void write_atom(struct writer *writer, const struct regexp_piece *piece)
         write_save(writer, piece->group, true);
         return;
     }
+    if (piece->type == PIECE_LOOKAROUND) {
+        writer->code[write_one(writer, OP_LOOKAROUND)].slot = (uint16_t)piece->group;
+        return;
+    }
     writer->code[write_one(writer, ops[piece->type])].class = piece->class;
 }
 
@@ -131,13 +135,18 @@ static void write_branches(struct writer *writer, uint32_t branch)
     }
 }
 
-uint32_t regexp_write(const struct regexp_tree *tree, bool captures,
-                      struct regexp_instruction *code, uint32_t *ret_steps)
+uint32_t regexp_write(struct regexp_tree *tree, bool captures, struct regexp_instruction *code,
+                      uint32_t *ret_steps)
 {
     struct writer writer = {.tree = tree, .code = code, .captures = captures};
 
     write_branches(&writer, 1);
     (void)write_one(&writer, OP_FOUND);
+    for (uint32_t i = 0; i < tree->lookarounds_count; i++) {
+        tree->lookarounds[i].start = (uint16_t)writer.count;
+        write_branches(&writer, tree->lookarounds[i].branches);
+        (void)write_one(&writer, OP_FOUND);
+    }
     *ret_steps = writer.steps + writer.skips;
     return writer.is_full ? 0 : writer.count;
 }

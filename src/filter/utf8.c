@@ -18,3 +18,15 @@ uint32_t utf8_rune(struct rk_bytes text, uint32_t *ret_size)
     }
     return rune;
 }
+
+uint32_t utf8_last_rune(struct rk_bytes text, uint32_t *ret_size)
+{
+    for (uint32_t size = 1; size <= 4 && size <= text.size; size++) {
+        const struct rk_bytes tail = {.data = text.data + text.size - size, .size = size};
+        if (rk_utf8_size(tail.data, size) == size) {
+            return utf8_rune(tail, ret_size);
+        }
+    }
+    *ret_size = 1;
+    return REGEXP_NO_RUNE;
+}
