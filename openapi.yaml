@@ -734,7 +734,8 @@ paths:
       summary: Set a schema
       description: |
         Requires every value that is written under the prefix to be well-formed and to satisfy the schema. This
-        operation needs `operator:write`, and every member must support feature level 7.
+        operation needs `operator:write`. Every member must support feature level 7, or level 9 for a schema that
+        version 0.2.0 rejects.
 
         Existing keys stay unchanged. The response is the first page of a report on those that violate the new schema.
         Continue the report with `GET /v1/schema-check/{key}`, or with this operation if `dry-run` is set.
@@ -749,7 +750,7 @@ paths:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
-        description: A JSON Schema (draft 7), written in JSON or YAML.
+        description: A JSON Schema (draft 4 to 2020-12), written in JSON or YAML. A text larger than 768 KiB is minified.
         content:
           application/octet-stream:
             schema:
@@ -7281,6 +7282,11 @@ components:
       type: object
       description: One page of a report on stored keys.
       properties:
+        Warnings:
+          type: array
+          description: The keywords and formats of a new schema that have no effect. Only `PUT` returns this field.
+          items:
+            $ref: "#/components/schemas/Violation"
         Violations:
           type: array
           description: One violation for each invalid key.

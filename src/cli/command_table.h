@@ -224,8 +224,8 @@
     X("schema", "get", 1, 1, NO_FLAGS, cmd_schema_get, "PREFIX", "Print the schema of PREFIX.")    \
     X("schema", "list", 0, 0, NO_FLAGS, cmd_schema_list, "",                                       \
       "List the prefixes that have a schema.")                                                     \
-    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_DRY_RUN), cmd_schema_set,                 \
-      "PREFIX {FILE | -} [--format FORMAT] [--dry-run]",                                           \
+    X("schema", "set", 2, 2, ARGS_LIST(ARGS_FORMAT, ARGS_STRICT, ARGS_DRY_RUN), cmd_schema_set,    \
+      "PREFIX {FILE | -} [--format FORMAT] [--strict] [--dry-run]",                                \
       "Require the values under PREFIX to satisfy a JSON Schema, and list the stored keys that "   \
       "do not.")                                                                                   \
     X("service", "deregister", 0, 1, ARGS_LIST(ARGS_NODE, ARGS_FILE, ARGS_DRY_RUN),                \

@@ -236,6 +236,7 @@
            .conflicts = ARGS_LIST(ARGS_CONSISTENT))                                                \
     VALUE(START_AFTER, "start-after", "KEY", TEXT, start_after,                                    \
           "List only the keys that sort after KEY.")                                               \
+    SWITCH(STRICT, "strict", "Reject a schema with a keyword or format that has no effect.")       \
     VALUE(TAG, "tag", "TAG", LIST, tag, "Tag of the instance. May be repeated.",                   \
           USES(IN("service instances, service watch",                                              \
                   "Include only instances with this tag. May be repeated.")))                      \

@@ -11,6 +11,8 @@
 
 /* The budget for one value. It is enough for a typical configuration file of 512 KiB. */
 enum { SCHEMA_BUDGET_STEPS = 7000000 };
+/* The budget for compiling one schema. */
+enum { SCHEMA_COMPILE_STEPS = 2 * SCHEMA_BUDGET_STEPS };
 
 struct schema_budget {
     int64_t steps; /* remaining; negative once the budget is exhausted */

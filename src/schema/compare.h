@@ -18,6 +18,12 @@ uint32_t *compare_sort(const struct document_node *array, struct schema_budget *
 bool compare_contains(const struct document_node *array, const uint32_t *order,
                       const struct document_node *node, struct schema_budget *budget);
 
+/* An arbitrary order for looking up objects by identity. */
+static inline int compare_addresses(const void *a, const void *b)
+{
+    return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
+}
+
 /* The value of a DOCUMENT_BOOLEAN, which may be written as true, True or TRUE. */
 static inline bool compare_is_true(const struct document_node *node)
 {

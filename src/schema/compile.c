@@ -1,119 +1,54 @@
-#include "schema/compile.h"
-
-#include <search.h>
-
+/* compile.c -- checks the keywords of a schema and converts them to rules. */
 #include "base/heap.h"
 #include "schema/compare.h"
-#include "schema/format.h"
 #include "schema/number.h"
-#include "schema/pointer.h"
+#include "schema/reference.h"
 #include "schema/report.h"
 #include "schema/text.h"
 
-enum { SUBSCHEMA_STEPS = 100, RULE_STEPS = 40, PATTERN_STEPS = 200 };
-
-struct compiler {
-    struct compiled *compiled;
-    const struct document_node *root;
-    struct schema_budget *budget;
-    struct schema_violation *violation;
-    void *by_node;           /* a tsearch() tree of all subschemas */
-    struct subschema **tail; /* of the list of all subschemas, which is also the work queue */
-    struct regexp *formats[FORMATS_COUNT];
-};
-
-__attribute__((format(printf, 3, 4))) static bool
-fail(struct compiler *compiler, const struct document_node *at, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    report_list(compiler->violation, at, "schema", format, arguments);
-    va_end(arguments);
-    report_path_to(compiler->violation, compiler->root, at);
-    return false;
-}
-
-static bool spend(struct compiler *compiler, const struct document_node *at, uint64_t steps)
-{
-    if (!schema_budget_spend(compiler->budget, steps)) {
-        report_exhausted_budget(compiler->violation, at);
-        return false;
-    }
-    return true;
-}
+enum { RULE_STEPS = 40, PATTERN_STEPS = 200 };
 
 static bool expect(struct compiler *compiler, const struct rule *rule, bool is_valid,
                    const char *expected)
 {
-    return is_valid || fail(compiler, rule->value, "\"%s\" must be %s",
-                            keyword_table[rule->keyword].name, expected);
+    return is_valid || compiler_fail(compiler, rule->value, "\"%s\" must be %s",
+                                     keyword_table[rule->keyword].name, expected);
 }
 
 static void *new_pointers(struct compiler *compiler, uint32_t count)
 {
     const size_t size = count * sizeof(void *);
 
-    return memset(arena_alloc(&compiler->compiled->arena, size), 0, size);
+    return memset(arena_alloc(&compiler->schema->arena, size), 0, size);
 }
 
 /* ---- subschemas ---- */
 
-static int compare_subschemas(const void *a, const void *b)
-{
-    const uintptr_t left = (uintptr_t)((const struct subschema *)a)->node;
-    const uintptr_t right = (uintptr_t)((const struct subschema *)b)->node;
-
-    return (left > right) - (left < right);
-}
-
-static void keep_subschema(void *subschema)
-{
-    (void)subschema;
-}
-
-/* Returns the subschema of `node`, and queues it for compilation if it is new. The queue keeps a long chain of
- * references from using the stack. */
-static bool queue(struct compiler *compiler, const struct document_node *node,
-                  struct subschema **ret)
-{
-    if (node->kind != DOCUMENT_OBJECT && node->kind != DOCUMENT_BOOLEAN) {
-        return fail(compiler, node, "a schema must be an object or a boolean, found %s",
-                    keyword_type_names[node->kind]);
-    }
-    struct subschema *subschema = arena_alloc(&compiler->compiled->arena, sizeof(*subschema));
-    *subschema = (struct subschema){.node = node};
-    struct subschema **slot = tsearch(subschema, &compiler->by_node, compare_subschemas);
-    if (slot == NULL) {
-        rk_heap_exhausted("subschemas");
-    }
-    if (*slot == subschema) {
-        *compiler->tail = subschema;
-        compiler->tail = &subschema->next;
-    }
-    *ret = *slot;
-    return spend(compiler, node, SUBSCHEMA_STEPS);
-}
-
-static bool compile_child(struct compiler *compiler, struct rule *rule,
-                          const struct document_node *node)
+/* The child of `$ref` remains NULL until reference_resolve() finds it. */
+static bool compile_child(struct compiler *compiler, const struct scope *scope, struct rule *rule)
 {
     rule->children = new_pointers(compiler, 1);
     rule->children_count = 1;
-    return queue(compiler, node, &rule->children[0]);
+    return rule->keyword == KEYWORD_REF ||
+           compiler_queue(compiler, scope, rule->value, &rule->children[0]);
 }
 
 static bool check_names(struct compiler *compiler, const struct document_node *names)
 {
+    if (names->kind != DOCUMENT_ARRAY) {
+        return compiler_fail(compiler, names, "expected an array of property names");
+    }
     for (uint32_t i = 0; i < names->count; i++) {
         if (names->items[i].kind != DOCUMENT_STRING) {
-            return fail(compiler, &names->items[i], "a property name must be a string: quote it");
+            return compiler_fail(compiler, &names->items[i],
+                                 "a property name must be a string: quote it");
         }
     }
-    return spend(compiler, names, names->count);
+    return compiler_spend(compiler, names, names->count);
 }
 
-static bool compile_children(struct compiler *compiler, struct rule *rule)
+static bool compile_children(struct compiler *compiler, const struct scope *scope,
+                             struct rule *rule)
 {
     const struct document_node *value = rule->value;
 
@@ -123,35 +58,24 @@ static bool compile_children(struct compiler *compiler, struct rule *rule)
         const struct document_node *child =
             value->kind == DOCUMENT_ARRAY ? &value->items[i] : &value->members[i].value;
         const bool is_names =
-            rule->keyword == KEYWORD_DEPENDENCIES && child->kind == DOCUMENT_ARRAY;
+            rule->keyword == KEYWORD_DEPENDENT_REQUIRED ||
+            (rule->keyword == KEYWORD_DEPENDENCIES && child->kind == DOCUMENT_ARRAY);
         if (is_names ? !check_names(compiler, child)
-                     : !queue(compiler, child, &rule->children[i])) {
+                     : !compiler_queue(compiler, scope, child, &rule->children[i])) {
             return false;
         }
     }
     return true;
 }
 
-static bool compile_reference(struct compiler *compiler, struct rule *rule)
+static bool compile_tuple(struct compiler *compiler, const struct subschema *subschema,
+                          struct rule *rule)
 {
-    const struct document_node *value = rule->value;
-
-    if (!expect(compiler, rule, value->kind == DOCUMENT_STRING,
-                "a quoted string such as \"#/definitions/NAME\"") ||
-        !spend(compiler, value, RULE_STEPS + 2 * (uint64_t)value->text.size)) {
-        return false;
-    }
-    struct rk_bytes fragment = value->text;
-    if (!text_take(&fragment, "#")) {
-        return fail(compiler, value,
-                    "only local references such as \"#/definitions/NAME\" are supported");
-    }
-    const struct document_node *target = pointer_resolve(compiler->root, fragment);
-    if (target == NULL) {
-        return fail(compiler, value, "the reference \"%s\" does not point into this schema",
-                    excerpt_of(value->text).text);
-    }
-    return compile_child(compiler, rule, target);
+    return expect(compiler, rule,
+                  subschema->scope->draft != DRAFT_2020 &&
+                      subschema_rule(subschema, KEYWORD_PREFIX_ITEMS) == NULL,
+                  "a single schema in draft 2020-12: move the list to \"prefixItems\"") &&
+           compile_children(compiler, subschema->scope, rule);
 }
 
 /* ---- other values ---- */
@@ -160,16 +84,23 @@ static bool compile_regexp(struct compiler *compiler, const struct document_node
                            struct rk_bytes pattern, struct regexp **ret)
 {
     const char *reason = NULL;
+    const char *basic_reason = NULL;
+    /* Nodes below feature level 9 read a pattern as RE2, and every pattern that they accept must remain valid. */
+    struct regexp *basic = regexp_new(pattern, &basic_reason);
 
-    *ret = regexp_new(pattern, &reason);
-    if (*ret == NULL) {
-        return fail(compiler, at,
-                    "invalid pattern: %s (patterns use RE2 syntax, without lookaround, "
-                    "backreferences, \\u and \\p)",
-                    reason);
+    compiler->schema->is_extended |= basic == NULL;
+    *ret = regexp_new_ecma(pattern, &reason);
+    if (*ret != NULL) {
+        regexp_free(basic);
+    } else if (basic != NULL) {
+        *ret = basic;
+    } else {
+        return compiler_fail(compiler, at, "invalid pattern \"%s\": %s", excerpt_of(pattern).text,
+                             reason);
     }
-    rk_buf_append(&compiler->compiled->patterns, ret, sizeof(struct regexp *));
-    return spend(compiler, at, PATTERN_STEPS + (uint64_t)regexp_compile_steps(*ret));
+    compiler->schema->patterns_size += regexp_size(*ret);
+    rk_buf_append(&compiler->schema->patterns, ret, sizeof(struct regexp *));
+    return compiler_spend(compiler, at, PATTERN_STEPS + (uint64_t)regexp_compile_steps(*ret));
 }
 
 static bool compile_pattern(struct compiler *compiler, struct rule *rule)
@@ -190,9 +121,15 @@ static bool compile_key_patterns(struct compiler *compiler, struct rule *rule)
     return true;
 }
 
-static bool compile_format(struct compiler *compiler, struct rule *rule)
+static bool compile_format(struct compiler *compiler, enum draft draft, struct rule *rule)
 {
-    for (uint32_t i = 0; i < FORMATS_COUNT; i++) {
+    /* Later drafts make formats annotations. The other formats stay enforced there for compatibility. */
+    if (draft <= DRAFT_7 && text_is(rule->value->text, format_table[FORMAT_REGEX].name)) {
+        compiler->schema->is_extended = true;
+        rule->number = FORMAT_REGEX;
+        return true;
+    }
+    for (uint32_t i = 0; i < FORMAT_REGEX; i++) {
         if (text_is(rule->value->text, format_table[i].name)) {
             rule->number = i;
             rule->patterns = new_pointers(compiler, 1);
@@ -204,9 +141,7 @@ static bool compile_format(struct compiler *compiler, struct rule *rule)
             return is_ok;
         }
     }
-    return fail(compiler, rule->value,
-                "the format \"%s\" cannot be enforced: remove it or use \"pattern\"",
-                excerpt_of(rule->value->text).text);
+    return compiler_warn(compiler, rule->value, IGNORED_FORMAT);
 }
 
 static bool compile_number(struct compiler *compiler, struct rule *rule, enum shape shape)
@@ -230,6 +165,25 @@ static bool compile_number(struct compiler *compiler, struct rule *rule, enum sh
                   "a positive number with at most 18 significant digits");
 }
 
+/* In draft 4, `exclusiveMinimum: true` takes its bound from `minimum`, which precedes it in the keyword table. */
+static bool compile_exclusive(struct compiler *compiler, const struct subschema *subschema,
+                              struct rule *rule)
+{
+    const enum draft draft = subschema->scope->draft;
+    const enum keyword inclusive =
+        rule->keyword == KEYWORD_EXCLUSIVE_MINIMUM ? KEYWORD_MINIMUM : KEYWORD_MAXIMUM;
+    const struct rule *bound = subschema_rule(subschema, inclusive);
+
+    if (rule->value->kind != DOCUMENT_BOOLEAN || bound == NULL ||
+        (draft != DRAFT_4 && draft != DRAFT_UNKNOWN)) {
+        return compile_number(compiler, rule, SHAPE_NUMBER);
+    }
+    compiler->schema->is_extended = true;
+    rule->keyword = compare_is_true(rule->value) ? rule->keyword : inclusive;
+    rule->value = bound->value;
+    return true;
+}
+
 static bool compile_types(struct compiler *compiler, struct rule *rule)
 {
     const bool is_list = rule->value->kind == DOCUMENT_ARRAY && rule->value->count > 0;
@@ -241,12 +195,12 @@ static bool compile_types(struct compiler *compiler, struct rule *rule)
             type++;
         }
         if (type == TYPE_NAMES_COUNT) {
-            return fail(compiler, name,
-                        "a type must be \"object\", \"array\", \"string\", \"integer\", "
-                        "\"number\", \"boolean\" or \"null\" (in quotes)");
+            return compiler_fail(compiler, name,
+                                 "a type must be \"object\", \"array\", \"string\", \"integer\", "
+                                 "\"number\", \"boolean\" or \"null\" (in quotes)");
         }
         if ((rule->number & 1U << type) != 0) {
-            return fail(compiler, name, "the type is listed twice");
+            return compiler_fail(compiler, name, "the type is listed twice");
         }
         rule->number |= 1U << type;
     }
@@ -258,20 +212,10 @@ static bool compile_enum(struct compiler *compiler, struct rule *rule)
     const size_t size = rule->value->count * sizeof(uint32_t);
     uint32_t *order = compare_sort(rule->value, compiler->budget);
 
-    rule->order = memcpy(arena_alloc(&compiler->compiled->arena, size), order, size);
+    rule->order = memcpy(arena_alloc(&compiler->schema->arena, size), order, size);
     rk_heap_free(order);
+    compiler->schema->is_extended |= size == 0;
     return true;
-}
-
-static bool is_draft_7(const struct document_node *value)
-{
-    if (value->kind != DOCUMENT_STRING) {
-        return false;
-    }
-    struct rk_bytes rest = value->text;
-    return (text_take(&rest, "http://") || text_take(&rest, "https://")) &&
-           text_take(&rest, "json-schema.org/draft-07/schema") &&
-           (rest.size == 0 || text_is(rest, "#"));
 }
 
 static bool compile_rule(struct compiler *compiler, const struct subschema *subschema,
@@ -285,99 +229,141 @@ static bool compile_rule(struct compiler *compiler, const struct subschema *subs
 
     switch (shape) {
     case SHAPE_ANY:
+    case SHAPE_ARRAY: /* only annotations have this shape */
         break;
     case SHAPE_BOOLEAN:
         return expect(compiler, rule, rule->value->kind == DOCUMENT_BOOLEAN, "true or false");
     case SHAPE_STRING:
         return expect(compiler, rule, is_string, "a string");
-    case SHAPE_ARRAY:
-        return expect(compiler, rule, is_array, "an array");
     case SHAPE_NUMBER:
     case SHAPE_DIVISOR:
     case SHAPE_COUNT:
         return compile_number(compiler, rule, shape);
+    case SHAPE_EXCLUSIVE:
+        return compile_exclusive(compiler, subschema, rule);
     case SHAPE_NAMES:
         return expect(compiler, rule, is_array, "an array of property names") &&
                check_names(compiler, rule->value);
     case SHAPE_TYPES:
         return compile_types(compiler, rule);
     case SHAPE_ENUM:
-        return expect(compiler, rule, is_list, "a non-empty array") && compile_enum(compiler, rule);
+        return expect(compiler, rule, is_array, "an array") && compile_enum(compiler, rule);
     case SHAPE_PATTERN:
         return expect(compiler, rule, is_string, "a string") && compile_pattern(compiler, rule);
     case SHAPE_FORMAT:
-        return expect(compiler, rule, is_string, "a string") && compile_format(compiler, rule);
+        return expect(compiler, rule, is_string, "a string") &&
+               compile_format(compiler, subschema->scope->draft, rule);
     case SHAPE_REFERENCE:
-        return compile_reference(compiler, rule);
-    case SHAPE_DIALECT:
-        return expect(compiler, rule, is_draft_7(rule->value),
-                      "\"http://json-schema.org/draft-07/schema#\": only draft 7 is supported");
-    case SHAPE_ID:
-        /* A nested $id would change the meaning of the references below it. */
-        return expect(compiler, rule, is_string && subschema->node == compiler->root,
-                      "a string at the top level of the schema");
+        return expect(compiler, rule, is_string, "a quoted string such as \"#/$defs/NAME\"") &&
+               compile_child(compiler, subschema->scope, rule);
+    case SHAPE_DYNAMIC:
+        return compiler_fail(compiler, rule->value,
+                             "the dynamic reference \"%s\" cannot be enforced: use \"$ref\"",
+                             keyword_table[rule->keyword].name);
     case SHAPE_SCHEMA:
-        return compile_child(compiler, rule, rule->value);
+        return compile_child(compiler, subschema->scope, rule);
     case SHAPE_SCHEMA_LIST:
         return expect(compiler, rule, is_list, "a non-empty array of schemas") &&
-               compile_children(compiler, rule);
+               compile_children(compiler, subschema->scope, rule);
     case SHAPE_SCHEMA_OR_LIST:
-        return is_array ? compile_children(compiler, rule)
-                        : compile_child(compiler, rule, rule->value);
+        return is_array ? compile_tuple(compiler, subschema, rule)
+                        : compile_child(compiler, subschema->scope, rule);
     case SHAPE_SCHEMA_MAP:
     case SHAPE_DEPENDENCIES:
     case SHAPE_PATTERN_MAP:
-        return expect(compiler, rule, is_object, "an object") && compile_children(compiler, rule) &&
+        return expect(compiler, rule, is_object, "an object") &&
+               compile_children(compiler, subschema->scope, rule) &&
                (shape != SHAPE_PATTERN_MAP || compile_key_patterns(compiler, rule));
     }
     return true;
 }
 
-static bool check_keyword(struct compiler *compiler, const struct document_node *object,
-                          const struct document_node *key, enum keyword keyword)
+static bool check_annotation(struct compiler *compiler, const struct document_member *member,
+                             enum shape shape)
 {
-    if (keyword == KEYWORDS_COUNT) {
-        const char *suggestion = keyword_suggest(key->text);
-        return suggestion != NULL
-                   ? fail(compiler, key, "unsupported keyword \"%s\"; did you mean \"%s\"?",
-                          excerpt_of(key->text).text, suggestion)
-                   : fail(compiler, key,
-                          "unsupported keyword \"%s\": only the validation keywords of JSON "
-                          "Schema draft 7 are allowed",
-                          excerpt_of(key->text).text);
+    const enum document_kind kind = shape == SHAPE_STRING  ? DOCUMENT_STRING
+                                    : shape == SHAPE_ARRAY ? DOCUMENT_ARRAY
+                                                           : DOCUMENT_BOOLEAN;
+
+    return shape == SHAPE_ANY || member->value.kind == kind ||
+           compiler_warn(compiler, &member->key, IGNORED_ANNOTATION);
+}
+
+/* If the member has an effect, adds it to the subschema's keywords and to `values`. */
+static bool select_keyword(struct compiler *compiler, struct subschema *subschema,
+                           const struct document_member *member,
+                           const struct document_node **values)
+{
+    const enum keyword keyword = keyword_find(member->key.text);
+    const enum draft draft = subschema->scope->draft;
+
+    if (keyword == KEYWORDS_COUNT || !keyword_is_in_draft(keyword, draft)) {
+        return compiler_warn(compiler, &member->key,
+                             keyword == KEYWORDS_COUNT ? IGNORED_KEYWORD : IGNORED_IN_DRAFT);
     }
-    /* Accepting the keyword would suggest that it is enforced. */
+    compiler->schema->is_extended |= keyword_table[keyword].is_extended;
+    if (keyword >= KEYWORD_COMMENT) {
+        return check_annotation(compiler, member, keyword_table[keyword].shape);
+    }
     if (keyword != KEYWORD_REF && keyword_table[keyword].types != TYPES_NONE &&
-        document_find(object, text_of("$ref")) != NULL) {
-        return fail(compiler, key,
-                    "draft 7 ignores \"%s\" next to \"$ref\": move the reference into \"allOf\"",
-                    keyword_table[keyword].name);
+        document_find(subschema->node, text_of("$ref")) != NULL) {
+        compiler->schema->is_extended = true;
+        if (draft <= DRAFT_7) {
+            return compiler_warn(compiler, &member->key, IGNORED_NEXT_TO_REF);
+        }
     }
+    subschema->keywords |= UINT64_C(1) << keyword;
+    values[keyword] = &member->value;
     return true;
 }
 
 static bool compile_subschema(struct compiler *compiler, struct subschema *subschema)
 {
     const struct document_node *node = subschema->node;
-    enum keyword found[KEYWORDS_COUNT]; /* a keyword cannot occur twice */
+    const struct document_node *values[KEYWORDS_COUNT] = {0};
 
-    for (uint32_t i = 0; i < node->count; i++) {
-        const enum keyword keyword = keyword_find(node->members[i].key.text);
-        if (!check_keyword(compiler, node, &node->members[i].key, keyword)) {
-            return false;
-        }
-        found[i] = keyword;
-        subschema->keywords |= UINT64_C(1) << keyword;
+    compiler->file = subschema->outer->file;
+    bool is_ok = node->count == 0 || reference_declare(compiler, subschema);
+    for (uint32_t i = 0; is_ok && i < node->count; i++) {
+        is_ok = compiler_spend(compiler, node, RULE_STEPS) &&
+                select_keyword(compiler, subschema, &node->members[i], values);
     }
-    subschema->rules = arena_alloc(&compiler->compiled->arena, node->count * sizeof(struct rule));
-    for (uint32_t i = 0; i < node->count; i++) {
-        struct rule *rule = &subschema->rules[subschema_rule_index(subschema, found[i])];
-        *rule = (struct rule){.keyword = found[i], .value = &node->members[i].value};
-        if (!compile_rule(compiler, subschema, rule) || !spend(compiler, rule->value, RULE_STEPS)) {
-            return false;
+    subschema->rules = arena_alloc(&compiler->schema->arena,
+                                   subschema_rules_count(subschema) * sizeof(struct rule));
+    for (enum keyword keyword = 0; is_ok && keyword < KEYWORDS_COUNT; keyword++) {
+        if (values[keyword] != NULL) {
+            struct rule *rule = &subschema->rules[subschema_rule_index(subschema, keyword)];
+            *rule = (struct rule){.keyword = keyword, .value = values[keyword]};
+            is_ok =
+                compile_rule(compiler, subschema, rule) && compiler_spend(compiler, rule->value, 0);
         }
     }
-    return true;
+    return is_ok;
+}
+
+/* Resolving a reference can add subschemas, which can declare the target of another reference. A missing target is
+ * therefore reported only after a whole pass has added nothing. */
+static bool compile_all(struct compiler *compiler)
+{
+    struct subschema **queued = &compiler->schema->root;
+
+    for (bool is_final = false;;) {
+        struct subschema **const tail = compiler->tail;
+        for (struct subschema *it = compiler->schema->root; it != NULL; it = it->next) {
+            for (; *queued != NULL; queued = &(*queued)->next) {
+                if (!compile_subschema(compiler, *queued)) {
+                    return false;
+                }
+            }
+            if (!reference_resolve(compiler, it, is_final)) {
+                return false;
+            }
+        }
+        if (is_final && compiler->tail == tail) {
+            return true;
+        }
+        is_final = compiler->tail == tail;
+    }
 }
 
 /* ---- cycles ---- */
@@ -394,8 +380,9 @@ static bool check_cycles(struct compiler *compiler, struct subschema *subschema,
         return true;
     }
     if (depth == SUBSCHEMA_DEPTH_MAX) {
-        return fail(compiler, subschema->node, "references are nested more than %d levels deep",
-                    SUBSCHEMA_DEPTH_MAX);
+        compiler->file = subschema->scope->file;
+        return compiler_fail(compiler, subschema->node,
+                             "references are nested more than %d levels deep", SUBSCHEMA_DEPTH_MAX);
     }
     subschema->cycle_search = SUBSCHEMA_VISITING;
     for (uint32_t i = 0; i < subschema_rules_count(subschema); i++) {
@@ -403,8 +390,10 @@ static bool check_cycles(struct compiler *compiler, struct subschema *subschema,
         for (uint32_t k = 0; applies_in_place(rule->keyword) && k < rule->children_count; k++) {
             struct subschema *child = rule->children[k];
             if (child != NULL && child->cycle_search == SUBSCHEMA_VISITING) {
-                return fail(compiler, rule->value,
-                            "references form a cycle that never descends into a property or item");
+                compiler->file = subschema->scope->file;
+                return compiler_fail(
+                    compiler, rule->value,
+                    "references form a cycle that never descends into a property or item");
             }
             if (child != NULL && !check_cycles(compiler, child, depth + 1)) {
                 return false;
@@ -415,34 +404,31 @@ static bool check_cycles(struct compiler *compiler, struct subschema *subschema,
     return true;
 }
 
-bool compile_schema(struct compiled *compiled, const struct document_node *root,
-                    struct schema_budget *budget, struct schema_violation *violation)
+enum rk_status schema_compile(struct rk_bytes text, const struct schema_options *options,
+                              struct schema_budget *budget, struct schema **ret,
+                              struct schema_violation *violation)
 {
-    struct compiler compiler = {.compiled = compiled,
-                                .root = root,
-                                .budget = budget,
-                                .violation = violation,
-                                .tail = &compiled->root};
+    const int64_t steps_before = budget->steps;
+    struct schema *schema = rk_heap_zalloc(1, sizeof(*schema));
+    struct compiler compiler = {
+        .schema = schema, .budget = budget, .violation = violation, .tail = &schema->root};
 
-    rk_buf_init(&compiled->patterns, SIZE_MAX);
-    bool is_ok = queue(&compiler, root, &compiled->root);
-    for (struct subschema *it = compiled->root; is_ok && it != NULL; it = it->next) {
-        is_ok = compile_subschema(&compiler, it);
+    if (options != NULL) {
+        compiler.options = *options;
     }
-    for (struct subschema *it = compiled->root; is_ok && it != NULL; it = it->next) {
+    rk_buf_init(&schema->patterns, SIZE_MAX);
+    bool is_ok = compiler_add_file(&compiler, text) && compile_all(&compiler);
+    for (struct subschema *it = schema->root; is_ok && it != NULL; it = it->next) {
         is_ok = check_cycles(&compiler, it, 0);
     }
-    tdestroy(compiler.by_node, keep_subschema);
-    return is_ok;
-}
-
-void compiled_done(struct compiled *compiled)
-{
-    struct regexp *const *patterns = (const void *)compiled->patterns.data;
-
-    for (size_t i = 0; i < compiled->patterns.size / sizeof(struct regexp *); i++) {
-        regexp_free(patterns[i]);
+    compiler_done(&compiler);
+    if (!is_ok) {
+        violation->file = compiler.file;
+        schema_free(schema);
+        return report_status(violation);
     }
-    rk_buf_done(&compiled->patterns);
-    arena_done(&compiled->arena);
+    /* Older nodes compile a schema within the budget of a value. */
+    schema->is_extended |= steps_before - budget->steps > SCHEMA_BUDGET_STEPS;
+    *ret = schema;
+    return RK_OK;
 }

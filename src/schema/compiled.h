@@ -2,8 +2,11 @@
 #ifndef RK_SCHEMA_COMPILED_H
 #define RK_SCHEMA_COMPILED_H
 
+#include "base/buf.h"
 #include "filter/regexp.h"
+#include "schema/arena.h"
 #include "schema/keyword.h"
+#include "schema/schema.h"
 
 /* The most subschemas that may be active at once. This bounds the recursion. */
 enum { SUBSCHEMA_DEPTH_MAX = 512 };
@@ -16,16 +19,45 @@ struct rule {
     /* One for each item or member of `value`, or a single one. A dependency on a list of names is NULL. */
     struct subschema **children;
     uint32_t children_count;
-    struct regexp **patterns; /* one for each member of `patternProperties`, or a single one */
-    uint32_t *order;          /* of `enum`, from compare_sort() */
+    /* One for each member of `patternProperties`, or a single one. NULL for a format without a pattern. */
+    struct regexp **patterns;
+    uint32_t *order; /* of `enum`, from compare_sort() */
 };
+
+/* The context that a subschema passes on to the subschemas inside it. */
+struct scope {
+    struct rk_bytes base;       /* the URI against which references are resolved */
+    struct subschema *resource; /* the subschema that the reference "#" points to */
+    enum draft draft;
+    uint32_t file;
+};
+
+_Static_assert(KEYWORDS_COUNT <= 64, "each keyword has a bit in subschema.keywords");
 
 struct subschema {
     const struct document_node *node;
-    uint64_t keywords;  /* one bit for each keyword that is present */
-    struct rule *rules; /* sorted by keyword */
+    const struct scope *outer; /* a YAML alias can place one node in several scopes */
+    const struct scope *scope; /* differs from `outer` if the node has `$id` or `$schema` */
+    uint64_t keywords;         /* one bit for each keyword that has an effect */
+    struct rule *rules;        /* sorted by keyword */
     struct subschema *next;
     enum { SUBSCHEMA_UNVISITED, SUBSCHEMA_VISITING, SUBSCHEMA_VISITED } cycle_search;
+};
+
+struct compiled_file {
+    struct document *document;
+    struct subschema *root;
+};
+
+struct schema {
+    struct subschema *root; /* the first of a list of all subschemas */
+    struct arena arena;
+    struct rk_buf patterns; /* pointers to all regular expressions */
+    size_t patterns_size;
+    bool is_extended;
+    bool refers_to_files; /* possibly only to the main file, by its name */
+    uint32_t files_count;
+    struct compiled_file files[SCHEMA_FILES_MAX];
 };
 
 static inline uint32_t subschema_rules_count(const struct subschema *subschema)

@@ -46,6 +46,11 @@ const struct document_node *document_root(const struct document *document)
     return &document->root;
 }
 
+size_t document_size(const struct document *document)
+{
+    return document->arena.size;
+}
+
 const struct document_member *document_find(const struct document_node *object, struct rk_bytes key)
 {
     RK_ASSERT(object->kind == DOCUMENT_OBJECT);

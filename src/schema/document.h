@@ -64,6 +64,8 @@ RK_MUST_USE enum rk_status document_parse(struct rk_bytes text, enum document_fo
 void document_free(struct document *document); /* accepts NULL */
 
 const struct document_node *document_root(const struct document *document);
+/* The memory that the document uses, in bytes. */
+size_t document_size(const struct document *document);
 
 /* Returns the member of `object` with this key, or NULL. Takes logarithmic time. */
 const struct document_member *document_find(const struct document_node *object,

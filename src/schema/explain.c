@@ -39,7 +39,7 @@ static void add_enum(struct message *message, const struct document_node *values
 {
     uint32_t i = 0;
 
-    add(message, "must be one of ");
+    add(message, "%s", values->count > 0 ? "must be one of " : "the schema allows no value here");
     for (; i < values->count && strlen(message->text) < LIST_SIZE_MAX; i++) {
         add(message, "%s", i > 0 ? ", " : "");
         add_value(message, &values->items[i]);
@@ -120,6 +120,12 @@ static void add_cause(struct message *message, const struct failure *failure)
         add(message, "must contain an item that matches \"contains\" on line %u of the schema",
             rule->value->line);
         break;
+    case KEYWORD_MIN_CONTAINS:
+    case KEYWORD_MAX_CONTAINS:
+        add(message, "the number of items that match \"contains\" must be at %s %u, but is %u",
+            rule->keyword == KEYWORD_MIN_CONTAINS ? "least" : "most", rule->number,
+            failure->numbers[0]);
+        break;
     case KEYWORD_UNIQUE_ITEMS:
         add(message, "items must be unique, but item %u equals item %u", failure->numbers[1],
             failure->numbers[0]);
@@ -129,6 +135,7 @@ static void add_cause(struct message *message, const struct failure *failure)
             excerpt_of(failure->detail->text).text);
         break;
     case KEYWORD_DEPENDENCIES:
+    case KEYWORD_DEPENDENT_REQUIRED:
         add(message, "the property \"%s\" is required when \"%s\" is present",
             excerpt_of(failure->detail->text).text,
             excerpt_of(rule->value->members[failure->numbers[0]].key.text).text);

@@ -46,4 +46,28 @@ const struct format format_table[FORMATS_COUNT] = {
     {"uuid", WHOLE("[a-f\\d]{8}(-[a-f\\d]{4}){3}-[a-f\\d]{12}"), 0,
      "123e4567-e89b-12d3-a456-426614174000"},
     {"json-pointer", WHOLE("(/([^~]|~[01])*)?"), 0, "/servers/0"},
+    [FORMAT_REGEX] = {"regex", NULL, 0, "^[a-z]+$"},
 };
+
+bool format_is_regex(struct rk_bytes text)
+{
+    int64_t depth = 0;
+    bool is_in_class = false;
+    uint8_t previous = '|';
+    uint32_t at = 0;
+
+    for (; at < text.size && depth >= 0; at += previous == '\\' ? 2 : 1) {
+        const uint8_t byte = text.data[at];
+        if (is_in_class || byte == '[') {
+            is_in_class = byte != ']';
+        } else if (byte == '(' || byte == ')') {
+            depth += byte == '(' ? 1 : -1;
+        } else if ((byte == '?' && previous == '|') ||
+                   ((byte == '*' || byte == '+') && previous != '\0' &&
+                    strchr("|(*+?", previous) != NULL)) {
+            return false;
+        }
+        previous = byte;
+    }
+    return at == text.size && depth == 0 && !is_in_class;
+}

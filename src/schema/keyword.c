@@ -1,13 +1,31 @@
 #include "schema/keyword.h"
 
 #include "base/ascii.h"
+#include "schema/format.h"
 #include "schema/text.h"
 
-#define KEYWORD_INFO(identifier, name, shape, types) {name, SHAPE_##shape, TYPES_##types},
+#define KEYWORD_INFO(identifier, name, shape, types, drafts, is_extended) \
+    {name, SHAPE_##shape, TYPES_##types, DRAFTS_##drafts, is_extended},
 const struct keyword_info keyword_table[KEYWORDS_COUNT] = {KEYWORD_TABLE(KEYWORD_INFO)};
 
 const char *const keyword_type_names[TYPE_NAMES_COUNT] = {"null",  "boolean", "number", "string",
                                                           "array", "object",  "integer"};
+
+enum draft draft_find(struct rk_bytes uri)
+{
+    static const char *const paths[] = {"draft-04", "draft-06", "draft-07", "draft/2019-09",
+                                        "draft/2020-12"};
+    enum draft draft = DRAFT_4;
+
+    if (!text_take(&uri, "http://json-schema.org/") &&
+        !text_take(&uri, "https://json-schema.org/")) {
+        return DRAFT_UNKNOWN;
+    }
+    while (draft < DRAFT_UNKNOWN && !text_take(&uri, paths[draft])) {
+        draft++;
+    }
+    return text_is(uri, "/schema") || text_is(uri, "/schema#") ? draft : DRAFT_UNKNOWN;
+}
 
 enum keyword keyword_find(struct rk_bytes name)
 {
@@ -19,42 +37,41 @@ enum keyword keyword_find(struct rk_bytes name)
     return keyword;
 }
 
-/* Ignores case, and allows a difference in two adjacent characters. */
+/* Ignores case, and allows a difference in two adjacent characters. In a short keyword, they must be swapped. */
 static bool is_similar(struct rk_bytes a, struct rk_bytes b)
 {
+    const bool is_long = b.size > 4;
+
     while (a.size > 0 && b.size > 0 && rk_ascii_lower(*a.data) == rk_ascii_lower(*b.data)) {
         a = (struct rk_bytes){.data = a.data + 1, .size = a.size - 1};
         b = (struct rk_bytes){.data = b.data + 1, .size = b.size - 1};
     }
-    const uint32_t allowed = b.size > 0 && a.size == b.size ? 2 : 1;
     while (a.size > 0 && b.size > 0 &&
            rk_ascii_lower(a.data[a.size - 1]) == rk_ascii_lower(b.data[b.size - 1])) {
         a.size--;
         b.size--;
     }
-    return a.size <= allowed && b.size <= allowed;
+    if (a.size == 2 && b.size == 2) {
+        return is_long || (a.data[0] == b.data[1] && a.data[1] == b.data[0]);
+    }
+    return a.size <= 1 && b.size <= 1;
 }
 
 const char *keyword_suggest(struct rk_bytes name)
 {
-    static const char *const other_drafts[][2] = {
-        {"id", "$id"},
-        {"$defs", "definitions"},
-        {"prefixItems", "items"},
-        {"dependentRequired", "dependencies"},
-        {"dependentSchemas", "dependencies"},
-        {"unevaluatedItems", "additionalItems"},
-        {"unevaluatedProperties", "additionalProperties"},
-    };
-
-    for (size_t i = 0; i < sizeof(other_drafts) / sizeof(other_drafts[0]); i++) {
-        if (text_is(name, other_drafts[i][0])) {
-            return other_drafts[i][1];
+    for (size_t i = 0; name.size > 2 && i < KEYWORDS_COUNT; i++) {
+        if (strlen(keyword_table[i].name) > 3 && is_similar(name, text_of(keyword_table[i].name))) {
+            return keyword_table[i].name;
         }
     }
-    for (size_t i = 0; i < KEYWORDS_COUNT; i++) {
-        if (strlen(keyword_table[i].name) > 4 && is_similar(name, text_of(keyword_table[i].name))) {
-            return keyword_table[i].name;
+    return NULL;
+}
+
+const char *format_suggest(struct rk_bytes name)
+{
+    for (size_t i = 0; i < FORMAT_REGEX; i++) {
+        if (is_similar(name, text_of(format_table[i].name))) {
+            return format_table[i].name;
         }
     }
     return NULL;

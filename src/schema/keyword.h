@@ -11,6 +11,7 @@ enum shape {
     SHAPE_STRING,
     SHAPE_ARRAY,
     SHAPE_NUMBER,
+    SHAPE_EXCLUSIVE,
     SHAPE_DIVISOR,
     SHAPE_COUNT,
     SHAPE_NAMES,
@@ -19,8 +20,7 @@ enum shape {
     SHAPE_PATTERN,
     SHAPE_FORMAT,
     SHAPE_REFERENCE,
-    SHAPE_DIALECT,
-    SHAPE_ID,
+    SHAPE_DYNAMIC,
     SHAPE_SCHEMA,
     SHAPE_SCHEMA_LIST,
     SHAPE_SCHEMA_OR_LIST,
@@ -41,72 +41,117 @@ enum {
     TYPE_NAMES_COUNT = DOCUMENT_OBJECT + 2,
 };
 
-/* X(identifier, name, shape, types of the values that it constrains), in the order of evaluation. `properties` precedes
- * the other object keywords so that an alternative of `oneOf` fails at its discriminating `const`. */
-#define KEYWORD_TABLE(X)                                             \
-    X(REF, "$ref", REFERENCE, ALL)                                   \
-    X(TYPE, "type", TYPES, ALL)                                      \
-    X(CONST, "const", ANY, ALL)                                      \
-    X(ENUM, "enum", ENUM, ALL)                                       \
-    X(MINIMUM, "minimum", NUMBER, NUMBER)                            \
-    X(EXCLUSIVE_MINIMUM, "exclusiveMinimum", NUMBER, NUMBER)         \
-    X(MAXIMUM, "maximum", NUMBER, NUMBER)                            \
-    X(EXCLUSIVE_MAXIMUM, "exclusiveMaximum", NUMBER, NUMBER)         \
-    X(MULTIPLE_OF, "multipleOf", DIVISOR, NUMBER)                    \
-    X(MIN_LENGTH, "minLength", COUNT, STRING)                        \
-    X(MAX_LENGTH, "maxLength", COUNT, STRING)                        \
-    X(PATTERN, "pattern", PATTERN, STRING)                           \
-    X(FORMAT, "format", FORMAT, STRING)                              \
-    X(MIN_ITEMS, "minItems", COUNT, ARRAY)                           \
-    X(MAX_ITEMS, "maxItems", COUNT, ARRAY)                           \
-    X(ITEMS, "items", SCHEMA_OR_LIST, ARRAY)                         \
-    X(ADDITIONAL_ITEMS, "additionalItems", SCHEMA, ARRAY)            \
-    X(CONTAINS, "contains", SCHEMA, ARRAY)                           \
-    X(UNIQUE_ITEMS, "uniqueItems", BOOLEAN, ARRAY)                   \
-    X(PROPERTIES, "properties", SCHEMA_MAP, OBJECT)                  \
-    X(PATTERN_PROPERTIES, "patternProperties", PATTERN_MAP, OBJECT)  \
-    X(ADDITIONAL_PROPERTIES, "additionalProperties", SCHEMA, OBJECT) \
-    X(PROPERTY_NAMES, "propertyNames", SCHEMA, OBJECT)               \
-    X(REQUIRED, "required", NAMES, OBJECT)                           \
-    X(MIN_PROPERTIES, "minProperties", COUNT, OBJECT)                \
-    X(MAX_PROPERTIES, "maxProperties", COUNT, OBJECT)                \
-    X(DEPENDENCIES, "dependencies", DEPENDENCIES, OBJECT)            \
-    X(ALL_OF, "allOf", SCHEMA_LIST, ALL)                             \
-    X(ANY_OF, "anyOf", SCHEMA_LIST, ALL)                             \
-    X(ONE_OF, "oneOf", SCHEMA_LIST, ALL)                             \
-    X(NOT, "not", SCHEMA, ALL)                                       \
-    X(IF, "if", SCHEMA, ALL)                                         \
-    X(THEN, "then", SCHEMA, NONE)                                    \
-    X(ELSE, "else", SCHEMA, NONE)                                    \
-    X(DEFINITIONS, "definitions", SCHEMA_MAP, NONE)                  \
-    X(SCHEMA, "$schema", DIALECT, NONE)                              \
-    X(ID, "$id", ID, NONE)                                           \
-    X(COMMENT, "$comment", STRING, NONE)                             \
-    X(TITLE, "title", STRING, NONE)                                  \
-    X(DESCRIPTION, "description", STRING, NONE)                      \
-    X(DEFAULT, "default", ANY, NONE)                                 \
-    X(EXAMPLES, "examples", ARRAY, NONE)                             \
-    X(READ_ONLY, "readOnly", BOOLEAN, NONE)                          \
-    X(WRITE_ONLY, "writeOnly", BOOLEAN, NONE)
+/* DRAFT_UNKNOWN applies without a known `$schema`, and combines the keywords of all drafts. */
+enum draft { DRAFT_4, DRAFT_6, DRAFT_7, DRAFT_2019, DRAFT_2020, DRAFT_UNKNOWN };
 
-#define KEYWORD_IDENTIFIER(identifier, name, shape, types) KEYWORD_##identifier,
+enum {
+    DRAFTS_ALL = (2 << DRAFT_UNKNOWN) - 1,
+    DRAFTS_ONLY_4 = 1 << DRAFT_4,
+    DRAFTS_FROM_6 = DRAFTS_ALL - DRAFTS_ONLY_4,
+    DRAFTS_FROM_2019 = DRAFTS_FROM_6 - (1 << DRAFT_6) - (1 << DRAFT_7),
+    DRAFTS_FROM_2020 = DRAFTS_FROM_2019 - (1 << DRAFT_2019),
+    DRAFTS_UNTIL_2019 = DRAFTS_ALL - (1 << DRAFT_2020),
+};
+
+/* X(identifier, name, shape, types, drafts, is_extended), in the order of evaluation. `properties` precedes the other
+ * object keywords so that an alternative of `oneOf` fails at its discriminating `const`. The keywords from
+ * `definitions` on constrain nothing, and those from `$comment` on are annotations. Published schemas of
+ * draft 4 rely on keywords of drafts 6 and 7, such as `const`, so those belong to all drafts. */
+#define KEYWORD_TABLE(X)                                                                \
+    X(REF, "$ref", REFERENCE, ALL, ALL, false)                                          \
+    X(DYNAMIC_REF, "$dynamicRef", DYNAMIC, ALL, FROM_2019, true)                        \
+    X(RECURSIVE_REF, "$recursiveRef", DYNAMIC, ALL, FROM_2019, true)                    \
+    X(TYPE, "type", TYPES, ALL, ALL, false)                                             \
+    X(CONST, "const", ANY, ALL, ALL, false)                                             \
+    X(ENUM, "enum", ENUM, ALL, ALL, false)                                              \
+    X(MINIMUM, "minimum", NUMBER, NUMBER, ALL, false)                                   \
+    X(EXCLUSIVE_MINIMUM, "exclusiveMinimum", EXCLUSIVE, NUMBER, ALL, false)             \
+    X(MAXIMUM, "maximum", NUMBER, NUMBER, ALL, false)                                   \
+    X(EXCLUSIVE_MAXIMUM, "exclusiveMaximum", EXCLUSIVE, NUMBER, ALL, false)             \
+    X(MULTIPLE_OF, "multipleOf", DIVISOR, NUMBER, ALL, false)                           \
+    X(MIN_LENGTH, "minLength", COUNT, STRING, ALL, false)                               \
+    X(MAX_LENGTH, "maxLength", COUNT, STRING, ALL, false)                               \
+    X(PATTERN, "pattern", PATTERN, STRING, ALL, false)                                  \
+    X(FORMAT, "format", FORMAT, STRING, ALL, false)                                     \
+    X(MIN_ITEMS, "minItems", COUNT, ARRAY, ALL, false)                                  \
+    X(MAX_ITEMS, "maxItems", COUNT, ARRAY, ALL, false)                                  \
+    X(PREFIX_ITEMS, "prefixItems", SCHEMA_LIST, ARRAY, FROM_2020, true)                 \
+    X(ITEMS, "items", SCHEMA_OR_LIST, ARRAY, ALL, false)                                \
+    X(ADDITIONAL_ITEMS, "additionalItems", SCHEMA, ARRAY, UNTIL_2019, false)            \
+    X(CONTAINS, "contains", SCHEMA, ARRAY, ALL, false)                                  \
+    X(MIN_CONTAINS, "minContains", COUNT, NONE, FROM_2019, true)                        \
+    X(MAX_CONTAINS, "maxContains", COUNT, NONE, FROM_2019, true)                        \
+    X(UNIQUE_ITEMS, "uniqueItems", BOOLEAN, ARRAY, ALL, false)                          \
+    X(PROPERTIES, "properties", SCHEMA_MAP, OBJECT, ALL, false)                         \
+    X(PATTERN_PROPERTIES, "patternProperties", PATTERN_MAP, OBJECT, ALL, false)         \
+    X(ADDITIONAL_PROPERTIES, "additionalProperties", SCHEMA, OBJECT, ALL, false)        \
+    X(PROPERTY_NAMES, "propertyNames", SCHEMA, OBJECT, ALL, false)                      \
+    X(REQUIRED, "required", NAMES, OBJECT, ALL, false)                                  \
+    X(MIN_PROPERTIES, "minProperties", COUNT, OBJECT, ALL, false)                       \
+    X(MAX_PROPERTIES, "maxProperties", COUNT, OBJECT, ALL, false)                       \
+    X(DEPENDENCIES, "dependencies", DEPENDENCIES, OBJECT, ALL, false)                   \
+    X(DEPENDENT_REQUIRED, "dependentRequired", DEPENDENCIES, OBJECT, FROM_2019, true)   \
+    X(DEPENDENT_SCHEMAS, "dependentSchemas", SCHEMA_MAP, OBJECT, FROM_2019, true)       \
+    X(ALL_OF, "allOf", SCHEMA_LIST, ALL, ALL, false)                                    \
+    X(ANY_OF, "anyOf", SCHEMA_LIST, ALL, ALL, false)                                    \
+    X(ONE_OF, "oneOf", SCHEMA_LIST, ALL, ALL, false)                                    \
+    X(NOT, "not", SCHEMA, ALL, ALL, false)                                              \
+    X(IF, "if", SCHEMA, ALL, ALL, false)                                                \
+    X(THEN, "then", SCHEMA, NONE, ALL, false)                                           \
+    X(ELSE, "else", SCHEMA, NONE, ALL, false)                                           \
+    X(UNEVALUATED_ITEMS, "unevaluatedItems", SCHEMA, ARRAY, FROM_2019, true)            \
+    X(UNEVALUATED_PROPERTIES, "unevaluatedProperties", SCHEMA, OBJECT, FROM_2019, true) \
+    X(DEFINITIONS, "definitions", SCHEMA_MAP, NONE, ALL, false)                         \
+    X(DEFS, "$defs", SCHEMA_MAP, NONE, ALL, true)                                       \
+    X(SCHEMA, "$schema", STRING, NONE, ALL, false)                                      \
+    X(ID, "$id", STRING, NONE, FROM_6, false)                                           \
+    X(DRAFT_4_ID, "id", STRING, NONE, ONLY_4, true)                                     \
+    X(ANCHOR, "$anchor", STRING, NONE, FROM_2019, true)                                 \
+    X(DYNAMIC_ANCHOR, "$dynamicAnchor", STRING, NONE, FROM_2020, true)                  \
+    X(COMMENT, "$comment", STRING, NONE, ALL, false)                                    \
+    X(TITLE, "title", STRING, NONE, ALL, false)                                         \
+    X(DESCRIPTION, "description", STRING, NONE, ALL, false)                             \
+    X(DEFAULT, "default", ANY, NONE, ALL, false)                                        \
+    X(EXAMPLES, "examples", ARRAY, NONE, ALL, false)                                    \
+    X(READ_ONLY, "readOnly", BOOLEAN, NONE, ALL, false)                                 \
+    X(WRITE_ONLY, "writeOnly", BOOLEAN, NONE, ALL, false)                               \
+    X(DEPRECATED, "deprecated", ANY, NONE, ALL, true)                                   \
+    X(CONTENT_ENCODING, "contentEncoding", STRING, NONE, ALL, true)                     \
+    X(CONTENT_MEDIA_TYPE, "contentMediaType", STRING, NONE, ALL, true)                  \
+    X(CONTENT_SCHEMA, "contentSchema", ANY, NONE, ALL, true)                            \
+    X(RECURSIVE_ANCHOR, "$recursiveAnchor", ANY, NONE, FROM_2019, true)                 \
+    X(VOCABULARY, "$vocabulary", ANY, NONE, FROM_2019, true)
+
+#define KEYWORD_IDENTIFIER(identifier, ...) KEYWORD_##identifier,
 enum keyword { KEYWORD_TABLE(KEYWORD_IDENTIFIER) KEYWORDS_COUNT };
 #undef KEYWORD_IDENTIFIER
 
 struct keyword_info {
     const char *name;
     enum shape shape;
-    uint32_t types;
+    uint32_t types; /* of the values that it constrains */
+    uint32_t drafts;
+    bool is_extended; /* see schema_is_extended() */
 };
 
 extern const struct keyword_info keyword_table[KEYWORDS_COUNT];
 /* Indexed by the number of the type's bit. */
 extern const char *const keyword_type_names[TYPE_NAMES_COUNT];
 
+static inline bool keyword_is_in_draft(enum keyword keyword, enum draft draft)
+{
+    return (keyword_table[keyword].drafts >> draft & 1) != 0;
+}
+
+/* Returns the draft that a value of `$schema` selects. */
+enum draft draft_find(struct rk_bytes uri);
+
 /* Returns KEYWORDS_COUNT for an unknown name. */
 enum keyword keyword_find(struct rk_bytes name);
 
 /* Returns the keyword that an unknown name most likely stands for, or NULL. */
 const char *keyword_suggest(struct rk_bytes name);
+/* The same for a value of `format`. */
+const char *format_suggest(struct rk_bytes name);
 
 #endif

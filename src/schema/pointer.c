@@ -1,12 +1,12 @@
 #include "schema/pointer.h"
 
-#include "base/text/parse.h"
+#include <stdio.h>
+
 #include "schema/text.h"
 
 /* Moves the text before the next slash from `rest` to `token`, and decodes ~0 and ~1. */
 static bool take_token(struct rk_bytes *rest, struct rk_buf *token)
 {
-    rk_buf_reset(token);
     while (rest->size > 0 && *rest->data != '/') {
         if (text_take(rest, "~0")) {
             rk_buf_append_byte(token, '~');
@@ -42,21 +42,54 @@ static const struct document_node *child_of(const struct document_node *node, st
     return &node->items[index];
 }
 
-const struct document_node *pointer_resolve(const struct document_node *root,
-                                            struct rk_bytes fragment)
+const struct document_node *pointer_step(const struct document_node *node, struct rk_bytes *pointer)
 {
-    struct rk_buf pointer;
     struct rk_buf token;
 
-    rk_buf_init(&pointer, fragment.size);
-    rk_buf_init(&token, fragment.size);
-    const struct document_node *node =
-        rk_percent_decode(fragment, false, &pointer) == RK_OK ? root : NULL;
-    for (struct rk_bytes rest = rk_buf_bytes(&pointer); node != NULL && rest.size > 0;) {
-        const bool is_valid = text_take(&rest, "/") && take_token(&rest, &token);
-        node = is_valid ? child_of(node, rk_buf_bytes(&token)) : NULL;
-    }
+    rk_buf_init(&token, pointer->size);
+    const bool is_valid = text_take(pointer, "/") && take_token(pointer, &token);
+    node = is_valid ? child_of(node, rk_buf_bytes(&token)) : NULL;
     rk_buf_done(&token);
-    rk_buf_done(&pointer);
     return node;
+}
+
+int pointer_find_route(const struct document_node *node, const struct document_node *target,
+                       uint32_t *route)
+{
+    if (node == target) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < node->count; i++) {
+        const bool is_array = node->kind == DOCUMENT_ARRAY;
+        const struct document_node *child = is_array ? &node->items[i] : &node->members[i].value;
+        const bool is_key = !is_array && &node->members[i].key == target;
+        const int count = is_key ? 0 : pointer_find_route(child, target, route + 1);
+        if (count >= 0) {
+            *route = i;
+            return count + 1;
+        }
+    }
+    return -1;
+}
+
+void pointer_append_step(struct rk_buf *buf, const struct document_node *parent, uint32_t index)
+{
+    rk_buf_append_byte(buf, '/');
+    if (parent->kind == DOCUMENT_ARRAY) {
+        rk_buf_append_u64(buf, index);
+        return;
+    }
+    const struct rk_bytes key = parent->members[index].key.text;
+    for (uint32_t i = 0; i < key.size; i++) {
+        const uint8_t byte = key.data[i];
+        char escape[sizeof("%00")];
+        if (byte == '~' || byte == '/') {
+            rk_buf_append_text(buf, byte == '~' ? "~0" : "~1");
+        } else if (byte > ' ' && byte <= 'z' && strchr("\"#%<>[\\]^`", byte) == NULL) {
+            rk_buf_append_byte(buf, byte);
+        } else {
+            (void)snprintf(escape, sizeof(escape), "%%%02X", byte);
+            rk_buf_append_text(buf, escape);
+        }
+    }
 }

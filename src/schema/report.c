@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/utf8.h"
+#include "schema/pointer.h"
 #include "schema/text.h"
 
 enum { ESCAPE_SIZE = sizeof("\\u0000") };
@@ -104,31 +105,11 @@ const struct document_node *report_path_child(struct schema_violation *violation
     return &parent->members[index].value;
 }
 
-/* Stores the index of each step from `node` to `target` in `route`. Returns the number of steps, or -1. */
-static int find_route(const struct document_node *node, const struct document_node *target,
-                      uint32_t *route)
-{
-    if (node == target) {
-        return 0;
-    }
-    for (uint32_t i = 0; i < node->count; i++) {
-        const bool is_array = node->kind == DOCUMENT_ARRAY;
-        const struct document_node *child = is_array ? &node->items[i] : &node->members[i].value;
-        const bool is_key = !is_array && &node->members[i].key == target;
-        const int count = is_key ? 0 : find_route(child, target, route + 1);
-        if (count >= 0) {
-            *route = i;
-            return count + 1;
-        }
-    }
-    return -1;
-}
-
 void report_path_to(struct schema_violation *violation, const struct document_node *root,
                     const struct document_node *target)
 {
     uint32_t route[DOCUMENT_DEPTH_MAX] = {0};
-    const int count = find_route(root, target, route);
+    const int count = pointer_find_route(root, target, route);
     const struct document_node *node = root;
 
     violation->path[0] = '\0';

@@ -1,60 +1,39 @@
 #include "schema/schema.h"
 
 #include "base/heap.h"
-#include "schema/compile.h"
 #include "schema/explain.h"
 #include "schema/report.h"
-#include "schema/text.h"
-
-struct schema {
-    struct document *document;
-    struct compiled compiled;
-};
-
-static void skip_whitespace(struct rk_bytes *text)
-{
-    while (text->size > 0 && *text->data <= ' ') {
-        text->data++;
-        text->size--;
-    }
-}
-
-/* libyaml rejects some valid JSON, such as escaped surrogate pairs, and misreads comments in JSON. */
-static enum document_format detect_format(struct rk_bytes text)
-{
-    (void)text_take(&text, "\xef\xbb\xbf");
-    skip_whitespace(&text);
-    if (text_take(&text, "//") || text_take(&text, "/*")) {
-        return DOCUMENT_JSON;
-    }
-    if (!text_take(&text, "{")) {
-        return DOCUMENT_YAML;
-    }
-    skip_whitespace(&text);
-    return text_take(&text, "\"") || text_take(&text, "/") ? DOCUMENT_JSON : DOCUMENT_YAML;
-}
-
-enum rk_status schema_compile(struct rk_bytes text, struct schema_budget *budget,
-                              struct schema **ret, struct schema_violation *violation)
-{
-    struct schema *schema = rk_heap_zalloc(1, sizeof(*schema));
-
-    if (document_parse(text, detect_format(text), budget, &schema->document, violation) != RK_OK ||
-        !compile_schema(&schema->compiled, document_root(schema->document), budget, violation)) {
-        schema_free(schema);
-        return report_status(violation);
-    }
-    *ret = schema;
-    return RK_OK;
-}
 
 void schema_free(struct schema *schema)
 {
-    if (schema != NULL) {
-        compiled_done(&schema->compiled);
-        document_free(schema->document);
-        rk_heap_free(schema);
+    if (schema == NULL) {
+        return;
     }
+    struct regexp *const *patterns = (const void *)schema->patterns.data;
+    for (size_t i = 0; i < schema->patterns.size / sizeof(struct regexp *); i++) {
+        regexp_free(patterns[i]);
+    }
+    for (uint32_t i = 0; i < schema->files_count; i++) {
+        document_free(schema->files[i].document);
+    }
+    rk_buf_done(&schema->patterns);
+    arena_done(&schema->arena);
+    rk_heap_free(schema);
+}
+
+bool schema_is_extended(const struct schema *schema)
+{
+    return schema->is_extended;
+}
+
+size_t schema_size(const struct schema *schema)
+{
+    size_t size = sizeof(*schema) + schema->arena.size + schema->patterns_size;
+
+    for (uint32_t i = 0; i < schema->files_count; i++) {
+        size += document_size(schema->files[i].document);
+    }
+    return size;
 }
 
 enum rk_status schema_validate(const struct schema *schema, struct rk_bytes value,
@@ -69,8 +48,7 @@ enum rk_status schema_validate(const struct schema *schema, struct rk_bytes valu
         return status;
     }
     const struct document_node *root = document_root(document);
-    const enum validate_result result =
-        validate_document(schema->compiled.root, root, budget, &failure);
+    const enum validate_result result = validate_document(schema->root, root, budget, &failure);
     if (result == VALIDATE_INVALID) {
         explain_failure(&failure, root, violation);
     } else if (result == VALIDATE_EXHAUSTED) {

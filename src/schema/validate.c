@@ -15,6 +15,10 @@ struct validator {
     struct failure *failure;
     uint32_t depth;
     bool is_too_deep;
+    /* The innermost value to which `unevaluatedItems` or `unevaluatedProperties` will be applied, or NULL. */
+    const struct document_node *tracked;
+    /* A stack of the uint32_t indexes of its evaluated children. A subschema that fails removes its entries. */
+    struct rk_buf evaluated;
 };
 
 static bool check(struct validator *validator, const struct subschema *subschema,
@@ -57,6 +61,14 @@ static bool fail_in_rule(struct validator *validator, const struct rule *rule)
         validator->failure->is_forbidden = true;
     }
     return false;
+}
+
+static void mark_evaluated(struct validator *validator, const struct document_node *node,
+                           uint32_t index)
+{
+    if (node == validator->tracked && spend(validator, 2)) {
+        rk_buf_append(&validator->evaluated, &index, sizeof(index));
+    }
 }
 
 /* ---- scalars ---- */
@@ -117,39 +129,68 @@ static bool has_format(struct validator *validator, const struct rule *rule, str
 {
     const uint32_t size_max = format_table[rule->number].size_max;
 
+    if (rule->patterns == NULL) {
+        return rule->number != FORMAT_REGEX ||
+               (spend(validator, text.size) && format_is_regex(text));
+    }
     return (size_max == 0 || text.size <= size_max) && matches(validator, rule->patterns[0], text);
 }
 
 /* ---- arrays ---- */
 
+static bool check_item(struct validator *validator, const struct subschema *subschema,
+                       const struct document_node *node, uint32_t index)
+{
+    mark_evaluated(validator, node, index);
+    return check(validator, subschema, &node->items[index]) || fail_in_child(validator, index);
+}
+
 static bool check_items(struct validator *validator, const struct subschema *subschema,
                         const struct rule *rule, const struct document_node *node)
 {
     const struct rule *items = subschema_rule(subschema, KEYWORD_ITEMS);
-    const bool is_tuple = items != NULL && items->value->kind == DOCUMENT_ARRAY;
-    const bool is_positional = is_tuple && rule == items;
+    const bool has_item_list = items != NULL && items->value->kind == DOCUMENT_ARRAY;
+    const struct rule *tuple =
+        has_item_list ? items : subschema_rule(subschema, KEYWORD_PREFIX_ITEMS);
+    const bool is_positional = rule->value->kind == DOCUMENT_ARRAY;
 
-    if (rule != items && !is_tuple) {
+    /* Without a known draft, `additionalItems` can also follow `prefixItems`. */
+    if (rule->keyword == KEYWORD_ADDITIONAL_ITEMS && tuple == NULL) {
         return true;
     }
-    for (uint32_t i = rule == items ? 0 : items->children_count;
+    for (uint32_t i = is_positional || tuple == NULL ? 0 : tuple->children_count;
          i < node->count && (!is_positional || i < rule->children_count); i++) {
-        if (!check(validator, rule->children[is_positional ? i : 0], &node->items[i])) {
-            return fail_in_child(validator, i);
+        if (!check_item(validator, rule->children[is_positional ? i : 0], node, i)) {
+            return false;
         }
     }
     return true;
 }
 
-static bool contains(struct validator *validator, const struct rule *rule,
-                     const struct document_node *node)
+static bool check_contains(struct validator *validator, const struct subschema *subschema,
+                           const struct rule *rule, const struct document_node *node)
 {
-    for (uint32_t i = 0; i < node->count && spend(validator, 1); i++) {
+    const struct rule *minimum = subschema_rule(subschema, KEYWORD_MIN_CONTAINS);
+    const struct rule *maximum = subschema_rule(subschema, KEYWORD_MAX_CONTAINS);
+    const uint32_t needed = minimum != NULL ? minimum->number : 1;
+    const bool marks = node == validator->tracked && subschema->scope->draft >= DRAFT_2020;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0;
+         i < node->count && (count < needed || maximum != NULL || marks) && spend(validator, 1);
+         i++) {
         if (check(validator, rule->children[0], &node->items[i])) {
-            return true;
+            count++;
+            if (marks) {
+                mark_evaluated(validator, node, i);
+            }
         }
     }
-    return false;
+    if (count < needed) {
+        return fail_with(validator, minimum != NULL ? minimum : rule, node, count, 0);
+    }
+    return maximum == NULL || count <= maximum->number ||
+           fail_with(validator, maximum, node, count, 0);
 }
 
 static bool check_unique(struct validator *validator, const struct rule *rule,
@@ -184,6 +225,7 @@ static const struct document_member *find(struct validator *validator,
 static bool check_member(struct validator *validator, const struct subschema *subschema,
                          const struct document_node *node, uint32_t index)
 {
+    mark_evaluated(validator, node, index);
     if (check(validator, subschema, &node->members[index].value)) {
         return true;
     }
@@ -290,6 +332,27 @@ static bool check_dependencies(struct validator *validator, const struct rule *r
 
 /* ---- combinations ---- */
 
+/* The entries of validator->evaluated from the offset `start` on belong to the subschema of this rule. */
+static bool check_unevaluated(struct validator *validator, const struct rule *rule,
+                              const struct document_node *node, size_t start)
+{
+    const uint32_t *indexes = (const void *)validator->evaluated.data;
+    bool *is_evaluated = rk_heap_zalloc(node->count, sizeof(bool));
+    bool is_valid = true;
+
+    (void)spend(validator, 8 + node->count / 4 + (validator->evaluated.size - start) / 16);
+    for (size_t i = start / sizeof(*indexes); i < validator->evaluated.size / sizeof(*indexes);
+         i++) {
+        is_evaluated[indexes[i]] = true;
+    }
+    for (uint32_t i = 0; is_valid && i < node->count; i++) {
+        is_valid = is_evaluated[i] || (node->kind == DOCUMENT_ARRAY ? check_item : check_member)(
+                                          validator, rule->children[0], node, i);
+    }
+    rk_heap_free(is_evaluated);
+    return is_valid;
+}
+
 static bool check_all(struct validator *validator, const struct rule *rule,
                       const struct document_node *node)
 {
@@ -339,10 +402,11 @@ static bool check_alternatives(struct validator *validator, const struct rule *r
 
     for (uint32_t i = 0; i < rule->children_count && spend(validator, ALTERNATIVE_STEPS); i++) {
         if (check(validator, rule->children[i], node)) {
-            if (rule->keyword == KEYWORD_ANY_OF) {
+            /* Every matching alternative contributes evaluated children. */
+            if (rule->keyword == KEYWORD_ANY_OF && node != validator->tracked) {
                 return true;
             }
-            if (match != UINT32_MAX) {
+            if (rule->keyword == KEYWORD_ONE_OF && match != UINT32_MAX) {
                 return fail_with(validator, rule, node, match, i);
             }
             match = i;
@@ -395,11 +459,12 @@ static bool check_rule(struct validator *validator, const struct subschema *subs
         return matches(validator, rule->patterns[0], node->text) || fail(validator, rule, node);
     case KEYWORD_FORMAT:
         return has_format(validator, rule, node->text) || fail(validator, rule, node);
+    case KEYWORD_PREFIX_ITEMS:
     case KEYWORD_ITEMS:
     case KEYWORD_ADDITIONAL_ITEMS:
         return check_items(validator, subschema, rule, node);
     case KEYWORD_CONTAINS:
-        return contains(validator, rule, node) || fail(validator, rule, node);
+        return check_contains(validator, subschema, rule, node);
     case KEYWORD_UNIQUE_ITEMS:
         return !compare_is_true(rule->value) || check_unique(validator, rule, node);
     case KEYWORD_PROPERTIES:
@@ -413,6 +478,8 @@ static bool check_rule(struct validator *validator, const struct subschema *subs
     case KEYWORD_REQUIRED:
         return check_required(validator, rule, rule->value, node);
     case KEYWORD_DEPENDENCIES:
+    case KEYWORD_DEPENDENT_REQUIRED:
+    case KEYWORD_DEPENDENT_SCHEMAS:
         return check_dependencies(validator, rule, node);
     case KEYWORD_ANY_OF:
     case KEYWORD_ONE_OF:
@@ -430,6 +497,10 @@ static bool check(struct validator *validator, const struct subschema *subschema
                   const struct document_node *node)
 {
     const uint32_t count = subschema_rules_count(subschema);
+    const struct document_node *const outer_tracked = validator->tracked;
+    const size_t start = validator->evaluated.size;
+    const enum keyword unevaluated =
+        node->kind == DOCUMENT_ARRAY ? KEYWORD_UNEVALUATED_ITEMS : KEYWORD_UNEVALUATED_PROPERTIES;
     bool is_valid = true;
 
     validator->is_too_deep |= validator->depth == SUBSCHEMA_DEPTH_MAX;
@@ -438,16 +509,28 @@ static bool check(struct validator *validator, const struct subschema *subschema
         return fail(validator, NULL, node);
     }
     validator->depth++;
+    if (node->count > 0 && (subschema->keywords >> unevaluated & 1) != 0) {
+        validator->tracked = node;
+    }
     for (uint32_t i = 0; is_valid && i < count; i++) {
         const struct rule *rule = &subschema->rules[i];
         if ((keyword_table[rule->keyword].types & 1U << node->kind) == 0) {
             continue;
         }
-        is_valid = spend(validator, RULE_STEPS) ? check_rule(validator, subschema, rule, node)
-                                                : fail(validator, NULL, node);
+        if (!spend(validator, RULE_STEPS)) {
+            is_valid = fail(validator, NULL, node);
+        } else if (rule->keyword == unevaluated) {
+            is_valid = check_unevaluated(validator, rule, node, start);
+        } else {
+            is_valid = check_rule(validator, subschema, rule, node);
+        }
         is_valid = is_valid || fail_in_rule(validator, rule);
     }
     validator->depth--;
+    validator->tracked = outer_tracked;
+    if (!is_valid || node != outer_tracked) {
+        validator->evaluated.size = start;
+    }
     return is_valid;
 }
 
@@ -456,8 +539,10 @@ enum validate_result validate_document(const struct subschema *schema,
                                        struct schema_budget *budget, struct failure *failure)
 {
     struct validator validator = {.budget = budget, .failure = failure};
-    const bool is_valid = check(&validator, schema, root);
 
+    rk_buf_init(&validator.evaluated, SIZE_MAX); /* the budget limits its size */
+    const bool is_valid = check(&validator, schema, root);
+    rk_buf_done(&validator.evaluated);
     if (validator.is_too_deep) {
         return VALIDATE_TOO_DEEP;
     }

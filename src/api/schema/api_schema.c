@@ -97,6 +97,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
 
     (void)ret_streams;
     if (sm_schema_get(root, request_key(call), &schema)) {
+        response->body.size_max += strlen("\\u0000") * schema.text.size; /* for escapes */
         answer_json_begin(call, response, &json);
         schema_render(&json, &schema, DETAIL_TEXT);
     } else {
@@ -115,62 +116,123 @@ static struct sm_command command_of(const struct api_call *call)
                                           .cas = call->parameters.cas}};
 }
 
-/* Returns false after making an error response. */
-static bool schema_parse(const struct api_call *call, struct sm_schema *ret,
-                         struct http_response *response)
-{
-    const char *format = call->parameters.format != NULL ? call->parameters.format : "json";
+/* A schema that a request wants to store. */
+struct candidate {
+    struct sm_schema schema;
     struct validator validator;
-    struct schema *compiled = NULL;
+    struct rk_json report;
+    struct rk_buf minified;
+    bool is_extended;
+};
 
-    *ret = (struct sm_schema){.prefix = request_key(call),
-                              .text = call->request->body,
-                              .is_yaml = strcmp(format, "yaml") == 0};
-    if (!ret->is_yaml && strcmp(format, "json") != 0) {
-        answer_text(response, 400, "Invalid format: expected json or yaml");
-        return false;
+static void warning_render(void *context, const struct schema_violation *warning)
+{
+    struct candidate *candidate = context;
+
+    validator_render(&(struct validator){.prefix = candidate->schema.prefix, .violation = *warning},
+                     &candidate->report);
+}
+
+/* Compiles the text, and minifies it if it is too large to store. */
+static enum rk_status candidate_compile(struct candidate *candidate,
+                                        const struct schema_options *options)
+{
+    const struct rk_bytes text = candidate->schema.text;
+    struct schema_violation *violation = &candidate->validator.violation;
+    struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
+    struct schema *compiled = NULL;
+    enum rk_status status = schema_compile(text, options, &budget, &compiled, violation);
+
+    if (status != RK_OK) {
+        return status;
     }
-    if (ret->prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX || ret->text.size > SM_SCHEMA_BASIC_SIZE_MAX) {
-        answer_text(response, 413, "A schema is limited to 256 KiB, and its prefix to 512 bytes");
-        return false;
+    candidate->is_extended = schema_is_extended(compiled) || text.size > SM_SCHEMA_BASIC_SIZE_MAX;
+    if (text.size > SM_SCHEMA_SIZE_MAX) {
+        status = schema_bundle(compiled, &candidate->minified, violation);
     }
-    if (ret->text.size == 0) {
-        answer_text(response, 400, "Missing schema; use {} to require only well-formed values");
-        return false;
-    }
-    validator_init(&validator, call->root);
-    validator.prefix = ret->prefix;
-    validator.status =
-        schema_compile(ret->text, &validator.budget, &compiled, &validator.violation);
     schema_free(compiled);
-    if (validator.status != RK_OK) {
-        validator_respond(&validator, call, response);
+    return status;
+}
+
+/* Adds the warnings to the report. Returns false after making an error response. */
+static bool candidate_check(struct candidate *candidate, const struct api_call *call,
+                            struct http_response *response)
+{
+    struct validator *validator = &candidate->validator;
+
+    validator->prefix = candidate->schema.prefix;
+    rk_json_name(&candidate->report, "Warnings");
+    rk_json_array_begin(&candidate->report);
+    validator->status = candidate_compile(
+        candidate, &(struct schema_options){.context = candidate, .warn = warning_render});
+    rk_json_array_end(&candidate->report);
+    if (candidate->minified.overflowed) {
+        answer_text(response, 413, "A schema is limited to 768 KiB after minifying");
+        return false;
     }
-    return validator.status == RK_OK;
+    if (validator->status == RK_OK && candidate->minified.size > 0) {
+        /* The stored text must compile too, and expanding YAML aliases can make that more expensive. */
+        candidate->schema.text = rk_buf_bytes(&candidate->minified);
+        validator->status = candidate_compile(candidate, NULL);
+    }
+    if (validator->status != RK_OK) {
+        validator_respond(validator, call, response);
+    }
+    return validator->status == RK_OK;
+}
+
+static enum api_action candidate_propose(struct candidate *candidate, struct api_call *call,
+                                         struct http_response *response)
+{
+    const struct sm_schema *schema = &candidate->schema;
+    struct sm_command command = command_of(call);
+    struct rk_json json;
+
+    rk_json_init(&candidate->report, &call->prepared_body, call->parameters.pretty);
+    rk_json_object_begin(&candidate->report);
+    if (!candidate_check(candidate, call, response)) {
+        return API_RESPOND;
+    }
+    scan_render(call, call->root, schema, &candidate->report);
+    rk_json_object_end(&candidate->report);
+    if (call->parameters.dry_run) {
+        answer_json_begin(call, response, &json);
+        rk_buf_append(&response->body, call->prepared_body.data, call->prepared_body.size);
+        return API_RESPOND;
+    }
+    command.type = candidate->is_extended ? SM_COMMAND_SCHEMA_EXTENDED : SM_COMMAND_SCHEMA;
+    command.schema.text = schema->text;
+    command.schema.is_yaml = schema->is_yaml;
+    return propose(call, &command, (size_t)schema->prefix.size + schema->text.size);
 }
 
 static enum api_action set_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
 {
-    struct sm_command command = command_of(call);
-    struct sm_schema schema;
-    struct rk_json json;
+    const char *format = call->parameters.format != NULL ? call->parameters.format : "json";
+    struct candidate candidate = {.schema = {.prefix = request_key(call),
+                                             .text = call->request->body,
+                                             .is_yaml = strcmp(format, "yaml") == 0}};
 
     (void)node;
     /* The report must cover all acknowledged writes. */
-    if (api_waits_for_refresh(call) || !schema_parse(call, &schema, response)) {
+    if (api_waits_for_refresh(call)) {
         return API_RESPOND;
     }
-    if (call->parameters.dry_run) {
-        answer_json_begin(call, response, &json);
-        scan_render(call, call->root, &schema, &json);
-        return API_RESPOND;
+    if (!candidate.schema.is_yaml && strcmp(format, "json") != 0) {
+        return answer_text(response, 400, "Invalid format: expected json or yaml");
     }
-    rk_json_init(&json, &call->prepared_body, call->parameters.pretty);
-    scan_render(call, call->root, &schema, &json);
-    command.schema.text = schema.text;
-    command.schema.is_yaml = schema.is_yaml;
-    return propose(call, &command, (size_t)schema.prefix.size + schema.text.size);
+    if (candidate.schema.prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX) {
+        return answer_text(response, 413, "The prefix of a schema is limited to 512 bytes");
+    }
+    if (candidate.schema.text.size == 0) {
+        return answer_text(response, 400,
+                           "Missing schema; use {} to require only well-formed values");
+    }
+    rk_buf_init(&candidate.minified, SM_SCHEMA_SIZE_MAX);
+    const enum api_action action = candidate_propose(&candidate, call, response);
+    rk_buf_done(&candidate.minified);
+    return action;
 }
 
 static enum api_action delete_begin(struct api_call *call, const struct node_view *node,
@@ -217,7 +279,9 @@ static void check_keys_finish(struct api_call *call, const struct sm_root *root,
 
     (void)ret_streams;
     answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
     scan_render(call, root, NULL, &json);
+    rk_json_object_end(&json);
     answer_standing_headers(response, node);
 }
 
@@ -239,7 +303,6 @@ static void check_value_finish(struct api_call *call, const struct sm_root *root
     } else {
         validator_respond(&validator, call, response);
     }
-    validator_done(&validator);
     answer_standing_headers(response, node);
 }
 

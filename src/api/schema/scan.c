@@ -38,7 +38,6 @@ void scan_render(const struct api_call *call, const struct sm_root *root,
     validator_init(&validator, root);
     sm_kv_cursor_init(&cursor, root, request_key(call));
     sm_kv_cursor_seek(&cursor, after);
-    rk_json_object_begin(json);
     rk_json_name(json, "Violations");
     rk_json_array_begin(json);
     while (!is_full && access_next_key(call->access, &cursor, &entry)) {
@@ -50,7 +49,8 @@ void scan_render(const struct api_call *call, const struct sm_root *root,
         }
         checked_count += validator.has_validated;
         steps += KEY_STEPS + SCHEMA_BUDGET_STEPS - validator.budget.steps;
-        is_full = steps >= PAGE_STEPS || json->buf->size >= PAGE_SIZE_TARGET;
+        is_full = steps >= PAGE_STEPS || validator.compile_steps > SCHEMA_COMPILE_STEPS ||
+                  json->buf->size >= PAGE_SIZE_TARGET;
     }
     rk_json_array_end(json);
     rk_json_member_u64(json, "Checked", checked_count);
@@ -61,6 +61,4 @@ void scan_render(const struct api_call *call, const struct sm_root *root,
     if (is_full) {
         answer_continuation_render(json, entry.key);
     }
-    rk_json_object_end(json);
-    validator_done(&validator);
 }

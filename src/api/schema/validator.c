@@ -6,43 +6,45 @@
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {
-    *validator = (struct validator){.root = root, .budget = {SCHEMA_BUDGET_STEPS}};
+    *validator = (struct validator){
+        .root = root, .budget = {SCHEMA_BUDGET_STEPS}, .cache = schema_cache_begin()};
 }
 
-void validator_done(struct validator *validator)
+/* Returns NULL after a failure. Compiling has its own budget, so that the verdict on a value does not depend on the cache. */
+static const struct schema *compiled_get(struct validator *validator,
+                                         const struct sm_schema *stored)
 {
-    for (uint32_t i = 0; i < VALIDATOR_COMPILED_MAX; i++) {
-        schema_free(validator->compiled[i].schema);
-    }
-}
-
-/* Returns NULL after a failure. */
-static const struct schema *compiled_get(struct validator *validator, struct rk_bytes text)
-{
+    const struct schema *cached =
+        schema_cache_find(validator->cache, stored->modify_index, stored->text);
+    struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
     struct schema *schema = NULL;
 
-    for (uint32_t i = 0; i < VALIDATOR_COMPILED_MAX; i++) {
-        if (validator->compiled[i].text == text.data) {
-            return validator->compiled[i].schema;
-        }
+    if (cached != NULL) {
+        return cached;
     }
-    const enum rk_status status =
-        schema_compile(text, &validator->budget, &schema, &validator->violation);
-    if (status != RK_OK) {
-        validator->status = status == RK_TOO_LARGE ? status : RK_CORRUPT;
+    if (validator->compile_steps > 2 * SCHEMA_COMPILE_STEPS) {
+        validator->status = RK_BUSY;
+        validator->violation =
+            (struct schema_violation){.line = 1,
+                                      .column = 1,
+                                      .rule = "limit",
+                                      .message = "Too many large schemas to compile for one "
+                                                 "request. Retry, or use smaller transactions"};
         return NULL;
     }
-    const uint32_t at = validator->compiled_count++ % VALIDATOR_COMPILED_MAX;
-    schema_free(validator->compiled[at].schema);
-    validator->compiled[at].text = text.data;
-    validator->compiled[at].schema = schema;
+    if (schema_compile(stored->text, NULL, &budget, &schema, &validator->violation) == RK_OK) {
+        schema_cache_add(validator->cache, stored->modify_index, stored->text, schema);
+    } else {
+        validator->status = RK_CORRUPT;
+    }
+    validator->compile_steps += SCHEMA_COMPILE_STEPS - budget.steps;
     return schema;
 }
 
 bool validator_check_against(struct validator *validator, const struct sm_schema *schema,
                              const struct sm_schema_value *value)
 {
-    const struct schema *compiled = compiled_get(validator, schema->text);
+    const struct schema *compiled = compiled_get(validator, schema);
 
     validator->has_validated = true;
     validator->key = value->key;
@@ -90,6 +92,10 @@ void validator_respond(const struct validator *validator, const struct api_call 
 {
     struct rk_json json;
 
+    if (validator->status == RK_BUSY) {
+        answer_text(response, 429, validator->violation.message);
+        return;
+    }
     if (validator->status == RK_CORRUPT) {
         answer_text_begin(response, 500);
         rk_buf_append_text(&response->body, "This node cannot read the schema of ");
@@ -155,7 +161,6 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
     write.steps = WRITE_STEPS;
     validator_init(&write.validator, call->root);
     const bool is_valid = sm_command_visit_values(call->root, command, value_visit, &write);
-    validator_done(&write.validator);
     if (is_valid && write.validator.has_validated) {
         call->validated_index = call->root->last_applied;
     }

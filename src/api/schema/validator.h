@@ -1,38 +1,32 @@
 /* validator.h -- validates the values of one request against the schemas of their keys.
  *
- * Thread: the HTTP loop that has the request. The root must be held until validator_done().
+ * Thread: the HTTP loop that has the request. The root must be held while the validator is in use.
  */
 #ifndef RK_API_SCHEMA_VALIDATOR_H
 #define RK_API_SCHEMA_VALIDATOR_H
 
 #include "api/api.h"
-#include "schema/schema.h"
+#include "schema/cache.h"
 #include "statemachine/schemas.h"
-
-enum { VALIDATOR_COMPILED_MAX = 16 };
 
 struct validator {
     const struct sm_root *root;
     struct schema_budget budget;
-    bool has_validated; /* a schema applied to some value */
+    struct schema_cache *cache;
+    int64_t compile_steps; /* spent on schemas that were not in the cache */
+    bool has_validated;    /* a schema applied to some value */
     /* These describe the last failure. */
     enum rk_status status;
     struct rk_bytes key;
     struct rk_bytes prefix;
     struct schema_violation violation;
-    struct {
-        const uint8_t *text;
-        struct schema *schema;
-    } compiled[VALIDATOR_COMPILED_MAX];
-    uint32_t compiled_count; /* ever; the oldest schema is replaced */
 };
 
 void validator_init(struct validator *validator, const struct sm_root *root);
-void validator_done(struct validator *validator);
 
 /* Validates a value against all stored schemas that apply to it, or against one schema, which need not be stored.
- * After false, validator->status is RK_INVALID, RK_TOO_LARGE (the budget is exhausted) or RK_CORRUPT (this node cannot
- * compile the schema). */
+ * After false, validator->status is RK_INVALID, RK_TOO_LARGE (the budget is exhausted), RK_CORRUPT (this node cannot
+ * compile the schema) or RK_BUSY (the request has compiled too many schemas; a retry finds them in the cache). */
 bool validator_check(struct validator *validator, const struct sm_schema_value *value);
 bool validator_check_against(struct validator *validator, const struct sm_schema *schema,
                              const struct sm_schema_value *value);

@@ -3,6 +3,7 @@
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/reply.h"
+#include "cli/schema/source.h"
 #include "cli/violation.h"
 
 enum { STATUS_VIOLATION = 422 };
@@ -106,10 +107,11 @@ enum cli_exit cmd_schema_set(struct cli *cli, const struct args *args)
     struct rk_buf schema;
 
     rk_buf_init(&schema, INPUT_SIZE_MAX);
-    const enum cli_exit result =
-        input_read_text(cli, "schema set", args->words[3], &schema) == RK_OK
-            ? schema_put(cli, args, rk_buf_bytes(&schema))
-            : CLI_USAGE;
+    enum cli_exit result =
+        schema_source_read(cli, args->words[3], args_has(args, ARGS_STRICT), &schema);
+    if (result == CLI_DONE) {
+        result = schema_put(cli, args, rk_buf_bytes(&schema));
+    }
     rk_buf_done(&schema);
     return result;
 }

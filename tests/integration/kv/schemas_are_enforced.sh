@@ -20,7 +20,8 @@ put "$LEADER" app/old '"text"'
 
 cli 3 'app/old: line 1, column 1' schema set app/ "$WORK/integer.json" --dry-run
 cli 1 'No schema' schema get app/
-cli 1 'tpye' schema set app/ "$WORK/misspelt.json"
+cli 1 'tpye' schema set app/ "$WORK/misspelt.json" --strict
+cli 0 'did you mean "type"' schema set app/ "$WORK/misspelt.json" --dry-run
 cli 2 'absent.json' schema set app/ "$WORK/absent.json"
 cli 0 'Keys checked: 1. Violations: 1.' schema set app/ "$WORK/integer.json"
 cli 0 '{"type": "integer"}' schema get app/
@@ -38,6 +39,17 @@ mkdir "$WORK/tree" && echo 1 >"$WORK/tree/a" && echo x >"$WORK/tree/b"
 cli 1 'app/b' kv sync "$WORK/tree" app --yes
 http GET "$(url "$LEADER")/v1/kv/app/a"
 expect_status 404
+
+# A reference is relative to the file that contains it, and an error names that file.
+mkdir "$WORK/parts"
+echo "items: {\$ref: parts/list%20item.yaml}" >"$WORK/list.yaml"
+cli 1 'cannot be read as a local file' schema set list/ "$WORK/list.yaml"
+echo 'type: text' >"$WORK/parts/list item.yaml"
+cli 1 'list item.yaml: line 1, column 7' schema set list/ "$WORK/list.yaml"
+echo "anyOf: [\$ref: ../integer.json, {type: array, \$ref: ../list.yaml}]" >"$WORK/parts/list item.yaml"
+cli 0 'integer.json' schema set list/ "$WORK/list.yaml"
+cli 0 '' kv put list/a '[1, [2]]'
+cli 1 '/1/0' kv put list/a '[1, ["2"]]'
 
 # The invalid value of this import is in its second transaction.
 jq -n '[(range(128) | {key: "app/a\(.)", value: "MQ=="}), {key: "/app/z", value: "eA=="},

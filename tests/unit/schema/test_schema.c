@@ -1,4 +1,4 @@
-/* What test_draft7.c does not cover: messages, positions, rejected schemas, exact numbers and limits. */
+/* What test_conformance.c does not cover: messages, positions, rejected schemas, exact numbers and limits. */
 #include "schema/schema.h"
 
 #include <pthread.h>
@@ -12,11 +12,13 @@
 
 static struct schema *schema;
 static struct schema_violation violation;
+static struct schema_options options;
 static struct rk_buf buf;
 
 static void setup(void)
 {
     schema = NULL;
+    options = (struct schema_options){0};
     rk_buf_init(&buf, 1 << 20);
 }
 
@@ -30,7 +32,7 @@ static enum rk_status try_compile(struct rk_bytes text)
 {
     struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
 
-    return schema_compile(text, &budget, &schema, &violation);
+    return schema_compile(text, &options, &budget, &schema, &violation);
 }
 
 static void must_compile(struct rk_bytes text)
@@ -69,6 +71,11 @@ static void append_lines(const char *line, uint32_t count)
         rk_buf_append_byte(&buf, '\n');
     }
 }
+
+#define DRAFT_4    "$schema: http://json-schema.org/draft-04/schema#\n"
+#define DRAFT_7    "$schema: http://json-schema.org/draft-07/schema#\n"
+#define DRAFT_2019 "$schema: https://json-schema.org/draft/2019-09/schema\n"
+#define DRAFT_2020 "$schema: https://json-schema.org/draft/2020-12/schema\n"
 
 #define SHAPES                                                      \
     "oneOf:\n"                                                      \
@@ -109,6 +116,13 @@ static const char *const violations[][3] = {
      "1:1  oneOf: must match exactly one alternative, but matches alternatives 0 and 2"},
     {SHAPES, "kind: square", "1:1  required: the required property \"side\" is missing"},
     {SHAPES, "kind: square\nside: 0", "2:7 /side minimum: must be at least 1"},
+    {"unevaluatedProperties: false", "a: 1",
+     "1:1 /a unevaluatedProperties: the property \"a\" is not"},
+    {"dependentRequired: {x: [y], a: [b]}", "a: 1",
+     "1:1  dependentRequired: the property \"b\" is required when \"a\""},
+    {"{contains: {}, maxContains: 1}", "[1, 2]",
+     "1:1  maxContains: the number of items that match \"contains\" must be at most 1, but is 2"},
+    {"{exclusiveMinimum: true, minimum: 3}", "3", "1:1  exclusiveMinimum: must be greater than 3"},
     /* The path leads through the alias, and the position is that of the text. */
     {"properties: {b: {items: {type: string}}}", "a: &x [1]\nb: *x", "1:8 /b/0 type:"},
 };
@@ -126,12 +140,17 @@ static const char *const bad_schemas[][2] = {
     {"{\"type\": \"object\",}", "1:18  syntax: invalid JSON: JSON does not allow a trailing comma"},
     {"// ports\n{\"type\": \"object\"}", "1:1  syntax: invalid JSON: JSON does not allow comments"},
     {"properties:\n  a: string", "2:6 /properties/a schema: a schema must be an object"},
-    {"items: {maxlenght: 1}",
-     "1:9 /items/maxlenght schema: unsupported keyword \"maxlenght\"; did you mean \"maxLength\"?"},
-    {"requried: []", "1:1 /requried schema: unsupported keyword \"requried\"; did you mean"},
-    {"$defs: {}", "1:1 /$defs schema: unsupported keyword \"$defs\"; did you mean \"definitions\""},
-    {"definitions: {unused: {x-y: 1}}", "1:24 /definitions/unused/x-y schema: unsupported keyword"},
-    {"$schema: https://json-schema.org/draft/2020-12/schema", "1:10 /$schema schema: \"$schema\""},
+    {DRAFT_2020 "items: [{}]", "2:8 /items schema: \"items\" must be a single schema"},
+    {"{items: [{}], prefixItems: [{}]}", "1:9 /items schema: \"items\" must be a single schema"},
+    {DRAFT_7 "minimum: 1\nexclusiveMinimum: true", "3:19 /exclusiveMinimum schema:"},
+    {"dependentRequired: {a: {}}", "1:24 /dependentRequired/a schema: expected an array"},
+    {"$dynamicRef: '#a'", "1:14 /$dynamicRef schema: the dynamic reference \"$dynamicRef\" cannot"},
+    {"$ref: http://example.com/a",
+     "1:7 /$ref schema: the reference \"http://example.com/a\" is remote"},
+    {"$ref: '#a'\n$defs: {x: {$anchor: a}, y: {$anchor: a}}",
+     "1:7 /$ref schema: the reference \"#a\" is ambiguous"},
+    {"dependentSchemas: {a: {$ref: '#'}}", "1:30 /dependentSchemas/a/$ref schema: references form"},
+    {"pattern: \\p{Nope}", "1:10 /pattern schema: invalid pattern \"\\p{Nope}\": unknown Unicode"},
     {"type: [string, null]", "1:16 /type/1 schema: a type must be"},
     {"type: []", "1:7 /type schema: a type must be"},
     {"required: true", "1:11 /required schema: \"required\" must be an array of property names"},
@@ -143,14 +162,12 @@ static const char *const bad_schemas[][2] = {
     {"multipleOf: 0", "1:13 /multipleOf schema: \"multipleOf\" must be a positive number"},
     {"multipleOf: 1234567890123456789", "1:13 /multipleOf schema:"},
     {"anyOf: []", "1:8 /anyOf schema: \"anyOf\" must be a non-empty array"},
-    {"pattern: (?!a)", "1:10 /pattern schema: invalid pattern"},
+    {"pattern: (a)\\1", "1:10 /pattern schema: invalid pattern \"(a)\\1\": a backreference"},
     {"patternProperties: {'[': {}}", "1:21 /patternProperties/[ schema: invalid pattern"},
-    {"format: duration", "1:9 /format schema: the format \"duration\" cannot be enforced"},
-    {"$ref: other.json", "1:7 /$ref schema: only local references"},
+    {"$ref: other.json", "1:7 /$ref schema: the reference \"other.json\" points to another file"},
     {"$ref: #/definitions/a", "1:6 /$ref schema: \"$ref\" must be a quoted string"},
     {"$ref: '#/definitions/a'", "1:7 /$ref schema: the reference \"#/definitions/a\" does not"},
     {"items: [{$ref: '#/items/1'}]", "1:16 /items/0/$ref schema: the reference"},
-    {"items: {$ref: '#', minimum: 1}", "1:20 /items/minimum schema: draft 7 ignores \"minimum\""},
     {"$ref: '#'", "1:7 /$ref schema: references form a cycle"},
     {"items: {if: {}, then: {not: {$ref: '#/items'}}}", "1:36 /items/then/not/$ref schema: ref"},
 };
@@ -159,6 +176,67 @@ START_TEST(invalid_schema_is_rejected_with_its_position)
 {
     ck_assert_int_eq(try_compile(text_of(bad_schemas[_i][0])), RK_INVALID);
     expect_violation(bad_schemas[_i][1]);
+}
+END_TEST
+
+static const char *const warnings[][2] = {
+    {"items: {maxlenght: 1, items: {maxlenght: 2}}",
+     "1:9 /items/maxlenght schema: unknown keyword \"maxlenght\" has no effect; did you mean "
+     "\"maxLength\"?"},
+    {"tpye: array",
+     "1:1 /tpye schema: unknown keyword \"tpye\" has no effect; did you mean \"type\""},
+    {"definitions: {unused: {x-y: 1}}", "1:24 /definitions/unused/x-y schema: unknown keyword"},
+    {"format: datetime",
+     "1:9 /format schema: the format \"datetime\" is not enforced; did you mean \"date-time\""},
+    {"title: {type: array}",
+     "1:1 /title schema: the annotation \"title\" has a value of the wrong"},
+    {"$schema: mine", "1:10 /$schema schema: the dialect \"mine\" is unknown"},
+    {DRAFT_7 "minContains: x",
+     "2:1 /minContains schema: the keyword \"minContains\" has no effect unless"},
+    {DRAFT_7 "const: 1\n$ref: '#/$defs/a'\n$defs: {a: {}}",
+     "2:1 /const schema: drafts 4 to 7 ignore \"const\""},
+};
+
+static void expect_warning_once(void *context, const struct schema_violation *warning)
+{
+    const char **expected = context;
+
+    ck_assert_msg(*expected != NULL, "%s", warning->message);
+    violation = *warning;
+    expect_violation(*expected);
+    *expected = NULL;
+}
+
+START_TEST(ignored_keyword_is_one_warning_or_an_error_if_strict)
+{
+    const char *expected = warnings[_i][1];
+
+    options.is_strict = true;
+    ck_assert_int_eq(try_compile(text_of(warnings[_i][0])), RK_INVALID);
+    expect_violation(expected);
+    options = (struct schema_options){.context = &expected, .warn = expect_warning_once};
+    must_compile(text_of(warnings[_i][0]));
+    options.context = NULL;
+    ck_assert_ptr_null(expected);
+    ck_assert(schema_is_extended(schema));
+    ck_assert_int_eq(validate_yaml(text_of("text")), RK_OK);
+}
+END_TEST
+
+static void count_warning(void *count, const struct schema_violation *warning)
+{
+    ck_assert((++*(int *)count > SCHEMA_WARNINGS_MAX) ==
+              (strstr(warning->message, "omitted") != NULL));
+}
+
+START_TEST(warnings_are_limited)
+{
+    static int count;
+
+    options = (struct schema_options){.context = &count, .warn = count_warning};
+    append_lines("x-$: 1", 2 * SCHEMA_WARNINGS_MAX);
+    must_compile(rk_buf_bytes(&buf));
+    ck_assert_int_eq(count, SCHEMA_WARNINGS_MAX + 1);
 }
 END_TEST
 
@@ -178,6 +256,11 @@ static const char *const pairs[][3] = {
     {"multipleOf: 3", "3e999999999", "1e999999999"},
     {"enum: [10, 9, 1.5, 100, -1, x]", "1e2", "11"},
     {"minItems: 1e0", "[1]", "[]"},
+    {"pattern: ^\\S+$", "a\u200bb", "a\u00a0b"},
+    {"pattern: ^[\\s]$", "\"\\ufeff\"", "a"},
+    {"pattern: ^.$", "\u20ac", "\"\\r\""},
+    {"pattern: ^[]a][[:digit:]]\\x{41}\\z", "']1A'", "b1A"},
+    {"pattern: ^[]([]$", "(", "a"},
     {"format: date", "2000-02-29", "1900-02-29"},
     {"format: date-time", "2024-02-29T23:59:60.5+01:00", "2024-04-31T00:00:00Z"},
     {"format: ipv6", "'::ffff:1.2.3.4'", "'1::2::3'"},
@@ -190,12 +273,72 @@ static const char *const pairs[][3] = {
      "1", "2"},
 };
 
+#define CLOSED "\nunevaluatedProperties: false"
+
+/* The same for schemas that need feature level 9. */
+static const char *const extended_pairs[][3] = {
+    {DRAFT_4 "const: 1", "1", "2"},
+    {DRAFT_7 "format: regex", "(?:a)(b)\\1+?[(*]\\(", "(a"},
+    {DRAFT_7 "format: regex", "a\\\\", "a\\"},
+    {DRAFT_7 "format: regex", "a[\\]]*", "a[\\]"},
+    {DRAFT_7 "format: regex", "\\**", "'*.js'"},
+    {DRAFT_2020 "format: ipv4", "1.2.3.4", "x"},
+    {"{prefixItems: [{const: a}, {const: b}], items: {const: c}}", "[a, b, c]", "[a, b, b]"},
+    {"prefixItems: [{const: a}, {const: b}]", "[a]", "[a, a]"},
+    {"{contains: {const: 1}, minContains: 2}", "[1, 2, 1]", "[1, 2]"},
+    {"{contains: {const: 1}, minContains: 0, maxContains: 1}", "[]", "[1, 2, 1]"},
+    {"dependentSchemas: {a: {required: [b]}}", "c: 1", "a: 1"},
+    {"items: {enum: []}", "[]", "[1]"},
+    {"{maximum: 3, exclusiveMaximum: false}", "3", "4"},
+    {DRAFT_4 "maximum: 3\nexclusiveMaximum: true", "2", "3"},
+    {"anyOf: [properties: {a: {}}, properties: {b: {const: 1}}]" CLOSED, "{a: 1, b: 1}",
+     "{a: 1, b: 2}"},
+    {"if: {properties: {a: {const: 1}}}" CLOSED, "a: 1", "a: 2"},
+    {"not: {not: {properties: {a: {}}}}" CLOSED, "{}", "a: 1"},
+    {"properties: {a: {unevaluatedProperties: true}}" CLOSED, "a: {x: 1, y: 1}",
+     "{a: {x: 1, y: 1}, b: 1}"},
+    {"allOf: [unevaluatedProperties: {const: 1}]" CLOSED, "a: 1", "a: 2"},
+    {"allOf: [properties: {a: {}}, unevaluatedProperties: false]" CLOSED, "{}", "a: 1"},
+    {DRAFT_2020 "contains: {const: 1}\nunevaluatedItems: false", "[1, 1]", "[1, 2]"},
+    {DRAFT_2019 "items: [{}]\ncontains: {const: 1}\nunevaluatedItems: false", "[1]", "[2, 1]"},
+    {"{$ref: '#/definitions/a', minimum: 2, definitions: {a: {}}}", "2", "1"},
+    {"{$ref: '#b', $defs: {x: {$anchor: a, const: 1}, y: {$anchor: b, const: 2}}}", "2", "1"},
+    {DRAFT_4 "items: {$ref: '#a'}\ndefinitions: {x: {id: '#a', enum: [1]}}", "[1]", "[2]"},
+    {"{$id: 'urn:a', type: array, items: {$ref: 'urn:a'}}", "[[]]", "[1]"},
+    {"{$id: 'http://h/a/b/c', $ref: ../d/./e, $defs: {x: {$id: /a/d/e, const: 1}}}", "1", "2"},
+    {"{type: object, additionalProperties: {$id: x, type: array, items: {$ref: '#'}}}", "a: [[]]",
+     "a: [{}]"},
+    {"pattern: ^\\u20AC\\ud83d\\ude00\\u{41}\\cI\\0[\\b]$", "\"\u20ac\U0001F600A\\t\\0\\b\"",
+     "u20AC"},
+    {"pattern: ^\\p{Lu}[\\p{Script=Greek}\\d]\\P{Letter}$", "\u00c9\u03b1-", "\u00c9\u03b1\u00e9"},
+    {"pattern: ^[^]$", "\"\\n\"", "ab"},
+    {"pattern: ^[+-\\d]+$", "1-+", "','"},
+    {"pattern: ^(?!\\.)(?!.*\\.\\.).+$", "a.b.c", "a.b..c"},
+    {"pattern: ^(?=a(b\u20ac|c)d)", "ab\u20acd", "a\u20acbd"},
+    {"pattern: (?<=ab)(?<!cab)d", "cabd abd", "cabd bad"},
+    {"pattern: ^(?=.*(?<=ab)c(?!d))", "abcd abce", "abcd bace"},
+};
+
 START_TEST(schema_separates_two_values)
 {
-    must_compile(text_of(pairs[_i][0]));
-    ck_assert_msg(validate_yaml(text_of(pairs[_i][1])) == RK_OK, "%s", violation.message);
-    ck_assert_int_eq(validate_yaml(text_of(pairs[_i][2])), RK_INVALID);
+    const bool is_extended = (size_t)_i >= COUNT(pairs);
+    const char *const *pair = is_extended ? extended_pairs[(size_t)_i - COUNT(pairs)] : pairs[_i];
+
+    options.is_strict = true;
+    must_compile(text_of(pair[0]));
+    ck_assert_int_eq(schema_is_extended(schema), is_extended);
+    ck_assert_msg(validate_yaml(text_of(pair[1])) == RK_OK, "%s", violation.message);
+    ck_assert_int_eq(validate_yaml(text_of(pair[2])), RK_INVALID);
     ck_assert_str_ne(violation.rule, "syntax");
+}
+END_TEST
+
+/* Trying the lookahead again at each position would take five billion steps. */
+START_TEST(lookahead_takes_linear_time)
+{
+    must_compile(text_of("pattern: (?=.*x)"));
+    append_lines("aaaaaaaaa", 10000);
+    ck_assert_int_eq(validate_yaml(rk_buf_bytes(&buf)), RK_INVALID);
 }
 END_TEST
 
@@ -307,7 +450,12 @@ TEST_SUITE(schema)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, violation_has_a_position_a_rule_and_a_message, 0, COUNT(violations));
     tcase_add_loop_test(tcase, invalid_schema_is_rejected_with_its_position, 0, COUNT(bad_schemas));
-    tcase_add_loop_test(tcase, schema_separates_two_values, 0, COUNT(pairs));
+    tcase_add_loop_test(tcase, schema_separates_two_values, 0,
+                        COUNT(pairs) + COUNT(extended_pairs));
+    tcase_add_loop_test(tcase, ignored_keyword_is_one_warning_or_an_error_if_strict, 0,
+                        COUNT(warnings));
+    tcase_add_test(tcase, warnings_are_limited);
+    tcase_add_test(tcase, lookahead_takes_linear_time);
     tcase_add_test(tcase, long_enum_is_abbreviated);
     tcase_add_test(tcase, exponential_schema_exhausts_the_budget);
     tcase_add_test(tcase, pattern_exhausts_the_budget);

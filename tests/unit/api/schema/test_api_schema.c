@@ -89,7 +89,7 @@ END_TEST
 
 START_TEST(bad_schema_changes_nothing)
 {
-    expect_part(put("/v1/schema/app/", "{\"requried\": []}"), 422, "requried");
+    expect_part(put("/v1/schema/app/", "{\"required\": 1}"), 422, "required");
     expect_part(put("/v1/schema/app/", "{"), 422, "\"Rule\":\"syntax\"");
     expect_part(put("/v1/schema/app/", ""), 400, "Missing schema");
     expect_part(put("/v1/schema/", "{}"), 400, "Missing prefix");
@@ -97,6 +97,56 @@ START_TEST(bad_schema_changes_nothing)
     expect_part(put("/v1/schema/app/?cas=0", "{}"), 409, "cas");
     expect_part(put("/v1/schema/app/?dry-run", "{}"), 200, "Violations");
     expect_part(get("/v1/schema/app/"), 200, "required");
+}
+END_TEST
+
+START_TEST(unknown_keyword_is_reported_and_the_others_are_enforced)
+{
+    expect_part(put("/v1/schema/app/", "{requried: [a], type: object}"), 200,
+                "\"Warnings\":[{\"Line\":1,\"Column\":2,\"Path\":\"/requried\"");
+    expect("PUT", "/v1/kv/app/a", "{}", 200, "true");
+    ck_assert_uint_eq(put("/v1/kv/app/a", "1")->status, 422);
+}
+END_TEST
+
+/* The text has `size` bytes after minifying, and one more before. */
+static const struct answer *set_schema_of_size(size_t size)
+{
+    static char text[1 << 20];
+
+    memset(text, '<', size);
+    *stpcpy(text, "{\"const\": 1,\"title\":\"") = '<';
+    (void)stpcpy(text + size - 1, "\"}");
+    return put("/v1/schema/app/", text);
+}
+
+START_TEST(size_is_limited_after_minifying)
+{
+    expect_part(set_schema_of_size((768 << 10) + 1), 413, "768 KiB");
+    ck_assert_uint_eq(set_schema_of_size(768 << 10)->status, 200);
+    expect("PUT", "/v1/kv/app/a", "1", 200, "true");
+    ck_assert_uint_eq(put("/v1/kv/app/a", "2")->status, 422);
+    expect_part(get("/v1/schema/app/"), 200, "ModifyIndex");
+}
+END_TEST
+
+/* Each schema takes most of the budget for compiling, but little memory. */
+START_TEST(compiling_is_limited_for_a_request_and_kept_for_its_retry)
+{
+    static const char *const targets[] = {"/v1/schema/x", "/v1/schema/xx", "/v1/schema/xxx",
+                                          "/v1/schema/xxxx"};
+    char text[4096];
+    char *at = stpcpy(text, "allOf: [&a {pattern: '((){1000}){16}'}");
+
+    for (uint32_t i = 0; i < 600; i++) {
+        at = stpcpy(at, ", *a");
+    }
+    (void)stpcpy(at, "]");
+    for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {
+        ck_assert_uint_eq(put(targets[i], text)->status, 200);
+    }
+    expect_part(send_text("POST", "/v1/schema-check/xxxx", "1"), 429, "Too many large schemas");
+    expect("POST", "/v1/schema-check/xxxx", "1", 200, "{\"HasSchema\":true}");
 }
 END_TEST
 
@@ -115,7 +165,8 @@ START_TEST(setting_a_schema_reports_existing_keys)
     expect("PUT", "/v1/kv/old/", "", 200, "true");
     expect("PUT", "/v1/kv/old/bad", "{}", 200, "true");
     expect("PUT", "/v1/kv/old/good", GOOD, 200, "true");
-    expect_part(put("/v1/schema/old/", PORT_SCHEMA), 200, "{\"Violations\":[{\"Key\":\"old/bad\"");
+    expect_part(put("/v1/schema/old/", PORT_SCHEMA), 200,
+                "{\"Warnings\":[],\"Violations\":[{\"Key\":\"old/bad\"");
     ck_assert_uint_eq(member_u64("Checked"), 2);
     expect("GET", "/v1/kv/old/bad?raw", "", 200, "{}");
 }
@@ -204,6 +255,9 @@ TEST_SUITE(api_schema)
     tcase_add_test(tcase, value_must_satisfy_all_schemas_of_its_key);
     tcase_add_test(tcase, format_decides_how_values_are_parsed);
     tcase_add_test(tcase, bad_schema_changes_nothing);
+    tcase_add_test(tcase, unknown_keyword_is_reported_and_the_others_are_enforced);
+    tcase_add_test(tcase, size_is_limited_after_minifying);
+    tcase_add_test(tcase, compiling_is_limited_for_a_request_and_kept_for_its_retry);
     tcase_add_test(tcase, deleted_schema_no_longer_applies);
     tcase_add_test(tcase, setting_a_schema_reports_existing_keys);
     tcase_add_test(tcase, pages_of_a_report_cover_each_key_once);

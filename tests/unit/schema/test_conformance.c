@@ -1,7 +1,8 @@
-/* The draft 7 cases of the JSON Schema Test Suite, from Debian's json-schema-test-suite. Each case either passes, or
- * its schema is rejected for one of the reasons listed here. */
+/* The JSON Schema Test Suite, from Debian's json-schema-test-suite or from the `tests` directory that
+ * JSON_SCHEMA_TEST_SUITE names. Each case either passes, or is skipped for one of the reasons listed here. */
 #include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/buf.h"
 #include "base/text/json_write.h"
@@ -10,21 +11,28 @@
 #include "schema/text.h"
 #include "support/run.h"
 
-#define SUITE_DIRECTORY "/usr/share/json-schema-test-suite/tests/draft7/"
+static const char *const reasons[] = {"is remote", "points to another file", "dynamic reference"};
 
-static const char *const reasons[] = {
-    "only local references",
-    "\"$id\" must be a string at the top level",
-    "next to \"$ref\"",
-    "cannot be enforced",
-    "unsupported keyword \"content",
-    /* The cases for escaped references keep their subschemas under these names. */
-    "unsupported keyword \"til",
+static const struct part {
+    const char *files;
+    const char *dialect;
+    uint32_t passed_min; /* with version 2.0.0 of the suite, which ends with draft 7 */
+    bool is_optional;
+} parts[] = {
+    {"draft4/*.json", "draft-04", 301, false},
+    {"draft6/*.json", "draft-06", 386, false},
+    {"draft7/*.json", "draft-07", 404, false},
+    {"draft2019-09/*.json", "draft/2019-09", 0, false},
+    {"draft2020-12/*.json", "draft/2020-12", 0, false},
+    {"draft7/optional/*.json", "draft-07", 10, true},
+    {"draft7/optional/format/*.json", "draft-07", 89, true},
 };
 
 struct counts {
+    const struct part *part;
     uint32_t passed;
     uint32_t rejected;
+    uint32_t skipped;
 };
 
 static void write_node(struct rk_json *json, const struct document_node *node)
@@ -78,6 +86,25 @@ static bool is_listed(const char *message)
     return false;
 }
 
+/* Before draft 2019-09, only the directory of a case states its draft. */
+static struct rk_bytes serialize_schema(const struct document_node *node, const char *dialect,
+                                        struct rk_buf *buf)
+{
+    (void)serialize(node, buf);
+    if (node->count > 0 && document_find(node, text_of("$schema")) == NULL) {
+        buf->size--;
+        rk_buf_append_text(buf, ",\"$schema\":\"http://json-schema.org/");
+        rk_buf_append_text(buf, dialect);
+        rk_buf_append_text(buf, "/schema\"}");
+    }
+    return rk_buf_bytes(buf);
+}
+
+static void note_unknown_format(void *is_unknown, const struct schema_violation *warning)
+{
+    *(bool *)is_unknown |= strstr(warning->message, "is not enforced") != NULL;
+}
+
 static void run_group(const char *path, const struct document_node *group, struct rk_buf *buf,
                       struct counts *counts)
 {
@@ -85,9 +112,12 @@ static void run_group(const char *path, const struct document_node *group, struc
     struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
     struct schema_violation violation = {0};
     struct schema *schema = NULL;
+    bool has_unknown_format = false;
+    const struct schema_options options = {.context = &has_unknown_format,
+                                           .warn = note_unknown_format};
 
-    if (schema_compile(serialize(field(group, "schema"), buf), &budget, &schema, &violation) !=
-        RK_OK) {
+    if (schema_compile(serialize_schema(field(group, "schema"), counts->part->dialect, buf),
+                       &options, &budget, &schema, &violation) != RK_OK) {
         ck_assert_msg(is_listed(violation.message), "%s:%u: %s", path, group->line,
                       violation.message);
         counts->rejected += tests->count;
@@ -97,6 +127,17 @@ static void run_group(const char *path, const struct document_node *group, struc
         const struct document_node *test = &tests->items[i];
         const struct rk_bytes value = serialize(field(test, "data"), buf);
         const enum rk_status expected = compare_is_true(field(test, "valid")) ? RK_OK : RK_INVALID;
+        /* Known formats are always enforced, and other formats, content and vocabularies never are.
+ * The format `regex` does not check escapes. */
+        if (counts->part->is_optional
+                ? has_unknown_format || strstr(path, "/content.json") != NULL ||
+                      strstr(path, "/ecmascript-regex.json") != NULL
+                : strstr(path, "/vocabulary.json") != NULL ||
+                      (strstr(path, "/format.json") != NULL && !has_unknown_format &&
+                       field(test, "data")->kind == DOCUMENT_STRING)) {
+            counts->skipped++;
+            continue;
+        }
         for (enum document_format format = DOCUMENT_JSON; format <= DOCUMENT_YAML; format++) {
             violation = (struct schema_violation){.rule = ""};
             const enum rk_status status =
@@ -132,35 +173,30 @@ static void run_file(const char *path, struct counts *counts)
     document_free(document);
 }
 
-static const struct {
-    const char *files;
-    uint32_t passed_min; /* with version 2.0.0 of the suite */
-} parts[] = {
-    {"*.json", 393},
-    {"optional/*.json", 10},
-    {"optional/format/*.json", 89},
-};
-
 START_TEST(case_passes_or_its_schema_is_rejected)
 {
-    struct counts counts = {0};
-    char pattern[128];
-    glob_t found;
+    const char *directory = parts[_i].is_optional ? NULL : getenv("JSON_SCHEMA_TEST_SUITE");
+    struct counts counts = {.part = &parts[_i]};
+    char pattern[1024];
+    glob_t found = {0};
 
-    (void)snprintf(pattern, sizeof(pattern), SUITE_DIRECTORY "%s", parts[_i].files);
-    ck_assert_msg(glob(pattern, 0, NULL, &found) == 0, "install json-schema-test-suite");
+    (void)snprintf(pattern, sizeof(pattern), "%s/%s",
+                   directory != NULL ? directory : "/usr/share/json-schema-test-suite/tests",
+                   parts[_i].files);
+    ck_assert_msg(glob(pattern, 0, NULL, &found) == 0 || parts[_i].passed_min == 0,
+                  "install json-schema-test-suite");
     for (size_t i = 0; i < found.gl_pathc; i++) {
         run_file(found.gl_pathv[i], &counts);
     }
     globfree(&found);
-    printf("%s: %u cases passed, %u have a rejected schema\n", parts[_i].files, counts.passed,
-           counts.rejected);
+    printf("%s: %u cases passed, %u have a rejected schema, %u skipped\n", parts[_i].files,
+           counts.passed, counts.rejected, counts.skipped);
     (void)fflush(stdout);
     ck_assert_uint_ge(counts.passed, parts[_i].passed_min);
 }
 END_TEST
 
-TEST_SUITE(draft7)
+TEST_SUITE(conformance)
 {
     tcase_add_loop_test(tcase, case_passes_or_its_schema_is_rejected, 0,
                         sizeof(parts) / sizeof(parts[0]));

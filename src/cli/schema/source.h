@@ -1,0 +1,15 @@
+/* source.h -- reads a schema and the local files that it refers to.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_SCHEMA_SOURCE_H
+#define RK_CLI_SCHEMA_SOURCE_H
+
+#include "cli/cli.h"
+
+/* Checks the schema in the file `path`, or on standard input for "-", and prints its warnings and errors. Puts the text
+ * for the server into the empty buffer `ret`. That text is the file itself unless it had to be bundled or minified. */
+enum cli_exit schema_source_read(const struct cli *cli, const char *path, bool is_strict,
+                                 struct rk_buf *ret);
+
+#endif
