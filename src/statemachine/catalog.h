@@ -1,12 +1,11 @@
-/* catalog.h -- what the replicated state knows of the cluster's own nodes: address, and the status of
- * the check that every node has, serfHealth (contract 2.6, 2.7).
+/* catalog.h -- the replicated table of cluster members, with each one's address and serfHealth status. The
+ * service catalog that clients write is in src/registry.
  *
- * The leader writes it, from the membership and from whom it hears: a check that followed every
- * missed heartbeat would take locks away for nothing (contract 5.17). One table, by name of node; an
- * entry with an empty name holds the indexes of the last changes, which outlive what was deleted.
+ * The leader updates the table from the membership and its contact with followers, but not on every missed
+ * heartbeat, which would release locks needlessly. Rows are keyed by node name. The row with the empty
+ * name holds the indexes of the last changes, so that they survive deletions.
  *
- * Thread: any.
- */
+ * Thread: any. */
 #ifndef RK_STATEMACHINE_CATALOG_H
 #define RK_STATEMACHINE_CATALOG_H
 
@@ -29,18 +28,18 @@ enum {
 struct node_record {
     enum sm_check_status status;
     raft_node_id id;
-    struct rk_bytes address; /* 0 .. RK_ADDRESS_SIZE_MAX bytes: host:port of the peer side */
+    struct rk_bytes address; /* peer host:port; 0 .. RK_ADDRESS_SIZE_MAX bytes */
 };
 
 /* Appends the encoding; asserts the limits above. */
 void sm_node_record_encode(const struct node_record *record, struct rk_buf *buf);
-/* The text is lent from `bytes`. Errors: RK_CORRUPT; *ret is then untouched. */
+/* The address points into `bytes`. Errors: RK_CORRUPT; *ret is then untouched. */
 RK_MUST_USE enum rk_status sm_node_record_decode(struct rk_bytes bytes, struct node_record *ret);
 
-/* Where the registry says that the member is; empty: it does not say, or too long. */
+/* Returns the member's address for use in the registry, or empty bytes if it is unknown or too long. */
 struct rk_bytes sm_node_registry_address(const struct sm_node *node);
 
-/* Whether an image may have this entry in its table of nodes. */
+/* Validates an entry of this table from a snapshot. */
 bool sm_catalog_entry_is_legal(const struct omap_entry *entry);
 
 #endif

@@ -1,34 +1,33 @@
-/* cluster_time.h -- the clock that all members share: a count of milliseconds since the cluster's
- * first entry, stamped by the leader into every entry it seals.
+/* cluster_time.h -- the clock that all members share: milliseconds since the cluster's first log entry.
+ * The leader stamps it into every entry.
  *
- * Each member goes on from the last stamp it has seen by its own monotonic clock, so a new leader
- * neither starts anew nor leaves out what passed without an entry (pitfall 126). It never runs
- * ahead of real time: a stamp is seen after it was made, and what passes while nobody is up to
- * count is left out. Each stamp counts, also one that is behind: a leader that was down may have left
- * out more than others did, and its oscillator may be the slower one; who counted on without it
- * would end early, as the next leader, what was given a time to live under this one. So a deadline
- * in cluster time may come late, and never comes early, but for the two milliseconds that whole numbers
- * round off: one in its own stamp, one where another leader goes on.
+ * Each member extrapolates from the last stamp with its own monotonic clock, so a leader change neither
+ * resets the time nor loses idle periods. Cluster time never runs ahead of real time: stamps arrive after
+ * they are made, and time is not counted while no member is up.
  *
- * Thread: the owner's. Pure: the caller says what its clock shows.
- */
+ * A member adopts every stamp, even one behind its own estimate. The leader may have been down longer or
+ * have a slower clock, and a member that stayed ahead would expire TTLs early once it became leader. A
+ * deadline may therefore fire late but never early, except for 2 ms of rounding: 1 ms in its own stamp and
+ * 1 ms at a leader change.
+ *
+ * Thread: the owner's. The caller supplies the clock readings. */
 #ifndef RK_STATEMACHINE_CLUSTER_TIME_H
 #define RK_STATEMACHINE_CLUSTER_TIME_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All zero: nothing was seen yet, and it stands at 0. */
+/* A zeroed struct is a stopped clock at time 0. */
 struct cluster_time {
-    uint64_t stamp_ms; /* cluster time ... */
-    uint64_t at_ms;    /* ... when the member's monotonic clock showed this */
+    uint64_t stamp_ms; /* the latest stamp */
+    uint64_t at_ms;    /* local monotonic time at which it was seen */
     bool is_running;
 };
 
-/* Cluster time at `now_ms` of the member's clock. */
+/* Returns the cluster time at the local monotonic time `now_ms`. */
 uint64_t cluster_time_ms(const struct cluster_time *time, uint64_t now_ms);
 
-/* An entry with this stamp is the last of the log, or of the snapshot that takes its place. */
+/* Adopts the stamp of the log's last entry, or of the snapshot that replaces the log. */
 void cluster_time_note(struct cluster_time *time, uint64_t stamp_ms, uint64_t now_ms);
 
 #endif

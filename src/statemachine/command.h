@@ -1,10 +1,8 @@
-/* command.h -- every write as a struct, and its versioned encoding: the body of a
- * RAFT_ENTRY_COMMAND frame. Byte layout: heads of command.c and of each command's own file.
+/* command.h -- the state machine's commands, and their versioned encoding as the body of a
+ * RAFT_ENTRY_COMMAND frame. Byte layouts are at the top of command.c and of each command's file.
  *
- * A command is encoded once, where it enters, and decoded once per node, at apply. Decoding
- * checks everything and never reads past its input (fuzzed); what an old version wrote stays
- * readable (golden files).
- */
+ * The receiving node encodes a command once, and each node decodes it at apply. Decoding validates
+ * everything and never reads past its input (fuzzed). Older encodings stay readable (golden files). */
 #ifndef RK_STATEMACHINE_COMMAND_H
 #define RK_STATEMACHINE_COMMAND_H
 
@@ -24,8 +22,8 @@
 #include "statemachine/query.h"
 #include "statemachine/session.h"
 
-/* X(type, its value on disk, what it is). Never renumber; retired ones stay listed. What a command is
- * stands in one file: a struct sm_command_kind, beside its layout and what it does. */
+/* X(type, on-disk value, descriptor). Never renumber or remove a row. Each descriptor is a struct
+ * sm_command_kind, defined in the file that implements the command. */
 #define SM_COMMAND_TABLE(X)                                                  \
     X(SM_COMMAND_KV_PUT, 1, sm_kind_kv_put)                                  \
     X(SM_COMMAND_KV_DELETE, 2, sm_kind_kv_delete)                            \
@@ -99,8 +97,8 @@
 enum sm_command_type { SM_COMMAND_TABLE(SM_COMMAND_ENUM) };
 #undef SM_COMMAND_ENUM
 
-/* X(cause, what clients read): what made the change that an event tells of. Its values, from 1 on, are on
- * disk: a new one goes to the end. */
+/* X(cause, name shown to clients): the reason for a key change event. The values start at 1 and are stored
+ * on disk, so add new ones at the end. */
 #define SM_CAUSE_TABLE(X)                                          \
     X(SM_CAUSE_PUT, "put")                                         \
     X(SM_CAUSE_DELETE, "delete")                                   \
@@ -108,7 +106,7 @@ enum sm_command_type { SM_COMMAND_TABLE(SM_COMMAND_ENUM) };
     X(SM_CAUSE_ACQUIRE, "acquire")                                 \
     X(SM_CAUSE_RELEASE, "release")                                 \
     X(SM_CAUSE_SESSION_DESTROY, "session-destroy")                 \
-    X(SM_CAUSE_EXPIRE, "expire") /* of what had a time to live */  \
+    X(SM_CAUSE_EXPIRE, "expire") /* a TTL ran out */               \
     X(SM_CAUSE_TXN, "txn")                                         \
     X(SM_CAUSE_CHECK, "check") /* a check of its session failed */ \
     X(SM_CAUSE_RENAME, "rename")                                   \
@@ -125,7 +123,7 @@ struct sm_command_put {
     uint64_t flags;
     bool has_cas;
     uint64_t cas;    /* 0: only if absent; else only if modify_index equals it */
-    uint64_t ttl_ms; /* of a KV_PUT_TTL 1 .. SM_KEY_TTL_MS_MAX; of a KV_PUT 0: the key stays */
+    uint64_t ttl_ms; /* KV_PUT_TTL: 1 .. SM_KEY_TTL_MS_MAX; KV_PUT: 0 (no expiry) */
 };
 #define SM_KEY_TTL_MS_MAX UINT64_C(315360000000) /* ten years */
 
@@ -136,141 +134,140 @@ struct sm_command_delete {
 };
 
 struct sm_command_delete_prefix {
-    struct rk_bytes prefix; /* may be empty: everything */
+    struct rk_bytes prefix; /* an empty prefix deletes all keys */
 };
 
-/* Refused, with nothing changed: SM_KEY_MISSING, SM_STALE_INDEX, SM_LOCK_HELD (of `key`), SM_KEY_EXISTS (of
- * `new_key`). */
+/* Rejections: SM_KEY_MISSING, SM_STALE_INDEX, SM_LOCK_HELD (for `key`), SM_KEY_EXISTS (for `new_key`). */
 struct sm_command_rename {
     struct rk_bytes key;     /* 1 .. RK_KEY_SIZE_MAX bytes */
-    struct rk_bytes new_key; /* the same */
+    struct rk_bytes new_key; /* same limits */
     bool has_cas;
     uint64_t cas; /* only if modify_index of `key` equals it */
 };
 
-/* One operation on a key (contract 2.3). Values on disk. */
+/* The verbs of transaction operations. The values are stored on disk. */
 enum sm_kv_verb {
     SM_KV_SET = 1,
     SM_KV_CAS = 2,    /* sets if modify_index is `index`, or, for 0, if there is no such key */
-    SM_KV_LOCK = 3,   /* sets, and takes the lock for a session (contract 2.2: acquire) */
-    SM_KV_UNLOCK = 4, /* sets, and gives the lock back (release) */
+    SM_KV_LOCK = 3,   /* sets the key and acquires its lock for a session */
+    SM_KV_UNLOCK = 4, /* sets the key and releases its lock */
     SM_KV_GET = 5,
     SM_KV_GET_OR_EMPTY = 6,
     SM_KV_GET_TREE = 7,
     SM_KV_CHECK_INDEX = 8,
-    SM_KV_CHECK_SESSION = 9, /* without a session: that nobody holds the lock */
+    SM_KV_CHECK_SESSION = 9, /* without a session, checks that the key is unlocked */
     SM_KV_CHECK_NOT_EXISTS = 10,
     SM_KV_DELETE = 11,
     SM_KV_DELETE_TREE = 12,
-    SM_KV_DELETE_CAS = 13, /* a missing key is well */
+    SM_KV_DELETE_CAS = 13, /* succeeds if the key is missing */
 
-    /* Of a node, an instance or a check, in a TXN_REGISTRY or TXN_NODES: the key is its row's (registry/key.h),
-     * the value its record. */
+    /* Operations on a node, instance or check, in TXN_REGISTRY or TXN_NODES. The key is the row key
+     * (registry/key.h), and the value is the record. */
     SM_REGISTRY_GET = 14,
     SM_REGISTRY_SET = 15,
     SM_REGISTRY_CAS = 16,    /* as SM_KV_CAS */
-    SM_REGISTRY_DELETE = 17, /* with all that belongs to it; a missing one is well */
+    SM_REGISTRY_DELETE = 17, /* cascades; succeeds if the item is missing */
     SM_REGISTRY_DELETE_CAS = 18,
 };
 
 struct sm_kv_op {
     enum sm_kv_verb verb;
-    struct rk_bytes key; /* 1 .. RK_KEY_SIZE_MAX bytes; of a tree the prefix, may be empty */
+    struct rk_bytes key; /* 1 .. RK_KEY_SIZE_MAX bytes; a tree verb's prefix may be empty */
     struct rk_bytes value;
     uint64_t flags;
     raft_index index;
     bool has_session;
-    struct rk_uuid session; /* all zero: one that nobody can have */
+    struct rk_uuid session; /* all zeros matches no session */
 };
 
-/* All of them or none. Their size leaves room in a command for its head, and for a token's round it. */
+/* Transaction limits. The size leaves room for the command header and an SM_COMMAND_ONCE wrapper. */
 enum {
     SM_TXN_TREES_MAX = 256,
     SM_TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
 };
 struct sm_command_txn {
-    uint32_t count;        /* 0 .. RK_TXN_OPS_MAX; at most SM_TXN_TREES_MAX of trees */
-    struct rk_bytes ops;   /* encoded, one behind the other; at most SM_TXN_SIZE_MAX */
+    uint32_t count;        /* 0 .. RK_TXN_OPS_MAX, with at most SM_TXN_TREES_MAX tree verbs */
+    struct rk_bytes ops;   /* the encoded operations; at most SM_TXN_SIZE_MAX bytes */
     bool identifies_nodes; /* set by decoding a TXN_NODES */
 };
-/* What an operation comes to, encoded: its key, its value, and 20 to 44 bytes. */
+/* Returns the encoded size: the key, the value, and 20 to 44 bytes of overhead. */
 uint32_t sm_kv_op_size(const struct sm_kv_op *op);
 void sm_kv_op_append(const struct sm_kv_op *op, struct rk_buf *buf);
-/* Takes one off the front; false: there are no more. */
+/* Consumes one operation from *rest. Returns false at the end. */
 bool sm_kv_op_next(struct rk_bytes *rest, struct sm_kv_op *ret);
 
-/* Another command, but none of expiry and not once, that is applied once however often it comes. */
+/* SM_COMMAND_ONCE wraps a command with an idempotency key (`token`), so that retries apply it only once.
+ * It cannot wrap an expiry or another ONCE. */
 enum { SM_TOKEN_SIZE_MAX = 128 };
 #define SM_ONCE_WINDOW_MS_MAX UINT64_C(86400000)
 struct sm_command_once {
     struct rk_bytes token;   /* 1 .. SM_TOKEN_SIZE_MAX bytes */
-    uint8_t fingerprint[16]; /* of the request: another one under the same token is refused */
-    uint64_t window_ms;      /* how long it is remembered, 1 .. SM_ONCE_WINDOW_MS_MAX */
+    uint8_t fingerprint[16]; /* request hash; detects reuse of the key for another request */
+    uint64_t window_ms;      /* how long the result is kept, 1 .. SM_ONCE_WINDOW_MS_MAX */
     struct rk_bytes command; /* encoded */
 };
 
 struct sm_command_session {
     struct rk_uuid id;
-    struct session_record record; /* of a creation only; with a host if it is tied or remote */
-    bool needs_node; /* of a CREATE_TIED: its node is no member, and must be in the registry */
+    struct session_record record; /* only for creation; has a host if tied or remote */
+    bool needs_node;              /* CREATE_TIED: the node is not a member and must be registered */
 };
 
-/* What the leader found to have ended (pitfalls 123, 124, 131): it counts only in an entry of the
- * leader's own term, and a session only if nobody has renewed it since, a key only if nobody has set
- * it since. */
+/* The leader proposes expirations in bounded batches. A batch takes effect only if its entry has that
+ * leader's term. Sessions that have since been renewed and keys that have since been written are skipped. */
 struct sm_expire_item {
     struct rk_uuid id;
     raft_index renew_index;
 };
 enum {
     SM_EXPIRE_ITEMS_MAX = 256,
-    SM_EXPIRE_KEYS_MAX = 512,               /* a turn ends no more ... */
-    SM_EXPIRE_KEYS_BYTES_TARGET = 64 * 1024 /* ... and their names stop here */
+    SM_EXPIRE_KEYS_MAX = 512,               /* keys per entry */
+    SM_EXPIRE_KEYS_BYTES_TARGET = 64 * 1024 /* soft limit on their total size */
 };
 struct sm_expire_key {
     struct rk_bytes key;
-    raft_index ttl_index; /* of the write that gave it its time to live */
+    raft_index ttl_index; /* index of the write that set the TTL */
 };
 
 struct sm_command_expire {
     raft_term term;
-    uint32_t count; /* 0 .. SM_EXPIRE_ITEMS_MAX; lock-delays that are over go by themselves */
-    struct rk_bytes items; /* encoded, one behind the other; of EXPIRE_KEYS keys */
+    uint32_t count;        /* 0 .. SM_EXPIRE_ITEMS_MAX; expired lock delays need no item */
+    struct rk_bytes items; /* encoded sessions, or keys for EXPIRE_KEYS */
 };
 void sm_expire_item_append(const struct sm_expire_item *item, struct rk_buf *buf);
 struct sm_expire_item sm_expire_item_at(const struct sm_command_expire *expire, uint32_t i);
 void sm_expire_key_append(const struct sm_expire_key *item, struct rk_buf *buf);
-/* Takes one off the front; false: there are no more. */
+/* Consumes one key from *rest. Returns false at the end. */
 bool sm_expire_key_next(struct rk_bytes *rest, struct sm_expire_key *ret);
 
-/* The cluster's level is at least this from here on (feature.h). */
+/* Raises the cluster's feature level to at least `level` (feature.h). */
 struct sm_command_feature_level {
     uint32_t level; /* not 0 */
 };
 
-/* What the leader sees of one of the cluster's own nodes; as with expire, it counts only in an entry
- * of its own term. Set: so it is. Clear, of a node that is not passing: sessions that are tied to its
- * check end, as many as one entry may end; when none is left and `is_gone`, the node is forgotten. */
+/* The leader's report on a cluster member. It takes effect only if its entry has the term `term`. NODE_SET
+ * stores the fields. NODE_CLEAR, for a member that is not passing, ends one batch of the sessions tied to
+ * its check, and deletes the member's row if none remain and `is_gone` is set. */
 struct sm_command_node {
     raft_term term;
     struct rk_bytes name;        /* 1 .. RK_NODE_NAME_SIZE_MAX bytes */
-    enum sm_check_status status; /* the rest: of set only ... */
+    enum sm_check_status status; /* NODE_SET only, like `id` and `address` */
     raft_node_id id;
-    struct rk_bytes address; /* at most RK_ADDRESS_SIZE_MAX bytes: host:port of the peer side */
-    bool is_gone;            /* ... but this one of clear */
+    struct rk_bytes address; /* peer host:port; at most RK_ADDRESS_SIZE_MAX bytes */
+    bool is_gone;            /* NODE_CLEAR only */
 };
 
-/* A part of a restore. Another type of record than these needs a begin of its own, as the registry has:
- * all members must be able to read what is in the log. */
+/* One step of a restore: begin, record or end. A new record type needs a begin command with a new feature
+ * level, because every member must be able to read the log. */
 enum { SM_RESTORE_TYPE_MAX = 17 };
 #define SM_RESTORE_RECORDS_MAX (UINT64_C(1) << 40)
 struct sm_command_restore {
-    uint64_t id;          /* drawn by who restores: the same in all parts */
-    uint64_t number;      /* of a begin: how many records follow; of a record: which, from 1 */
-    uint64_t digest;      /* of a begin: of all records */
-    uint32_t level;       /* of a begin that carries it: the backup's feature level */
-    uint8_t record_type;  /* of a record: enum sm_image_type ... */
-    struct rk_bytes body; /* ... and its body */
+    uint64_t id;          /* random; the same in all steps of one restore */
+    uint64_t number;      /* begin: the record count; record: its number, from 1 */
+    uint64_t digest;      /* begin: the digest of all records */
+    uint32_t level;       /* BEGIN_N: the backup's feature level */
+    uint8_t record_type;  /* record: an enum sm_image_type */
+    struct rk_bytes body; /* record: its body */
 };
 
 static inline bool sm_restore_carries_level(enum sm_command_type type)
@@ -294,18 +291,18 @@ static inline bool sm_command_begins_restore(enum sm_command_type type)
            type == SM_COMMAND_RESTORE_BEGIN_N || sm_restore_keeps_tokens(type);
 }
 
-/* Refused, where it must exist: SM_NODE_UNKNOWN, SM_SERVICE_UNKNOWN, SM_CHECK_UNKNOWN. */
+/* Rejections if a required item is missing: SM_NODE_UNKNOWN, SM_SERVICE_UNKNOWN, SM_CHECK_UNKNOWN. */
 struct sm_command_deregister {
     enum registry_kind kind;
     bool must_exist;
     struct rk_bytes node;
-    struct rk_bytes id;      /* of a node empty: it goes with all that it has */
-    struct rk_bytes service; /* of the node, that must exist in any case; empty: none */
+    struct rk_bytes id;      /* empty to remove the node and everything on it */
+    struct rk_bytes service; /* if not empty, this instance must exist on the node */
     /* DEREGISTER_IF only, not empty: it fails with SM_STALE_INDEX unless a check of the instance has these notes. */
     struct rk_bytes notes;
 };
 
-/* How a check is that has a time to live. Refused: SM_CHECK_UNKNOWN, SM_CHECK_HAS_NO_TTL. */
+/* Updates the status of a TTL check. Rejections: SM_CHECK_UNKNOWN, SM_CHECK_HAS_NO_TTL. */
 struct sm_command_check {
     enum registry_status status;
     struct rk_bytes node;
@@ -321,11 +318,11 @@ struct sm_command_removal_clock {
     uint64_t outage_ms;    /* for how long a network fault has been suspected */
 };
 
-/* A row of registry/extra.h.
- * An event is never refused; the result's body is its record.
- * A coordinate is refused with SM_NODE_UNKNOWN, or SM_TOO_MANY_SERVICES if the table is full.
- * A query is refused with the latter too, SM_KEY_MISSING (none to update or delete), SM_KEY_EXISTS (its name is
- * taken), SM_SESSION_UNKNOWN; the result's body is the ID of one that was stored. */
+/* Writes a row of registry/extra.h.
+ * Events are never rejected; the result's body is the record.
+ * Coordinates: rejected with SM_NODE_UNKNOWN or SM_TOO_MANY_SERVICES (the table is full).
+ * Queries: rejected with SM_TOO_MANY_SERVICES, SM_KEY_MISSING (nothing to update or delete), SM_KEY_EXISTS
+ * (name in use) or SM_SESSION_UNKNOWN. The result's body is the stored query's ID. */
 struct sm_command_extra {
     struct rk_bytes name;
     struct rk_bytes record;
@@ -341,13 +338,13 @@ struct sm_command_schema {
     uint64_t cas; /* 0: the prefix must have no schema */
 };
 
-/* Another command, in the name of an ACL token. Refused: SM_DENIED, with the reason as text in the body. */
+/* Wraps a command that runs on behalf of an ACL token. Rejection: SM_DENIED, with the reason in the body. */
 enum { SM_GUARDED_FIXED_SIZE = 20, SM_GUARDED_OPTION_STRICT = 2, SM_GUARDED_STRICT_LEVEL = 5 };
 struct sm_command_guarded {
     struct rk_uuid accessor;
     bool allows_by_default;
     bool is_strict;          /* see struct acl_rights; needs SM_GUARDED_STRICT_LEVEL */
-    struct rk_bytes command; /* encoded; or empty, for who appends it behind this one's encoding */
+    struct rk_bytes command; /* encoded; or empty, if the caller appends it */
 };
 
 /* -- key history (versions/versions.h) -- */
@@ -367,8 +364,8 @@ enum {
 struct sm_author {
     bool has_accessor;
     struct rk_uuid accessor;
-    struct rk_bytes description; /* of the ACL token at the time of the write */
-    struct rk_bytes address;     /* of the client */
+    struct rk_bytes description; /* the ACL token's description at the time of the write */
+    struct rk_bytes address;     /* the client's address */
     struct rk_bytes message;
 };
 uint32_t sm_author_size(const struct sm_author *author);
@@ -381,7 +378,7 @@ RK_MUST_USE enum rk_status sm_author_decode(struct rk_bytes bytes, struct sm_aut
 struct sm_command_annotated {
     struct sm_author author;
     uint64_t wall_ms;           /* Unix time at the node that received the request */
-    raft_index validated_index; /* of the state whose schemas the values satisfied; 0: none */
+    raft_index validated_index; /* index at which the values passed the schemas, or 0 */
     struct rk_bytes command;    /* encoded; or empty, if the caller appends it */
 };
 /* Whether this type of command can change keys, and so may be the innermost command of the wrapper. */
@@ -420,7 +417,7 @@ struct sm_command_versions_config {
     bool includes_locks;
     bool includes_ttl;
     uint64_t max_size;        /* SM_VERSIONS_SIZE_MIN .. SM_VERSIONS_SIZE_MAX bytes */
-    uint64_t max_versions;    /* of one key, 2 .. SM_VERSIONS_PER_KEY_MAX; 0: no limit */
+    uint64_t max_versions;    /* per key, 2 .. SM_VERSIONS_PER_KEY_MAX; 0: no limit */
     uint64_t max_age_ms;      /* SM_VERSIONS_AGE_MS_MIN .. SM_KEY_TTL_MS_MAX; 0: no limit */
     struct rk_bytes excludes; /* up to SM_VERSIONS_EXCLUDES_MAX prefixes, none of them empty */
     uint64_t wall_ms;         /* the current Unix time */
@@ -454,7 +451,7 @@ struct sm_command_forget {
  *
  * SM_COMMAND_KV_REVERT_BATCH has `changes` instead of `to`, `after` and `limit`, and does not read the history. It skips
  * the keys that were written after `guard`, and is rejected with SM_STALE_INDEX only after a restore. */
-enum { SM_REVERT_LEVEL = 9 }; /* of batches, erasure marks and the strict rules of revert.h */
+enum { SM_REVERT_LEVEL = 9 }; /* adds batches, erasure marks and revert.h's strict rules */
 struct sm_command_revert {
     struct rk_bytes key; /* as for a forget */
     bool is_prefix;
@@ -489,10 +486,9 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
 struct sm_command_acl {
     enum acl_table table;
     struct rk_uuid id;
-    raft_index
-        index; /* at which what is replaced was created, or the last bootstrap was; 0: none */
-    struct rk_bytes record;     /* of a deletion empty */
-    struct rk_bytes management; /* of a bootstrap: the record of global-management */
+    raft_index index;       /* create index of the replaced object, or last bootstrap index, or 0 */
+    struct rk_bytes record; /* empty for a deletion */
+    struct rk_bytes management; /* bootstrap only: the global-management record */
 };
 
 /* Removes those of the listed tokens that are invalid at `wall_ms`. Only the leader proposes it. */
@@ -530,18 +526,18 @@ struct sm_command {
         struct sm_command_revert revert;
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
-        /* Refused: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, SM_SERVICE_UNKNOWN: in the result's body
-         * stand the service's ID, a 0, and the ID of the check that is of it. Done, with keeps_status:
-         * nothing; or, where an instance that passes was at another address, its node, its ID, that
-         * address and the new one, a 0 behind each. REGISTER_DISPLACING always has these four, possibly empty,
-         * and continues with the node and the ID of each displaced instance. So does CATALOG_REGISTER, which is
-         * also refused with SM_KEY_EXISTS if the node's name is reserved (lookup.h). */
+        /* Rejections: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, or SM_SERVICE_UNKNOWN with the body "service
+         * ID, NUL, check ID". With keeps_status, if a passing instance changed its address, a successful
+         * result has four NUL-terminated strings: node, ID, old and new address. REGISTER_DISPLACING
+         * always has these four, possibly empty, followed by the node and ID of each displaced instance.
+         * So does CATALOG_REGISTER, which is also rejected with SM_KEY_EXISTS if the node's name is
+         * reserved (lookup.h). */
         struct registry_registration registration;
         struct sm_command_deregister deregister;
         struct sm_command_check check;
         uint64_t ttl_clock_ms;
         struct sm_command_removal_clock removal_clock;
-        /* Refused: SM_SERVICE_UNKNOWN, SM_TOO_MANY_SERVICES. */
+        /* Rejections: SM_SERVICE_UNKNOWN, SM_TOO_MANY_SERVICES. */
         struct registry_maintenance maintenance;
         struct rk_bytes reports; /* 1 .. REGISTRY_REPORT_ITEMS_MAX items: registry/report.h */
     };
@@ -550,11 +546,11 @@ struct sm_command {
 /* Appends the encoding (no frame). Asserts the limits above: the caller has checked its input. */
 void sm_command_encode(const struct sm_command *command, struct rk_buf *buf);
 
-/* Bytes in *ret are lent from `bytes`. Errors: RK_CORRUPT (not an encoding this version knows,
- * or outside the limits); *ret is then untouched. */
+/* *ret points into `bytes`. Errors: RK_CORRUPT (unknown encoding or a limit exceeded); *ret is then
+ * untouched. */
 RK_MUST_USE enum rk_status sm_command_decode(struct rk_bytes bytes, struct sm_command *ret);
 
-/* Appends one object that shows an encoded command to somebody: of values and names their first
+/* Renders an encoded command as a JSON object for inspection. Values and names are truncated to
  * SM_SHOWN_SIZE_MAX bytes. */
 enum { SM_SHOWN_SIZE_MAX = 256 };
 void sm_command_show(struct rk_bytes body, struct rk_json *json);

@@ -20,22 +20,22 @@ enum sm_key_effect { SM_KEYS_UNTOUCHED = 1, SM_KEYS_DELETED, SM_KEYS_STORED };
 
 /* A released command must not change, because every member applies it again at each startup. */
 struct sm_command_kind {
-    const char *name;      /* in `raftkv inspect` */
-    uint8_t feature_level; /* that its reader needs (feature.h) */
-    uint16_t options;      /* the bits that its head may have */
-    bool may_be_once;      /* inside a command with a token */
+    const char *name;      /* shown by `raftkv inspect` */
+    uint8_t feature_level; /* the level needed to decode it (feature.h) */
+    uint16_t options;      /* the option bits allowed in its header */
+    bool may_be_once;      /* may be wrapped in SM_COMMAND_ONCE */
     uint8_t fallback;      /* an older type with the same encoding, for mixed versions; 0: none */
-    uint8_t cause;         /* of the events that it makes */
+    uint8_t cause;         /* the enum sm_cause of its events */
 
-    /* Appends all of it, the head included. */
+    /* Appends the whole command, including the header. */
     void (*encode)(const struct sm_command *command, struct rk_buf *buf);
-    /* The head is checked, and there are SM_COMMAND_SIZE_MIN bytes. Bytes in *ret are lent. Errors:
-     * RK_CORRUPT; *ret is then untouched. */
+    /* The caller has validated the header and that there are at least SM_COMMAND_SIZE_MIN bytes. *ret
+     * points into `bytes`. Errors: RK_CORRUPT; *ret is then untouched. */
     enum rk_status (*decode)(struct rk_bytes bytes, struct sm_command *ret);
-    /* *ret is initialised, and has the entry's index. */
+    /* The caller has initialized *ret and set its index. */
     void (*apply)(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret);
-    /* Adds members to the object that shows it. */
+    /* Renders the command's fields into an open JSON object. */
     void (*show)(const struct sm_command *command, struct rk_json *json);
 
     /* Marks wrappers and the commands that only the cluster proposes, which have none of the members below. */
@@ -51,11 +51,11 @@ struct sm_command_kind {
     bool (*visit_values)(const struct sm_value_visitor *visitor, const struct sm_command *command);
 };
 
-/* NULL: no type that this version knows. */
+/* Returns NULL for a type that this version does not know. */
 const struct sm_command_kind *sm_command_kind(uint8_t type);
 const struct sm_command_kind *sm_kind_of(const struct sm_command *command); /* never NULL */
 
-/* The head that all have: u8 type, u8 version, u16 options. */
+/* Every command starts with this header: u8 type, u8 version, u16 options. */
 enum { SM_COMMAND_VERSION = 1, SM_COMMAND_HEAD_SIZE = 4, SM_COMMAND_SIZE_MIN = 8 };
 enum { SM_OPTION_HAS_CAS = 1 };
 
@@ -72,16 +72,15 @@ static inline struct rk_bytes sm_command_part(struct rk_bytes bytes, uint32_t of
     return (struct rk_bytes){.data = &bytes.data[offset], .size = size};
 }
 
-/* command_show.c: members that several commands have. */
-void sm_show_bytes(struct rk_json *json, const char *name,
-                   struct rk_bytes bytes);                   /* its beginning */
-void sm_show_key(struct rk_json *json, struct rk_bytes key); /* whole */
+/* command_show.c: renders JSON fields that several commands share. */
+void sm_show_bytes(struct rk_json *json, const char *name, struct rk_bytes bytes); /* truncated */
+void sm_show_key(struct rk_json *json, struct rk_bytes key); /* not truncated */
 void sm_show_value(struct rk_json *json, struct rk_bytes value);
 void sm_show_session(struct rk_json *json, const struct rk_uuid *id);
 void sm_kv_op_show(const struct sm_kv_op *op, struct rk_json *json);
 
-/* kv_op.c: operations on a key, which a command has one of and a transaction many. */
-/* Takes one off the front of `rest`. Errors: RK_CORRUPT. */
+/* kv_op.c: key operations, used by the lock command and by transactions. */
+/* Consumes one operation from *rest. Errors: RK_CORRUPT. */
 RK_MUST_USE enum rk_status sm_kv_op_decode(struct rk_bytes *rest, struct sm_kv_op *ret);
 bool sm_kv_op_is_tree(enum sm_kv_verb verb);
 

@@ -1,18 +1,16 @@
-/* feature.h -- what a node must be able to read before it may be in the log (pitfall 141).
+/* feature.h -- feature levels, which keep entries out of the log until every member can read them.
  *
- * A level is a set of encodings: of commands, of configurations, of records of the image. Each version
- * of RaftKV reads all up to its own, and says so in every message. The cluster has a level, too, which
- * is replicated and never falls (SM_COMMAND_FEATURE_LEVEL): all its members have said that they can
- * read that much. What needs more is not written before. So the members of a cluster can be upgraded
- * one by one, and none meets an entry that it cannot read.
+ * A level is a set of encodings of commands, configurations and snapshot records. Each RaftKV version
+ * reads all levels up to its own, which it announces in every message. The cluster's level is replicated
+ * and never decreases (SM_COMMAND_FEATURE_LEVEL). It is raised only once all members support it, and
+ * nothing that needs a higher level is written before that. This makes rolling upgrades safe.
  *
- *   1  up to command 10, configuration 2, record 8 of the image
- *   2  the level itself (command 16, record 11), records 9, 10 and 12
+ *    1  up to command 10, configuration 2, snapshot record 8
+ *    2  the level itself (command 16, record 11), records 9, 10 and 12
  *
- * Of a command that came later, its own file says the level: struct sm_command_kind.
+ * Later commands declare their level in their struct sm_command_kind.
  *
- * Thread: any; no state.
- */
+ * Thread: any; no state. */
 #ifndef RK_STATEMACHINE_FEATURE_H
 #define RK_STATEMACHINE_FEATURE_H
 
@@ -22,8 +20,8 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-/* The level that the encoded command needs, with what is inside of it. 0: this version does not know
- * it; else sm_command_decode() may still find fault with the rest. */
+/* Returns the level that an encoded command needs, including any wrapped command, or 0 for an unknown
+ * command. It does not validate the rest, so sm_command_decode() may still fail. */
 uint32_t feature_level_of_command(struct rk_bytes command);
 
 /* If the valid command, or the one inside it, needs more than `level` and has a fallback type, changes it to that

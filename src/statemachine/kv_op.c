@@ -43,7 +43,7 @@ void sm_kv_op_append(const struct sm_kv_op *op, struct rk_buf *buf)
     rk_buf_append(buf, op->value.data, op->value.size);
 }
 
-/* Where a record is set it is one; else there is none. */
+/* A registry set or cas must carry a valid record. Other registry verbs must carry none. */
 static bool registry_op_is_legal(const struct sm_kv_op *op)
 {
     const bool sets = op->verb == SM_REGISTRY_SET || op->verb == SM_REGISTRY_CAS;
@@ -101,6 +101,6 @@ bool sm_kv_op_next(struct rk_bytes *rest, struct sm_kv_op *ret)
         return false;
     }
     const enum rk_status status = sm_kv_op_decode(rest, ret);
-    RK_ASSERT(status == RK_OK); /* looked at when the command was decoded */
+    RK_ASSERT(status == RK_OK); /* validated during decoding */
     return true;
 }

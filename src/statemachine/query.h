@@ -1,8 +1,7 @@
-/* query.h -- reading the state machine at one published root: no locks, no copies.
+/* query.h -- reads a published root (an immutable version of the state) without locks or copies.
  *
- * A root is a value: copy it, hold it as long as somebody keeps its version from being reclaimed
- * (node/common/root.h), query it on any thread. What a query lends lives as long as the root is held.
- */
+ * A root can be copied and queried on any thread while it is held, that is, while its version is protected
+ * from reclamation (node/common/root.h). Results borrow from the root. */
 #ifndef RK_STATEMACHINE_QUERY_H
 #define RK_STATEMACHINE_QUERY_H
 
@@ -15,13 +14,13 @@
 #include "registry/read.h"
 #include "statemachine/session.h"
 
-/* How far the history of changes reached: history.h. */
+/* The extent of the event buffer (history.h) at one root. */
 struct sm_history_segment;
 struct sm_history_view {
     const struct sm_history_segment *first;
     const struct sm_history_segment *last;
     uint32_t last_size; /* bytes of the last segment */
-    raft_index floor;   /* of the last event that was given up */
+    raft_index floor;   /* index of the last evicted event */
 };
 
 /* The settings and counters of the key history (versions/versions.h). All zero until it is first configured. */
@@ -35,8 +34,8 @@ struct sm_versions_state {
     uint64_t max_versions;
     uint64_t max_age_ms;
     uint64_t size_cap;         /* see struct sm_command_versions_trim */
-    uint64_t offset;           /* from an index to a position (versions/rows.h) */
-    raft_index restored_index; /* of the last restore; 0: none */
+    uint64_t offset;           /* position = index + offset (versions/rows.h) */
+    raft_index restored_index; /* index of the last restore, or 0 */
     uint64_t floor_position;   /* no key can be read at an earlier position */
     uint64_t floor_ms;         /* Unix time of the floor; SM_WALL_MS_MAX: not known yet */
     uint64_t wall_ms;          /* Unix time of the latest write */
@@ -62,20 +61,20 @@ struct sm_root {
     const struct omap_node *ttls;
     const struct omap_node *catalog;        /* see catalog.c */
     const struct omap_node *schemas;        /* see schemas.h */
-    struct registry_root registry;          /* what clients registered */
-    const struct omap_node *tombstones;     /* the younger ones; see kv.c */
-    const struct omap_node *tombstones_old; /* given up together, next */
-    uint64_t version; /* of this root; rises with every publication that changed something */
+    struct registry_root registry;          /* the service catalog and ACLs */
+    const struct omap_node *tombstones;     /* the young generation; see tombstones.h */
+    const struct omap_node *tombstones_old; /* the old generation, which is dropped next */
+    uint64_t version;                       /* increases with every publication that has changes */
     raft_index last_applied;
-    raft_term last_term;        /* of that entry, where who publishes the root notes it; else 0 */
+    raft_term last_term;        /* term of last_applied if the publisher sets it, otherwise 0 */
     uint64_t time_ms;           /* cluster time of the last applied entry */
     raft_index kv_index;        /* greatest index of any change to the map, deletions included */
-    raft_index session_index;   /* of the last change to the session table */
-    raft_index tombstone_floor; /* greatest index of a tombstone that was given up; see sm.h */
-    uint32_t feature_level;     /* of the cluster: feature.h */
-    raft_index restored_index; /* of the restore that this state came by since the start; 0: none */
-    raft_index acl_index;      /* of the last change of a token or policy; 0: never bootstrapped */
-    uint64_t lineage;          /* differs once another state has taken this one's place in memory */
+    raft_index session_index;   /* index of the last change to the session table */
+    raft_index tombstone_floor; /* highest index of a dropped tombstone; see sm.h */
+    uint32_t feature_level;     /* the cluster's level: feature.h */
+    raft_index restored_index;  /* index of the last restore since startup, or 0 */
+    raft_index acl_index;       /* index of the last ACL change; 0 before ACL bootstrap */
+    uint64_t lineage;           /* changes when the in-memory state machine is replaced */
     struct sm_history_view history;
     struct sm_versions_root versions;
 };
@@ -88,21 +87,21 @@ struct sm_kv_entry {
     raft_index modify_index;
     uint64_t lock_index;
     bool is_locked;
-    struct rk_uuid session; /* that holds the lock */
-    uint64_t ttl_ms;        /* that its last write gave it; 0: it stays */
+    struct rk_uuid session; /* the lock holder */
+    uint64_t ttl_ms;        /* set by the last write; 0 if the key does not expire */
 };
 
-/* False: no such key; *ret is then untouched. */
+/* Returns false, leaving *ret untouched, if the key does not exist. */
 bool sm_kv_get(const struct sm_root *root, struct rk_bytes key, struct sm_kv_entry *ret);
 
 /* Walks the keys with a prefix in byte order. */
 struct sm_kv_cursor {
     const struct sm_root *root; /* borrowed while the cursor is used */
     struct rk_bytes prefix;     /* borrowed */
-    struct rk_bytes after;      /* lent: last key returned */
+    struct rk_bytes after;      /* borrowed; the last key returned */
     bool started;
     bool inclusive; /* next returns the first key >= `after`, not the first one past it */
-    const struct omap_node *leaf; /* where `after` stands, so that the next one is beside it */
+    const struct omap_node *leaf; /* the leaf that holds `after`; avoids a new search */
     uint32_t slot;
 };
 void sm_kv_cursor_init(struct sm_kv_cursor *cursor, const struct sm_root *root,
@@ -114,9 +113,9 @@ void sm_kv_cursor_seek(struct sm_kv_cursor *cursor, struct rk_bytes key);
 
 uint64_t sm_kv_count(const struct sm_root *root, struct rk_bytes prefix);
 
-/* X-Consul-Index of a read (contract 1.7). Never 0, never falls from one root to a later one.
- * Of a key that exists: its modify_index. Missing key: the map's index. Of a prefix: the greatest
- * modify_index below it, deletions counted; nothing there ever: the map's index. */
+/* Return the X-Consul-Index of a read, which is never 0 and never decreases. For a key it is its
+ * modify_index, and for a prefix the highest index of a write or deletion under it. For a missing key or a
+ * prefix that was never used, it is the index of the whole map. */
 raft_index sm_kv_index_of_key(const struct sm_root *root, struct rk_bytes key);
 raft_index sm_kv_index_of_prefix(const struct sm_root *root, struct rk_bytes prefix);
 
@@ -129,10 +128,10 @@ enum sm_topic_kind {
     SM_TOPIC_KEY,
     SM_TOPIC_PREFIX,
     SM_TOPIC_SESSIONS,
-    SM_TOPIC_NODES,          /* who there is, and where */
-    SM_TOPIC_CHECKS,         /* how they are */
+    SM_TOPIC_NODES,          /* nodes and their addresses */
+    SM_TOPIC_CHECKS,         /* health checks */
     SM_TOPIC_CATALOG,        /* nodes, and the instances of services on them */
-    SM_TOPIC_SERVICE,        /* of one service all that is shown with its instances */
+    SM_TOPIC_SERVICE,        /* one service's instances, with their nodes and checks */
     SM_TOPIC_SERVICE_LOOKUP, /* the same for the service that sm_lookup_service() finds */
     SM_TOPIC_EVENTS,         /* these three: registry/extra.h */
     SM_TOPIC_COORDINATES,
@@ -143,13 +142,13 @@ enum sm_topic_kind {
 struct acl_rights;
 struct sm_topic {
     enum sm_topic_kind kind;
-    struct rk_bytes key; /* borrowed: a key, a prefix, a service's name; of a table empty */
+    struct rk_bytes key; /* borrowed: a key, prefix or service name; empty for a table */
     const struct acl_rights
-        *reader; /* borrowed; of a prefix or lookup: only what it may read counts. NULL: all */
+        *reader; /* borrowed; if set, a prefix or lookup covers only readable items */
 };
 
-/* Where a topic stands at a root: the index that a read of it has, and whether there is nothing
- * that could have an index of its own, so that the whole map's stands in. */
+/* A topic's X-Consul-Index at a root. If nothing matches the topic, is_absent is set and the index is that
+ * of the whole map. */
 struct sm_topic_state {
     raft_index index;
     bool is_absent;
@@ -158,85 +157,85 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
 
 struct sm_session {
     struct rk_uuid id;
-    struct session_record record; /* lent */
+    struct session_record record; /* borrowed */
     raft_index create_index;
     uint64_t ends_ms; /* cluster time; 0: never */
 };
 
 struct sm_held_lock {
-    struct rk_bytes key; /* lent */
+    struct rk_bytes key; /* borrowed */
     struct rk_uuid session;
     raft_index acquire_index;
 };
-/* The lock after the key `after`; empty: the first. False: there is none. */
+/* Finds the next lock by key, or the first if `after` is empty. Returns false at the end. */
 bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_held_lock *ret);
 
-/* False: no such session; *ret is then untouched. */
+/* Returns false, leaving *ret untouched, if the session does not exist. */
 bool sm_session_get(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);
-/* The session after `id` in the order of ids; NULL: the first. False: there is none. */
+/* Finds the next session by ID, or the first if `id` is NULL. Returns false at the end. */
 bool sm_session_next(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);
-/* X-Consul-Index of all that is said about sessions. Never 0. */
+/* X-Consul-Index of all session reads. Never 0. */
 raft_index sm_session_index(const struct sm_root *root);
 
-/* --- the cluster's own nodes --- */
+/* --- cluster members --- */
 
-/* The service that each of them has. */
+/* The built-in service that every member provides. */
 #define SM_SERVICE_OF_MEMBERS "consul"
 
-/* Values on disk; 2 is kept for a warning, which these checks do not know. */
+/* Stored on disk. 2 is reserved for "warning", which member checks do not use. */
 enum sm_check_status { SM_CHECK_PASSING = 1, SM_CHECK_CRITICAL = 3 };
 
 struct sm_node {
-    struct rk_bytes name;        /* lent, as the address */
-    raft_node_id id;             /* 0: it was well when it left the cluster, and is about to go */
-    struct rk_bytes address;     /* host:port of the peer side */
-    enum sm_check_status status; /* of its serfHealth */
-    raft_index create_index;     /* of node and check */
-    raft_index modify_index;     /* of the node */
+    struct rk_bytes name;        /* borrowed, like `address` */
+    raft_node_id id;             /* 0: it left the cluster while healthy and awaits removal */
+    struct rk_bytes address;     /* peer host:port */
+    enum sm_check_status status; /* serfHealth status */
+    raft_index create_index;     /* shared by the node and its check */
+    raft_index modify_index;     /* excludes changes to the check */
     raft_index check_modify_index;
 };
 
-/* False: no such node; *ret is then untouched. */
+/* Returns false, leaving *ret untouched, if there is no such member. */
 bool sm_node_get(const struct sm_root *root, struct rk_bytes name, struct sm_node *ret);
-/* Its address without port and brackets. *ret_port: 0 where it has none. */
+/* Returns the address without port and brackets. *ret_port is 0 if there is no port. */
 struct rk_bytes sm_node_host(const struct sm_node *node, uint16_t *ret_port);
-/* The node after `after` in the order of names; empty: the first. False: there is none. */
+/* Finds the next member by name, or the first if `after` is empty. Returns false at the end. */
 bool sm_node_next(const struct sm_root *root, struct rk_bytes after, struct sm_node *ret);
-/* X-Consul-Index of what is said about nodes, about checks, about nodes and services, those that
- * clients registered too. Never 0. */
+/* X-Consul-Index of nodes, of checks, and of nodes plus services. Each covers members and registered
+ * items, and is never 0. */
 raft_index sm_nodes_index(const struct sm_root *root);
 raft_index sm_checks_index(const struct sm_root *root);
 raft_index sm_catalog_index(const struct sm_root *root);
-/* Of all that is shown with the instances of a service. *ret_is_absent: it has none. */
+/* X-Consul-Index of a service's instances, nodes and checks. Sets *ret_is_absent if it has no instances. */
 raft_index sm_service_index(const struct sm_root *root, struct rk_bytes service,
                             bool *ret_is_absent);
 
-/* --- the last changes, one by one --- */
+/* --- the event buffer --- */
 
 enum sm_event_type {
     SM_EVENT_PUT = 1,
     SM_EVENT_DELETE,
-    SM_EVENT_DELETE_PREFIX, /* of more keys than are told one by one: all that begin with `key` */
+    SM_EVENT_DELETE_PREFIX, /* all keys under `key`, if too many for separate events */
 };
 
 struct sm_event {
     enum sm_event_type type;
     uint8_t cause;     /* what made the change: enum sm_cause, in command.h */
-    raft_index index;  /* of the entry */
+    raft_index index;  /* log index */
     uint32_t sequence; /* among the entry's events, from 1 */
-    bool is_last;      /* of them */
+    bool is_last;      /* the entry's last event */
     struct rk_bytes key;
-    struct rk_bytes value; /* SM_EVENT_PUT, as the following */
+    struct rk_bytes value; /* this and the following fields: SM_EVENT_PUT only */
     uint64_t flags;
     raft_index create_index;
     uint64_t lock_index;
 };
 
-/* A place between two events: behind the one with this index and sequence. */
+/* A stream position: just after the event with this index and sequence number. */
 enum { SM_EVENT_SEQUENCE_LAST = 0x7fffffff };
 struct sm_event_place {
     raft_index index;
-    uint32_t sequence; /* SM_EVENT_SEQUENCE_LAST: behind all of the index */
+    uint32_t sequence; /* SM_EVENT_SEQUENCE_LAST: after all events of the index */
 };
 
 struct sm_event_cursor {
@@ -246,14 +245,15 @@ struct sm_event_cursor {
     struct sm_event_place after;
 };
 
-/* Goes to the place, at a root that stays held. False: what follows it is not all there any more;
- * *cursor is then untouched. */
+/* Positions the cursor in a root, which must stay held. Returns false, leaving *cursor untouched, if some
+ * later event has been evicted. */
 RK_MUST_USE bool sm_events_seek(struct sm_event_cursor *cursor, const struct sm_root *root,
                                 struct sm_event_place after);
-/* The next event, lent while the root is held; false at the end. */
+/* Returns the next event, which borrows from the root, or false at the end. */
 bool sm_events_next(struct sm_event_cursor *cursor, struct sm_event *ret);
 
-/* Independent of the map's shape and history: equal on replicas that hold the same. */
+/* Returns a hash of the state's contents, independent of tree shape and write order, for comparing
+ * replicas. */
 uint64_t sm_digest(const struct sm_root *root);
 
 #endif

@@ -1,17 +1,16 @@
-/* sm.h -- the replicated state machine's write side: commands in commit order, results out.
+/* sm.h -- the write side of the replicated state machine: applies commands in log order and returns
+ * results.
  *
- * Pure: no clock, no chance, no I/O, no thread. The map is copy-on-write: sm_publish() freezes
- * what is there as a root that readers hold for as long as they like; commands after it copy the
- * nodes they touch. What a newer version replaced is kept on a list with the version that
- * replaced it until sm_reclaim() is told that nobody holds an older one. There are no refcounts
- * and no atomics here: who holds what is the server's business (node/common/root.h).
+ * It is deterministic: no clock, randomness, I/O or threads. The maps are copy-on-write. sm_publish()
+ * freezes the state as a root that readers may hold indefinitely, and later commands copy the tree nodes
+ * that they modify. Replaced nodes are kept until sm_reclaim() learns that no older root is held. There
+ * are no reference counts or atomics here; node/common/root.h tracks the readers.
  *
- * Tombstones: so that an index never goes back, a deletion leaves its index behind per key (one
- * for a whole prefix). At most SM_TOMBSTONES_MAX are kept; past it the older half is given up and
- * root.tombstone_floor rises to their greatest index, below which no prefix index falls.
+ * A deletion leaves a tombstone (one for a whole prefix), so that indexes never decrease. Beyond
+ * SM_TOMBSTONES_MAX, the older half is dropped and root.tombstone_floor rises to its highest index. That
+ * floor is the minimum index of every prefix.
  *
- * Thread: the node thread.
- */
+ * Thread: the node thread. */
 #ifndef RK_STATEMACHINE_SM_H
 #define RK_STATEMACHINE_SM_H
 
@@ -25,28 +24,27 @@
 enum {
     SM_TOMBSTONES_MAX = 65536,
     SM_SESSIONS_MAX = 65536,
-    SM_TOKENS_MAX = 65536,          /* requests that are remembered by their token ... */
-    SM_TOKENS_BYTES_MAX = 64 << 20, /* ... and what was answered to them */
-    SM_CHECK_SESSIONS_MAX = 256,    /* tied to one check: they end in one entry */
-    SM_SESSION_LOCKS_MAX = 2048,    /* of one session: its end is one entry, and one turn */
+    SM_TOKENS_MAX = 65536,          /* stored idempotency keys */
+    SM_TOKENS_BYTES_MAX = 64 << 20, /* total size of their saved results */
+    SM_CHECK_SESSIONS_MAX = 256,    /* sessions tied to one check; bounds the work when it fails */
+    SM_SESSION_LOCKS_MAX = 2048,    /* per session; one entry releases them all */
 };
 
 struct sm;
 
 struct sm *sm_new(void);
-void sm_free(struct sm *sm); /* everything, held roots included; NULL is allowed */
+void sm_free(struct sm *sm); /* also invalidates held roots; NULL is allowed */
 
-/* Where an entry stands in the log, and when its leader took it in. */
+/* An entry's log position, and the time at which the leader appended it. */
 struct sm_place {
     raft_term term;
     raft_index index;
     uint64_t time_ms; /* cluster time */
 };
 
-/* Applies the command of the entry at `place` (the body of its frame); indexes rise (asserted).
- * Errors: RK_CORRUPT: not a command this version knows. The caller must stop the node: an entry
- * that others apply may not be skipped (pitfall 141). *ret is then untouched; else the caller ends
- * it with sm_result_done(). */
+/* Applies the encoded command of the entry at `place`. Indexes must increase (asserted). The caller frees
+ * *ret with sm_result_done(). Errors: RK_CORRUPT for an unknown command; *ret is then untouched, and the
+ * caller must stop the node, because skipping the entry would make it diverge. */
 RK_MUST_USE enum rk_status sm_apply(struct sm *sm, const struct sm_place *place,
                                     struct rk_bytes command, struct sm_result *ret);
 
@@ -63,36 +61,34 @@ void sm_prefetch(const struct sm *sm, const struct rk_bytes *commands, uint32_t 
 /* Notes that entries without a command (no-op, configuration) up to `place` are applied. */
 void sm_skip(struct sm *sm, const struct sm_place *place);
 
-/* Cluster time at which something ends next: a session, a maintenance, a lock-delay, the memory of a
- * request. What nobody would miss may wait for a second. UINT64_MAX: nothing does. */
+/* Returns the cluster time of the next expiry (session, maintenance, lock delay, idempotency key), or
+ * UINT64_MAX. Cleanup that clients cannot observe may be deferred by a second. */
 uint64_t sm_next_deadline_ms(const struct sm *sm);
 
-/* What the leader of term and time `now` has to propose because it is over: as many sessions, or
- * as many keys, as one entry may end; what was over first comes first. Its items are in `items`, which
- * is empty before. False: nothing is, and both are untouched. */
+/* Builds the expiry command for the leader to propose at the term and time `now`: one batch of sessions or
+ * keys, earliest deadline first. The empty buffer `items` provides its storage. Returns false, leaving
+ * both untouched, if nothing has expired. */
 bool sm_find_expired(const struct sm *sm, const struct sm_place *now, struct rk_buf *items,
                      struct sm_command *ret);
 
-/* Nodes to whose check sessions are tied: the one after `after`, lent until the next change; empty:
- * the first. False: there is none. */
+/* Finds the next member (the first if `after` is empty) that has sessions tied to its serfHealth. The name
+ * is valid until the next change. Returns false at the end. */
 bool sm_tied_next(const struct sm *sm, struct rk_bytes after, struct rk_bytes *ret_node);
 uint64_t sm_tied_count(const struct sm *sm, struct rk_bytes node);
 
-/* Freezes the present state. Cheap; without a change since the last call, last_applied included,
- * the version stays. The first version is 1. */
+/* Freezes the current state as a root, which is cheap. Versions start at 1 and advance only if something,
+ * including last_applied, has changed. */
 struct sm_root sm_publish(struct sm *sm);
 
-/* What is held now, for the owner's own eyes: a root that lasts until the next change. */
+/* Returns an unpublished root for the owning thread, valid until the next change. */
 struct sm_root sm_view(const struct sm *sm);
-struct registry_root sm_registry(const struct sm *sm); /* that part of it */
+struct registry_root sm_registry(const struct sm *sm); /* the same for only the registry */
 
-/* For one that takes another's place: its next root has a version above `version`, so that whoever
- * compares versions sees them rise. */
+/* For a state machine that replaces another: continues the root versions above `version`. */
 void sm_continue(struct sm *sm, uint64_t version);
 
-/* Frees what only roots older than `oldest_version` could reach: every root that somebody holds
- * has that version or a later one. The root published last counts as held, whatever the argument.
- * At most `budget` nodes and items a call. Returns true while more is left to free. */
+/* Frees up to `budget` nodes and items that only roots older than `oldest_version` can reach. No such root
+ * may be held. The last published root is always kept. Returns true if more remain. */
 bool sm_reclaim(struct sm *sm, uint64_t oldest_version, uint32_t budget);
 
 /* Publishes a root that is held for long, as a snapshot's is. It replaces the root pinned before,
@@ -102,10 +98,10 @@ struct sm_root sm_publish_pinned(struct sm *sm);
  * are newer than it: each write copies kilobytes of them, which would otherwise pile up. */
 bool sm_reclaim_unpinned(struct sm *sm, uint64_t oldest_version, uint32_t budget);
 
-/* The cluster's level (feature.h), as far as applied. It never falls. */
+/* Returns the cluster's applied feature level (feature.h), which never decreases. */
 uint32_t sm_feature_level(const struct sm *sm);
 
-/* What sm_digest() says of the state as it is now, published or not. */
+/* Returns sm_digest() of the current state, including unpublished changes. */
 uint64_t sm_digest_now(const struct sm *sm);
 
 /* Bytes held: live and not yet reclaimed. For metrics and tests. */

@@ -1,5 +1,5 @@
-/* sm_ties.c -- sessions that end with a check: with a member's serfHealth (sm_catalog.c), or with a check of
- * the registry, in the entry that makes it critical or removes it; and sessions that end with their node. */
+/* sm_ties.c -- ends sessions when a check that they depend on becomes critical or is removed, or when
+ * their node is deregistered. sm_catalog.c handles the serfHealth checks of members. */
 #include "registry/check.h"
 #include "statemachine/sm_internal.h"
 
@@ -8,8 +8,8 @@ _Static_assert((int)SESSION_HOST_SIZE_MAX == (int)REGISTRY_NAME_SIZE_MAX,
 
 enum { POSTPONING_LEVEL = 9 }; /* the sessions of a failed check may end in later entries */
 
-/* Keys of sm->ties: the row of a check, 0, a session's id; the same with the row of a node; `lost`
- * and a session's id; or `lost_node` and a node's name. The last two exist only while an entry is applied. */
+/* A key of sm->ties is one of: a check's or node's row key, 0, session ID; `lost`, session ID;
+ * `lost_node`, node name. The last two exist only while an entry is applied. */
 static const uint8_t lost = 0;
 static const uint8_t lost_node = 1;
 

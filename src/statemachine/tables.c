@@ -17,7 +17,7 @@ uint64_t sm_digest_of(const struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1
     uint64_t digest = 0;
 
     for (uint32_t type = SM_IMAGE_KV; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
-        /* Without the later tables the digest is the one of images that know no such table. */
+        /* Skip newer tables while they are empty, so that the digest matches that of older images. */
         if (type <= SM_IMAGE_TOKENS || totals[type].count > 0) {
             digest = digest_step(digest, totals[type].digest);
         }
@@ -32,7 +32,7 @@ uint64_t sm_digest_of(const struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1
         digest = digest_step(digest, omap_entry_hash(&(struct omap_entry){
                                          .value = {.data = state, .size = sizeof(state)}}));
     }
-    /* At the first level it is what versions before there were levels come to. */
+    /* Omit the first level, so that the digest matches versions that predate feature levels. */
     return numbers->feature_level > RK_FEATURE_LEVEL_FIRST
                ? digest_step(digest, numbers->feature_level)
                : digest;

@@ -1,15 +1,13 @@
-/* tombstones.h -- what deletions leave behind, so that the index of a prefix never falls.
+/* tombstones.h -- records deletions, so that the index of a prefix never decreases.
  *
- * A deleted key leaves its index under its own key; a deleted prefix leaves one index that counts
- * for every prefix above and below it, and takes the place of all tombstones below it. They stand
- * in two generations. New ones go to the young one; when that holds half of SM_TOMBSTONES_MAX, the
- * old one is given up as a whole, its greatest index becomes the floor, and the young one grows
- * old. So giving up is O(1), and the floor, which moves the index of every prefix below it, rises
- * once in tens of thousands of deletions. All of it follows from the commands alone, and is equal
- * on all replicas.
+ * A deleted key leaves a tombstone with its deletion index. A deleted prefix leaves a single tombstone,
+ * which applies to every shorter and longer prefix and replaces the tombstones under it.
  *
- * Thread: the node thread; queries any, on a held root.
- */
+ * There are two generations. When the young one reaches half of SM_TOMBSTONES_MAX, it replaces the old
+ * one, whose highest index becomes the floor. Eviction is thus O(1), and the floor, which raises every
+ * lower prefix index, moves only once in tens of thousands of deletions. All of this is deterministic.
+ *
+ * Thread: the node thread writes; any thread may read a held root. */
 #ifndef RK_STATEMACHINE_TOMBSTONES_H
 #define RK_STATEMACHINE_TOMBSTONES_H
 
@@ -19,25 +17,25 @@
 #include "omap/omap.h"
 #include "raft/types.h"
 
-/* An item's modify_index is the greatest index of both kinds at this key, its lock_index that of
- * the deletion of this whole prefix, 0 if there was none. */
+/* An item's modify_index is the latest deletion at its key, as a key or as a prefix. Its lock_index is the
+ * latest deletion as a prefix, or 0. */
 struct sm_tombstones {
     struct omap young;
     struct omap old;
-    raft_index floor; /* greatest index that was given up */
+    raft_index floor; /* highest evicted index */
 };
 
 void sm_tombstones_init(struct sm_tombstones *tombstones, struct omap_heap *heap);
 void sm_tombstones_clear(struct sm_tombstones *tombstones);
 
-/* Whether the two generations, filled by somebody else, are within their bounds. */
+/* Checks the size limits of both generations after they were loaded. */
 bool sm_tombstones_are_legal(const struct sm_tombstones *tombstones);
 
-/* `index` is not below any that was added before. */
+/* `index` must not decrease between calls. */
 void sm_tombstones_add_key(struct sm_tombstones *tombstones, struct rk_bytes key, raft_index index);
 void sm_tombstones_add_prefix(struct sm_tombstones *tombstones, struct rk_bytes prefix,
                               raft_index index);
-/* The key was made anew: its own index is above that of its tombstone, which is not needed. */
+/* Drops the tombstone of a recreated key, whose own index supersedes it. */
 void sm_tombstones_forget_key(struct sm_tombstones *tombstones, struct rk_bytes key);
 
 /* The greatest index of a deletion that touched the prefix; 0: none is known. `root` is that of

@@ -1,9 +1,8 @@
-/* txn.h -- what a transaction answers: the entries that its operations yield, or why it was rolled
- * back; as bytes, in the body of a result. Byte layout: head of txn.c.
+/* txn.h -- encodes a transaction's results, or the errors that rolled it back, as the body of an
+ * sm_result. txn.c documents the byte layout.
  *
- * A transaction is evaluated whole before anything is changed: each operation sees what those before
- * it would have done (contract 2.3). Thread: any.
- */
+ * A transaction is fully evaluated before anything changes, and each operation sees the effects of the
+ * earlier ones. Thread: any. */
 #ifndef RK_STATEMACHINE_TXN_H
 #define RK_STATEMACHINE_TXN_H
 
@@ -16,16 +15,15 @@
 #include "statemachine/query.h"
 #include "statemachine/result.h"
 
-/* What the entries of one answer may come to, counted as they are rendered at worst: see
- * sm_txn_cost(). */
+/* Limits on the worst-case JSON size of a transaction's results; see sm_txn_cost(). */
 enum { SM_TXN_COST_MAX = 4 << 20, SM_ONCE_COST_MAX = 2 * SM_ONCE_BODY_SIZE_MAX };
 
 /* An operation that failed. */
 struct sm_txn_error {
-    uint32_t op;             /* its place among the operations */
+    uint32_t op;             /* its position in the transaction */
     enum sm_reason reason;   /* not SM_DONE */
-    raft_index modify_index; /* SM_INDEX_DIFFERS: what the key has */
-    struct rk_uuid session;  /* SM_SESSION_DIFFERS: who holds the key; all zero: nobody */
+    raft_index modify_index; /* SM_INDEX_DIFFERS: the key's actual index */
+    struct rk_uuid session;  /* SM_SESSION_DIFFERS: the actual holder, or all zeros */
 };
 
 /* Append one entry or error to a body. */
@@ -36,18 +34,17 @@ void sm_txn_error_append(const struct sm_txn_error *error, struct rk_buf *buf);
 /* Returns an upper bound of an entry's size in the JSON response. */
 uint64_t sm_txn_cost(uint32_t key_size, uint32_t value_size);
 
-/* Takes one off the front of a body; false: there are no more. What is lent points into it. A body
- * that comes from another node is checked on the way: what is no entry ends the walk. */
+/* Consumes one entry, which points into the body. Returns false at the end, or at a malformed entry, since
+ * the body may come from another node. */
 bool sm_txn_entry_next(struct rk_bytes *rest, struct sm_kv_entry *ret, bool *ret_has_value);
 /* Whether the next entry is a row of the registry: its key and record (registry/key.h). */
 bool sm_txn_next_is_registered(struct rk_bytes rest);
 bool sm_txn_error_next(struct rk_bytes *rest, struct sm_txn_error *ret);
 
-/* A transaction that only reads, at one root: ret->reason and ret->body are as if it had been
- * applied there. */
+/* Runs a read-only transaction at `root`. Sets ret->reason and ret->body as applying it would. */
 void sm_txn_read(const struct sm_root *root, const struct sm_command_txn *txn,
                  struct sm_result *ret);
-/* Whether the operation changes nothing, whatever the state. */
+/* Returns true for a read-only verb. */
 bool sm_kv_verb_reads(enum sm_kv_verb verb);
 
 #endif

@@ -80,7 +80,7 @@ static struct acl_item item_of(enum acl_table table, struct rk_uuid id, struct r
     struct acl_item item = {.table = table, .id = id};
     const bool is_read = acl_record_read(record, &item);
 
-    RK_ASSERT(is_read); /* it was decoded */
+    RK_ASSERT(is_read); /* validated during decoding */
     return item;
 }
 
@@ -207,7 +207,7 @@ static void builtins_put(struct omap *rows, raft_index index, const struct acl_i
     acl_put(rows, index, &anonymous);
 }
 
-/* A full table takes this token too: it is the way back in. */
+/* The token is stored even if the table is full, because a bootstrap is how operators regain access. */
 static void bootstrap_apply(struct sm *sm, const struct sm_place *place,
                             const struct sm_command *command, struct sm_result *ret)
 {

@@ -1,8 +1,7 @@
-/* command_check.c -- somebody says how what a check looks at is.
+/* command_check.c -- updates the status of a TTL check.
  *
- *    4 u8 status, u8[3] 0
- *    8 node, ID, output: each u32 size and its bytes
- */
+ *     4 u8 status, u8[3] 0
+ *     8 node, ID, output: each u32 size and its bytes */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

@@ -1,10 +1,9 @@
-/* command_delete.c -- a key is deleted, or all keys with a prefix.
+/* command_delete.c -- deletes a key, or all keys with a prefix.
  *
- *   key                          prefix
- *    4 u32 key_size               4 u32 prefix_size
- *    8 u64 cas; 0 without it      8 prefix
- *   16 key
- */
+ *    key                          prefix
+ *     4 u32 key_size               4 u32 prefix_size
+ *     8 u64 cas; 0 if unused       8 prefix
+ *    16 key */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

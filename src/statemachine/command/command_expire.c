@@ -1,9 +1,8 @@
-/* command_expire.c -- what the leader found to have ended: sessions, keys.
+/* command_expire.c -- removes the sessions and keys that the leader found to be expired.
  *
- *    4 u32 count
- *    8 u64 term
- *   16 count times, of sessions: id, u64 renew_index; of keys: u32 key_size, u64 ttl_index, key
- */
+ *     4 u32 count
+ *     8 u64 term
+ *    16 `count` items. Session: id, u64 renew_index. Key: u32 key_size, u64 ttl_index, key */
 #include <string.h>
 
 #include "statemachine/command_kind.h"
@@ -71,7 +70,7 @@ static enum rk_status sessions_decode(struct rk_bytes bytes, struct sm_command *
     return RK_OK;
 }
 
-/* Pitfall 124: a renewal that came first, by its place in the log, makes it say nothing. */
+/* Skips a session whose renewal reached the log before this entry. */
 static void sessions_apply(struct sm *sm, const struct sm_place *place,
                            const struct sm_command *command, struct sm_result *ret)
 {
@@ -138,7 +137,7 @@ bool sm_expire_key_next(struct rk_bytes *rest, struct sm_expire_key *ret)
         return false;
     }
     const enum rk_status status = key_decode(rest, ret);
-    RK_ASSERT(status == RK_OK); /* looked at when the command was decoded */
+    RK_ASSERT(status == RK_OK); /* validated during decoding */
     return true;
 }
 
@@ -171,7 +170,7 @@ static enum rk_status keys_decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
-/* Pitfall 124, of keys: a write that came first, by its place in the log, makes it say nothing. */
+/* Skips a key whose TTL was set again before this entry. */
 static void keys_apply(struct sm *sm, const struct sm_place *place,
                        const struct sm_command *command, struct sm_result *ret)
 {

@@ -35,7 +35,7 @@ static struct registry_record record_of(const struct sm_command *command)
     struct registry_record record;
     const bool is_legal = record_read(command, &record);
 
-    RK_ASSERT(is_legal); /* it was decoded */
+    RK_ASSERT(is_legal); /* validated during decoding */
     return record;
 }
 
@@ -127,7 +127,7 @@ static bool node_exists(const struct sm_root *root, struct rk_bytes name)
            registry_get(&root->registry, REGISTRY_NODE, name, nothing, &registered);
 }
 
-/* The coordinate of a node that went is not shown, and stays until its room is needed. */
+/* The coordinate of a deregistered node is hidden, and is evicted only when the table is full. */
 static bool coordinate_room_make(struct sm *sm, raft_index index, struct rk_bytes node)
 {
     const struct sm_root root = sm_view(sm);
@@ -184,7 +184,7 @@ static bool session_exists(const struct sm *sm, struct rk_bytes session)
            sm_session_exists(sm, &id);
 }
 
-/* A query is executed by its ID or its name, so a name may be neither of another. */
+/* Queries are executed by ID or name, so a name must differ from every other query's name and ID. */
 static bool name_is_taken(const struct registry_root *root, struct rk_bytes id,
                           const struct registry_record *query)
 {

@@ -1,7 +1,6 @@
-/* command_feature_level.c -- the cluster's level (feature.h) is at least so much from here on.
+/* command_feature_level.c -- raises the cluster's feature level (feature.h).
  *
- *    4 u32 level, not 0
- */
+ *     4 u32 level, not 0 */
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 

@@ -1,9 +1,8 @@
-/* command_guarded.c -- a write in the name of an ACL token: done only if the token may do it at that place in
- * the log. It carries the default policy of the node that was asked, for members must not judge by settings.
+/* command_guarded.c -- an ACL-checked write, applied only if the token permits it at that log index. It
+ * carries the receiving node's default policy, because applying must not depend on local settings.
  *
- *    2 u16 options; bit 0: allows_by_default; bit 1, from feature level 5: is_strict
- *    4 accessor          20 the other command
- */
+ *     2 u16 options; bit 0: allows_by_default; bit 1, from feature level 5: is_strict
+ *     4 accessor          20 the inner command */
 #include "statemachine/command/command_guarded.h"
 #include "base/heap.h"
 #include "statemachine/access/authorize.h"
@@ -12,9 +11,9 @@
 
 enum { OPTION_ALLOWS = 1, KNOWN_COUNT = 256, PLACES_TRIED = 8 };
 
-/* Saves looking a token and its policies up for each write. */
+/* A cache entry that avoids looking up a token and its policies on every write. */
 struct sm_known_rights {
-    raft_index acl_index; /* at which they were; 0: none */
+    raft_index acl_index; /* the ACL index when it was cached; 0 if unused */
     struct acl_rights rights;
 };
 
@@ -56,11 +55,11 @@ static const struct sm_command *inner_decode(struct rk_bytes bytes, struct sm_co
 {
     const enum rk_status status = sm_command_decode(bytes, ret);
 
-    RK_ASSERT(status == RK_OK); /* looked at when the outer one was decoded */
+    RK_ASSERT(status == RK_OK); /* validated when the wrapper was decoded */
     return ret;
 }
 
-/* `rights` NULL: the token is gone. */
+/* `rights` is NULL if the token no longer exists. */
 static bool admits(const struct sm *sm, const struct acl_rights *rights,
                    const struct sm_command *command, struct sm_result *ret)
 {
@@ -87,7 +86,7 @@ bool sm_admits(const struct sm *sm, const struct sm_command_guarded *guarded, st
     return admits(sm, exists ? &rights : NULL, inner_decode(guarded->command, &inner), ret);
 }
 
-/* Where the token's rights are remembered, or else where they are to be. */
+/* Returns the cache slot that holds the token's rights, or else the slot in which to store them. */
 static struct sm_known_rights *place_find(const struct sm *sm, const struct rk_uuid *accessor,
                                           bool *ret_is_known)
 {
@@ -120,7 +119,7 @@ static struct acl_rights *rights_find(struct sm *sm, const struct sm_command_gua
     return exists ? &known->rights : NULL;
 }
 
-/* An answer that is repeated for an Idempotency-Key is judged like a new one. */
+/* A retry with an Idempotency-Key is authorized again before its saved result is returned. */
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                   struct sm_result *ret)
 {
@@ -159,7 +158,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
 
 const struct sm_command_kind sm_kind_guarded = {
     .name = "guarded",
-    .feature_level = 4, /* and what the other needs */
+    .feature_level = 4, /* the inner command may need more */
     .options = OPTION_ALLOWS | SM_GUARDED_OPTION_STRICT,
     .encode = encode,
     .decode = decode,

@@ -1,8 +1,6 @@
-/* command_lock.c -- a key is set, and its lock taken for a session or given back. Who holds what:
- * sm_lock.c.
+/* command_lock.c -- sets a key and acquires or releases its lock. The lock table is in sm_lock.c.
  *
- *    4 the operation: kv_op.c; its verb is lock or unlock
- */
+ *     4 the operation (kv_op.c), with the verb lock or unlock */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

@@ -1,7 +1,6 @@
-/* command_maintenance.c -- the maintenance of a whole service begins or ends.
+/* command_maintenance.c -- starts or ends service-wide maintenance.
  *
- *    4 service, record of its check (empty: it ends): each u32 size and its bytes
- */
+ *     4 service, check record (empty to end it): each u32 size and its bytes */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"

@@ -1,13 +1,12 @@
-/* command_node.c -- what the leader sees of one of the cluster's own nodes.
+/* command_node.c -- records a cluster member's address and health, as observed by the leader.
  *
- *   set                          clear
- *    4 u8  status                 4 u8  is_gone
- *    5 u8  name_size              5 u8  name_size
- *    6 u16 address_size           6 u16 zero
- *    8 u64 term                   8 u64 term
- *   16 u64 id                    16 name
- *   24 name, address
- */
+ *    set                          clear
+ *     4 u8  status                 4 u8  is_gone
+ *     5 u8  name_size              5 u8  name_size
+ *     6 u16 address_size           6 u16 zero
+ *     8 u64 term                   8 u64 term
+ *    16 u64 id                    16 name
+ *    24 name, address */
 #include <string.h>
 
 #include "registry/report.h"

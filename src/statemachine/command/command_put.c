@@ -1,8 +1,7 @@
-/* command_put.c -- a key is set, with a time to live (a type of its own) or without.
+/* command_put.c -- sets a key. A put with a TTL has its own command type.
  *
- *    4 u32 key_size    12 u64 flags              28 [u64 ttl_ms]: with a time to live only
- *    8 u32 value_size  20 u64 cas; 0 without it     key, value
- */
+ *     4 u32 key_size    12 u64 flags              28 [u64 ttl_ms]: KV_PUT_TTL only
+ *     8 u32 value_size  20 u64 cas; 0 if unused      key, value */
 #include <string.h>
 
 #include "statemachine/access/authorize.h"
@@ -66,7 +65,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
-/* A compare-and-set with 0 is for a key that is not there. */
+/* A missing key has modify_index 0, so cas=0 means "create only". */
 static bool cas_holds(const struct sm_command_put *put, const struct omap_entry *old)
 {
     return !put->has_cas || old->modify_index == put->cas;

@@ -1,18 +1,16 @@
-/* command_register.c -- services and checks come and go.
+/* command_register.c -- registers and deregisters nodes, services and checks.
  *
- *   register                                        deregister
- *    2 u16 options: 1 the node's record counts,      2 u16 options: 1 it must be there
- *      2 checks that are there keep their status,    4 u32 what: 0 the node, 1 an instance, 2 a check
- *      4 the instance's others go, 8 those that      8 node, ID, instance that must exist
- *      are there stay, 16 it has a sidecar
- *    4 node, its record, instance, its record,
- *      (the sidecar, its record, all its checks,)
- *      then check, its record, ...
+ *    register                                        deregister
+ *     2 u16 options: 1 has_node, 2 keeps_status,      2 u16 options: 1 must_exist
+ *       4 replaces_checks, 8 adds_only,               4 u32 kind: 0 node, 1 instance, 2 check
+ *       16 has a sidecar                              8 node, ID, instance that must exist
+ *     4 node, its record, instance, its record,
+ *       [sidecar, its record, all its checks,]
+ *       then check, its record, ...
  *
- * register-displacing has the layout of register. deregister-if has that of deregister, followed by the notes.
- * catalog-register and catalog-deregister have the layouts of register and deregister.
- * Each of these is u32 size and its bytes. Records: src/registry/record.h.
- */
+ * register-displacing has the layout of register. deregister-if has that of deregister, followed by the
+ * notes. catalog-register and catalog-deregister have the layouts of register and deregister.
+ * Each name or record (src/registry/record.h) is a u32 size followed by the bytes. */
 #include "registry/check.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
@@ -144,7 +142,8 @@ static bool passes(const struct sm_root *root, const struct registry_item *servi
     return true;
 }
 
-/* One that works is replaced by one at another address: perhaps two machines look like one host. */
+/* Reports that a passing instance is changing its address, which may mean that two machines appear as one
+ * host. */
 static void say_replaced(const struct sm_root *root, const struct registry_registration *it,
                          struct rk_buf *ret)
 {

@@ -1,9 +1,7 @@
-/* command_rename.c -- a key has another name from here on. Its value, flags and time to live go with it;
- * a lock does not, so that a key that is locked keeps its name.
+/* command_rename.c -- renames a key, keeping its value, flags and TTL. A locked key cannot be renamed.
  *
- *    4 u32 key_size         12 u64 cas; 0 without it
- *    8 u32 new_key_size     20 key, new key
- */
+ *     4 u32 key_size         12 u64 cas; 0 if unused
+ *     8 u32 new_key_size     20 key, new key */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
@@ -68,7 +66,7 @@ static enum sm_reason check(const struct sm *sm, const struct sm_command_rename 
     return omap_find(sm->kv.root, rename->new_key) != NULL ? SM_KEY_EXISTS : SM_DONE;
 }
 
-/* It ends when it would have ended. */
+/* The new key inherits the old key's deadline. */
 static void ttl_follow(struct sm *sm, raft_index index, const struct sm_command_rename *rename)
 {
     struct omap_entry entry;

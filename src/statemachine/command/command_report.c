@@ -1,7 +1,6 @@
-/* command_report.c -- what a member has found out about checks.
+/* command_report.c -- applies a batch of check results from a member.
  *
- *    4 items, one behind the other: src/registry/report.c
- */
+ *     4 a sequence of items: src/registry/report.c */
 #include "registry/report.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"

@@ -1,9 +1,8 @@
-/* command_session.c -- a session is made, ended or renewed.
+/* command_session.c -- creates, destroys and renews sessions.
  *
- *    2 u16 options, of one that is tied: 1 its node must be in the registry
- *    4 id, 16 bytes
- *   20 record: of one that is made, session.c
- */
+ *     2 u16 options, for a tied session: 1 its node must be in the registry
+ *     4 id, 16 bytes
+ *    20 record (session.c), only for a creation */
 #include <string.h>
 
 #include "statemachine/access/authorize.h"

@@ -11,16 +11,16 @@
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
-/* A row as an operation finds it. */
+/* A row as seen by the current operation. */
 struct row_state {
     bool exists;
-    bool was_cut; /* it went before, with all that belonged to it */
+    bool was_cut; /* deleted earlier in the transaction, with its dependents */
     raft_index modify_index;
-    uint32_t new_count;    /* of what came to it: instances of a node, checks */
-    struct rk_bytes value; /* lent by the state or the command */
+    uint32_t new_count;    /* instances or checks that the transaction added to it */
+    struct rk_bytes value; /* borrowed from the state or the command */
 };
 
-/* What a row is about. */
+/* A decoded row key. */
 struct row {
     enum registry_kind kind;
     struct rk_bytes node;
@@ -39,13 +39,13 @@ static struct row row_of(struct rk_bytes key)
     return row;
 }
 
-/* The instance that a check is of; empty: it is the node's own. */
+/* Returns the ID of the check's instance, or empty bytes for a node check. */
 static struct rk_bytes service_of(struct rk_bytes check)
 {
     struct registry_record record;
     const bool is_legal = registry_record_read(REGISTRY_CHECK, check, &record);
 
-    RK_ASSERT(is_legal); /* looked at when it came in */
+    RK_ASSERT(is_legal); /* validated on input */
     return registry_text(&record, REGISTRY_CHECK_SERVICE_ID);
 }
 
@@ -115,7 +115,7 @@ static struct row_state state_at(const struct txn_registry *registry, enum regis
 
 /* --- deletions --- */
 
-/* Checks that came before, in this transaction, to an instance that goes. */
+/* Removes the checks that this transaction added to an instance that it now deletes. */
 static void checks_cut(struct txn_registry *registry, const struct row *service)
 {
     const struct row_state gone = {.exists = false};
@@ -273,9 +273,9 @@ static bool id_claim(struct txn_registry *registry, const struct sm_kv_op *op)
     return true;
 }
 
-/* --- what is set --- */
+/* --- set operations --- */
 
-/* One more belongs to `holder`, which has so many in the state. */
+/* Counts one more child of `holder`, which has `count` stored ones. Returns false above the limit. */
 static bool holder_takes(struct txn_registry *registry, const struct registry_key *key,
                          struct row_state *holder, uint64_t count, uint64_t count_max)
 {
@@ -322,7 +322,7 @@ static enum sm_reason place_check(struct txn_registry *registry, const struct ro
                : SM_TOO_MANY_SERVICES;
 }
 
-/* One that moves to another instance comes to it, too. */
+/* A check that moves from another instance also counts as new. */
 static bool is_newcomer(enum registry_kind kind, const struct row_state *before,
                         struct rk_bytes record)
 {
@@ -331,7 +331,7 @@ static bool is_newcomer(enum registry_kind kind, const struct row_state *before,
             omap_bytes_compare(service_of(before->value), service_of(record)) != 0);
 }
 
-/* One more row, beside all there are. */
+/* Counts one more row of this kind. Returns false above the global limit. */
 static bool has_room(struct txn_registry *registry, enum registry_kind kind, struct rk_bytes key)
 {
     static const uint64_t most[REGISTRY_KINDS_COUNT] = {[REGISTRY_NODE] = REGISTRY_NODES_MAX,
@@ -390,7 +390,7 @@ enum sm_reason sm_txn_registry_check(struct txn_registry *registry, const struct
     return SM_DONE;
 }
 
-/* --- done --- */
+/* --- applying --- */
 
 static void set(struct sm *sm, raft_index index, const struct row *row, struct rk_bytes record)
 {
@@ -414,7 +414,7 @@ static void set(struct sm *sm, raft_index index, const struct row *row, struct r
         registry_check_put(&check, row->id, record);
         it.checks = rk_buf_bytes(&check);
     }
-    (void)registry_register(&sm->registry, index, &it, &fault); /* was checked */
+    (void)registry_register(&sm->registry, index, &it, &fault); /* already validated */
     rk_buf_done(&check);
 }
 

@@ -1,18 +1,18 @@
-/* txn_registry.h -- what a transaction does to nodes, services and checks; for txn*.c and command_txn.c alone.
+/* txn_registry.h -- transaction operations on nodes, services and checks. Private to txn*.c and
+ * command_txn.c.
  *
- * The key of such an operation is that of the row that it is about (registry/key.h), its value the record.
- */
+ * An operation's key is the row key (registry/key.h), and its value is the record. */
 #ifndef RK_STATEMACHINE_COMMAND_TXN_REGISTRY_H
 #define RK_STATEMACHINE_COMMAND_TXN_REGISTRY_H
 
 #include "statemachine/sm_internal.h"
 
-/* What the operations so far would have made of the registry. */
+/* The registry as it would be after the operations evaluated so far. */
 struct txn_registry {
     const struct sm_root *root;
     raft_index index;
     bool identifies_nodes;
-    struct omap overlay; /* a row's key: its struct row_state */
+    struct omap overlay; /* row key -> struct row_state */
     uint32_t new_count[REGISTRY_KINDS_COUNT];
 };
 
@@ -27,12 +27,12 @@ void sm_txn_registry_redirect(struct sm_kv_op *op, struct rk_bytes holder,
 void sm_txn_registry_retire(struct sm *sm, raft_index index, const struct sm_kv_op *op,
                             struct rk_bytes holder);
 
-/* What the operation would find. SM_DONE: it can be done, and counts as done from here on. */
+/* Evaluates an operation. If it returns SM_DONE, later operations see its effect in the overlay. */
 enum sm_reason sm_txn_registry_check(struct txn_registry *registry, const struct sm_kv_op *op);
 
-/* Does what was checked. */
+/* Applies an operation that passed sm_txn_registry_check(). */
 void sm_txn_registry_do(struct sm *sm, raft_index index, const struct sm_kv_op *op);
-/* Appends the row, unless the operation yields none. */
+/* Appends the operation's result row, if it has one. */
 void sm_txn_registry_yield(const struct sm_root *root, const struct sm_kv_op *op,
                            struct rk_buf *body);
 

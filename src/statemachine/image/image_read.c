@@ -1,5 +1,4 @@
-/* image_read.c -- an image taken in, record after record: a state machine is built of it, or it is only
- * looked at. */
+/* image_read.c -- reads an image record by record, to build a state machine or only to verify it. */
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/le.h"
@@ -14,16 +13,15 @@ _Static_assert(SM_IMAGE_ENTRY_SIZE_MAX ==
 
 struct sm_image_reader {
     struct sm *sm;
-    uint64_t digest;     /* as the numbers say */
-    uint8_t type;        /* of the last record; 0: none yet */
-    uint32_t size;       /* of its body */
-    struct rk_buf after; /* the last key taken in from this table */
+    uint64_t digest;     /* the expected digest, from the header record */
+    uint8_t type;        /* the previous record's type, or 0 */
+    uint32_t size;       /* the previous record's body size */
+    struct rk_buf after; /* the last key read from the current table */
     bool has_after;
     bool has_failed;
-    raft_index last_applied;          /* of the image */
-    struct sm_image_restore *restore; /* NULL: what is read is built as it is */
-    struct omap_total
-        *totals; /* of a checker, by type: of the entries only ids of sessions are kept */
+    raft_index last_applied;          /* the image's applied index */
+    struct sm_image_restore *restore; /* NULL: load the entries unchanged */
+    struct omap_total *totals; /* by type; only in a checker, which stores just session IDs */
     uint64_t services_count;
 };
 
@@ -231,7 +229,7 @@ enum rk_status sm_image_read(struct sm_image_reader *reader, uint8_t type, struc
     return reader->has_failed ? RK_CORRUPT : RK_OK;
 }
 
-/* What is locked is there, and by a session that is there. */
+/* Verifies that every lock refers to an existing key and session. */
 static bool locks_are_legal(const struct sm *sm)
 {
     const struct omap_cut start = {.side = OMAP_BEFORE};
@@ -248,7 +246,7 @@ static bool locks_are_legal(const struct sm *sm)
     return true;
 }
 
-/* What ends by itself is there. */
+/* Verifies that every TTL refers to an existing key. */
 static bool ttls_are_legal(const struct sm *sm)
 {
     const struct omap_cut start = {.side = OMAP_BEFORE};
@@ -285,7 +283,7 @@ enum rk_status sm_image_finish(struct sm_image_reader *reader, struct sm **ret)
     return RK_OK;
 }
 
-/* What is too much for a state would be too much to keep here as well. */
+/* Enforces the state machine's table limits, which also bounds a checker's memory. */
 static bool counts_are_legal(const struct omap_total *totals)
 {
     return totals[SM_IMAGE_TOMBSTONES].count <= SM_TOMBSTONES_MAX / 2 &&

@@ -17,7 +17,7 @@ static bool tombstone_is_legal(const struct omap_entry *entry)
            entry->create_index == entry->modify_index && entry->lock_index <= entry->modify_index;
 }
 
-/* Of a key that is locked too, which the reader's end looks at. */
+/* sm_image_finish() verifies that the locked key exists. */
 static bool lock_is_legal(const struct omap_entry *entry)
 {
     return entry->key.size > 0 && entry->value.size == RK_UUID_SIZE && entry->flags == 0 &&
@@ -39,7 +39,7 @@ static bool session_is_legal(const struct omap_entry *entry)
            ((record.ttl_ms > 0) == (entry->flags > 0) || entry->flags == SM_SESSION_OVERDUE);
 }
 
-/* Behind the fingerprint, a result. */
+/* The value is a request fingerprint followed by an encoded result. */
 static bool token_is_legal(const struct omap_entry *entry)
 {
     enum { FINGERPRINT_SIZE = 16 };
@@ -58,7 +58,7 @@ static bool token_is_legal(const struct omap_entry *entry)
     return is_result;
 }
 
-/* Of a key that is there, which the reader's end looks at. */
+/* sm_image_finish() verifies that the key exists. */
 static bool ttl_is_legal(const struct omap_entry *entry)
 {
     return entry->key.size > 0 && entry->value.size == 0 && entry->flags > 0 &&
@@ -83,7 +83,7 @@ static void feature_level_append(struct rk_buf *buf, const struct sm_root *root)
     }
 }
 
-/* What this version cannot read is for the node to refuse, by name. */
+/* An unsupported level is accepted here, so that the node can reject it with a specific error. */
 static enum rk_status feature_level_read(struct sm *sm, struct rk_bytes body)
 {
     if (body.size != 4 || rk_le_u32(body.data) <= RK_FEATURE_LEVEL_FIRST) {

@@ -1,6 +1,4 @@
-/* image_tables.h -- which tables an image has, and what stands in each; for image*.c. Byte
- * layout: head of image.c.
- */
+/* image_tables.h -- describes the tables of an image, for image*.c. image.c documents the byte layout. */
 #ifndef RK_STATEMACHINE_IMAGE_IMAGE_TABLES_H
 #define RK_STATEMACHINE_IMAGE_IMAGE_TABLES_H
 
@@ -17,7 +15,7 @@ enum {
     IMAGE_TABLES_COUNT = 15,
 };
 
-/* One map of the state machine, or what is one record. */
+/* A table is either one map of the state machine or a single record. */
 struct sm_image_table {
     uint8_t type;
     size_t root_offset; /* in struct sm_root: const struct omap_node * */
@@ -26,15 +24,14 @@ struct sm_image_table {
     bool
         has_positions; /* instead of indexes (versions/rows.h); the entries may be a little larger */
 
-    /* One record: appends its body, unless there is nothing to say. NULL: a map. */
+    /* For a single record: appends its body, or nothing if the record is omitted. NULL for a map. */
     void (*append)(struct rk_buf *buf, const struct sm_root *root);
     enum rk_status (*read)(struct sm *sm, struct rk_bytes body);
 };
 
-extern const struct sm_image_table
-    sm_image_tables[IMAGE_TABLES_COUNT]; /* in the order of their types */
+extern const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT]; /* sorted by type */
 
-/* NULL: no table has this type. */
+/* Returns NULL if no table has this type. */
 const struct sm_image_table *sm_image_table_of(uint8_t type);
 const struct omap_node *sm_image_table_root(const struct sm_image_table *table,
                                             const struct sm_root *root);

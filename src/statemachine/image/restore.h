@@ -1,22 +1,21 @@
-/* restore.h -- the whole state replaced by a backup's, through the log.
+/* restore.h -- replaces the whole state with a backup, through the Raft log.
  *
- * Three commands, each an entry: `begin` says how many records follow and what they come to, then
- * each record of the backup's image, then `end`. They count only if they stand one behind the other in
- * the log, in one term. So whatever comes in between, a write, a new leader's first entry, makes every
- * replica alike give up what it has gathered, and the index of the end is known at the beginning.
+ * A restore is a `begin` entry with the count and digest of the records, one entry per record, and an
+ * `end` entry. They must be consecutive and in one term. Any other entry, such as a write or a new
+ * leader's no-op, aborts the restore on every replica. The index of `end` is therefore known from the
+ * start.
  *
- * What is restored is as if it had been written by the end: that is the create and modify index of
- * everything, and the fence of every lock, greater than any that this cluster gave out. Sessions get
- * their whole time to live anew; what else ends by itself keeps what was left of its time. There are no
- * tombstones: below the end no index is told. The cluster's own nodes and its feature level stay.
+ * That index becomes the create and modify index of all restored data, and the fencing token of every
+ * lock, so it exceeds all earlier tokens. Sessions get their full TTL again, and other expiring items keep
+ * their remaining time. No tombstones are needed, because no lower index is reported afterwards. The
+ * cluster's members and feature level are kept.
  *
- * The backup's key history can still be listed, but no key can be read at an index before the end.
+ * The backup's key history can still be listed, but no key can be read at an index before `end`.
  *
- * The records gather in a state machine of their own beside the one in force, which goes on answering.
- * The end makes it the successor; the caller of sm_apply() puts it in the place of the old one.
+ * The records are loaded into a separate state machine while the current one keeps serving. After `end`,
+ * the caller of sm_apply() swaps it in.
  *
- * Thread: the node thread.
- */
+ * Thread: the node thread. */
 #ifndef RK_STATEMACHINE_IMAGE_RESTORE_H
 #define RK_STATEMACHINE_IMAGE_RESTORE_H
 
@@ -26,23 +25,24 @@
 #include "base/bytes.h"
 #include "statemachine/sm.h"
 
-/* Whether a record of this type is part of a restore: what belongs to a cluster is not. */
+/* Returns true if records of this type are restored. Cluster-specific tables are not. */
 bool sm_restore_takes(uint8_t type);
 
-/* What the records up to this one come to; 0 before the first. */
+/* Extends the running digest with one record. `before` is 0 for the first. */
 uint64_t sm_restore_digest(uint64_t before, uint8_t type, struct rk_bytes body);
 
-/* Between a begin and its end. No snapshot may be taken then: it would not hold what is gathered. */
+/* True between begin and end. No snapshot may be taken then, because it would lack the records loaded so
+ * far. */
 bool sm_is_restoring(const struct sm *sm);
 
 /* After the last record, copies one slice of the ACL objects that the restore keeps. Returns true if more remain.
  * The end copies whatever remains, so calling this only spreads the work and never changes the result. */
 bool sm_restore_prepare(struct sm *sm);
 
-/* After sm_apply(): the state machine that takes the place of this one, now the caller's; NULL: none. */
+/* After sm_apply(): returns the state machine that replaces this one, or NULL. The caller takes ownership. */
 struct sm *sm_take_successor(struct sm *sm);
 
-/* What was gathered and given up, for the caller to free, which may take long; NULL: nothing. */
+/* Returns the partial state of an aborted restore, or NULL. The caller frees it, which may be slow. */
 struct sm *sm_take_discarded(struct sm *sm);
 
 #endif

@@ -1,11 +1,10 @@
-/* scrub.h -- looks at what is held in memory, some at a time: is it what its hash says?
+/* scrub.h -- incrementally verifies the items in memory against their hashes.
  *
- * The digest of the state is a sum of hashes that were made when the items were. A bit that flips in
- * memory later changes what clients read and not the digest; whoever reads all of it again finds it. The
- * walk goes on from the last key, over whatever the maps hold by then: it sees everything that stays.
+ * The state digest sums hashes that were computed when the items were written, so a later bit flip changes
+ * what clients read but not the digest. Only rehashing detects it. Each step resumes after the last key in
+ * the current maps, so every item that survives a round is verified.
  *
- * Thread: the owner's of the state machine, between two commands.
- */
+ * Thread: the state machine's owner, between commands. */
 #ifndef RK_STATEMACHINE_IMAGE_SCRUB_H
 #define RK_STATEMACHINE_IMAGE_SCRUB_H
 
@@ -17,16 +16,16 @@
 
 struct sm_scrub {
     uint32_t map;        /* which of the maps is being walked */
-    struct rk_buf after; /* the last key that was looked at there */
+    struct rk_buf after; /* the last key verified in that map */
     bool has_after;
-    uint64_t rounds; /* walks that are over, through all maps */
+    uint64_t rounds; /* completed passes over all maps */
 };
 
 void sm_scrub_init(struct sm_scrub *scrub);
 void sm_scrub_done(struct sm_scrub *scrub);
 
-/* Looks at the next items, of about `budget` bytes together; to the end of the walk at most. False: one
- * is not what it was; *ret_index is its modify_index, as far as that can be believed. */
+/* Verifies about `budget` bytes of items, stopping at the end of a round. Returns false on a corrupt item
+ * and stores its modify_index, which may itself be corrupt, in *ret_index. */
 RK_MUST_USE bool sm_scrub_step(struct sm_scrub *scrub, struct sm *sm, size_t budget,
                                raft_index *ret_index);
 

@@ -14,7 +14,7 @@
 enum {
     SM_REVERT_CHANGES_MAX = 16384,
     SM_REVERT_KEYS_MAX = 65536,     /* keys that were written since, even if they need no change */
-    SM_REVERT_BYTES_MAX = 32 << 20, /* of the keys and values to write */
+    SM_REVERT_BYTES_MAX = 32 << 20, /* total size of the keys and values to write */
     /* A batch is applied in one event-loop iteration. Its limit includes the values that it copies to the history. */
     SM_REVERT_BATCH_BYTES_MAX = 8 << 20,
 };
@@ -32,10 +32,10 @@ enum sm_revert_action {
 struct sm_revert_change {
     enum sm_revert_action action;
     struct rk_bytes key;
-    struct rk_bytes value; /* to write, for SM_REVERT_CREATE and SM_REVERT_UPDATE */
+    struct rk_bytes value; /* the new value, for SM_REVERT_CREATE and SM_REVERT_UPDATE */
     uint64_t flags;
     raft_index index;       /* at which that value was written; 0 if unknown */
-    uint32_t replaced_size; /* of the current value; set by a plan */
+    uint32_t replaced_size; /* size of the current value; set by a plan */
     bool is_erased;         /* the reason for SM_REVERT_SKIP */
     bool is_prefix;         /* `key` is an erased prefix */
 };
@@ -46,7 +46,7 @@ struct sm_revert_plan {
     /* Whether the rules of SM_REVERT_LEVEL apply. The caller may set it before the first step. */
     bool is_strict;
     bool has_erased;
-    struct rk_bytes rest;     /* of revert.changes */
+    struct rk_bytes rest;     /* the unread part of revert.changes */
     struct rk_bytes last_key; /* the last key examined; `after` of the next batch */
     uint32_t changes_count;   /* so far, without SM_REVERT_SKIP */
     uint32_t keys_count;
