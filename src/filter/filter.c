@@ -10,7 +10,7 @@
 
 enum {
     UNESCAPED_SIZE_MAX = 1 << 20,
-    MATCH_SIZE_MIN = 4, /* of the text of a comparison: a==b */
+    MATCH_SIZE_MIN = 4, /* length of the shortest comparison: a==b */
 };
 
 struct rk_bytes filter_text_of(struct filter *filter, const struct rk_json_value *value)
@@ -22,7 +22,7 @@ struct rk_bytes filter_text_of(struct filter *filter, const struct rk_json_value
     }
     rk_buf_reset(&filter->unescaped);
     const enum rk_status status = rk_json_read_text(value, &filter->unescaped);
-    RK_MAYBE(status != RK_OK); /* what is longer is cut off */
+    RK_MAYBE(status != RK_OK); /* an overlong string is truncated */
     return rk_buf_bytes(&filter->unescaped);
 }
 
@@ -105,7 +105,7 @@ static bool map_holds(struct filter *filter, const struct filter_match *match,
     return !rk_json_walk_member(&walk, &name, &value);
 }
 
-/* What is left out of an answer, or null there, is of its kind and empty. */
+/* An omitted or null field is compared as the zero value of its type. */
 static bool nothing_holds(struct filter_match *match)
 {
     if (match->kind == RK_JSON_TEXT) {
@@ -142,7 +142,7 @@ static bool holds(struct filter *filter, struct filter_match *match,
     return false;
 }
 
-/* A key that the map does not have is neither equal to anything nor holds it, and is empty. */
+/* A missing map key is empty, and neither equals nor contains any value. */
 static bool takes_missing(struct filter_match *match)
 {
     if (match->is_key) {
@@ -176,7 +176,7 @@ static bool takes(struct filter *filter, struct filter_match *match, uint32_t pa
     return takes(filter, match, part + 1, &next);
 }
 
-/* ---- the whole ---- */
+/* ---- evaluation ---- */
 
 bool filter_takes(struct filter *filter, struct rk_bytes item)
 {

@@ -81,7 +81,7 @@ bool lex_byte(struct filter_lexer *lexer, char byte)
 
 /* ---- values ---- */
 
-/* The escapes are undone where the text stands, which only makes it shorter. */
+/* Unescapes in place, which is safe because the text only gets shorter. */
 static bool unescape(struct filter_lexer *lexer, uint8_t *from, struct rk_bytes *ret)
 {
     const struct rk_bytes quoted = {.data = from, .size = (uint32_t)(lexer->at - from)};

@@ -1,4 +1,4 @@
-/* lex.h -- the text of a filter, read from left to right. For parse.c and match.c alone. */
+/* lex.h -- the lexer for filter expressions. Private to parse.c and match.c. */
 #ifndef RK_FILTER_LEX_H
 #define RK_FILTER_LEX_H
 
@@ -9,24 +9,24 @@ struct filter_lexer {
     uint8_t *begin;
     uint8_t *at;
     uint8_t *end;
-    uint32_t depth; /* of parentheses */
+    uint32_t depth; /* open parentheses */
     struct filter_fault *fault;
 };
 
-/* False, and nothing is left to be read; the first fault is the one that is said. */
+/* Records the error if it is the first, discards the remaining input, and returns false. */
 bool lex_fail(struct filter_lexer *lexer, const char *reason);
-int lex_peek(const struct filter_lexer *lexer); /* the next byte; -1: there is none */
+int lex_peek(const struct filter_lexer *lexer); /* the next byte, or -1 at the end */
 bool lex_is_letter(int byte);
 bool lex_is_digit(int byte);
 bool lex_is_of_word(int byte);
 
-bool lex_blanks(struct filter_lexer *lexer); /* false: there are none */
+bool lex_blanks(struct filter_lexer *lexer); /* skips whitespace; false if there is none */
 bool lex_byte(struct filter_lexer *lexer, char byte);
-/* A word of the language, with nothing of a word behind it. */
+/* Consumes the keyword, if it is not followed by another word character. */
 bool lex_word(struct filter_lexer *lexer, const char *word);
-/* Blanks, and then the word; or nothing is taken. */
+/* Consumes whitespace followed by the keyword, or else nothing. */
 bool lex_next_word(struct filter_lexer *lexer, const char *word);
-/* At a quote: "text", with the escapes of JSON, or `text`, with none. */
+/* Parses the string at the current quote: "text" with JSON escapes, or raw `text`. */
 bool lex_quoted(struct filter_lexer *lexer, struct rk_bytes *ret);
 bool lex_number(struct filter_lexer *lexer, struct rk_bytes *ret);
 

@@ -2,15 +2,15 @@
 
 #include <string.h>
 
-/* ---- what needs quotes ---- */
+/* ---- detecting missing quotes ---- */
 
-/* Of an address, or of a name with a dash, which are often written without quotes. */
+/* Matches the characters of addresses and dashed names, which users often forget to quote. */
 static bool is_of_text(int byte)
 {
     return lex_is_of_word(byte) || byte >= 0x80 || (byte > 0 && strchr("-.:/@%+~*'", byte) != NULL);
 }
 
-/* `reason`, or that quotes are missing, where the text goes on as only one in quotes can. */
+/* Fails with a hint about quotes if the next byte suggests an unquoted string, otherwise with `reason`. */
 static bool text_fail(struct filter_lexer *lexer, const char *reason)
 {
     return lex_fail(lexer, is_of_text(lex_peek(lexer))
@@ -18,7 +18,7 @@ static bool text_fail(struct filter_lexer *lexer, const char *reason)
                                : reason);
 }
 
-/* Behind what has no quotes. */
+/* Verifies that an unquoted token ends here. */
 static bool take_end(struct filter_lexer *lexer)
 {
     return !is_of_text(lex_peek(lexer)) || text_fail(lexer, NULL);
@@ -47,7 +47,7 @@ static bool take_id(struct filter_lexer *lexer, struct filter_match *match)
                     (struct rk_bytes){.data = from, .size = (uint32_t)(lexer->at - from)});
 }
 
-/* Behind a [. */
+/* Parses a map key after the opening [. */
 static bool take_index(struct filter_lexer *lexer, struct filter_match *match)
 {
     struct rk_bytes key;
@@ -80,7 +80,7 @@ static bool take_selector(struct filter_lexer *lexer, struct filter_match *match
     }
 }
 
-/* A selector where a value is wanted is the text that it is. */
+/* A selector in the place of a value is treated as a literal string. */
 static bool take_value(struct filter_lexer *lexer, struct rk_bytes *ret)
 {
     const uint8_t *from = lexer->at;
@@ -103,7 +103,7 @@ static bool take_value(struct filter_lexer *lexer, struct rk_bytes *ret)
 
 /* ---- matches ---- */
 
-/* Behind a value: [not] in SELECTOR. `reason` says what else might have stood there. */
+/* Parses "[not] in SELECTOR" after a value. `reason` is the error if `in` is missing. */
 static bool take_in(struct filter_lexer *lexer, struct filter_match *match, const char *reason)
 {
     uint8_t *from = lexer->at;
@@ -118,7 +118,7 @@ static bool take_in(struct filter_lexer *lexer, struct filter_match *match, cons
            take_selector(lexer, match);
 }
 
-/* == and != need no blanks around them. */
+/* == and != need no whitespace around them. */
 static bool take_equality(struct filter_lexer *lexer, struct filter_match *match)
 {
     uint8_t *from = lexer->at;
@@ -143,7 +143,7 @@ static bool take_is_empty(struct filter_lexer *lexer, struct filter_match *match
     return lex_next_word(lexer, "empty") || lex_fail(lexer, "expected empty");
 }
 
-/* Behind a selector, which may turn out to be a value. */
+/* Parses the operator and operand after a selector. With `in`, the selector is reinterpreted as a value. */
 static bool take_operation(struct filter_lexer *lexer, struct filter_match *match,
                            struct rk_bytes bare)
 {

@@ -1,5 +1,4 @@
-/* parse.c -- what joins comparisons: or, and, not, parentheses. They become steps that go on from left to right,
- * with jumps over what cannot change the result any more. */
+/* parse.c -- compiles or, and, not and parentheses into a linear program with short-circuit jumps. */
 #include "filter/match.h"
 
 static uint32_t step_add(struct filter *filter, enum filter_op op, uint32_t to)
@@ -10,7 +9,7 @@ static uint32_t step_add(struct filter *filter, enum filter_op op, uint32_t to)
 
 static bool take_or(struct filter_lexer *lexer);
 
-/* Behind an opening one. */
+/* Called after the opening parenthesis. */
 static bool take_parentheses(struct filter_lexer *lexer)
 {
     if (++lexer->depth > FILTER_DEPTH_MAX) {
@@ -36,7 +35,7 @@ static bool take_match(struct filter_lexer *lexer)
     return true;
 }
 
-/* `not` with a blank behind it; else it begins a name. */
+/* `not` is a keyword only if whitespace follows. Otherwise it starts a selector. */
 static bool take_not_word(struct filter_lexer *lexer)
 {
     uint8_t *from = lexer->at;
@@ -64,7 +63,7 @@ static bool take_not(struct filter_lexer *lexer)
     return true;
 }
 
-/* Those that end it early jump behind the last; until that is known, each has the one before it. */
+/* Backpatches the short-circuit jumps, which are chained through `to`, to point past the last step. */
 static void patch(struct filter *filter, uint32_t jump, uint32_t count)
 {
     for (; count > 0; count--) {

@@ -140,7 +140,7 @@ static bool is_of_word(uint32_t rune)
 
 /* ---- running ---- */
 
-/* A place between two characters. */
+/* A position between two characters; `behind` is the one that follows it. */
 struct gap {
     uint32_t before;
     uint32_t behind;
@@ -189,7 +189,7 @@ static bool may_pass(const struct regexp_instruction *instruction, const struct 
     return true;
 }
 
-/* Instructions that are reached at one place of the text, each once. */
+/* The set of instructions that are active at one text position. */
 struct places {
     uint32_t count;
     uint16_t items[REGEXP_CODE_MAX];
@@ -202,11 +202,11 @@ struct run {
     int64_t *budget;
     uint32_t *lookarounds;          /* gap.lookarounds for each offset; NULL if there are none */
     uint32_t steps;                 /* work that has not been charged yet */
-    uint32_t round;                 /* one for each place of the text */
-    struct places now;              /* those that take a character */
-    struct places next;             /* where the text goes on behind it */
+    uint32_t round;                 /* incremented at each text position */
+    struct places now;              /* instructions waiting for a character */
+    struct places next;             /* instructions to resume after that character */
     struct places stack;            /* still to be followed */
-    uint32_t seen[REGEXP_CODE_MAX]; /* for each instruction, in which round it was reached last */
+    uint32_t seen[REGEXP_CODE_MAX]; /* the last round that reached each instruction */
 };
 
 static void push(struct run *run, uint32_t at)

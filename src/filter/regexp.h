@@ -1,11 +1,10 @@
-/* regexp.h -- regular expressions in time that is linear in the text, whatever the expression.
+/* regexp.h -- regular expressions that match in time linear in the text.
  *
- * The part of RE2's syntax that there is: characters, `.`, classes such as [a-z_] and [^[:alpha:]], \d \w \s and
- * \D \W \S, groups, `|`, the repetitions `* + ? {n} {n,} {n,m}` and their lazy forms, `^ $ \A \z`,
- * \b and \B, named groups (?P<name>...), the flags (?i) and (?s). Upper and lower case are those of ASCII. Text is UTF-8; of what is none
- * each byte is one character that only negated classes hold.
- * Pure: memory comes from rk_heap. Thread: any; a compiled expression is immutable.
- */
+ * The supported subset of RE2's syntax: literals, `.`, classes such as [a-z_] and [^[:alpha:]], \d \w \s
+ * \D \W \S, groups, `|`, `* + ? {n} {n,} {n,m}` and their lazy forms, `^ $ \A \z \b \B`, named groups
+ * (?P<name>...), and the flags (?i) and (?s). Case folding covers only ASCII. Text is UTF-8; an invalid
+ * byte counts as one character that only negated classes match.
+ * Memory comes from rk_heap. Thread: any; a compiled expression is immutable. */
 #ifndef RK_FILTER_REGEXP_H
 #define RK_FILTER_REGEXP_H
 
@@ -15,21 +14,21 @@
 
 enum {
     REGEXP_PATTERN_SIZE_MAX = 1024,
-    REGEXP_CODE_MAX = 4096, /* what repetitions may make of it */
+    REGEXP_CODE_MAX = 4096, /* instructions, after expanding repetitions */
     REGEXP_REPEAT_MAX = 1000,
-    REGEXP_DEPTH_MAX = 32, /* of groups */
+    REGEXP_DEPTH_MAX = 32, /* nested groups */
     REGEXP_LOOKAROUNDS_MAX = 32,
     REGEXP_CAPTURE_TEXT_SIZE_MAX = 255,
 };
 
 struct regexp;
 
-/* NULL: *reason, static text, says why not. */
+/* Compiles a pattern. On an error, returns NULL and sets *reason to a static message. */
 struct regexp *regexp_new(struct rk_bytes pattern, const char **reason);
 /* Like regexp_new(), for the ECMA-262 patterns of JSON Schema. Adds lookahead, lookbehind, \uXXXX, \u{X}, \cX, \0,
  * \p{...}, \P{...}, [\b], [] and [^]. \s includes Unicode whitespace, and `.` excludes all line terminators. */
 struct regexp *regexp_new_ecma(struct rk_bytes pattern, const char **reason);
-void regexp_free(struct regexp *regexp); /* NULL: nothing */
+void regexp_free(struct regexp *regexp); /* NULL is allowed */
 
 /* Whether any part of the text matches. */
 bool regexp_matches(const struct regexp *regexp, struct rk_bytes text);

@@ -1,4 +1,4 @@
-/* regexp_class.c -- sets of characters that have names. */
+/* regexp_class.c -- named character classes and bracket expressions. */
 #include "filter/regexp_class.h"
 
 #include <string.h>
@@ -44,7 +44,7 @@ static void add_named(struct regexp_tree *tree, struct regexp_class *class, cons
                       bool is_negated)
 {
     struct regexp_parser reader = {.rest = {(const uint8_t *)pairs, (uint32_t)strlen(pairs)}};
-    uint32_t after = 0; /* the last pair */
+    uint32_t after = 0; /* the first character after the previous range */
 
     while (pattern_peek(&reader) >= 0) {
         const uint32_t from = pattern_rune(&reader);
@@ -116,7 +116,7 @@ static bool add_posix(struct regexp_tree *tree, struct regexp_class *class, stru
     return false;
 }
 
-/* ---- reading them ---- */
+/* ---- parsing ---- */
 
 struct regexp_class regexp_class_new(const struct regexp_parser *parser)
 {
@@ -144,7 +144,7 @@ struct regexp_class regexp_class_dot(const struct regexp_parser *parser)
     return class;
 }
 
-/* [:alpha:], in brackets of its own. */
+/* Parses a POSIX class such as [:alpha:] inside a bracket expression. */
 static bool take_posix(struct regexp_parser *parser, struct regexp_class *class)
 {
     struct rk_bytes name = {.data = parser->rest.data + 2};

@@ -1,13 +1,13 @@
-/* regexp_class.h -- sets of characters, by their ends and by their names. For regexp_parse.c alone. */
+/* regexp_class.h -- builds character classes from ranges and names. Private to regexp_parse.c. */
 #ifndef RK_FILTER_REGEXP_CLASS_H
 #define RK_FILTER_REGEXP_CLASS_H
 
 #include "filter/regexp_scan.h"
 
-/* Of nothing yet: its ranges will be the next ones of the tree. */
+/* Returns an empty class, whose ranges will be the next ones added to the tree. */
 struct regexp_class regexp_class_new(const struct regexp_parser *parser);
 struct regexp_class regexp_class_of(const struct regexp_parser *parser, uint32_t rune);
-/* What stands behind a [. */
+/* Parses a bracket expression after the opening [. */
 struct regexp_class regexp_class_take(struct regexp_parser *parser);
 /* The characters that `.` matches. */
 struct regexp_class regexp_class_dot(const struct regexp_parser *parser);

@@ -1,5 +1,5 @@
-/* regexp_code.h -- how a pattern becomes a program: regexp_parse.c takes it apart, regexp_code.c writes the
- * instructions, regexp.c runs them. For these alone. */
+/* regexp_code.h -- the private syntax tree and program of a regular expression. regexp_parse.c builds the
+ * tree, regexp_write.c compiles it, and regexp.c runs the instructions. */
 #ifndef RK_FILTER_REGEXP_CODE_H
 #define RK_FILTER_REGEXP_CODE_H
 
@@ -14,7 +14,7 @@
 
 enum {
     REGEXP_RUNE_MAX = 0x10ffff,
-    REGEXP_NO_RUNE = 0x110000, /* before the text, behind it, and a byte that is no UTF-8 */
+    REGEXP_NO_RUNE = 0x110000, /* start or end of the text, or invalid UTF-8 */
     REGEXP_RANGES_MAX = 6 * REGEXP_PATTERN_SIZE_MAX, /* the two bytes of \S make 11 ranges */
     REGEXP_PROPERTIES_MAX = REGEXP_PATTERN_SIZE_MAX / 5 + 1, /* \p{L} has five bytes */
 };
@@ -24,33 +24,33 @@ struct regexp_range {
     uint32_t to;
 };
 
-/* Which characters are taken. */
+/* A set of characters. */
 struct regexp_class {
-    uint32_t first; /* of its ranges */
+    uint32_t first; /* index of its first range */
     uint32_t count;
     uint8_t properties_first;
     uint8_t properties_count;
     bool is_negated;
-    bool is_folded; /* a letter of either case will do */
+    bool is_folded; /* case-insensitive */
 };
 
 enum regexp_piece_type {
     PIECE_CLASS,
     PIECE_GROUP,
-    PIECE_BEGIN,  /* of the text */
-    PIECE_END,    /* of the text */
-    PIECE_EDGE,   /* of a word */
-    PIECE_INSIDE, /* neither */
+    PIECE_BEGIN,  /* start of the text */
+    PIECE_END,    /* end of the text */
+    PIECE_EDGE,   /* word boundary: \b */
+    PIECE_INSIDE, /* not a word boundary: \B */
     PIECE_LOOKAROUND,
 };
 
-/* Numbers are indexes from 1; 0: none. */
+/* An atom with its repetition count. Links are 1-based indexes, or 0 for none. */
 struct regexp_piece {
     enum regexp_piece_type type;
     uint32_t min;
-    uint32_t max; /* REGEXP_ANY_NUMBER */
+    uint32_t max; /* REGEXP_ANY_NUMBER if unbounded */
     uint32_t next;
-    uint32_t branches; /* PIECE_GROUP: the first one */
+    uint32_t branches; /* PIECE_GROUP: its first alternative */
     uint32_t group;    /* PIECE_GROUP: its number if it captures. PIECE_LOOKAROUND: its index. */
     bool is_lazy;      /* repeats as few times as possible */
     struct regexp_class class;
@@ -83,7 +83,7 @@ struct regexp_tree {
     uint32_t groups_count;
 };
 
-/* Branch 1 is the first of the whole. NULL: it is read; else why not. */
+/* Returns NULL on success, or an error message. Branch 1 is the first top-level alternative. */
 const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern, bool is_ecma);
 
 enum regexp_op {
@@ -99,7 +99,7 @@ enum regexp_op {
     OP_FOUND
 };
 
-/* OP_SPLIT goes on at both places, OP_JUMP at `or_to`, all others at the next instruction, which is `to`. */
+/* OP_JUMP continues at `or_to`, OP_SPLIT at both targets, and all others at `to`, the next instruction. */
 struct regexp_instruction {
     enum regexp_op op;
     uint32_t to;
@@ -110,7 +110,7 @@ struct regexp_instruction {
     struct regexp_class class;
 };
 
-/* Returns how many instructions `code` has; 0: it would be more than REGEXP_CODE_MAX. */
+/* Returns the number of instructions written, or 0 if it would exceed REGEXP_CODE_MAX. */
 uint32_t regexp_write(struct regexp_tree *tree, bool captures, struct regexp_instruction *code,
                       uint32_t *ret_steps);
 

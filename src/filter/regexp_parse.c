@@ -17,7 +17,7 @@ static struct regexp_piece piece_of_class(struct regexp_class class)
     return piece;
 }
 
-/* Behind (?: flags for what follows in this group, or for a group of their own. True: that one begins. */
+/* Parses the flags after "(?". Returns true if they open a group, as in (?i:x), and false for (?i). */
 static bool take_flags(struct regexp_parser *parser)
 {
     while (pattern_peek(parser) == 'i' || pattern_peek(parser) == 's') {
@@ -70,7 +70,7 @@ static void add_lookaround(struct regexp_parser *parser, struct regexp_piece *pi
     parser->tree->lookarounds[piece->group] = lookaround;
 }
 
-/* Behind (. What flags say ends with the group that they stand in. */
+/* Parses a group after its "(". Flags set inside a group end with that group. */
 static struct regexp_piece take_group(struct regexp_parser *parser)
 {
     struct regexp_piece piece = piece_of(PIECE_GROUP);
@@ -108,7 +108,7 @@ static struct regexp_piece take_group(struct regexp_parser *parser)
     return piece;
 }
 
-/* Behind a backslash. */
+/* Called after a backslash. */
 static struct regexp_piece take_escape(struct regexp_parser *parser)
 {
     struct regexp_class class = regexp_class_new(parser);
@@ -169,7 +169,7 @@ static bool take_number(struct regexp_parser *parser, uint32_t *ret)
     return first >= '0' && first <= '9';
 }
 
-/* {n}, {n,} or {n,m}; anything else in braces is what it is. */
+/* Parses {n}, {n,} or {n,m}. Any other braces are literal characters. */
 static bool take_bounds(struct regexp_parser *parser, struct regexp_piece *piece)
 {
     const struct rk_bytes before = parser->rest;
@@ -222,7 +222,7 @@ static struct regexp_piece take_piece(struct regexp_parser *parser)
     return piece;
 }
 
-/* ---- the whole ---- */
+/* ---- sequences and alternatives ---- */
 
 static uint32_t take_pieces(struct regexp_parser *parser)
 {

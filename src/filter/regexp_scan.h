@@ -1,4 +1,4 @@
-/* regexp_scan.h -- a pattern, read from left to right. For the files regexp_*.c alone. */
+/* regexp_scan.h -- the scanner for patterns. Private to regexp_*.c. */
 #ifndef RK_FILTER_REGEXP_SCAN_H
 #define RK_FILTER_REGEXP_SCAN_H
 
@@ -7,21 +7,21 @@
 struct regexp_parser {
     struct regexp_tree *tree;
     struct rk_bytes rest;
-    const char *fault; /* the first one; NULL: none */
-    uint32_t depth;    /* of groups */
+    const char *fault; /* the first error, or NULL */
+    uint32_t depth;    /* open groups */
     bool is_folded;    /* (?i) */
-    bool has_lines;    /* `.` takes no line feed; not under (?s) */
+    bool has_lines;    /* `.` does not match a line feed; cleared by (?s) */
     bool is_ecma;
     bool is_reversed; /* inside a lookahead, whose pieces are linked from right to left */
 };
 
-/* False. Nothing is left to be read then. */
+/* Records the error, discards the remaining input, and returns false. */
 bool pattern_fail(struct regexp_parser *parser, const char *fault);
-int pattern_peek(const struct regexp_parser *parser); /* the next byte; -1: there is none */
+int pattern_peek(const struct regexp_parser *parser); /* the next byte, or -1 at the end */
 void pattern_skip(struct regexp_parser *parser, uint32_t size);
-bool pattern_take(struct regexp_parser *parser, const char *text); /* whether it stood there */
+bool pattern_take(struct regexp_parser *parser, const char *text); /* consumes `text` if next */
 uint32_t pattern_rune(struct regexp_parser *parser);
-/* Behind a backslash: one character, by its letter or as it stands. */
+/* Parses the single-character escape after a backslash, such as \n or an escaped literal. */
 uint32_t pattern_escaped(struct regexp_parser *parser);
 
 #endif

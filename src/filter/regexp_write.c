@@ -1,6 +1,6 @@
 #include "filter/regexp_code.h"
 
-/* Repetitions of repetitions of nothing write nothing, and would go on for ever. */
+/* Nested repetitions of an empty group emit no code, so the code limit alone would not bound the time. */
 enum { STEPS_MAX = 4 * REGEXP_CODE_MAX };
 
 struct writer {
@@ -53,7 +53,7 @@ static void write_atom(struct writer *writer, const struct regexp_piece *piece)
     writer->code[write_one(writer, ops[piece->type])].class = piece->class;
 }
 
-/* A list of instructions whose end is not known yet, one behind the other in `or_to`. */
+/* Backpatches a list of instructions, chained through `or_to`, to point to the end of the code. */
 static void patch(struct writer *writer, uint32_t first, uint32_t count)
 {
     for (uint32_t at = first; count > 0; count--) {
@@ -63,7 +63,7 @@ static void patch(struct writer *writer, uint32_t first, uint32_t count)
     }
 }
 
-/* Any number of times more. */
+/* Emits zero or more repetitions. */
 static void write_loop(struct writer *writer, const struct regexp_piece *piece)
 {
     const uint32_t split = write_one(writer, OP_SPLIT);
@@ -77,7 +77,7 @@ static void write_loop(struct writer *writer, const struct regexp_piece *piece)
     }
 }
 
-/* Up to so many times more. */
+/* Emits up to `times` optional repetitions. */
 static void write_some(struct writer *writer, const struct regexp_piece *piece, uint32_t times)
 {
     uint32_t splits = 0;
@@ -108,7 +108,7 @@ static void write_piece(struct writer *writer, const struct regexp_piece *piece)
     }
 }
 
-/* Each but the last is one of two ways to go on, and jumps behind the last. */
+/* Every alternative except the last starts with a split and ends with a jump past the last. */
 static void write_branches(struct writer *writer, uint32_t branch)
 {
     const struct regexp_tree *tree = writer->tree;

@@ -3,7 +3,7 @@
 
 static const struct rk_bytes any_key = {.data = (const uint8_t *)"*", .size = 1};
 
-/* As a number stands in JSON, and as strconv.ParseBool() reads truth values. */
+/* Numbers use JSON syntax, and booleans that of Go's strconv.ParseBool(). */
 static bool read_number(struct rk_bytes text, int64_t *ret)
 {
     const struct rk_json_value value = {.kind = RK_JSON_NUMBER, .text = text};
@@ -26,7 +26,7 @@ static bool read_truth(struct rk_bytes text, int64_t *ret)
     return false;
 }
 
-/* The one element that says what all are. */
+/* In a shape, an array's only element describes all elements. */
 static bool first_element(const struct rk_json_value *array, struct rk_json_value *ret)
 {
     struct rk_json_walk walk;
@@ -41,7 +41,7 @@ static const char *find(struct filter *filter, struct rk_json_value at, struct f
     for (uint32_t i = 0; i < match->parts_count;) {
         const struct rk_json_value object = at;
         if (object.kind == RK_JSON_ARRAY && first_element(&object, &at)) {
-            continue; /* through a list: any of its elements will do */
+            continue; /* a selector descends into a list's elements */
         }
         if (object.kind != RK_JSON_OBJECT) {
             return "selector is not valid: a string, number or boolean has no fields";
@@ -57,7 +57,7 @@ static const char *find(struct filter *filter, struct rk_json_value at, struct f
     return NULL;
 }
 
-/* A list of texts, or a map. */
+/* Returns true for a list of strings or a map. */
 static bool is_set(struct filter *filter, const struct rk_json_value *found)
 {
     struct rk_json_value any;
@@ -67,8 +67,7 @@ static bool is_set(struct filter *filter, const struct rk_json_value *found)
                : found->kind == RK_JSON_OBJECT && filter_member(filter, found, any_key, &any);
 }
 
-/* Texts can be asked anything, lists and maps what they hold, lists of objects whether there are any, and what
- * has members of its own nothing. */
+/* Returns an error message if the field's type does not support the operator or the value, otherwise NULL. */
 static const char *operator_fault(struct filter *filter, const struct rk_json_value *found,
                                   struct filter_match *match)
 {
