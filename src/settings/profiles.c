@@ -162,6 +162,11 @@ static bool document_place(struct reading *reading, struct document_node root)
         return reading_fail(reading, root.line,
                             "in a file with several documents, each must be a mapping");
     }
+    if (!is_alone && document_find(&root, text_of("apiVersion")) != NULL &&
+        document_find(&root, text_of("kind")) != NULL) {
+        return reading_fail(reading, root.line,
+                            "Kubernetes manifests cannot be merged; put each one in its own file");
+    }
     if (root.kind == DOCUMENT_OBJECT && may_have_profile &&
         !activation_extract(&activation, (struct path){.size = 0}, &root)) {
         return false;

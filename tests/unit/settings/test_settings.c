@@ -131,6 +131,7 @@ static const struct example {
     {YAML, 2, "\u00e9: 1\nb: [x, ?y]", NULL, "starts with ?"},
     {YAML, 1, "[a, ?,]", NULL, "quote the string ?"},
     {YAML, 1, "[&a :b]", "[{=b}]", "empty"},
+    {YAML, 3, "kind: a\n---\nkind: b\napiVersion: v1", NULL, "Kubernetes"},
     {YAML, 1, "a: &db:prod 1\nb: 2", NULL, "anchor"},
     {YAML, 3, "a: &x 1\n---\nb: *x", NULL, "no anchor"},
     {YAML, 3, "a: 1\n---\n- b", NULL, "mapping"},
