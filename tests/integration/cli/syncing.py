@@ -219,7 +219,7 @@ def missing_submodule_deletes_nothing() -> None:
 
 def gitmodules_is_read_as_git_reads_it() -> None:
     write({"a": "1"})
-    for text in (b'[submodule "]"] Path=lib', b"\xef\xbb\xbfpath = ./lib # caf\xe9", b'path = "l"\\\nib  ; c'):
+    for text in (b'[submodule "]"] Path=lib', b"\xef\xbb\xbfpath = ./lib # caf\xe9", b'path = "l"\\\nib  ;c'):
         Path("conf/.gitmodules").write_bytes(text)
         sync("--delete", "--yes", status=2, says="conf/lib: the submodule is not checked out")
     for text in ("\u00a0path = lib".encode(), "path = lib".encode("utf-16"), b'path = "lib'):
