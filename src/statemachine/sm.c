@@ -134,7 +134,7 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
 }
 
 /* Publishing first keeps the old state intact, and with it the keys and values that the revert has planned. */
-bool sm_apply_slice(struct sm *sm, const struct sm_place *place, struct rk_bytes command)
+static bool apply_slice(struct sm *sm, const struct sm_place *place, struct rk_bytes command)
 {
     if (sm->paused == NULL) {
         struct sm_paused paused = {.before = sm_publish(sm)};
@@ -151,6 +151,18 @@ bool sm_apply_slice(struct sm *sm, const struct sm_place *place, struct rk_bytes
         sm->paused = entry;
     }
     return sm->revert != NULL;
+}
+
+/* A snapshot that begins between two slices pins the state before the entry. The nodes that a slice replaces belong to
+ * that state, so sm_reclaim_unpinned() must not free them, even if they are newer than the root that is pinned now. */
+bool sm_apply_slice(struct sm *sm, const struct sm_place *place, struct rk_bytes command)
+{
+    const uint64_t pinned = sm->heap.pinned;
+
+    sm->heap.pinned = 0;
+    const bool has_more = apply_slice(sm, place, command);
+    sm->heap.pinned = pinned;
+    return has_more;
 }
 
 enum rk_status sm_apply(struct sm *sm, const struct sm_place *place, struct rk_bytes command,

@@ -264,6 +264,36 @@ START_TEST(slices_are_invisible_and_do_not_change_the_result)
 }
 END_TEST
 
+/* The snapshot begins after slice number _i. It reads tree nodes that the revert has already replaced, and that the
+ * previous snapshot could not reach. */
+START_TEST(snapshot_that_begins_between_slices_keeps_its_state)
+{
+    struct sm_result result;
+    struct rk_buf encoded;
+
+    (void)sm_publish_pinned(replica.sm);
+    put_large(12);
+    (void)sm_reclaim(replica.sm, sm_publish(replica.sm).version, UINT32_MAX);
+    const uint64_t digest = sm_digest_now(replica.sm);
+    const struct sm_place place = {.term = 1, .index = replica.index + 1};
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(
+        &(struct sm_command){.type = SM_COMMAND_KV_REVERT, .revert = revert_of(replica.index)},
+        &encoded);
+    for (int i = 0; i < _i; i++) {
+        ck_assert(sm_apply_slice(replica.sm, &place, rk_buf_bytes(&encoded)));
+    }
+    const struct sm_root snapshot = sm_publish_pinned(replica.sm);
+    ck_assert_int_eq(sm_apply(replica.sm, &place, rk_buf_bytes(&encoded), &result), RK_OK);
+    const uint64_t memory = sm_memory(replica.sm);
+    (void)sm_reclaim_unpinned(replica.sm, sm_publish(replica.sm).version, UINT32_MAX);
+    ck_assert_uint_eq(sm_memory(replica.sm), memory);
+    ck_assert_uint_eq(sm_digest(&snapshot), digest);
+    sm_result_done(&result);
+    rk_buf_done(&encoded);
+}
+END_TEST
+
 /* -- batches -- */
 
 static struct sm_command batch_plan(struct rk_buf *changes)
@@ -476,6 +506,7 @@ TEST_SUITE(revert)
     tcase_add_loop_test(tcase, lock_that_the_plan_skips_may_change_hands, 0, KEYS_COUNT);
     tcase_add_test(tcase, lower_level_keeps_its_rules);
     tcase_add_loop_test(tcase, slices_are_invisible_and_do_not_change_the_result, 0, 2);
+    tcase_add_loop_test(tcase, snapshot_that_begins_between_slices_keeps_its_state, 0, 3);
     tcase_add_test(tcase, current_values_count_towards_the_limit_of_a_batch);
     tcase_add_loop_test(tcase, batch_needs_no_history_and_is_recorded_as_a_revert, 0, KEYS_COUNT);
     tcase_add_loop_test(tcase, batch_leaves_later_writes_alone, 0, 2 * KEYS_COUNT);
