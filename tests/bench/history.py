@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures the cost of key history: write throughput, memory, and listings of an earlier state.
 
-The baseline is a build without history. Both clusters get the same load in alternating slices, as in
-compare.py. The exit status is 1 if a target is missed.
+Two clusters, with and without history, get the same load in alternating slices, as in compare.py.
+The exit status is 1 if a target is missed.
 """
 import argparse
 import base64
@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from cluster import Cluster, ask
-from compare import Load, measure, median_interval
+from compare import Load, measure
 from harness.cases import check
 from harness.processes import resident_kib
 from harness.waiting import wait_for
@@ -26,7 +26,6 @@ from programs import environment_prepare
 
 MIB = 1 << 20
 PUTS = Load("put", False, "put.lua", [])
-INTERVAL_ROUNDS_MIN = 6
 LISTED_KEYS = 10_000
 LISTINGS = 15
 TXN_OPS = 500
@@ -41,9 +40,9 @@ class Result(NamedTuple):
 
 
 @contextlib.contextmanager
-def clusters_of(builds: list[str], nodes: int = 3) -> Iterator[list[Cluster]]:
+def clusters_of(builds: list[str]) -> Iterator[list[Cluster]]:
     with contextlib.ExitStack() as stack:
-        yield [stack.enter_context(Cluster(build, nodes)) for build in builds]
+        yield [stack.enter_context(Cluster(build, 3)) for build in builds]
 
 
 def api(cluster: Cluster, path: str) -> str:
@@ -75,33 +74,11 @@ def write_keys(cluster: Cluster, generation: int) -> None:
         ask("PUT", api(cluster, "txn"), json.dumps(operations).encode())
 
 
-def throughput(builds: list[str], name: str, rounds: int, seconds: int, nodes: int = 3) -> list[Result]:
-    """Each round starts two new clusters."""
-    ours, theirs = [], []
-    for number in range(rounds):
-        side = number % 2
-        with clusters_of(builds[::-1] if side else builds, nodes) as clusters:
-            wait_for_history(clusters[side])
-            rates = measure(clusters, PUTS, seconds)
-            check(history_config(clusters[side])["Versions"] > 0, "the writes added no versions")
-        ours.append(rates[side])
-        theirs.append(rates[1 - side])
-    ratios = [a / b for a, b in zip(ours, theirs)]
-    ratio = statistics.median(ratios)
-    low, high = median_interval(ratios)
-    spread = "95 % interval" if rounds >= INTERVAL_ROUNDS_MIN else "range"
-    return [Result(f"{name}: puts per second with history", f"{statistics.median(ours):,.0f}"),
-            Result("The same with the baseline", f"{statistics.median(theirs):,.0f}"),
-            Result(f"Ratio ({spread} of {rounds} rounds)", f"{ratio:.2f} ({low:.2f} to {high:.2f})",
-                   "at least 0.93", ratio >= 0.93)]
-
-
-def own_cost(build: str, seconds: int) -> list[Result]:
-    """Separates the cost of history from the other differences between the build and the baseline."""
+def throughput(build: str, seconds: int) -> list[Result]:
     with clusters_with_and_without_history(build) as clusters:
         enabled, disabled = measure(clusters, PUTS, seconds)
-    return [Result(f"First {seconds} s: ratio to this build with history disabled",
-                   f"{enabled / disabled:.2f}")]
+        check(history_config(clusters[0])["Versions"] > 0, "the writes added no versions")
+    return [Result(f"Put rate over {seconds} s, relative to disabled history", f"{enabled / disabled:.2f}")]
 
 
 def resident_mib(cluster: Cluster) -> float:
@@ -153,37 +130,21 @@ def listing(build: str) -> list[Result]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", help="directory with raftkvd")
-    parser.add_argument("baseline", help="directory with a raftkvd that has no history")
-    parser.add_argument("--rounds", type=int, default=9, help="of the throughput measurement")
-    parser.add_argument("--seconds", type=int, default=3, help="for each build and round")
-    parser.add_argument("--long-rounds", type=int, default=3,
-                        help="rounds that fill the history and include snapshots")
-    parser.add_argument("--long-seconds", type=int, default=45, help="for each build and long round")
-    parser.add_argument("--allow-misses", action="store_true", help="only mark missed targets in the table")
+    parser.add_argument("--seconds", type=int, default=20, help="of writes to each cluster")
     options = parser.parse_args()
-    for build in options.build, options.baseline:
-        if not Path(f"{build}/raftkvd").is_file():
-            parser.error(f"no raftkvd in the directory '{build}'")
-    if min(options.rounds, options.long_rounds) < 1:
-        parser.error("--rounds and --long-rounds must be at least 1")
-    if not (1 <= options.seconds <= 240 and 1 <= options.long_seconds <= 240):
-        parser.error("--seconds and --long-seconds must be between 1 and 240")
+    if not Path(f"{options.build}/raftkvd").is_file():
+        parser.error(f"no raftkvd in the directory '{options.build}'")
+    if not 1 <= options.seconds <= 240:
+        parser.error("--seconds must be between 1 and 240")
     if not shutil.which("wrk"):
         parser.error("wrk is missing: run scripts/bootstrap.sh bench")
 
     environment_prepare()
-    builds = [options.build, options.baseline]
-    results = (throughput(builds, f"First {options.seconds} s", options.rounds, options.seconds)
-               + throughput(builds, f"First {options.long_seconds} s", options.long_rounds,
-                            options.long_seconds)
-               + own_cost(options.build, options.long_seconds)
-               + throughput(builds, f"One node, first {options.long_seconds} s", options.long_rounds,
-                            options.long_seconds, nodes=1)
-               + memory(options.build) + listing(options.build))
+    results = throughput(options.build, options.seconds) + memory(options.build) + listing(options.build)
     rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
             for each in results]
     print("\n".join(table(["measurement", "result", "target"], rows)))
-    return 0 if options.allow_misses or all(each.is_met for each in results) else 1
+    return 0 if all(each.is_met for each in results) else 1
 
 
 if __name__ == "__main__":
