@@ -14,7 +14,7 @@ HTML comments on the lines directly above a block change this:
 
     <!-- test: skip, REASON -->     The block is not run.
     <!-- test: retry -->            Each command is repeated until its output matches.
-    <!-- test: varies WORD... -->   In the output, these words match any word.
+    <!-- test: varies WORD... -->   In the output, these words and timestamps match any word.
 
 Examples may use the ports 850x, 830x, 860x and 808x. They are replaced with free ports, which are taken from
 the 20 that begin at each PORT.
@@ -58,8 +58,8 @@ class Example:
             return True
         shown = " ".join(" ".join(self.output).removesuffix("^C").split())
         varying = self.markers.get("varies", "").split()
-        wildcards = {"...": ".*"} | {word: r"[\w.-]+" for word in varying}
-        parts = re.split(r"(\.\.\.|[\w-]+)", shown)
+        wildcards = {"...": ".*"} | {word: r"[\w.:-]+" if ":" in word else r"[\w.-]+" for word in varying}
+        parts = re.split(r"(\.\.\.|[\d-]+T[\d:.]+Z|[\w-]+)", shown)
         pattern = "".join(wildcards.get(part, re.escape(part)) for part in parts)
         return re.fullmatch(pattern, " ".join(printed.split())) is not None
 
