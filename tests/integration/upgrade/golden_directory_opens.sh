@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 to 7 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 9 still open, and replay to the same state.
 # So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -70,6 +70,29 @@ directory_open level-8
 expect_field history/config '[.Size, .Versions, .Evictions]' '[16322,79,223]'
 expect_field 'kv/config/quiet?history' 'map(.Value)' '["Mg==","MQ=="]'
 node_stop 1
+
+for name in level-9 level-9-snapshot; do
+    directory_open $name
+    # Two restores dropped the key "lost". The second one kept the later role.
+    expect_field 'kv/?keys&separator=/' . '["app/","clock","restored"]'
+    expect_field acl/roles 'map([.Name, .TemplatedPolicies[].TemplateName])' \
+        '[["kept","builtin/dns","builtin/nomad-client","builtin/nomad-server"]]'
+    # A batch of a revert skipped the key that was written after its plan.
+    expect_field 'kv/app/?recurse' 'map(.Key + "=" + (.Value | @base64d))' \
+        '["app/changed=good","app/deleted=good","app/raced=newer","app/secret=good"]'
+    # The clock was a day ahead for one write.
+    expect_field 'kv/clock?history' 'map(.Time[:13])' '["2024-01-01T13","2024-01-01T13","2024-01-02T12","2024-01-01T12"]'
+    expect_field 'kv/clock?at=2024-01-01T12:30:00Z' '.[0].Value | @base64d' '"before"'
+    expect_field 'kv/clock?at=2024-01-03T00:00:00Z' '.[0].Value | @base64d' '"last"'
+    # The schema is larger than level 8 allows.
+    as "$TOKEN" 422 PUT 1 kv/typed/a -d '"text"'
+    expect_field health/state/critical 'map(.ServiceID)' '["failed"]'
+    # Forgetting a key compacts the log, so only the snapshot has an erased key.
+    if [ $name = level-9-snapshot ]; then
+        expect_field 'history/revert/app/?recurse&to=30' '.Changes | map(select(.Erased).Key)' '["app/secret"]'
+    fi
+    node_stop 1
+done
 
 # Each row of this log has several entries, and the base of the log is in the middle of a row.
 directory_open database-3
