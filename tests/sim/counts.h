@@ -1,8 +1,7 @@
-/* counts.h -- how often things came to pass: what a batch of runs proves depends on it (2.5).
+/* counts.h -- coverage counters: how often each situation occurred in a batch of runs.
  *
- * A row that stays 0 over a thousand seeds makes the program fail, for then nothing was proved
- * about it. Rows of what is not built are marked as such.
- */
+ * The program fails if a counter is still 0 after a thousand seeds, because that situation was not tested.
+ * Counters with is_built false are exempt. */
 #ifndef RK_TESTS_SIM_COUNTS_H
 #define RK_TESTS_SIM_COUNTS_H
 
@@ -89,7 +88,7 @@ struct sim_counts {
 
 void sim_counts_add(struct sim_counts *to, const struct sim_counts *from);
 void sim_counts_print(const struct sim_counts *counts);
-/* Prints the rows that are 0; true when there are none. */
+/* Prints the counters that are 0. Returns true if there are none. */
 bool sim_counts_are_whole(const struct sim_counts *counts);
 
 #endif

@@ -1,23 +1,20 @@
-/* small_worlds.h -- every schedule of a small cluster, by the cores of production.
+/* small_worlds.h -- bounded model checking of the production Raft core.
  *
- * A world is a few cores with their disks and the messages in flight. From a world the program goes
- * on with each thing that can happen next, and into each new world once, until there is no new one:
- * what holds in all of them holds for every order of delivery, loss, crash, fsync and timeout within
- * the bounds. That is what random runs cannot say.
+ * A "world" is one state of a few cores, their disks and the messages in flight. The search tries every
+ * possible action in each world and visits each new world once. Unlike random runs, it covers every order
+ * of delivery, loss, crash, fsync and timeout within the bounds.
  *
- * What keeps the number of worlds small, and why nothing is lost by it:
- *   - A message that is never delivered is lost when it is sent: of those that one thing sends, each
- *     subset is tried. No other loss is needed, and the cap on messages in flight counts only those
- *     that still matter.
- *   - Clocks are each node's own. A timeout takes the node's clock to its deadline, a leader's beat
- *     takes it so far that what had no answer counts as lost. Between these no time passes, so the
- *     core's times come down to a few ranks (small_worlds_hash.c).
- *   - Numbers of writes, rounds, appends and campaigns only matter by their order: ranks too.
- *   - Nodes that start alike are interchangeable.
+ * These reductions keep the state space small without losing behaviors:
+ *   - Messages are lost only at the moment of sending: every subset of an action's messages is tried.
+ *     The cap on messages in flight therefore counts only those that will arrive.
+ *   - Each node has its own clock. A timeout advances it to the node's deadline, and a heartbeat advances
+ *     it until unanswered messages count as lost. No other time passes, so the core's timestamps reduce
+ *     to a few ranks (small_worlds_hash.c).
+ *   - Only the order of write, round, append and campaign numbers matters, so they become ranks too.
+ *   - Nodes with the same initial state are interchangeable.
  *
- * Worlds are kept whole and exact; only the question whether one is new is asked of its hash.
- * Memory: a struct of plain data each, copied by assignment. Thread: one.
- */
+ * Worlds are stored exactly; the hash only decides whether one was visited. A world is plain data and is
+ * copied by assignment. Single-threaded. */
 #ifndef RK_TESTS_SIM_SMALL_WORLDS_H
 #define RK_TESTS_SIM_SMALL_WORLDS_H
 
@@ -29,7 +26,7 @@
 enum {
     SMALL_NODES_MAX = 5,
     SMALL_TERMS_MAX = 7,
-    SMALL_LOG_MAX = 12, /* terms, each with its no-op, proposals and configurations */
+    SMALL_LOG_MAX = 12, /* one no-op per term, plus proposals and configurations */
     SMALL_BATCH_MAX = 3,
     SMALL_WRITES_MAX = 4,
     SMALL_HELD_MAX = 6,
@@ -37,27 +34,27 @@ enum {
     SMALL_SENT_MAX = 10, /* by one action */
 
     SMALL_ELECTION_MS = 1000,
-    SMALL_HEARTBEAT_MS = 499, /* a beat and a millisecond make the patience of the core */
+    SMALL_HEARTBEAT_MS = 499, /* 1 ms less than the core waits for a response */
 };
 
-/* What may happen, and how often. A budget of 0 switches a thing off. */
+/* Bounds of the search. A budget of 0 disables that kind of action. */
 struct small_bounds {
     uint8_t nodes;
-    uint8_t spares;  /* so many of the nodes start as members of nothing */
+    uint8_t spares;  /* nodes that start outside the configuration */
     uint8_t terms;   /* nobody campaigns past this term */
-    uint8_t entries; /* proposals; no-ops come on top */
+    uint8_t entries; /* proposals, not counting no-ops */
     uint8_t crashes;
     uint8_t configs; /* changes; leaving a joint configuration is part of one */
     uint8_t transfers;
-    uint8_t duplicates; /* messages that arrive once more */
-    uint8_t heartbeats; /* beats of leaders; 0: heartbeats are all lost */
+    uint8_t duplicates; /* messages delivered twice */
+    uint8_t heartbeats; /* heartbeat rounds; 0: all heartbeats are lost */
     uint8_t messages;   /* in flight at a time, not counting what will never arrive */
     uint8_t batch;      /* entries in one append */
-    bool is_disk_slow;  /* writes become durable when they do; false: at once */
+    bool is_disk_slow;  /* persisting is a separate action, not immediate */
     bool has_pre_vote;
 };
 
-struct small_entry { /* nodes of a configuration: bit i stands for node i + 1 */
+struct small_entry { /* node sets are bit masks: bit i is node i + 1 */
     uint8_t term;
     uint8_t type;
     uint8_t voters;
@@ -90,17 +87,17 @@ struct small_node {
     bool is_up;
     uint8_t disk_term;
     uint8_t disk_vote;
-    uint8_t commit_index; /* in this life */
+    uint8_t commit_index; /* reset by a restart */
     uint8_t writes_count;
     uint8_t held_count;
     uint8_t lives;
     struct small_log disk;
     struct small_log log; /* as the core sees it: disk and writes */
-    uint64_t persisted;   /* writes of this life that are durable */
+    uint64_t persisted;   /* last durable write since the node started */
     uint64_t now_ms;
     uint64_t deadline_ms;
     struct small_write writes[SMALL_WRITES_MAX];
-    struct small_message held[SMALL_HELD_MAX]; /* wait for a write */
+    struct small_message held[SMALL_HELD_MAX]; /* held until a write is durable */
 };
 
 struct small_world {
@@ -108,26 +105,26 @@ struct small_world {
     uint8_t messages_count;
     struct small_message messages[SMALL_MESSAGES_MAX];
 
-    /* What oracles remember. */
+    /* Oracle state. */
     uint8_t leaders[SMALL_TERMS_MAX + 1]; /* by term */
     struct small_log committed;           /* by any leader */
     uint8_t commit_terms[SMALL_LOG_MAX];  /* of the leader that committed it first */
 
-    struct small_bounds left; /* budgets that are not used up */
+    struct small_bounds left; /* remaining budgets */
 };
 
-/* A world at work, with its cores. */
+/* An unpacked world with its Raft cores. */
 struct small_place {
     struct small_world world;
-    struct raft *cores[SMALL_NODES_MAX]; /* NULL never; without meaning while the node is down */
+    struct raft *cores[SMALL_NODES_MAX]; /* never NULL; stale while the node is down */
     uint32_t sent_count;
     struct small_message sent[SMALL_SENT_MAX]; /* by the latest action; not yet in flight */
-    bool is_outside; /* the latest action went past a bound: the world is not looked at */
+    bool is_outside; /* the latest action exceeded a bound, so this world is skipped */
 };
 
 enum small_action_kind {
     SMALL_DELIVER = 1, /* a: position of the message */
-    SMALL_REPEAT,      /* the same, and it stays in flight */
+    SMALL_REPEAT,      /* like SMALL_DELIVER, but the message stays in flight */
     SMALL_TIMEOUT,     /* a: node */
     SMALL_BEAT,        /* a: leader */
     SMALL_PERSIST,     /* a: node; its oldest write */
@@ -149,9 +146,9 @@ enum { SMALL_ACTIONS_MAX = 128 };
 
 extern struct small_bounds small_bounds;
 
-/* small_worlds_core.c: what of a core is in use, copied and written small. */
+/* small_worlds_core.c: copies and serializes the used parts of a core. */
 void small_core_copy(struct raft *to, const struct raft *from);
-/* `world` and its cores as bytes without the zeros; how many. `bytes` has SMALL_PACKED_MAX. */
+/* Buffer size for small_pack(), which serializes a world, omitting zeros, and returns its size. */
 enum { SMALL_PACKED_MAX = 65536 };
 uint32_t small_pack(const struct small_place *place, uint8_t *bytes);
 void small_unpack(struct small_place *place, const uint8_t *bytes);
@@ -171,12 +168,12 @@ void small_start(struct small_place *place, uint8_t id);
 
 /* small_worlds_actions.c */
 uint32_t small_actions(const struct small_place *place, struct small_action *actions);
-/* Does `action`; what it sends is in place->sent. The node whose core was touched. */
+/* Performs `action`, leaving its messages in place->sent. Returns the affected node. */
 uint8_t small_act(struct small_place *place, const struct small_action *action);
-/* Puts those of place->sent in flight that arrive; false when they are too many. */
+/* Puts the messages of place->sent that `arrives` selects in flight. False if there are too many. */
 bool small_send(struct small_place *place, uint16_t arrives);
 
-/* small_worlds_oracles.c: each is a second, simple account of what Raft demands. */
+/* small_worlds_oracles.c: simple, independent checks of Raft's rules. */
 void small_check_leaving(struct small_place *place, const struct small_message *message);
 void small_check_vote(const struct small_node *before, const struct raft_view *view_before,
                       const struct small_message *request, const struct raft_outputs *out);
@@ -197,9 +194,9 @@ struct small_result {
     uint32_t depth;
     bool is_exhausted;
 };
-/* Breadth first finds the shortest way to what is wrong; depth first needs little memory. */
+/* Breadth-first search finds the shortest counterexample. Depth-first search needs less memory. */
 struct small_result small_search(uint64_t states_max, bool is_breadth_first);
-/* What failed, then the way there; ends the program. */
+/* Prints the failed oracle and the actions that led to the failure, then exits. */
 _Noreturn void small_fail(const char *oracle, uint8_t id);
 
 #endif

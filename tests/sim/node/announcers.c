@@ -1,5 +1,5 @@
-/* announcers.c -- hosts that register an instance of one service, change it, take it out, and look for it,
- * each step at any node. What a look shows is held against the committed log. */
+/* announcers.c -- clients that register, update, deregister and look up instances of one service, sending
+ * each request to a random node. Lookups are checked against the committed log. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ static void step_later(struct world *world, struct announcer *announcer)
              NULL, announcer, 0);
 }
 
-/* The port is the number of the operation. */
+/* Builds the request. The port is set to the operation's number, to identify the write. */
 static void fill(struct op *op, bool is_out)
 {
     const uint32_t number = op->announcer->number;
@@ -77,7 +77,7 @@ void announcers_open(struct world *world)
     }
 }
 
-/* -- what the log says -- */
+/* -- model of the committed log -- */
 
 static uint32_t port_of(const struct registry_registration *registration)
 {
@@ -99,7 +99,7 @@ void oracle_announced(struct world *world, raft_index index, const struct sm_com
     }
     const struct rk_bytes node = is_in ? command->registration.node : command->deregister.node;
     if (*node.data == 'b') {
-        return; /* a beater's */
+        return; /* beaters.c checks this catalog node */
     }
     RK_ASSERT(node.size == 2 && node.data[0] == 'h');
     if (world->announcements_count == ANNOUNCEMENTS_MAX) {
@@ -111,7 +111,7 @@ void oracle_announced(struct world *world, raft_index index, const struct sm_com
                               .port = is_in ? port_of(&command->registration) : 0};
 }
 
-/* What the announcer had registered once all up to `index` is applied; 0: nothing. */
+/* Returns the announcer's registered port as of `index`, or 0 if it had none. */
 static uint32_t port_at(const struct world *world, uint32_t announcer, raft_index index)
 {
     uint32_t port = 0;
@@ -140,7 +140,7 @@ static uint32_t port_shown(uint32_t announcer, struct rk_bytes body)
     return (uint32_t)strtoul((const char *)at + sizeof(port) - 1, NULL, 10);
 }
 
-/* Of a write its index, of a read that of the state that it was given. */
+/* Returns the log index of a write, or the applied index at which a read was served. */
 static raft_index witness_of(const struct op *op, const struct http_response *response)
 {
     if (op->kind == OP_REGISTER) {

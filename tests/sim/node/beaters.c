@@ -43,7 +43,7 @@ static void on_step(struct world *world, struct host *host, void *context, uint6
     }
 }
 
-/* Mostly in time; else just as the TTL runs out, or long after. */
+/* Schedules the next update: usually in time, otherwise right at the expiry or long after it. */
 static void step_later(struct world *world, struct beater *beater)
 {
     const uint32_t ttl_us = beater->ttl_ms * MS;
@@ -74,7 +74,7 @@ void beaters_open(struct world *world)
     }
 }
 
-/* -- what the log says -- */
+/* -- model of the committed log -- */
 
 static enum beater_state state_of(const struct beater *beater)
 {
@@ -87,7 +87,7 @@ bool beaters_are_gone(const struct world *world)
            state_of(&world->beaters[1]) == BEATER_GONE;
 }
 
-/* The heartbeats that were acknowledged in one state, against the change that ended it. */
+/* Fails if state `at` ended within one TTL of an update that was acknowledged in that state. */
 static void judge(const struct beater *beater, uint32_t at)
 {
     const uint64_t asked_us = beater->changes[at].asked_us;

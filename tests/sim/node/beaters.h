@@ -1,7 +1,7 @@
-/* beaters.h -- instances that keep a TTL check alive with heartbeats, at any node, and now and then fall
- * silent. Oracle O19: none expires, or is removed, within its TTL of a heartbeat that was acknowledged; and
- * each is gone in bounded time after its last one. A term that acknowledges a heartbeat has an entry for its
- * check, which later leaders rely on (node/leader/check_silence.h). */
+/* beaters.h -- clients that send TTL check updates ("heartbeats") to random nodes and sometimes stop.
+ * Oracle O19: no instance expires or is removed within one TTL of an acknowledged update, and each is
+ * removed within a bounded time of its last update. A term that acknowledges an update has a log entry for
+ * that check, which later leaders rely on (node/leader/check_silence.h). */
 #ifndef RK_TESTS_SIM_NODE_BEATERS_H
 #define RK_TESTS_SIM_NODE_BEATERS_H
 
@@ -12,7 +12,7 @@ struct op;
 struct world;
 
 enum {
-    BEATERS_MAX = 2, /* with three critical ones nothing would be removed */
+    BEATERS_MAX = 2, /* three critical instances would suspend removal */
     BEATER_CHANGES_MAX = 2048,
     BEATER_ENTRIES_MAX = 4096,
     BEATER_REAP_MS = 1000,
@@ -20,19 +20,19 @@ enum {
 
 enum beater_state { BEATER_GONE, BEATER_PASSING, BEATER_EXPIRED };
 
-/* What the committed log did to its check. */
+/* A committed state change of a beater's check. */
 struct beater_change {
     raft_index index;
     enum beater_state state;
     uint64_t committed_us;
-    uint64_t asked_us; /* of the latest heartbeat that was acknowledged in this state */
+    uint64_t asked_us; /* send time of the last update acknowledged in this state */
 };
 
 struct beater {
     uint32_t number;
     uint32_t ttl_ms;
-    bool is_registered; /* as far as it knows */
-    uint32_t last;      /* of the changes; the one at 0 is that of the empty log */
+    bool is_registered; /* as far as the client knows */
+    uint32_t last;      /* newest element of `changes`; element 0 is the initial state */
     struct beater_change changes[BEATER_CHANGES_MAX];
     uint32_t entries_count;
     raft_index entries[BEATER_ENTRIES_MAX]; /* its registrations and logged heartbeats */

@@ -1,4 +1,4 @@
-/* doors_spool.c -- what is too large to hold is held here: a crash takes it away with the process's heap. */
+/* doors_spool.c -- in-memory fake of the spool for large bodies. A crash frees it with the host's heap. */
 #include <string.h>
 
 #include "base/buf.h"

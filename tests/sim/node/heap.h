@@ -1,8 +1,7 @@
-/* heap.h -- memory by owner: a host that crashes loses all that its process had, whatever its code
- * was in the middle of; and one that stops in good order must have given everything back.
+/* heap.h -- per-host heaps. A crash frees all memory of the host's process, whatever it was doing. After a
+ * clean shutdown the heap must be empty.
  *
- * rk_heap_*() of the program take from the heap that is in use; a block knows its own.
- */
+ * rk_heap_*() allocate from the current heap, and each block records which heap owns it. */
 #ifndef RK_TESTS_SIM_NODE_HEAP_H
 #define RK_TESTS_SIM_NODE_HEAP_H
 
@@ -22,8 +21,8 @@ struct sim_heap {
     uint64_t bytes;
 };
 
-/* Returns the heap that was in use before. */
+/* Makes `heap` the current heap and returns the previous one. */
 struct sim_heap *sim_heap_use(struct sim_heap *heap);
-void sim_heap_drop(struct sim_heap *heap); /* frees all that is in it */
+void sim_heap_drop(struct sim_heap *heap); /* frees all of its blocks */
 
 #endif

@@ -1,14 +1,13 @@
-/* nodesim.h -- whole production nodes in one thread: src/node, the gateway, the wire
- * format, the core and the state machine, on virtual clocks, networks and disks.
+/* nodesim.h -- runs complete production nodes (src/node, gateway, wire format, Raft core and state
+ * machine) in one thread, on virtual clocks, networks and disks.
  *
- * What a node stands on is given another implementation at link time: http_server, link and
- * disk_thread (doors_http.c, doors_link.c, doors_disk.c), clock, chance, heap, queues and the log
- * (doors_base.c). Everything above those doors is the code that raftkvd runs.
+ * Fakes replace the lowest layers at link time: http_server, link and disk_thread (doors_http.c,
+ * doors_link.c, doors_disk.c), and clock, randomness, heap, queues and logging (doors_base.c). Everything
+ * above them is the code that raftkvd runs.
  *
- * A run draws its own fault rates (swarm), lets clients and an operator work while hosts crash,
- * stall, part and lose disks, then heals a part that can decide and demands that it does. Every
- * choice comes from the tape (sim/tape.h), so a seed is a run.
- */
+ * Each run draws its own fault rates (swarm testing). Clients and an operator send requests while hosts
+ * crash, stall, are partitioned and lose disks. Then a quorum is healed and must make progress. All random
+ * choices come from the tape (sim/tape.h), so the seed determines the run. */
 #ifndef RK_TESTS_SIM_NODE_NODESIM_H
 #define RK_TESTS_SIM_NODE_NODESIM_H
 
@@ -90,7 +89,7 @@
     X(history_after_restores)   \
     X(sqlite_runs)
 
-/* How often things came to pass: the table of what a batch is worth. */
+/* Coverage counters: how often each situation occurred in a batch of runs. */
 struct nodesim_counts {
 #define NODESIM_COUNT(name) uint64_t name;
     NODESIM_COUNTS(NODESIM_COUNT)
@@ -102,14 +101,13 @@ struct nodesim_counts {
 
 struct nodesim_options {
     uint64_t seed;
-    FILE *trace; /* NULL, or where to tell the story */
+    FILE *trace; /* receives the trace; may be NULL */
     bool is_hashed;
-    bool has_messages; /* every message between nodes, too */
+    bool has_messages; /* also trace every message between nodes */
 };
 
-/* One whole run; what came to pass is added to *counts. Returns the hash of its
- * story, or a constant when that is not wanted. A violation
- * ends the process: one line on stderr that names seed and oracle, status 1. */
+/* Runs one seed and adds to *counts. Returns the hash of the trace, or a constant if none was requested. A
+ * violation prints the seed and the oracle on stderr and exits with status 1. */
 uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_counts *counts);
 
 #endif

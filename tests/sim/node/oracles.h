@@ -1,4 +1,4 @@
-/* oracles.h -- shared by the files of oracles: what hosts hold, elections, promises. */
+/* oracles.h -- declarations shared by the node simulator's invariant checks (oracles). */
 #ifndef RK_TESTS_SIM_NODE_ORACLES_H
 #define RK_TESTS_SIM_NODE_ORACLES_H
 
@@ -10,11 +10,11 @@ enum { OUTBOX_MAX = 65536, HEAP_BYTES_MAX = 256 << 20 };
 bool image_get(const struct image *image, raft_index index, struct image_entry *ret);
 bool host_entry(const struct host *host, raft_index index, struct image_entry *ret);
 
-/* The change of the key before the one at `index`; 0: none. */
+/* Returns the index of the key's change that precedes the one at `index`, or 0. */
 raft_index change_before(const struct world *world, uint32_t key, raft_index index);
-/* Who wrote what the change at `index` made of the key; 0: it was deleted. */
+/* Returns the uid of the value that the change at `index` gave the key, or 0 for a deletion. */
 uint32_t made_by(const struct world *world, uint32_t key, raft_index index);
-/* Who wrote what the key holds once all up to `index` is applied; 0: there is no such key. */
+/* Returns the uid of the key's value as of `index`, or 0 if the key did not exist. */
 uint32_t value_at(const struct world *world, uint32_t key, raft_index index);
 
 /* announcers.c */
@@ -37,22 +37,22 @@ void oracle_lock_applied(struct host *host, const struct sm_root *root);
 void oracle_lock_claimed(struct op *op);
 
 /* oracles_restore.c */
-void oracle_backup_taken(struct world *world); /* of the newest state, in this moment */
+void oracle_backup_taken(struct world *world); /* records the current committed state */
 void oracle_restore_committed(struct world *world, const struct rk_frame *frame,
                               const struct sm_command *command);
 
 /* oracles_ttl.c */
-uint32_t ttl_key(const struct world *world); /* the only one that may have a time to live */
+uint32_t ttl_key(const struct world *world); /* the only key that may have a TTL */
 bool ttl_is_running(const struct world *world);
 void oracle_ttl_written(struct world *world, const struct rk_frame *frame, uint64_t ttl_ms);
-/* True: the entry ends that key. */
+/* Returns true if the entry deletes ttl_key(). */
 bool oracle_ttl_expires(struct world *world, const struct rk_frame *frame,
                         const struct sm_command_expire *command);
 
 /* oracles_watch.c */
 bool is_event(const struct world *world, raft_index index);
-void oracle_waits(struct op *op);     /* it has come to its host */
-void oracle_woken(struct host *host); /* after each turn */
+void oracle_waits(struct op *op);     /* called when a blocking query reaches its host */
+void oracle_woken(struct host *host); /* called after each event-loop iteration */
 void oracle_wait_answered(const struct op *op);
 
 /* oracles_raft.c */

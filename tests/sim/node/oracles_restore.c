@@ -1,6 +1,6 @@
-/* oracles_restore.c -- the whole state replaced by a backup's, folded from the committed log: its parts count
- * only one behind the other and in one term, and all of it is then as if it had been written by the last.
- * What the backup holds was noted down when it was taken. */
+/* oracles_restore.c -- models backup restores from the committed log. A restore takes effect only if its
+ * entries are consecutive and in one term, and the restored state then counts as written by the last
+ * entry. The backup's expected contents are recorded when it is taken. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 #include "sim/node/oracles.h"
 #include "statemachine/image/image.h"
 
-/* -- a backup -- */
+/* -- taking a backup -- */
 
 void oracle_backup_taken(struct world *world)
 {
@@ -27,7 +27,7 @@ void oracle_backup_taken(struct world *world)
     backup->ttl = world->ttl;
 }
 
-/* -- its parts -- */
+/* -- entries of a restore -- */
 
 static void begin(struct world *world, const struct rk_frame *frame,
                   const struct sm_command_restore *command)
@@ -49,7 +49,7 @@ static bool goes_on(const struct world *world, const struct rk_frame *frame,
            parts->next_index == frame->index;
 }
 
-/* What ends by itself is counted from the record that brings it back. */
+/* TTLs and lock delays restart at the time of the record that restores them. */
 static void record(struct world *world, const struct rk_frame *frame,
                    const struct sm_command_restore *command)
 {
@@ -70,7 +70,7 @@ static void record(struct world *world, const struct rk_frame *frame,
     }
 }
 
-/* -- its end -- */
+/* -- completing a restore -- */
 
 static void put_keys_back(struct world *world, raft_index index)
 {
@@ -86,7 +86,7 @@ static void put_keys_back(struct world *world, raft_index index)
     world->committed[index].restored = restored;
 }
 
-/* A session has its whole time to live anew; one that was made since is gone. */
+/* Restored sessions get their full TTL again. Sessions created after the backup are dropped. */
 static void put_sessions_back(struct world *world, raft_index index)
 {
     const struct backup_model *backup = &world->restorer.backup;
@@ -105,7 +105,7 @@ static void put_sessions_back(struct world *world, raft_index index)
             : world->restorer.parts.delays_ms + (backup->lock_delay_ms - backup->time_ms);
 }
 
-/* Of a key's time what was left. */
+/* A restored key gets the TTL that remained when the backup was taken. */
 static void put_ttl_back(struct world *world, raft_index index)
 {
     const struct backup_model *backup = &world->restorer.backup;
@@ -119,7 +119,7 @@ static void put_ttl_back(struct world *world, raft_index index)
     }
 }
 
-/* One whose outcome is not known may end at any time. */
+/* Fails if no restore is in flight. A restore with an unknown outcome may complete at any time. */
 static void check_asked(const struct world *world, raft_index index)
 {
     const struct restorer *restorer = &world->restorer;

@@ -1,5 +1,5 @@
-/* restorer.c -- whoever takes a backup, once, and brings it back, perhaps more than once and at any node, while
- * all others go on. In the end, when nothing breaks any more, it must come back however long it takes. */
+/* restorer.c -- a client that takes one backup and restores it, possibly repeatedly and at any node, while
+ * other clients keep running. After the faults stop, a restore must eventually succeed. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +15,10 @@ enum {
     BACKUP_SIZE_MAX = 1 << 20
 };
 
-/* -- a backup -- */
+/* -- taking a backup -- */
 
-/* Of a state that the oracles know: the newest. A delay that is over and not forgotten yet would come back
- * for a moment. */
+/* True if `root` is the latest committed state, which the oracles model. A state with an expired but still
+ * stored lock delay is excluded, because a restore would briefly revive the delay. */
 static bool is_known(const struct world *world, const struct sm_root *root)
 {
     return root->last_applied > 0 && root->last_applied == world->committed_last &&
@@ -57,7 +57,7 @@ static void take_backup(struct world *world, struct host *host)
     host_leave(before);
 }
 
-/* -- brought back -- */
+/* -- restoring -- */
 
 static void ask(struct world *world, struct host *host)
 {
@@ -85,7 +85,7 @@ static void answered_done(struct world *world, struct op *op, raft_index index)
     world->floor = index > world->floor ? index : world->floor;
 }
 
-/* "Not done" holds for ever: the oracle of its end looks at what was answered. */
+/* Records the outcome. oracles_restore.c verifies that a "not done" restore never completes. */
 void restorer_answered(struct world *world, struct op *op, const struct http_response *response)
 {
     struct restorer *restorer = &world->restorer;
@@ -104,7 +104,7 @@ void restorer_answered(struct world *world, struct op *op, const struct http_res
     }
 }
 
-/* -- when -- */
+/* -- scheduling -- */
 
 static void on_look(struct world *world, struct host *nobody, void *context, uint64_t number)
 {
@@ -142,7 +142,7 @@ void restorer_close(struct world *world)
     }
 }
 
-/* Until then no write is taken: a leader waits for a while for who does not go on. */
+/* Writes are rejected during a restore, and until the leader times out an abandoned one. */
 bool restorer_is_busy(const struct world *world)
 {
     const struct host *leader = host_leader((struct world *)(uintptr_t)world);
@@ -153,9 +153,9 @@ bool restorer_is_busy(const struct world *world)
             restore_gate_is_closed(&leader->node->proposals.restore_gate, &leader->node->context));
 }
 
-/* -- in the end -- */
+/* -- liveness check -- */
 
-/* What a restore writes must be readable by all, and all are asked. */
+/* A restore needs all members to be running, since each must confirm that it can read the entries. */
 bool restorer_may_prove(struct world *world)
 {
     const struct host *leader = host_leader(world);

@@ -1,14 +1,12 @@
-/* simfs.h -- a directory of a simulated host, and what a power cut leaves of it.
+/* simfs.h -- a simulated host's directory, with a model of power failures.
  *
- * What is written lies in the cache until fsync(): without it a cut leaves any length between what was
- * synced and what was written, with holes of 512 bytes. A name that was made, changed or taken away is
- * durable when the directory was synced; without that each such change has happened or not, whatever
- * became of the others. An fsync() that fails leaves its pages out of the cache and off the disk: the
- * next one says yes and does nothing for them (pitfall 48).
+ * Writes stay in the cache until fsync(). After a power failure, a file has any length between its synced
+ * and its written size, with 512-byte holes. Creations, renames and unlinks are durable once the directory
+ * is synced; until then each survives or not, independently. A failed fsync() drops its pages without
+ * writing them, and the next fsync() reports success.
  *
- * An operation that was drawn fails (simfs_arm()); "dead", it and all after it do nothing: that is how a
- * crash comes between any two of them. Everything is drawn from the tape.
- */
+ * simfs_arm() makes a chosen operation fail. In "dead" mode all later operations fail too, which simulates
+ * a crash between any two operations. All random choices come from the tape. */
 #ifndef RK_TESTS_SIM_NODE_SIMFS_H
 #define RK_TESTS_SIM_NODE_SIMFS_H
 
@@ -21,23 +19,23 @@
 /* The directory of host N is SIMFS_ROOT/nN. */
 #define SIMFS_ROOT "/simulated"
 
-struct simfs; /* of one host */
+struct simfs; /* one host's file system */
 struct simfs_walk;
 
 struct simfs *simfs_new(void);
-void simfs_free(struct simfs *files); /* all is lost */
+void simfs_free(struct simfs *files); /* discards all files */
 
-/* The operation `at` from now on, 1 being the next, fails with `error`; with is_dead all after it, too.
- * 0 disarms. */
+/* Makes the `at`th operation from now (1 is the next) fail with `error`, and with is_dead all later ones
+ * too. 0 disarms. */
 void simfs_arm(struct simfs *files, uint32_t at, int error, bool is_dead);
-bool simfs_has_failed(const struct simfs *files); /* what was armed has come to pass */
+bool simfs_has_failed(const struct simfs *files); /* the armed fault has fired */
 void simfs_set_full(struct simfs *files, bool is_full);
 
-void simfs_power_lost(struct simfs *files); /* what was open is closed */
+void simfs_power_lost(struct simfs *files); /* also closes all open files */
 uint32_t simfs_open_count(const struct simfs *files);
 
-/* Changes a byte of a durable file whose name begins with `prefix`, of the last in order of names.
- * False: there is none. */
+/* Corrupts one byte of the last durable file, in name order, whose name begins with `prefix`. Returns
+ * false if there is none. */
 bool simfs_damage(struct simfs *files, const char *prefix);
 
 int simfs_mkdir(const char *path, mode_t mode);

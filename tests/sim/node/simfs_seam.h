@@ -1,5 +1,5 @@
-/* simfs_seam.h -- put before a source file of src/storage (-include): the file system that it calls is
- * the modelled one of simfs.h, for paths below SIMFS_ROOT, and the machine's for all others. */
+/* simfs_seam.h -- force-included (-include) into files of src/storage to redirect their file system calls
+ * to simfs.h. Paths outside SIMFS_ROOT still reach the real file system. */
 #ifndef RK_TESTS_SIM_NODE_SIMFS_SEAM_H
 #define RK_TESTS_SIM_NODE_SIMFS_SEAM_H
 

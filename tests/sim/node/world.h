@@ -1,4 +1,4 @@
-/* world.h -- the simulated world, shared by tests/sim/node alone. */
+/* world.h -- state of the node simulator. Private to tests/sim/node. */
 #ifndef RK_TESTS_SIM_NODE_WORLD_H
 #define RK_TESTS_SIM_NODE_WORLD_H
 
@@ -24,12 +24,12 @@ enum {
     SESSIONS_MAX = 1024,
     KEYS_MAX = 5,
     OPS_MAX = 8192,
-    OPS_OF_CLIENTS_MAX = 7168, /* the rest is the operator's, and for the end */
+    OPS_OF_CLIENTS_MAX = 7168, /* the rest is for the operator and final checks */
     LOG_MAX = 16384,           /* entries a run may commit */
     TERMS_MAX = 4096,          /* terms a run may see */
     EVENTS_MAX_WAITING = 65536,
     PATH_SIZE = 160,
-    RECORD_MS_MAX = 3000, /* that a record of a backup is waited for */
+    RECORD_MS_MAX = 3000, /* upper bound of knobs.record_ms */
     MS = 1000,            /* virtual time is in microseconds */
 };
 
@@ -38,16 +38,16 @@ struct host;
 struct rpc;
 struct op;
 
-/* -- events: what happens when -- */
+/* -- event queue -- */
 
 typedef void event_function(struct world *world, struct host *host, void *context, uint64_t number);
 
 struct event {
     uint64_t at_us;
-    uint64_t sequence; /* in order of making, where times are equal */
+    uint64_t sequence; /* creation order; breaks ties in at_us */
     event_function *function;
-    struct host *host; /* NULL: of no host */
-    uint32_t life;     /* with a host: an event of another life of it is dropped */
+    struct host *host; /* may be NULL */
+    uint32_t life;     /* the event is dropped if host->life has changed */
     void *context;
     uint64_t number;
 };
@@ -62,7 +62,7 @@ void events_open(struct event_heap *heap);
 void events_close(struct event_heap *heap);
 bool events_pop(struct event_heap *heap, struct event *ret);
 
-/* -- what a disk holds, as seen from outside -- */
+/* -- the oracles' model of a disk's contents -- */
 
 struct image_entry {
     raft_term term;
@@ -70,7 +70,7 @@ struct image_entry {
 };
 
 struct image {
-    struct image_entry *entries; /* of index 1 .. last; up to base by a snapshot */
+    struct image_entry *entries; /* indexes 1 .. last; a snapshot covers up to base */
     raft_index base;
     raft_index last;
     struct raft_hard_state hard_state;
@@ -87,9 +87,9 @@ struct host {
     uint32_t number; /* from 0; its name is n<number + 1> */
     struct options options;
 
-    /* The process. */
+    /* Process state, lost in a crash. */
     bool is_running;
-    uint32_t life; /* one more with every start and every crash */
+    uint32_t life; /* incremented by every start and crash */
     struct sim_heap heap;
     struct node *node;
     struct root_board *board;
@@ -99,44 +99,44 @@ struct host {
     struct snap_thread *snaps;
     struct link *link;
     struct http_server *peer_server;
-    jmp_buf end; /* where node_fatal() comes out */
+    jmp_buf end; /* longjmp target of node_fatal() */
     bool has_end;
     enum rk_status end_status;
     const char *end_event;
-    uint64_t turn_at_us; /* of the event that will turn it; UINT64_MAX: none */
-    uint64_t loop_at_us; /* the same of its HTTP loop */
+    uint64_t turn_at_us; /* next node loop iteration; UINT64_MAX: none scheduled */
+    uint64_t loop_at_us; /* likewise for the HTTP loop */
     uint64_t paused_until_us;
 
-    /* What outlives it. */
+    /* State that survives a crash. */
     struct sim_heap disk_heap;
     struct log_store *store;
-    struct log_snapshot kept[LOG_SNAPSHOTS_MAX]; /* noted in it, should a start be refused */
+    struct log_snapshot kept[LOG_SNAPSHOTS_MAX]; /* saved by store_keep() */
     uint32_t kept_count;
     struct simfs *files; /* its snapshots */
     char new_cluster_path[PATH_SIZE];
     uint64_t incarnation;
     struct image durable;
     struct raft_hard_state promised; /* durable before its latest start */
-    struct image before_loss;        /* what it once held and a fault took; see oracles.c */
+    struct image before_loss;        /* disk contents before a fault lost data */
     bool is_wiped;                   /* waits to be replaced */
-    bool is_cut_short;               /* its log lost its end and is not refilled yet */
-    bool was_cut_short;              /* and it has not started since */
+    bool is_cut_short;               /* the log lost its end and has not recovered */
+    bool was_cut_short;              /* not restarted since that loss */
     const struct host *refused_by;   /* refused its /raft/monitor in this turn; else NULL */
     bool had_hint;                   /* after its previous turn */
-    bool is_frozen;                  /* does not come back when the faults are over */
-    uint32_t down_looks;             /* how often it was seen down in a row */
+    bool is_frozen;                  /* stays down after the faults stop */
+    uint32_t down_looks;             /* consecutive checks that found it down */
     bool is_disk_full;
-    uint32_t store_fails_at;    /* the operation on its disk that fails; 0: none */
-    bool stays_dead;            /* and all after it */
-    raft_index open_truncation; /* the first entry that a write under way at its crash cut off */
-    bool has_heard;             /* of a leader, in this life of it; or was one */
-    bool is_gone;               /* may not start again: removed, or its directory is refused */
+    uint32_t store_fails_at;    /* number of the disk operation that fails; 0: none */
+    bool stays_dead;            /* all later operations fail too */
+    raft_index open_truncation; /* first index of a truncation in flight at the crash */
+    bool has_heard;             /* has heard from a leader, or led, since it started */
+    bool is_gone;               /* cannot restart: removed, or data directory rejected */
 
     /* Its clock. */
     int64_t drift_ppm;
     uint64_t offset_us;
 
-    /* What the oracles have seen. */
+    /* Last values observed by the oracles. */
     struct op *waiting;
     raft_node_id raft_id;
     raft_index commit_seen;
@@ -144,7 +144,7 @@ struct host {
     raft_term term_seen;
     enum raft_role role_seen;
     raft_index config_seen;
-    bool was_leader; /* before the latest turn */
+    bool was_leader; /* before the latest event-loop iteration */
 };
 
 /* -- requests between hosts -- */
@@ -152,15 +152,15 @@ struct host {
 struct rpc {
     struct host *from;
     uint32_t from_life;
-    struct host *to; /* NULL: nobody has that address */
+    struct host *to; /* NULL if no host has the address */
     char path[32];
     struct rk_buf body;
     uint64_t cookie;
     uint64_t connect_timeout_us;
     uint64_t posted_us;
-    bool is_sent;    /* it left: no answer then means that nobody knows */
+    bool is_sent;    /* once sent, a missing response means an unknown outcome */
     bool is_refused; /* its connection was refused, if it fails with RK_NOT_FOUND */
-    bool is_over;    /* its result is on the way, or nobody wants it */
+    bool is_over;    /* the result is scheduled or no longer wanted */
     uint32_t references;
 };
 
@@ -169,7 +169,7 @@ struct rpc {
 enum op_kind {
     OP_PUT,
     OP_CAS,
-    OP_TXN, /* sets a key if another one is as it was seen */
+    OP_TXN, /* sets a key if another key is unchanged */
     OP_DELETE,
     OP_GET,
     OP_STALE,
@@ -181,7 +181,7 @@ enum op_kind {
     OP_RELEASE,
     OP_ADMIN,
     OP_RESTORE,
-    OP_REGISTER, /* or take out */
+    OP_REGISTER, /* registers or deregisters */
     OP_SERVICES,
     OP_HEARTBEAT,
     OP_HISTORY_CONFIG
@@ -189,42 +189,41 @@ enum op_kind {
 enum op_state { OP_OPEN, OP_DONE, OP_NOT_DONE, OP_UNKNOWN };
 
 struct op {
-    uint32_t number; /* uid: 1 .. */
+    uint32_t number; /* unique ID (uid), from 1 */
     enum op_kind kind;
     uint32_t client;
     uint32_t key;
-    uint32_t other_key; /* OP_TXN: must have the index cas */
+    uint32_t other_key; /* OP_TXN: the key whose modify index must equal `cas` */
     uint64_t cas;
-    raft_index floor; /* what was acknowledged when it was asked */
+    raft_index floor; /* highest acknowledged index when the request was sent */
     struct host *host;
     uint32_t host_life;
     enum op_state state;   /* as the client sees it */
-    enum op_state claimed; /* as the node said */
-    bool has_token;        /* an Idempotency-Key: it may be asked again */
-    uint32_t ttl_ms;       /* of a put; 0: the key stays */
-    uint32_t first; /* the number it was asked under first; its own, or of which it is a retry */
+    enum op_state claimed; /* as the node reported it */
+    bool has_token;        /* has an Idempotency-Key, so it may be retried */
+    uint32_t ttl_ms;       /* TTL of a put; 0: none */
+    uint32_t first;        /* number of the first attempt; equals `number` unless this is a retry */
     bool is_retried;
-    bool is_inside;       /* a node has it and owes an answer */
+    bool is_inside;       /* a node has received it and not yet responded */
     bool is_appended;     /* some node has put it into its log */
-    raft_index log_index; /* committed there; 0: not */
-    bool accepted;        /* by the answer */
+    raft_index log_index; /* index at which it committed, or 0 */
+    bool accepted;        /* according to the response */
     uint32_t answers;
-    raft_index witness;   /* of a read: last applied of the root that gave the answer; of a write:
-                              what the answer says */
-    uint32_t value;       /* of a read: uid of the value found, 0: none */
-    uint64_t asked_index; /* OP_WAIT: waits for what comes after it, */
-    uint64_t wait_us;     /* and so long */
-    uint64_t read_index;  /* of a read: X-Consul-Index */
+    raft_index witness;   /* read: applied index when served; write: index in the response */
+    uint32_t value;       /* read: uid of the value found, or 0 */
+    uint64_t asked_index; /* OP_WAIT: the ?index= parameter */
+    uint64_t wait_us;     /* OP_WAIT: the ?wait= parameter */
+    uint64_t read_index;  /* read: X-Consul-Index */
     uint64_t arrived_us;
-    uint64_t due_us; /* what it waits for is there; 0: it is not */
+    uint64_t due_us; /* when the awaited change became visible; 0: not yet */
     struct op *next_waiting;
-    struct holder *holder;       /* NULL: of no lock */
-    struct announcer *announcer; /* NULL: of no service */
-    struct beater *beater;       /* NULL: of no TTL check */
+    struct holder *holder;       /* set for lock operations only */
+    struct announcer *announcer; /* set for service operations only */
+    struct beater *beater;       /* set for TTL check operations only */
     char session[RK_UUID_TEXT_SIZE];
-    bool is_session_gone; /* says the answer */
+    bool is_session_gone; /* according to the response */
     uint64_t fence;
-    uint64_t fence_floor; /* greatest one given when it was asked */
+    uint64_t fence_floor; /* highest fencing token issued when the request was sent */
     struct http_exchange *exchange;
     uint64_t since_us;
     uint32_t http_status;
@@ -236,36 +235,36 @@ struct op {
 };
 
 struct client {
-    struct op *op;            /* open, as the client sees it */
-    const struct op *repeats; /* to be asked again next */
-    uint32_t host;            /* whom it likes to ask */
+    struct op *op;            /* the operation that the client is waiting for */
+    const struct op *repeats; /* the operation to retry next */
+    uint32_t host;            /* preferred host */
     uint64_t timeout_us;
     uint64_t seen[KEYS_MAX];  /* index of its latest read of each key */
     uint64_t known[KEYS_MAX]; /* modify index of each key as last seen */
 };
 
-/* Who wants the lock. */
+/* A client that competes for the lock. */
 struct holder {
     char session[RK_UUID_TEXT_SIZE]; /* "": none */
     uint32_t ttl_ms;
-    bool is_lazy; /* renews when it may be too late */
+    bool is_lazy; /* renews so late that the session may expire */
     bool has_lock;
     uint64_t renewed_us;
 };
 
-/* Who has an instance of the service. */
+/* A client that registers an instance of the service. */
 struct announcer {
     uint32_t number;
 };
 
-/* What the committed log says of it. */
+/* A committed registration or deregistration. */
 struct announcement {
     raft_index index;
     uint32_t announcer;
-    uint32_t port; /* 0: it was taken out */
+    uint32_t port; /* 0 for a deregistration */
 };
 
-/* A session as the committed log has it. */
+/* A session's state according to the committed log. */
 struct session_model {
     struct rk_uuid id;
     bool is_alive;
@@ -273,20 +272,19 @@ struct session_model {
     uint64_t ttl_ms;
     uint64_t delay_ms;
     raft_index renewed_index;
-    uint64_t renewed_ms; /* in the time of the log */
-    uint64_t asked_us;   /* when the latest renewal was asked for that was acknowledged */
+    uint64_t renewed_ms; /* in cluster time */
+    uint64_t asked_us;   /* send time of the last acknowledged renewal */
 };
 
-/* What the committed log says of the key that may end by itself. */
+/* The state of ttl_key() according to the committed log. */
 struct ttl_model {
-    raft_index
-        set_index; /* of the write that gave it a time to live; 0: it stays, or is not there */
+    raft_index set_index; /* the write that set the TTL; 0: no TTL or no key */
     uint64_t ttl_ms;
-    uint64_t set_ms;   /* in the time of the log */
-    uint64_t asked_us; /* when that write was asked for */
+    uint64_t set_ms;   /* in cluster time */
+    uint64_t asked_us; /* send time of that write */
 };
 
-/* A backup, and what the oracles knew of the state when it was taken. */
+/* A backup, and the oracles' model of the state when it was taken. */
 struct backup_model {
     uint8_t *bytes; /* NULL: none was taken yet */
     size_t size;
@@ -299,29 +297,29 @@ struct backup_model {
     struct ttl_model ttl;
 };
 
-/* Of a restore, as the committed log has them so far. */
+/* Progress of a restore according to the committed log. */
 struct restore_parts {
-    uint64_t id; /* 0: none has begun, or it was broken off */
+    uint64_t id; /* 0: not begun, or aborted */
     raft_term term;
     raft_index next_index;
     uint64_t records_count;
     uint64_t records_seen;
-    uint64_t sessions_ms; /* in the time of the log: the record that brought them back */
+    uint64_t sessions_ms; /* cluster time of the record that restored the sessions */
     uint64_t delays_ms;
     uint64_t ttls_ms;
 };
 
-/* Who takes a backup and brings it back. */
+/* A client that takes a backup and restores it. */
 struct restorer {
     struct backup_model backup;
     struct restore_parts parts;
-    const struct op *op;    /* the latest that was asked for; NULL: none */
-    const struct op *proof; /* the same, when nothing breaks any more */
+    const struct op *op;    /* the latest restore request, or NULL */
+    const struct op *proof; /* the latest one sent for the liveness check */
     uint64_t retry_us;
-    bool is_unsure; /* the outcome of one is not known: it may still come to its end */
+    bool is_unsure; /* a restore has an unknown outcome and may still complete */
 };
 
-/* A restore that ended here: what it made of each key, and the change of it before. */
+/* A completed restore: the index of each key's previous change, and its restored value. */
 struct restored {
     raft_index previous[KEYS_MAX];
     uint32_t values[KEYS_MAX];
@@ -335,7 +333,7 @@ struct history_model {
     uint64_t max_versions;    /* from lowered_index on; 0: the limit is on size or age */
 };
 
-/* Who follows a stream of events. */
+/* A client that follows an event stream. */
 struct watcher {
     uint32_t number;
     uint32_t key; /* KEYS_MAX: all */
@@ -343,14 +341,14 @@ struct watcher {
     bool is_stale;
     struct host *host;
     struct http_exchange *exchange; /* NULL: not connected, or not answered yet */
-    uint32_t connection;            /* counts them */
-    char last_id[32];               /* of the last whole event that had one */
+    uint32_t connection;            /* incremented for each connection */
+    char last_id[32];               /* ID of the last complete event that had one */
     char asked_id[32];
     char target[64];
     struct http_request request;
     struct http_field header;
 
-    /* What has come: of the event under way, and in all. */
+    /* Parser state of the current event, and position in the stream. */
     char line[1024];
     size_t line_size;
     char id[32];
@@ -358,12 +356,12 @@ struct watcher {
     char event[32];
     char data[1024];
     bool has_place;
-    raft_index place; /* all up to here was told */
+    raft_index place; /* all events up to this index were received */
     bool is_listing;
     raft_index listed[KEYS_MAX];
 };
 
-/* -- the committed log and what follows from it, made by the oracles alone -- */
+/* -- the oracles' model of the committed log and the resulting state -- */
 
 struct committed {
     raft_term term;
@@ -372,16 +370,16 @@ struct committed {
     uint32_t uid;
     uint32_t key; /* KEYS_MAX: none */
     bool is_delete;
-    bool accepted;             /* by the model */
-    raft_index fence;          /* of a lock that was taken; 0: none */
-    raft_index previous;       /* change of that key before this one; 0: none */
-    struct restored *restored; /* NULL: this is the end of no restore */
-    raft_term by_term;         /* in which it was seen to be committed first */
+    bool accepted;             /* according to the model */
+    raft_index fence;          /* fencing token if a lock was acquired, or 0 */
+    raft_index previous;       /* the key's previous change, or 0 */
+    struct restored *restored; /* NULL unless the entry completes a restore */
+    raft_term by_term;         /* term in which it was first seen committed */
     bool has_digest;
-    uint64_t digest; /* of the state after it */
+    uint64_t digest; /* state digest after applying the entry */
 };
 
-/* -- what a run is like -- */
+/* -- randomized parameters of a run -- */
 
 struct knobs {
     uint32_t voters;
@@ -395,14 +393,14 @@ struct knobs {
     uint32_t duration_ms;
     uint32_t think_us;
     uint32_t read_percent;
-    uint32_t token_percent; /* writes that may be repeated */
+    uint32_t token_percent; /* writes with an idempotency key */
     uint32_t cas_percent;
     uint32_t leader_percent; /* clients that ask the leader */
-    uint32_t timeout_ms;     /* of a client */
+    uint32_t timeout_ms;     /* client request timeout */
     uint32_t delay_us;       /* mean, one way */
     uint32_t disk_us;        /* mean */
-    uint32_t turn_us;        /* between what wakes a node and its turn */
-    bool is_ordered;         /* one connection each way and class */
+    uint32_t turn_us;        /* delay between waking a node and running it */
+    bool is_ordered;         /* one connection per direction and message class */
     bool has_water;
     bool has_sqlite;
     bool has_members;
@@ -413,25 +411,25 @@ struct knobs {
     uint32_t trailing_entries;
     uint32_t holders;
     uint32_t watchers;
-    uint32_t announcers;     /* none beside restores, which take services back */
-    uint32_t txn_percent;    /* of puts */
-    uint32_t ttl_percent;    /* of puts of one key, that ends by itself then */
-    uint32_t wait_percent;   /* of reads, that wait for a change */
-    uint32_t piece_size;     /* of a snapshot, sent at once; at most */
-    uint32_t prefix_percent; /* of deletions, that are of all below a prefix */
-    bool renews_at_once;     /* sessions, right after they are made */
+    uint32_t announcers;     /* 0 in runs with restores, which roll services back */
+    uint32_t txn_percent;    /* share of puts that are transactions */
+    uint32_t ttl_percent;    /* share of puts to ttl_key() that set a TTL */
+    uint32_t wait_percent;   /* share of reads that are blocking queries */
+    uint32_t piece_size;     /* maximum size of a snapshot chunk */
+    uint32_t prefix_percent; /* share of deletes that are recursive */
+    bool renews_at_once;     /* renew each session right after creating it */
     bool has_restores;
-    uint32_t record_ms; /* that one of a backup's records is waited for; at most */
-    /* Per million: of each request or answer, */
+    uint32_t record_ms; /* maximum delay for reading one backup record */
+    /* Fault rates per million requests or responses. */
     uint32_t loss;
     uint32_t late;
     uint32_t repeat;
     uint32_t reset;
     uint32_t disk_stall;
-    /* and of each look at what might break now (every FAULT_US). */
+    /* Fault rates per million fault ticks (one every FAULT_US). */
     uint32_t crash;
     uint32_t crash_leader;
-    uint32_t power; /* all at once */
+    uint32_t power; /* all hosts lose power at once */
     uint32_t stop;
     uint32_t pause;
     uint32_t partition;
@@ -439,8 +437,8 @@ struct knobs {
     uint32_t disk_full;
     uint32_t wipe;
     uint32_t cut_short;
-    uint32_t rot;        /* of a snapshot */
-    uint32_t snap_crash; /* of each job on one */
+    uint32_t rot;        /* snapshot corruption */
+    uint32_t snap_crash; /* per million snapshot jobs */
     uint32_t burst;
     uint32_t transfer;
     uint32_t change;
@@ -452,23 +450,23 @@ struct world {
     struct nodesim_counts *counts;
     FILE *trace;
     bool is_hashed;
-    bool has_messages; /* in the story too */
-    uint64_t story;    /* hash of it */
+    bool has_messages; /* include messages in the trace */
+    uint64_t story;    /* hash of the trace */
     struct knobs knobs;
     struct event_heap events;
-    struct sim_heap heap; /* of what belongs to no host */
+    struct sim_heap heap; /* for allocations that belong to no host */
     uint64_t now_us;
-    uint64_t stall_until_us; /* when the slowest job of a disk is done */
-    bool is_healing;         /* the faults are over */
-    bool is_quiet;           /* and so is the work */
-    bool is_over;            /* nobody starts any more */
-    struct host *current;    /* whose code runs; NULL: none */
+    uint64_t stall_until_us; /* completion time of the slowest disk job */
+    bool is_healing;         /* fault injection has stopped */
+    bool is_quiet;           /* the workload has stopped too */
+    bool is_over;            /* hosts are no longer restarted */
+    struct host *current;    /* the host whose code is running, or NULL */
     struct host hosts[HOSTS_MAX];
     uint32_t hosts_count;
     bool is_cut[HOSTS_MAX][HOSTS_MAX];        /* [from][to] */
     bool is_firewalled[HOSTS_MAX][HOSTS_MAX]; /* [from][to]: connections are reset and refused */
     bool is_client_cut[HOSTS_MAX];
-    uint64_t partitions; /* so far: the newest one is healed by its own event */
+    uint64_t partitions; /* generation; only the newest partition's heal event acts */
     uint64_t ordered_us[HOSTS_MAX][HOSTS_MAX][LINK_CLASSES];
 
     struct client clients[CLIENTS_MAX];
@@ -477,39 +475,39 @@ struct world {
     struct announcer announcers[ANNOUNCERS_MAX];
     struct announcement announcements[ANNOUNCEMENTS_MAX];
     uint32_t announcements_count;
-    struct beater beaters[BEATERS_MAX]; /* where there are announcers */
+    struct beater beaters[BEATERS_MAX]; /* used only in runs with announcers */
     struct op *ops;
     uint32_t ops_count;
-    struct op *probes[HOSTS_MAX]; /* by host: writes that must come through in the end */
+    struct op *probes[HOSTS_MAX]; /* per host: a write that must succeed after healing */
     uint32_t ops_open;            /* accepted by a node and not answered */
-    struct op *admin;             /* under way */
+    struct op *admin;             /* the operator's request in flight */
     uint32_t admin_type;
-    uint32_t admin_host; /* whom the change is about */
-    raft_index floor;    /* greatest index that was acknowledged to anybody */
+    uint32_t admin_host; /* the host that the request concerns */
+    raft_index floor;    /* highest index acknowledged to any client */
 
     struct committed *committed; /* [index] */
     raft_index committed_last;
-    raft_index leader_commit;          /* by any leader */
+    raft_index leader_commit;          /* highest commit index of any leader */
     raft_index key_changed[KEYS_MAX];  /* latest committed change */
     raft_index key_modified[KEYS_MAX]; /* its modify index; 0: there is no such key */
     uint32_t deletes_logged[KEYS_MAX];
-    uint32_t deletes_asked[KEYS_MAX]; /* that may be there */
+    uint32_t deletes_asked[KEYS_MAX]; /* deletes that may have reached the log */
     uint64_t leaders[TERMS_MAX];      /* incarnation, by term */
     struct session_model sessions[SESSIONS_MAX];
     uint32_t sessions_count;
-    uint32_t sessions_alive; /* when a node was last seen to be as far as the log */
+    uint32_t sessions_alive; /* as of the last check of a fully caught-up node */
     struct session_model *lock_holder;
     raft_index lock_fence;
-    uint64_t lock_delay_ms; /* nobody gets it before, in the time of the log */
-    uint64_t fence;         /* greatest token that anybody was given */
+    uint64_t lock_delay_ms; /* end of the lock delay, in cluster time */
+    uint64_t fence;         /* highest fencing token issued */
     struct ttl_model ttl;
     struct history_model history;
-    uint64_t time_ms; /* of the log */
+    uint64_t time_ms; /* cluster time of the committed log */
     struct restorer restorer;
     char directory[64]; /* holds the hosts' real files */
 };
 
-extern struct world *sim_world; /* the one that runs */
+extern struct world *sim_world; /* the running simulation */
 
 void world_at(struct world *world, uint64_t at_us, event_function *function, struct host *host,
               void *context, uint64_t number);
@@ -519,7 +517,7 @@ _Noreturn void world_fail(const char *oracle, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* host.c */
-/* Around code of a host's: its clock, its heap. */
+/* The context that host_enter() saves when it switches to a host's clock and heap. */
 struct place {
     struct host *host;
     struct sim_heap *heap;
@@ -531,12 +529,12 @@ void host_done(struct host *host);
 void host_start(struct host *host);
 void host_crash(struct host *host, const char *why);
 void host_stop(struct host *host); /* as SIGTERM does */
-void host_wipe(struct host *host); /* a new directory; it must not run */
+void host_wipe(struct host *host); /* empties the data directory of a stopped host */
 void host_wake(struct host *host, uint64_t delay_us);
 void host_wake_loop(struct host *host, uint64_t delay_us);
 uint64_t host_clock_us(const struct host *host);
 bool host_is_leader(const struct host *host);
-struct host *host_leader(struct world *world); /* of the highest term; NULL: none */
+struct host *host_leader(struct world *world); /* the one with the highest term, or NULL */
 struct host *host_by_address(struct world *world, const char *address);
 
 /* doors_http.c */
@@ -545,43 +543,44 @@ void sim_server_operation(struct http_server *server, struct op *op);
 void sim_server_watch(struct http_server *server, struct watcher *watcher);
 void sim_server_hang_up(struct http_exchange *exchange);
 void sim_server_crash(struct http_server *server);         /* its connections are reset */
-bool sim_server_is_owed(const struct http_server *server); /* an answer to somebody */
+bool sim_server_is_owed(const struct http_server *server); /* a response is outstanding */
 
 /* doors_link.c */
 void sim_link_crash(struct link *link);
 void rpc_answer(struct rpc *rpc, uint32_t http_status, struct rk_bytes body);
 void rpc_reset(struct rpc *rpc);
 void rpc_release(struct rpc *rpc);
-/* A one-way delay between two places now. */
+/* Draws a one-way network delay. */
 uint64_t net_delay_us(struct world *world);
 
 /* doors_disk.c */
 void sim_disk_crash(struct disk_thread *disk);
-void sim_disk_fail(struct host *host); /* from now on an operation of it fails */
-bool sim_disk_gives_up_log(const struct disk_thread *disk); /* or snapshots: such a job waits */
+void sim_disk_fail(struct host *host); /* makes an upcoming disk operation fail */
+/* True if a queued job may delete log entries or snapshots. */
+bool sim_disk_gives_up_log(const struct disk_thread *disk);
 void image_free(struct image *image);
-void image_take_snapshot(struct image *image, raft_index index); /* and drop all that is held */
+void image_take_snapshot(struct image *image, raft_index index); /* replaces all entries */
 void image_append(struct image *image, const struct rk_frame *frame);
 
 /* doors_snap.c */
 void sim_snap_crash(struct snap_thread *snaps);
 
-/* store.c: what outlives the process. */
-void store_make(struct host *host); /* an empty one, of another incarnation */
+/* store.c: storage that survives a crash. */
+void store_make(struct host *host); /* creates an empty store with a new incarnation */
 void store_open(struct host *host, struct high_water **ret_water);
 void store_close(struct host *host);
-void store_keep(struct host *host);    /* before a start, */
-void store_restore(struct host *host); /* and after one that was refused */
+void store_keep(struct host *host);    /* saves the snapshot records before a start */
+void store_restore(struct host *host); /* puts them back after a failed start */
 struct snap_store *store_snapshots(struct host *host);
 void store_power_lost(struct host *host);
 void store_destroy(struct host *host);
-/* The log loses its end, as when SQLite meets a damaged frame. False: that would go unnoticed. */
+/* Drops the log's end, as SQLite does at a corrupt frame. False if the node could not detect that. */
 bool store_cut_short(struct host *host);
 
 /* clients.c */
 void clients_open(struct world *world);
 void client_answered(struct op *op, const struct http_response *response);
-void client_reset(struct op *op); /* its connection is gone */
+void client_reset(struct op *op); /* called when its connection is lost */
 event_function client_returned;
 uint64_t header_number(const struct http_response *response, const char *name); /* 0: none */
 const char *header_text(const struct http_response *response, const char *name);
@@ -604,37 +603,38 @@ void holder_returned(struct world *world, const struct op *op);
 /* restorer.c */
 void restorer_open(struct world *world);
 void restorer_close(struct world *world);
-/* response NULL: nobody knows. */
+/* A NULL response means that the outcome is unknown. */
 void restorer_answered(struct world *world, struct op *op, const struct http_response *response);
-bool restorer_is_busy(const struct world *world); /* and no write is taken */
+bool restorer_is_busy(const struct world *world); /* a restore is blocking writes */
 bool restorer_may_prove(struct world *world);
-bool restorer_has_proved(struct world *world); /* a backup came back; it is asked for if need be */
+/* True once the final restore has succeeded. Requests it if necessary. */
+bool restorer_has_proved(struct world *world);
 
 /* watchers.c */
 void watchers_open(struct world *world);
 void watcher_took(struct watcher *watcher, const uint8_t *bytes, size_t size);
-void watcher_ended(struct watcher *watcher); /* its connection is gone */
+void watcher_ended(struct watcher *watcher); /* called when its connection is lost */
 bool watcher_hangs_up(struct world *world, const struct watcher *watcher);
 uint64_t watcher_pace_us(struct world *world, const struct watcher *watcher);
 bool watcher_is_behind(const struct world *world, const struct watcher *watcher);
 
 /* operator.c */
 void operator_open(struct world *world);
-/* response NULL: nobody knows. */
+/* A NULL response means that the outcome is unknown. */
 void operator_answered(struct world *world, struct op *op, const struct http_response *response);
 void operator_transfer(struct world *world);
 
 /* faults.c */
 void faults_open(struct world *world);
 void faults_heal(struct world *world);
-void faults_mend(struct world *world); /* afterwards: what has stopped comes back */
+void faults_mend(struct world *world); /* after faults_heal(): restarts stopped hosts */
 void fault_start_later(struct host *host, uint32_t max_ms);
 
 /* oracles.c */
 void oracle_turned(struct host *host);
-void oracle_stepped(struct host *host);   /* of a turn, what the others may know of */
-void oracle_restarted(struct host *host); /* before its node looks at its disk, */
-void oracle_started(struct host *host);   /* and after */
+void oracle_stepped(struct host *host);   /* checks Raft state that peers may observe */
+void oracle_restarted(struct host *host); /* called before the node reads its disk */
+void oracle_started(struct host *host);   /* called after the node has read its disk */
 void oracle_appended(struct host *host, const struct disk_job *job);
 void oracle_promised(struct host *host, const char *path, struct rk_bytes body);
 void oracle_forward_answered(const struct host *host, struct rk_bytes asked, struct rk_bytes body);
