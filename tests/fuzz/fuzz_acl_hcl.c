@@ -1,5 +1,5 @@
-/* fuzz_acl_hcl.c -- a text is refused with a line inside it, or compiles to legal rules, each of which is found
- * by its own name. So is each of any bytes that pass for compiled rules, as in a backup. */
+/* fuzz_acl_hcl.c -- the input is either rejected with a valid line number, or compiles to valid rules that
+ * each match their own name. So must raw bytes that are accepted as compiled rules (backups). */
 #include "acl/rules.h"
 #include "base/assert.h"
 #include "fuzz/fuzz.h"

@@ -1,5 +1,5 @@
-/* fuzz_dns.c -- whatever comes, it gets no answer, or one that is no longer than its sender can take, has its id,
- * and would get none itself. The input is also read as a recursor's response, whose addresses must lie within it. */
+/* fuzz_dns.c -- any response fits the sender's size limit, has the query's ID, and would not itself be
+ * answered. The input is also parsed as a recursor's response, whose addresses must lie within it. */
 #include "base/assert.h"
 #include "dns/resolve.h"
 #include "dns/upstream.h"

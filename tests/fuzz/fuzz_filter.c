@@ -1,5 +1,5 @@
-/* fuzz_filter.c -- whatever the text, a filter is refused with a place inside it, or read; then it says the same
- * of an item each time, and its negation says the opposite. */
+/* fuzz_filter.c -- a filter is either rejected with a position inside the input, or it evaluates
+ * deterministically and its negation gives the opposite result. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -49,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const bool is_taken = filter_takes(filter, bytes_of(item));
     RK_ASSERT(filter_takes(filter, bytes_of(item)) == is_taken);
     if (size < FILTER_SIZE_MAX - 8 &&
-        memchr(data, '(', size) == NULL) { /* one level more is allowed */
+        memchr(data, '(', size) == NULL) { /* negating stays within the nesting limit */
         RK_ASSERT(negated_takes(text) != is_taken);
     }
     filter_free(filter);

@@ -1,6 +1,6 @@
-/* fuzz_http_head.c -- a head that the judge lets through can be read in one way only.
+/* fuzz_http_head.c -- a request head that passes validation is unambiguous.
  *
- * Input: lines; the first is the target, the others are fields, name and value on both sides of the first
+ * Input: the first line is the request target, and each further line is a header, split at its first
  * colon. */
 #include <string.h>
 #include <strings.h>
@@ -11,7 +11,7 @@
 #include "fuzz/fuzz.h"
 #include "http/head.h"
 
-/* Cuts *rest behind its first `end`, or takes all of it. */
+/* Returns *rest up to the first `end`, or all of it, and advances *rest. */
 static char *cut(char **rest, char end)
 {
     char *text = *rest;

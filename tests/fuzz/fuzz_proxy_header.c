@@ -1,5 +1,5 @@
-/* fuzz_proxy_header.c -- what a PROXY header means does not depend on how its bytes are split, or on what
- * follows it, and is known within the bound.
+/* fuzz_proxy_header.c -- parsing a PROXY header finishes within the size limit, and the result does not
+ * depend on how the bytes are split or on what follows them.
  *
  * Input: the first bytes of a connection. */
 #include "base/assert.h"

@@ -1,5 +1,5 @@
-/* fuzz_registration_body.c -- whatever the body of a registration: the answer is whole and says what was wrong,
- * or the command is one that every node can apply. */
+/* fuzz_registration_body.c -- any registration body yields either a complete error response or a command
+ * that every node can apply. */
 #include "fuzz/api_try.h"
 #include "fuzz/fuzz.h"
 

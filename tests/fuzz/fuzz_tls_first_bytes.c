@@ -1,7 +1,7 @@
-/* fuzz_tls_first_bytes.c -- whatever a connection to a port that requires TLS begins with, no request but
- * one for health reaches the handler, the loop comes to rest, and nothing is left behind.
+/* fuzz_tls_first_bytes.c -- sends arbitrary bytes to a port that requires TLS. Only health requests may
+ * reach the handler, the event loop must become idle, and nothing may leak.
  *
- * Input: a byte that says where the rest is split in two, then the first bytes from a trusted proxy. */
+ * Input: one byte that selects where the rest is split, then the first bytes from a trusted proxy. */
 #include <gnutls/x509.h>
 #include <stdio.h>
 #include <sys/mman.h>
