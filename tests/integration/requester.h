@@ -1,5 +1,5 @@
-/* requester.h -- one client of the load programs: a connection that is kept alive, a request at a
- * time, and what its answer says of the outcome. A requester belongs to one thread. */
+/* requester.h -- HTTP client of the load programs. It sends one request at a time over a keep-alive
+ * connection and records the reported outcome. A requester belongs to one thread. */
 #ifndef RK_TESTS_INTEGRATION_REQUESTER_H
 #define RK_TESTS_INTEGRATION_REQUESTER_H
 
@@ -12,9 +12,9 @@
 enum { REQUESTER_BODY_SIZE = 512 };
 
 struct answer {
-    char body[REQUESTER_BODY_SIZE]; /* its beginning, with a NUL */
+    char body[REQUESTER_BODY_SIZE]; /* start of the body, NUL-terminated */
     size_t size;
-    long code;      /* 0: none came */
+    long code;      /* HTTP status; 0: no response */
     uint64_t index; /* X-Consul-Index; 0: none */
     bool says_not_done;
     bool says_unknown;
@@ -27,15 +27,15 @@ struct requester {
     struct answer answer; /* to the last request */
 };
 
-/* Opens `requester`, of which only_once is set. Aborts without memory. */
+/* Opens `requester`. Set only_once first. Aborts if out of memory. */
 void requester_open(struct requester *requester, long timeout_ms);
 void requester_close(struct requester *requester);
 
-/* Asks, and waits for the answer; `value` NULL: no body. */
+/* Sends a request and waits for the response. `value` is the body, or NULL. */
 void requester_ask(struct requester *requester, const char *method, const char *url,
                    const char *value);
 
-/* A node that is down refuses at once: without this pause one client would do nothing else. */
+/* Sleeps briefly, so that a client does not spin on a node that refuses connections. */
 void requester_back_off(void);
 
 #endif

@@ -1,5 +1,5 @@
-/* shim.h -- the file between the runner and the preloaded shim of one node. The runner fills the
- * setting that is not in use, then switches; little-endian, as this machine. */
+/* shim.h -- the control file shared by the runner and one node's preloaded shim. The runner fills the
+ * inactive setting and then switches to it. Fields are in host byte order (little-endian). */
 #ifndef RK_TESTS_FAULTS_SHIM_H
 #define RK_TESTS_FAULTS_SHIM_H
 
@@ -7,11 +7,11 @@
 #include <stdint.h>
 
 struct shim_setting {
-    int64_t wall_us;      /* CLOCK_REALTIME is ahead by that */
-    int64_t steady_us;    /* CLOCK_MONOTONIC and CLOCK_BOOTTIME were ahead by that ... */
-    int64_t since_us;     /* ... at this time of the true CLOCK_MONOTONIC, */
-    int64_t rate_ppm;     /* and gain this much on the true ones since */
-    int64_t sync_wait_us; /* what each fsync and fdatasync takes longer, as long as it says so */
+    int64_t wall_us;      /* offset added to CLOCK_REALTIME */
+    int64_t steady_us;    /* offset of CLOCK_MONOTONIC and CLOCK_BOOTTIME at since_us */
+    int64_t since_us;     /* a time on the real CLOCK_MONOTONIC */
+    int64_t rate_ppm;     /* drift of those two clocks from since_us on */
+    int64_t sync_wait_us; /* delay of each fsync and fdatasync while this is set */
 };
 
 struct shim_control {
