@@ -638,7 +638,7 @@ struct sim_config_at oracle_config_at(const struct sim *sim, raft_index index);
 
 /* oracle_lease.c: O12. */
 bool oracle_lease_holds(const struct sim *sim, const struct sim_node *node);
-/* Called when `node` commits in its term or serves a lease read. No other node may hold a lease. */
+/* Called when `node` commits in its term or serves a lease read. No older lease may be valid. */
 void oracle_lease(struct sim *sim, const struct sim_node *node);
 
 /* oracle_hint.c: O20. Before oracle_votes(). */
