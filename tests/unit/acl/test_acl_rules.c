@@ -1,4 +1,4 @@
-/* Rules: their syntaxes, their bytes, and which of them counts. */
+/* ACL rules: syntax, compiled encoding and precedence. */
 #include <stdio.h>
 
 #include "acl/rights.h"
@@ -12,7 +12,7 @@ static struct rk_bytes bytes_of(const char *text)
 
 static struct acl_fault fault;
 
-/* Lent until the slot is used again; a fault leaves its reason. */
+/* The result is valid until `slot` is reused. A compile error is stored in `fault`. */
 static struct rk_bytes compile(uint32_t slot, const char *text)
 {
     static uint8_t rooms[2][ACL_COMPILED_SIZE_MAX];
@@ -96,7 +96,7 @@ END_TEST
 
 /* --- against a model that tries every rule --- */
 
-/* Rules are for the first seven; the others stand for all that lies between. */
+/* Only the first seven names get rules. The others represent the names in between. */
 static const char *const names[] = {"",   "a",   "b",   "aa",  "ab",   "ba",  "aab", "A", "aA",
                                     "bA", "aaA", "abA", "baA", "aabA", "aac", "ac",  "c"};
 enum { RULED_COUNT = 7, NAMES_COUNT = sizeof(names) / sizeof(names[0]), DRAWN_COUNT = 6 };

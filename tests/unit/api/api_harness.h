@@ -1,5 +1,5 @@
-/* api_harness.h -- one node's API on a real state machine: a request as text in, the whole answer
- * out. What the server does between api_begin() and api_finish_*() is done here at once. */
+/* api_harness.h -- runs one node's API on a real state machine and returns complete responses. The
+ * server's work between api_begin() and api_finish_*() is done synchronously. */
 #ifndef RK_TESTS_UNIT_API_API_HARNESS_H
 #define RK_TESTS_UNIT_API_API_HARNESS_H
 
@@ -13,13 +13,13 @@ struct answer {
     uint32_t status;
     enum api_action action;
     enum api_consistency consistency; /* what the request asked for */
-    enum sm_topic_kind topic_kind;    /* for what it would wait */
+    enum sm_topic_kind topic_kind;    /* what a blocking query would watch */
     raft_index after;
     uint64_t wait_us;
     bool streamed;
     uint32_t pauses; /* before the response began */
     uint32_t slices; /* reads of the stream */
-    char *body;      /* with a NUL behind it */
+    char *body;      /* NUL-terminated */
     size_t body_size;
     struct http_response response; /* its headers */
 };
@@ -30,10 +30,10 @@ struct harness {
     uint64_t time_ms; /* cluster time of the next one */
     struct api_options options;
     struct node_view node;
-    struct admin_outcome outcome;     /* of what the leader is asked for */
-    struct admin_request asked;       /* what that was */
-    enum rk_status fail;              /* not RK_OK: what the node says instead of doing it */
-    uint8_t peer[HTTP_PEER_SIZE];     /* from where they come */
+    struct admin_outcome outcome;     /* canned result of an admin request */
+    struct admin_request asked;       /* the last admin request */
+    enum rk_status fail;              /* unless RK_OK, the node fails requests with this status */
+    uint8_t peer[HTTP_PEER_SIZE];     /* source address of the requests */
     const struct http_field *headers; /* of the next requests */
     uint32_t headers_count;
     size_t stream_step; /* bytes asked for at a time */
@@ -46,7 +46,7 @@ extern struct harness harness;
 void harness_open(void);
 void harness_close(void);
 
-/* Sends one request; the answer stays until the next one. */
+/* Sends one request. The response is valid until the next request. */
 const struct answer *send_bytes(const char *method, const char *target, struct rk_bytes body);
 const struct answer *send_text(const char *method, const char *target, const char *body);
 const struct answer *get(const char *target);
@@ -57,7 +57,7 @@ const struct answer *del(const char *target);
 const char *header(const char *name);
 uint64_t header_u64(const char *name); /* fails the test when it is not there */
 
-/* Sends and checks in one: body must be equal. */
+/* Sends a request and asserts the status and the exact response body. */
 void expect(const char *method, const char *target, const char *body, uint32_t status,
             const char *expected);
 
@@ -65,7 +65,7 @@ void expect(const char *method, const char *target, const char *body, uint32_t s
 void expect_containing(const char *method, const char *target, const char *body, uint32_t status,
                        const char *part);
 
-/* A number in a JSON body, found by name: enough for flat answers. */
+/* Returns a numeric field of the last JSON response. Ignores nesting. */
 uint64_t member_u64(const char *name);
 
 #endif

@@ -1,4 +1,4 @@
-/* What becomes of the directory of a node whose cluster has lost its quorum for good. */
+/* Recovery of a node's data directory after its cluster has permanently lost quorum. */
 #include <string.h>
 
 #include "backup/recover.h"
@@ -34,7 +34,7 @@ static struct log_store *store_open(void)
     return store;
 }
 
-/* n1 and n2, in the middle of a change that takes n1's vote. */
+/* Encodes a joint configuration of n1 and n2 that demotes n1. */
 static void append_membership(struct rk_buf *frame)
 {
     struct membership membership = {
@@ -78,7 +78,7 @@ static void log_write(void)
     log_store_close(store);
 }
 
-/* Its last vote is only in the mark: the log's disk has lost it. */
+/* Records a vote in the high-water mark only, as if the log had lost it. */
 static void mark_write(void)
 {
     const struct raft_hard_state vote = {.term = VOTE_TERM, .vote = 2};

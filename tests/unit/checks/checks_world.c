@@ -82,7 +82,7 @@ static void commit(struct rk_bytes items)
     }
 }
 
-/* --- turns --- */
+/* --- event loop --- */
 
 static void probes_end(struct world_member *member)
 {
@@ -201,7 +201,7 @@ static void world_end(void)
     omap_clear(&world.registry.rows);
     omap_clear(&world.registry.orders);
     omap_heap_done(&world.heap);
-    memset(&world, 0, sizeof(world)); /* a job that is left shows as a leak */
+    memset(&world, 0, sizeof(world)); /* so that leftover jobs are reported as leaks */
 }
 
 void world_fixture_add(TCase *tcase)

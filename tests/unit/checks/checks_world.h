@@ -1,5 +1,6 @@
-/* checks_world.h -- runners of up to three members around one registry, in virtual time. Nothing connects: a
- * probe of port N ends as world.targets[N] says. Check N is "cN", of the instance "cN" at port N of the node "h". */
+/* checks_world.h -- check runners of up to three members that share one catalog, in virtual time. Probes
+ * are fake: port N responds as world.targets[N] specifies. Check N is "cN", of instance "cN" at port N of
+ * node "h". */
 #ifndef RK_TESTS_UNIT_CHECKS_CHECKS_WORLD_H
 #define RK_TESTS_UNIT_CHECKS_CHECKS_WORLD_H
 
@@ -18,7 +19,7 @@ enum {
     CONFIRM_WAIT_MS = 25 * SECOND,
 };
 
-/* Zeroed: it answers, and passes. */
+/* A zeroed target responds and passes. */
 struct world_target {
     enum probe_connection connection;
     enum registry_status status;
@@ -26,7 +27,7 @@ struct world_target {
     uint64_t delay_ms; /* between accepting a connection and answering */
     uint32_t runs;
     uint32_t runners;   /* a bit for each member that has probed it */
-    uint64_t probed_ms; /* of the last probe, as the following */
+    uint64_t probed_ms; /* this and the next two fields describe the last probe */
     uint64_t timeout_ms;
     char request[128]; /* "TARGET from ORIGIN on HOST" */
 };
@@ -36,10 +37,10 @@ struct world_member {
     struct runner *runner;
     bool is_unready;
     bool is_paused;
-    bool is_cut_off; /* every target is silent to it */
+    bool is_cut_off; /* no target responds to this member */
     uint32_t turns;
     uint64_t due_ms;
-    struct rk_buf report; /* under way */
+    struct rk_buf report; /* the report in flight */
     uint32_t probes_count;
     struct world_probe {
         void *cookie;
@@ -59,7 +60,7 @@ extern struct world {
     bool is_host;        /* "h" gets a serfHealth */
     bool loses_reports;
     uint32_t entries;   /* reports that were committed */
-    uint32_t criticals; /* their items that said so */
+    uint32_t criticals; /* critical results in those reports */
     uint32_t members_count;
     struct world_member members[MEMBERS_MAX];
     struct world_target targets[TARGETS_MAX];
@@ -76,7 +77,7 @@ struct world_check {
     bool is_of_node;
     bool is_of_catalog; /* with the output "registered" */
     bool replaces_status;
-    uint8_t tag; /* a field to have instead of TCP */
+    uint8_t tag; /* record field to set instead of TCP */
     struct rk_bytes text;
 };
 
@@ -84,7 +85,7 @@ struct world_check {
 void world_fixture_add(TCase *tcase);
 void world_start(uint32_t members_count);
 void world_run(uint64_t ms);
-/* Until the target was probed so many times more, and what it answered at once is reported. */
+/* Runs until the target has had `count` more probes and their immediate results are reported. */
 void world_run_probes(uint32_t number, uint32_t count);
 
 void member_set_alive(uint32_t number, bool is_alive);
@@ -93,7 +94,7 @@ void member_restart(uint32_t number);
 void member_doubt_all(uint32_t number);
 uint32_t doubts_count(void);
 
-/* `check` NULL: the instance alone. */
+/* If `check` is NULL, registers only the instance. */
 void world_register(uint32_t number, const struct world_check *check);
 #define REGISTER(number, ...) world_register(number, &(struct world_check){__VA_ARGS__})
 /* Registers checks 0 .. count - 1 and runs until they pass. */
@@ -101,7 +102,7 @@ void world_fill(uint32_t count, uint64_t interval_ms);
 void world_deregister(uint32_t number);
 void targets_set(uint32_t count, enum probe_connection connection);
 
-/* "STATUS: OUTPUT", until the next call. */
+/* Returns "STATUS: OUTPUT" of a check, valid until the next call. */
 const char *shown(const char *id);
 uint32_t count_with(enum registry_status status);
 

@@ -1,4 +1,4 @@
-/* checks_world_state.c -- see checks_world.h: what is replicated. */
+/* checks_world_state.c -- the replicated state of checks_world.h. */
 #include <stdio.h>
 
 #include "registry/report.h"

@@ -30,7 +30,7 @@ static struct prober *prober;
 static atomic_bool has_moved;
 static pthread_mutex_t hang = PTHREAD_MUTEX_INITIALIZER; /* held as long as there is a prober */
 
-/* Returns what they print. */
+/* Starts the servers and returns their standard output. */
 static FILE *servers_spawn(void)
 {
     char *const arguments[] = {(char[]){"python3"}, (char[]){PROBE_SERVERS}, NULL};
@@ -58,7 +58,7 @@ void servers_start(void)
                      servers.ports[2], servers.ports[3], servers.certificate) == 5);
     (void)fclose(line);
     RK_ASSERT(setenv("RK_LOOPBACK_ONLY", "1", 1) == 0);
-    /* No probe would pass if these were heeded. */
+    /* Probes must ignore proxy variables. With these values, they would otherwise all fail. */
     RK_ASSERT(setenv("http_proxy", with_ports("http://127.0.0.4:$0"), 1) == 0);
     RK_ASSERT(setenv("https_proxy", with_ports("http://127.0.0.4:$0"), 1) == 0);
     RK_ASSERT(setenv("no_proxy", "none.test", 1) == 0);
@@ -88,7 +88,7 @@ const char *with_ports(const char *text)
     return ret;
 }
 
-/* The last bytes of its addresses. */
+/* Returns the last byte of each address that `name` resolves to. */
 static const char *hosts_of(const char *name)
 {
     if (strcmp(name, "hangs.test") == 0) {
@@ -226,7 +226,7 @@ enum rk_status fixture_start(const struct definition *definition, struct outcome
     return status;
 }
 
-/* Waits exactly as long as the prober says: a wake-up that it forgets runs into the test's timeout. */
+/* Uses exactly the prober's timeout, so that a missed wake-up makes the test time out. */
 static void run_once(void)
 {
     struct pollfd readable = {.fd = prober_fd(prober), .events = POLLIN};

@@ -14,7 +14,7 @@ enum { FIXTURE_PROBES_MAX = 40 };
 struct definition {
     const char *http, *tcp, *grpc, *method, *body, *server_name;
     const char *header[2];
-    const char *host;   /* the instance's */
+    const char *host;   /* the instance's address */
     const char *origin; /* NULL: 127.0.0.1 */
     const char *allowed, *client_port, *peer_port;
     bool uses_tls, skips_verify, disables_redirects;
@@ -35,7 +35,7 @@ void fixture_open(void);
 void fixture_open_with_system_trust(void);
 void fixture_close(void);
 
-/* Valid for the next few calls. */
+/* Expands $0 to $3. The result stays valid for the next few calls. */
 const char *with_ports(const char *text);
 
 enum rk_status fixture_start(const struct definition *definition, struct outcome *outcome);

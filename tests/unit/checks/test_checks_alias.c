@@ -1,4 +1,4 @@
-/* Checks that follow other checks. */
+/* Alias checks, which mirror the status of other checks. */
 #include "registry/maintenance.h"
 #include "support/run.h"
 #include "unit/checks/checks_world.h"

@@ -1,11 +1,11 @@
-/* The serfHealth of a host that is no member. */
+/* The serfHealth check of a host that is not a cluster member. */
 #include "support/run.h"
 #include "unit/checks/checks_world.h"
 
 #define ALIVE  "passing: Agent alive and reachable: last answer on port "
 #define SILENT "critical: Agent not live or unreachable: last answer on port "
 
-/* With instances at the ports 0 (none) .. last. */
+/* Starts a host with instances at ports 0 (no port) to `last`. */
 static void host_start(uint32_t last)
 {
     world_start(1);

@@ -1,8 +1,8 @@
-/* Which results count, and what is replicated of them. */
+/* How probe results change a check's status, and which results are replicated. */
 #include "support/run.h"
 #include "unit/checks/checks_world.h"
 
-/* Each letter of `results` is a run of check 0; after it the check has the status with that letter of `statuses`. */
+/* Each letter of `results` is one probe of check 0. `statuses` has the expected status after each. */
 static void expect(const char *results, const char *statuses)
 {
     for (size_t i = 0; results[i] != '\0'; i++) {

@@ -18,7 +18,7 @@ struct row {
     struct definition definition;
     enum registry_status status;
     enum probe_connection connection;
-    const char *output; /* a pattern, as for files */
+    const char *output; /* a glob pattern */
 };
 
 static void expect(const struct row *rows, int count)
@@ -275,7 +275,7 @@ START_TEST(grpc_passes_when_serving)
 }
 END_TEST
 
-/* The stop is the fixture's, with the resolver still hanging. */
+/* The fixture's teardown stops the prober while the resolver still hangs. */
 START_TEST(hanging_probes_hold_up_neither_others_nor_a_stop)
 {
     static const struct definition hanging[] = {{.tcp = "hangs.test:$0"}, {.http = HERE "/never"}};

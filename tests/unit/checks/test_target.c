@@ -1,4 +1,4 @@
-/* The functions that decide where a check may go. Nothing here connects to anything. */
+/* The policy for permitted check targets. These tests open no connections. */
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -128,7 +128,7 @@ START_TEST(connector_can_be_confined_to_loopback)
 }
 END_TEST
 
-/* The system resolves an address without asking anybody. */
+/* Resolving a numeric address sends no DNS query. */
 START_TEST(confined_connector_resolves_nothing)
 {
     struct target_address found;

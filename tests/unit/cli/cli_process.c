@@ -31,7 +31,7 @@ static void listener_open(void)
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", ntohs(address.sin_port));
 }
 
-/* By exit(), so that leaks are looked for. Check's own handlers would signal the whole test. */
+/* Ends with exit() so that leak detection runs. Check's signal handlers would signal the whole test. */
 static _Noreturn void process_run(const char *const *words)
 {
     const struct sigaction by_default = {.sa_handler = SIG_DFL};
@@ -89,7 +89,7 @@ static void readable_await(int fd, const char *what)
                   what, errors_read());
 }
 
-/* Appends at most `size` bytes. False: no more will come. */
+/* Appends at most `size` bytes. Returns false at end of file. */
 static bool text_read(int fd, char *text, size_t size, const char *what)
 {
     readable_await(fd, what);
@@ -128,7 +128,7 @@ static bool request_is_whole(void)
            (length == NULL || strlen(end + 4) >= strtoul(length + strlen(field), NULL, 10));
 }
 
-/* A request that was interrupted before it was sent is none. */
+/* Reads the next complete request, skipping connections that close early. */
 static void request_read(const char *what)
 {
     do {

@@ -18,13 +18,14 @@ void process_start(const char *const *words);
 void process_signal(int signal);
 /* Writes to its standard input. */
 void process_type(const char *text);
-/* Its standard output goes on with exactly `text`. */
+/* Asserts that the next standard output is exactly `text`. */
 void process_prints(const char *text);
-/* Waits until it has ended, and all that it started; they print no more. Returns its status as a shell says
- * it; err_text then has its standard error. */
+/* Waits for the process and its descendants to exit without further output. Returns the shell-style exit
+ * status and stores standard error in err_text. */
 int process_end(void);
 
-/* The next request begins with `start`. Returns all of it, until the next call; it waits for its answer. */
+/* Asserts that the next request begins with `start`, without answering. The returned request is valid
+ * until the next call. */
 const char *node_expect(const char *start);
 /* The same, while requests that begin with `skipped` get an empty 200. */
 const char *node_expect_after(const char *skipped, const char *start);
@@ -32,7 +33,7 @@ const char *node_expect_after(const char *skipped, const char *start);
 void node_expect_silence(int time_ms);
 /* Sends part of a response and keeps the connection open. */
 void node_send(const char *text);
-/* "" closes the connection without a word. */
+/* Sends the response. "" closes the connection without one. */
 void node_answer(const char *answer);
 /* Refuses all further connections. */
 void node_close(void);

@@ -10,20 +10,20 @@
 
 enum { ADDR_SIZE = 128 };
 
-/* Of the last run. */
+/* Output of the last run. */
 extern char *out_text;
 extern char *err_text;
 extern size_t out_size;
 
 extern struct credentials no_credentials;
-extern char addr[ADDR_SIZE]; /* what the next run is told as RAFTKV_ADDR */
+extern char addr[ADDR_SIZE]; /* RAFTKV_ADDR of the next run */
 
 /* `words` ends with NULL; `input` is standard input. */
 enum cli_exit run_words(const char *input, const char *const *words);
 
 #define RUN(...) run_words("", (const char *const[]){"raftkv", __VA_ARGS__, NULL})
 
-/* Starts a node that gives `answer` to everything; RUN() asks it. */
+/* Starts a stub node that responds to every request with `answer`, and points RUN() at it. */
 struct http_stub *node_start(const char *answer);
 
 #define OK_TRUE "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ntrue"

@@ -1,4 +1,4 @@
-/* Who is said to have failed: the node, or this side of the connection. */
+/* Error messages distinguish local failures from failures of the node. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +23,7 @@ static const struct {
     {OK_TRUE, {"raftkv", "txn", "/dev/null", NULL}},
 };
 
-/* The output has no buffer, so that the first byte fails as the 4097th does. */
+/* The output is unbuffered, so that even a short write fails immediately. */
 START_TEST(full_disk_is_no_failure_of_the_node)
 {
     struct http_stub *node = node_start(printing[_i].answer);

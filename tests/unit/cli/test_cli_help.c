@@ -1,4 +1,4 @@
-/* raftkv help, -h, version, and commands that are named in part. */
+/* raftkv help, -h, version, and incomplete commands. */
 #include <string.h>
 
 #include "cli/commands.h"
@@ -17,7 +17,7 @@ START_TEST(help_of_one_command_has_its_flags_and_no_other)
 }
 END_TEST
 
-/* A session may have been renewed just before its holder went, and lives up to two of its times. */
+/* A session may have been renewed just before its holder died, and lives for up to twice its TTL. */
 START_TEST(help_of_lock_says_how_long_it_stays_taken)
 {
     ck_assert_int_eq(RUN("lock", "--help"), CLI_DONE);

@@ -1,4 +1,4 @@
-/* Whom raftkv asks: how addresses are written, and who is next when one does not answer. */
+/* Node selection in raftkv: address syntax and failover. */
 #include <poll.h>
 #include <string.h>
 
@@ -12,11 +12,11 @@
     "\r\n" why
 #define LEADERLESS TURNED_AWAY("No cluster leader")
 
-enum { HANG_MS = 20 * 1000 }; /* less than a call may last */
+enum { HANG_MS = 20 * 1000 }; /* shorter than the request timeout */
 
 static const struct {
     const char *text;
-    const char *urls[3]; /* NULL: no more; the first: none at all */
+    const char *urls[3]; /* NULL-terminated; empty if the text is invalid */
 } written[] = {
     {"127.0.0.1", {"http://127.0.0.1:8500"}},
     {"127.0.0.1:1", {"http://127.0.0.1:1"}},
@@ -79,7 +79,7 @@ START_TEST(who_asks_a_node_by_tls_is_told_that_it_speaks_http)
 }
 END_TEST
 
-/* Two nodes; the first says `answer`. */
+/* Starts two stub nodes. The first responds with `answer`. */
 static struct http_stub *first_start(const char *answer, struct http_stub **ret_second)
 {
     static struct http_stub_answer answers[1];
@@ -100,7 +100,8 @@ START_TEST(next_node_is_asked_when_one_is_gone)
 
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u,127.0.0.1:%u", http_stub_port_unused(), port);
     ck_assert_int_eq(RUN("kv", "put", "a", "v"), CLI_DONE);
-    ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED); /* a stream; `true` is no listing */
+    /* streamed; `true` is not a valid listing. */
+    ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED);
     ck_assert_begins(http_stub_request(node), "GET /v1/kv/?recurse");
     http_stub_stop(node);
 }
@@ -123,7 +124,7 @@ START_TEST(next_node_is_asked_when_one_cannot_serve)
 }
 END_TEST
 
-/* The first took the request, and nobody knows what it did with it. */
+/* The first node receives the request but does not respond, so the outcome is unknown. */
 START_TEST(only_what_may_be_repeated_goes_on_after_silence)
 {
     struct http_stub *second = NULL;
@@ -139,7 +140,7 @@ START_TEST(only_what_may_be_repeated_goes_on_after_silence)
 }
 END_TEST
 
-/* The first may have made the session; that the second did not says nothing of it. */
+/* The first node may have created the session, even though the second reports "not done". */
 START_TEST(write_that_one_node_may_have_done_is_not_called_undone)
 {
     struct http_stub_answer answers[] = {{.answer = LEADERLESS}};
@@ -164,7 +165,7 @@ START_TEST(write_that_one_node_may_have_done_is_not_called_undone)
 }
 END_TEST
 
-/* Until somebody else was asked. */
+/* Blocks until the second node has received a request. */
 static const char *hang(void *context, const char *request)
 {
     const struct http_stub *second = context;

@@ -1,4 +1,4 @@
-/* What raftkv does differently at a terminal, and with input that nobody reads. */
+/* raftkv's behavior on a terminal, and with unused standard input. */
 #include <fcntl.h>
 #include <pty.h>
 #include <stdlib.h>
@@ -30,7 +30,7 @@ static enum cli_exit run_with(FILE *in, FILE *out, FILE *err, const char *verb)
     return run_three(in, out, err, (const char *const[]){"kv", verb, "a"});
 }
 
-/* A terminal that shows what is written as it is; `*ret_ours` is where that is read. */
+/* Opens a pseudo-terminal in raw mode. Its output can be read from `*ret_ours`. */
 static FILE *terminal_open(int *ret_ours)
 {
     struct termios raw;

@@ -1,4 +1,4 @@
-/* What is kept of services, and for how long. */
+/* The DNS cache of service instances, and its invalidation. */
 #include "dns/cache.h"
 
 #include <stdio.h>
@@ -24,7 +24,7 @@ static uint64_t service_index(void *context, struct rk_bytes service)
     return index_now;
 }
 
-/* The port of each is the number of this walk. */
+/* Each instance's port is the number of this catalog walk. */
 static void instances(void *context, struct rk_bytes service, struct rk_bytes tag,
                       void (*take)(void *of, const struct dns_instance *instance), void *of)
 {
@@ -49,7 +49,7 @@ static void setup(void)
     address = "10.0.0.1";
 }
 
-/* Which walk the answer is from. */
+/* Returns the number of the catalog walk that produced the result. */
 static uint32_t walk_of(const char *service, const char *tag)
 {
     const struct dns_endpoints found = dns_cache_get(&cache, &catalog, text(service), text(tag));

@@ -1,4 +1,4 @@
-/* What comes as a question, and what is none. */
+/* Parsing of valid and malformed DNS queries. */
 #include <check.h>
 
 #include "support/dns_zone.h"
@@ -39,7 +39,7 @@ START_TEST(sender_that_says_nothing_takes_512_bytes)
 }
 END_TEST
 
-/* An answer to an answer would go on for ever. */
+/* Responding to a response could cause an endless loop. */
 START_TEST(answer_gets_no_answer)
 {
     struct rk_bytes question = asked("consul", DNS_A, 0);
@@ -65,14 +65,14 @@ START_TEST(message_that_ends_early_is_a_fault)
 END_TEST
 
 static const struct {
-    uint32_t at; /* of the message */
+    uint32_t at; /* offset in the message */
     uint8_t byte;
     enum dns_code fault;
 } faults[] = {
-    {2, 0x10, DNS_NOT_IMPLEMENTED},                           /* another kind of question */
+    {2, 0x10, DNS_NOT_IMPLEMENTED},                           /* unsupported opcode */
     {5, 2, DNS_BAD_FORMAT},                                   /* two questions */
-    {5, 0, DNS_BAD_FORMAT},         {7, 200, DNS_BAD_FORMAT}, /* records that are not there */
-    {12, 0xc0, DNS_BAD_FORMAT},                               /* a name that points elsewhere */
+    {5, 0, DNS_BAD_FORMAT},         {7, 200, DNS_BAD_FORMAT}, /* missing records */
+    {12, 0xc0, DNS_BAD_FORMAT},                               /* compression pointer */
     {12, 64, DNS_BAD_FORMAT},                                 /* a label that is too long */
     {23, 3, DNS_REFUSED},                                     /* class CHAOS */
     {30, 1, DNS_BAD_VERSION},                                 /* EDNS */

@@ -1,4 +1,4 @@
-/* From a question to its answer. */
+/* Resolution of DNS queries against the catalog. */
 #include "dns/resolve.h"
 
 #include "support/dns_show.h"
@@ -105,7 +105,7 @@ START_TEST(unknown_name_does_not_exist)
 }
 END_TEST
 
-/* Who is told that the name does not exist would not ask for its other records either (RFC 8020). */
+/* After NXDOMAIN, a resolver would not query the name's other record types (RFC 8020). */
 START_TEST(name_without_such_a_record_exists)
 {
     ck_assert_str_eq(ask("v1.web.service.consul", DNS_AAAA), "authority consul SOA ns.consul\n");
@@ -183,7 +183,7 @@ START_TEST(names_of_others_are_refused)
 }
 END_TEST
 
-/* Who asks goes on to another server. */
+/* SERVFAIL makes the client try another server. */
 START_TEST(node_that_has_not_caught_up_says_that_it_failed)
 {
     resolver.is_ready = false;
@@ -212,7 +212,7 @@ START_TEST(answer_that_is_cut_says_so)
 }
 END_TEST
 
-/* Pointers reach 16 KiB, messages 64. */
+/* Compression pointers can address only the first 16 KiB of a 64 KiB message. */
 START_TEST(largest_answer_ends_at_64_kib)
 {
     zone_many = 2048;
@@ -224,7 +224,7 @@ START_TEST(largest_answer_ends_at_64_kib)
 }
 END_TEST
 
-/* Clients take the first: none may always be that one. */
+/* Clients use the first record, so the order must vary. */
 START_TEST(each_instance_is_the_first_at_times)
 {
     uint32_t first[4] = {0};

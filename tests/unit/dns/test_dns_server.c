@@ -1,4 +1,4 @@
-/* Questions over UDP and TCP. */
+/* DNS queries over UDP and TCP. */
 #include "dns/server.h"
 
 #include <poll.h>
@@ -101,7 +101,7 @@ static void expect_srv(int fd, uint32_t count)
     ck_assert(!shown.is_cut);
 }
 
-/* Several at once, and one that comes byte by byte. */
+/* Sends pipelined queries, then one query byte by byte. */
 START_TEST(questions_over_tcp_are_answered_one_after_the_other)
 {
     const int fd = connected(SOCK_STREAM);
@@ -191,7 +191,7 @@ START_TEST(pipelined_questions_take_several_turns)
 }
 END_TEST
 
-/* On every address, but of the loopback interface alone. IPv4 where the system has no IPv6. */
+/* Binds the wildcard address, on the loopback interface only. Falls back to IPv4 without IPv6. */
 static int wildcard_open(bool wants_v6, in_port_t *ret_port)
 {
     const int v6 = wants_v6 ? socket(AF_INET6, SOCK_DGRAM, 0) : -1;
@@ -207,7 +207,7 @@ static int wildcard_open(bool wants_v6, in_port_t *ret_port)
     return fd;
 }
 
-/* A connected socket takes nothing from another address. */
+/* A connected UDP socket drops datagrams from any other address. */
 START_TEST(answer_leaves_from_the_address_that_was_asked)
 {
     static struct dns_datagrams datagrams;

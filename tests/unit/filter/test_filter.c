@@ -1,4 +1,4 @@
-/* ?filter=: which items are taken, and what is said of a filter that cannot be read. */
+/* ?filter=: which items match, and the errors for invalid filters. */
 #include "filter/filter.h"
 
 #include <check.h>
@@ -37,7 +37,7 @@ static const struct {
     {"Service.Meta.version == 2", true},
     {"Node.Meta[\"a.b\"] == \"x <y>\"", true},
     {"Node.Meta[`os`] == \"lin\\u0075x\"", true},
-    /* lists, maps, and parts of texts */
+    /* lists, maps and substrings */
     {"v2 in Service.Tags", true},
     {"\"v\" in Service.Tags", false},
     {"Service.Tags contains prod", true},
@@ -65,7 +65,7 @@ static const struct {
     {"Node.Meta.arch not matches a", true},
     {"Service.TaggedAddresses.wan.Port == 0", false},
     {"Service.TaggedAddresses.lan.Port == 80", true},
-    /* what an answer leaves out is empty */
+    /* omitted fields have their zero value */
     {"Service.Override == false", true},
     {"Service.Override == T", false},
     /* any element will do */
@@ -73,7 +73,7 @@ static const struct {
     {"Checks.Status != critical", true},
     {"Checks.Status == warning", false},
     {"t in Checks.Tags", true},
-    /* and binds closer than or, not closer than both */
+    /* precedence: `not`, then `and`, then `or` */
     {"Node.Node == n1 or Node.Node == a and Node.Node == b", true},
     {"(Node.Node == n1 or Node.Node == a) and Node.Node == b", false},
     {"Node.Node == a and Node.Node == b or Node.Node == n1", true},

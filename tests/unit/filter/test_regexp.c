@@ -57,7 +57,7 @@ static const struct {
     {"^a{2,3}$", "aa", true},
     {"^a{0}$", "", true},
     {"^(ab){2,3}$", "ababab", true},
-    {"a{,2}", "a{,2}", true}, /* no bounds: what it is */
+    {"a{,2}", "a{,2}", true}, /* not a repetition, so literal */
     {"^[a-c_]+$", "ab_c", true},
     {"^[^a-c]+$", "xyb", false},
     {"^[]a]+$", "]a", true},
@@ -136,7 +136,7 @@ START_TEST(groups_nest_as_deeply_as_is_said)
 }
 END_TEST
 
-/* Who goes back to try another way takes years for the first of these. */
+/* A backtracking matcher would take years on the first pattern. */
 START_TEST(no_expression_takes_long)
 {
     enum { SIZE = 100000 };

@@ -1,5 +1,5 @@
-/* http_fixture.h -- a server on a loopback port and clients that send raw bytes, all turned by the
- * test's own thread: nothing happens but in fixture_turn(), so no test needs to sleep. */
+/* http_fixture.h -- a server on a loopback port, and clients that send raw bytes. The server runs only
+ * inside fixture_turn(), on the test's thread, so no test needs to sleep. */
 #ifndef RK_TESTS_UNIT_HTTP_HTTP_FIXTURE_H
 #define RK_TESTS_UNIT_HTTP_HTTP_FIXTURE_H
 
@@ -28,7 +28,7 @@ enum fixture_mode {
     FIXTURE_PAUSE,        /* a stream of "one.", a pause, "two." */
     FIXTURE_LARGE,        /* 16 MiB: more than the socket's buffers hold */
     FIXTURE_CLOSE,        /* an echo, and the connection ends */
-    FIXTURE_BREAK_HEADER, /* an echo, with a field that would split the answer */
+    FIXTURE_BREAK_HEADER, /* an echo, with a header that would split the response */
     FIXTURE_LONG_HEADER   /* an echo, with a field of 8,000 bytes */
 };
 
@@ -39,11 +39,11 @@ struct fixture {
     enum fixture_mode mode;
     bool suspends_again;             /* on_complete suspends once more */
     uint32_t requests_count;         /* on_request calls */
-    uint32_t requests_run_count;     /* of these, as many as a later on_run_end saw */
+    uint32_t requests_run_count;     /* requests_count at the latest on_run_end */
     uint32_t ends_count;             /* on_end calls */
     uint32_t hangups_count;          /* on_hangup calls */
     struct http_exchange *suspended; /* the last one */
-    uint8_t peer[HTTP_PEER_SIZE];    /* from where the last request came */
+    uint8_t peer[HTTP_PEER_SIZE];    /* source address of the last request */
     uint32_t streams_closed_count;
 };
 
@@ -51,19 +51,18 @@ struct fixture {
 void fixture_init(struct fixture *fixture);
 void fixture_open(struct fixture *fixture);
 void fixture_close(struct fixture *fixture);
-/* One turn of the loop; waits up to 20 ms for something to happen. */
+/* Runs one event-loop iteration, waiting up to 20 ms for an event. */
 void fixture_turn(struct fixture *fixture);
 
 struct raw_client *raw_open(struct fixture *fixture);
 void raw_close(struct raw_client *client);
 void raw_send(struct raw_client *client, const void *bytes, size_t size);
 void raw_text(struct raw_client *client, const char *text);
-/* Takes in what has arrived; whether `text` is among all that came so far (a full buffer starts
- * anew). */
+/* Reads available input. Returns true if the data so far contains `text`. A full buffer is reset. */
 bool raw_has(struct raw_client *client, const char *text);
 uint32_t raw_count(struct raw_client *client, const char *text);
 
-/* Turns until `client` has received `text`, or fails the test. */
+/* Runs the loop until `client` has received `text`, or fails the test. */
 void await_text(struct fixture *fixture, struct raw_client *client, const char *text);
 void await_closed(struct fixture *fixture, struct raw_client *client);
 void await_true(struct fixture *fixture, bool (*condition)(struct fixture *fixture));

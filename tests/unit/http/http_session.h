@@ -14,7 +14,7 @@ void session_end(void);
 void open_all(void);
 void hang_up(void);
 
-/* For the options: marks what the seam refuses. */
+/* Options callback that adds a marker header to the server's own rejections. */
 void add_refusal_header(enum http_method method, struct http_response *response);
 
 bool is_suspended(struct fixture *f);
@@ -23,14 +23,14 @@ bool has_a_connection(struct fixture *f);
 bool has_reaped_one(struct fixture *f);
 
 void send_repeated(const char *text, size_t count);
-/* The head of a PUT with a body of `size`. */
+/* Sends the head of a PUT that announces a body of `size` bytes. */
 void send_put_of(size_t size);
 
-/* Opens, and leaves the only request, a PUT with a body, suspended; what follows is echoed. */
+/* Opens the fixture and leaves one PUT with a body suspended. Later requests are echoed. */
 void suspend_one(void);
-/* The same, but held. */
+/* Like suspend_one(), but with FIXTURE_HOLD. */
 void hold_one(void);
-/* Answers it; `context` is the fixture: a thread may run this. */
+/* Responds to the suspended request. `context` is the fixture. Usable as a thread function. */
 void *complete_suspended(void *context);
 
 #endif

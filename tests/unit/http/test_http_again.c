@@ -1,9 +1,9 @@
-/* A connection whose last answer was a stream, as that of /v1/watch, is one like any other afterwards. */
+/* Reuse of a connection after a streamed response, such as that of /v1/watch. */
 #include "base/clock.h"
 #include "support/run.h"
 #include "unit/http/http_session.h"
 
-/* Leaves a connection that has had a stream, which paused and went on, to its end. */
+/* Opens a connection and completes a stream on it that pauses once. */
 static void end_a_stream(void)
 {
     fixture.mode = FIXTURE_PAUSE;
@@ -31,7 +31,7 @@ START_TEST(requests_after_a_stream_are_answered)
 }
 END_TEST
 
-/* What counts the streams decides whether a request may be held, and whether the loop turns on meanwhile. */
+/* The stream count decides whether a request may be held, and whether the loop sleeps meanwhile. */
 START_TEST(request_after_a_stream_is_held_as_any_other)
 {
     end_a_stream();
@@ -80,7 +80,7 @@ START_TEST(answer_after_a_stream_that_nobody_takes_is_cut_off)
 }
 END_TEST
 
-/* The stream used what is otherwise left of the connection's memory. */
+/* The stream used up the spare memory of the connection. */
 START_TEST(long_head_after_a_stream_is_taken)
 {
     end_a_stream();

@@ -1,4 +1,4 @@
-/* What a client still hears of a server that has enough of it, and when its connection is over. */
+/* Lingering close: a rejected client still receives the response before its connection ends. */
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -20,7 +20,7 @@ static bool sends_on(void)
     return sent > 0;
 }
 
-/* As http.client of Python does: what comes meanwhile is not looked at. */
+/* Sends the whole body without reading, as Python's http.client does. */
 static void send_all_of_the_body(void)
 {
     const uint64_t deadline_ms = rk_monotonic_ms() + FIXTURE_DEADLINE_MS;
@@ -31,8 +31,8 @@ static void send_all_of_the_body(void)
     }
 }
 
-/* The answer is there before the body: too large, ambiguous, a request line that is no good, and a chunk
- * that libmicrohttpd refuses by itself. */
+/* Requests rejected before their body is read: too large, ambiguous, an invalid request line, and a chunk
+ * that libmicrohttpd itself rejects. */
 static const struct {
     const char *head;
     const char *answer;
@@ -81,7 +81,7 @@ START_TEST(client_that_goes_on_sending_is_not_read_for_ever)
 }
 END_TEST
 
-/* ---- too late ---- */
+/* ---- request timeouts ---- */
 
 static const struct {
     const char *begin;
@@ -103,7 +103,7 @@ START_TEST(request_that_pauses_for_too_long_is_told_so)
     await_text(&fixture, client, late[_i].text);
     ck_assert(raw_has(client, "X-Refused: "));
     await_closed(&fixture, client);
-    /* What it sends now is read: who sends all before it reads hears it too. */
+    /* The server keeps draining, so a client that sends everything first still gets the response. */
     ck_assert(sends_on());
     fixture_turn(&fixture);
     ck_assert(sends_on());
@@ -113,11 +113,11 @@ START_TEST(request_that_pauses_for_too_long_is_told_so)
 }
 END_TEST
 
-/* ---- a client that closes its side behind its request (`nc -N`) ---- */
+/* ---- a client that half-closes after its request (`nc -N`) ---- */
 
 static const enum fixture_mode modes[] = {FIXTURE_ECHO, FIXTURE_STREAM, FIXTURE_LARGE};
 
-/* Nothing else is to come: a deadline would be a minute away. */
+/* The server must close without waiting for its one-minute timeout. */
 START_TEST(client_that_closes_its_side_is_answered_and_gone)
 {
     fixture.mode = modes[_i];

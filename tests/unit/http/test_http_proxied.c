@@ -1,4 +1,4 @@
-/* The PROXY protocol: who the caller is, and what becomes of connections that do not get that far. */
+/* The PROXY protocol: the caller's address, and connections without a valid header. */
 #include <poll.h>
 
 #include "http/overflow.h"

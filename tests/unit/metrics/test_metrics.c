@@ -1,4 +1,4 @@
-/* src/metrics against its port: readings made by hand. */
+/* Tests src/metrics with hand-made readings. */
 #include <check.h>
 #include <string.h>
 #include <unistd.h>

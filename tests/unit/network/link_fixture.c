@@ -13,9 +13,9 @@ struct result results[RESULTS_MAX];
 uint32_t results_count;
 uint32_t posts_from_callback;
 
-/* ---- What curl finds in the place of the C library's ---- */
+/* ---- C library functions overridden for libcurl ---- */
 
-_Atomic int64_t held_ns; /* CLOCK_MONOTONIC stands there; 0: it goes on */
+_Atomic int64_t held_ns; /* frozen value of CLOCK_MONOTONIC; 0: the clock runs */
 
 __attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct timespec *ret)
 {
@@ -58,7 +58,7 @@ uint32_t mock_resolve(const char *name, struct target_address *ret, uint32_t max
     return count;
 }
 
-/* ---- Asking ---- */
+/* ---- Requests ---- */
 
 void post_text(enum link_class class, const char *path, const char *text, uint64_t cookie)
 {
@@ -115,7 +115,7 @@ void close_all(void)
     link_server_stop(server);
 }
 
-/* What an owner's loop does, once. */
+/* Runs one iteration of the link's event loop. */
 void turn(uint64_t until_ms)
 {
     const uint64_t now = rk_monotonic_ms();
@@ -144,7 +144,7 @@ const struct result *ask(enum link_class class, const char *path, const char *te
     return &results[results_count - 1];
 }
 
-/* Runs the loop until the server has seen so much. */
+/* Runs the loop until the server's `counter` reaches `count`. */
 void run_until_server(uint32_t (*counter)(struct link_server *), uint32_t count)
 {
     const uint64_t until_ms = rk_monotonic_ms() + PATIENCE_MS;

@@ -26,9 +26,9 @@ void link_server_stop(struct link_server *server); /* closes everything, joins a
 const char *link_server_address(const struct link_server *server); /* 127.0.0.1:port */
 void link_server_release(struct link_server *server); /* answers every /hold, now and later */
 uint32_t link_server_connections(struct link_server *server); /* accepted */
-uint32_t link_server_requests(struct link_server *server);    /* read whole */
+uint32_t link_server_requests(struct link_server *server);    /* read completely */
 uint32_t link_server_closes(struct link_server *server);      /* by the server */
-/* The head of the last request that was read, up to its empty line; lent until the next one. */
+/* Returns the head of the last request, up to its empty line. Valid until the next request. */
 const char *link_server_last_head(struct link_server *server);
 
 #endif

@@ -1,4 +1,4 @@
-/* wire_plain.h -- what the tests of bodies between nodes begin with: an envelope, and texts as bytes. */
+/* wire_plain.h -- a default envelope and a string helper for the wire format tests. */
 #ifndef RK_TESTS_UNIT_NETWORK_WIRE_PLAIN_H
 #define RK_TESTS_UNIT_NETWORK_WIRE_PLAIN_H
 

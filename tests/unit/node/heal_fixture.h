@@ -23,7 +23,7 @@ enum rk_status try_open_stores(void);
 void open_stores(void);
 void close_stores(void);
 
-/* The log begins after `base`; its files are closed. The mark has not been written for a while. */
+/* Creates a directory whose log begins after `base`, and closes it. The high-water mark lags behind. */
 void make_directory(raft_index base);
 
 /* Appends the entries that the log lacks, several in each transaction. */

@@ -1,7 +1,6 @@
-/* node_fixture.h -- one node without threads, disk or sockets: tests hand it messages and answers,
- * and look at what it does. It is "n1" of the initial cluster n1, n2, n3; what it would hand to the
- * disk, to the link and to HTTP is kept here.
- */
+/* node_fixture.h -- one node without threads, disk or sockets: "n1" of the initial cluster n1, n2, n3.
+ * Tests feed it messages and responses. The fixture captures its disk jobs, peer requests and HTTP
+ * responses. */
 #ifndef RK_TESTS_UNIT_NODE_NODE_FIXTURE_H
 #define RK_TESTS_UNIT_NODE_NODE_FIXTURE_H
 
@@ -15,10 +14,10 @@
 enum { FIXTURE_ENDED = 9 };
 enum { FIXTURE_POSTS_MAX = 256, FIXTURE_JOBS_MAX = 4096, FIXTURE_SNAP_JOBS_MAX = 64 };
 
-/* The real one is the HTTP server's own; to the node it is only a name. */
+/* Fake of the HTTP server's struct, which is opaque to the node. */
 struct http_exchange {
     struct http_request request;
-    uint32_t answers; /* times it was answered: must come to 1 */
+    uint32_t answers; /* responses sent; must end up as 1 */
     bool was_suspended;
     uint32_t status;
     struct rk_buf body;
@@ -40,14 +39,14 @@ struct fixture {
     uint64_t wall_ms;     /* 0: the wall clock shows 1 */
     bool is_end_expected; /* the test's process then exits with FIXTURE_ENDED */
     enum rk_status end_status;
-    struct wire_check others_check; /* what they say with heartbeats */
-    uint32_t others_level;          /* feature level that the others say they read */
+    struct wire_check others_check; /* state check in the peers' heartbeats */
+    uint32_t others_level;          /* feature level that the peers advertise */
     struct root_board *board;
     struct fixture_post posts[FIXTURE_POSTS_MAX];
     uint32_t posts_count;
     struct disk_job *jobs[FIXTURE_JOBS_MAX];
     uint32_t jobs_count;
-    uint64_t look_us; /* so much later it is at each look at the microseconds */
+    uint64_t look_us; /* each read of the microsecond clock advances it by this much */
     uint64_t looked_us;
     struct snap_job *snap_jobs[FIXTURE_SNAP_JOBS_MAX];
     uint32_t snap_jobs_count;
@@ -57,50 +56,50 @@ struct fixture {
 
 extern struct fixture fixture;
 
-void fixture_open(void);  /* a new directory: the node asks who is there */
-void fixture_close(void); /* ends every waiter first */
+void fixture_open(void);  /* starts with an empty directory, so the node begins handshakes */
+void fixture_close(void); /* completes all waiting requests first */
 
-/* All that was handed to the disk is durable now. */
+/* Makes all submitted disk writes durable. */
 void fixture_persist(void);
 
 /* Runs a whole iteration of the event loop, except that free space is not measured. */
 void fixture_turn(void);
 
-void fixture_writes_turn(void); /* of a turn, what it does with writes */
-void fixture_apply(void);       /* the same, with what is committed */
+void fixture_writes_turn(void); /* runs only the write stage of an iteration */
+void fixture_apply(void);       /* runs only the apply stage */
 
-/* Time goes on; the core is called when it wanted to be. */
+/* Advances the clock and fires the core's timer when it is due. */
 void fixture_wait(uint64_t ms);
 
-/* What a node as new as this one says of itself, and how it says it. */
+/* Builds the identity of a fresh node, and sends an identity as a handshake response. */
 struct wire_identity fixture_new_identity(const char *name);
 void fixture_identify(struct fixture_post *post, const struct wire_identity *identity);
 
-/* A round of asking: both others answer that they are new, and the node forms. */
+/* Answers the handshakes of both peers as fresh nodes, so that the node bootstraps. */
 void fixture_form(void);
-/* Forms, and wins the election: leader of the first term, its configuration committed. */
+/* Bootstraps and makes the node leader of term 1, with its configuration committed. */
 void fixture_lead(void);
 
-/* What `peer` says in front of each message. */
+/* Returns the envelope of messages from `peer`. */
 struct wire_envelope fixture_envelope(const struct peer *peer);
 struct peer *fixture_peer(const char *name);
 uint64_t fixture_incarnation(const char *name);
 
 /* The newest unanswered post to that path and peer, NULL: none. */
 struct fixture_post *fixture_post_to(const char *path, const char *name);
-/* It comes back with 200 and these bytes, which are freed. */
+/* Completes `post` with status 200 and `body`, which is freed. */
 void fixture_answer(struct fixture_post *post, struct rk_buf *body);
-/* The core's answer by `name` to the newest question at `path`. */
+/* Delivers `message` as the response of peer `name` to the newest request at `path`. */
 void fixture_reply(const char *path, const char *name, const struct raft_message *message);
-/* It comes back without an answer. */
+/* Fails `post` with `status` and no response. */
 void fixture_lose(struct fixture_post *post, enum rk_status status);
 /* All handshakes in flight time out, which ends their round. */
 void fixture_lose_handshakes(void);
 
-/* `message` from `name` comes in; the answer, if there is one, is in *exchange. */
+/* Delivers `message` from peer `name`. Any response is stored in *exchange. */
 void fixture_receive(struct http_exchange *exchange, const char *name,
                      const struct raft_message *message);
-/* A request with these bytes comes in at `path`. */
+/* Delivers a request for `path` with the given body. */
 void fixture_request(struct http_exchange *exchange, const char *path, struct rk_buf *body);
 void fixture_exchange_done(struct http_exchange *exchange);
 

@@ -80,7 +80,7 @@ START_TEST(append_in_flight_is_not_sent_again)
 {
     propose_large(1);
     const uint64_t bytes = bytes_under_way();
-    for (uint64_t round = 2; round < 22; round++) { /* a second */
+    for (uint64_t round = 2; round < 22; round++) { /* one second in total */
         fixture_wait(fixture.options.heartbeat_interval_ms);
         answer_heartbeats(round);
     }

@@ -1,5 +1,5 @@
-/* The configuration as people save and type it: files of any editor, variables of Compose and
- * Kubernetes, slips of the finger. Read for what it means, or refused with the reason. */
+/* Real-world configuration input: files from any editor, Compose and Kubernetes variables, and typos. Each
+ * is either read as intended or rejected with a reason. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,7 @@ static enum rk_status load(const char *flag)
 #define ck_assert_says(part) \
     ck_assert_msg(strstr(message, (part)) != NULL, "no \"%s\" in: %s", (part), message)
 
-/* All say the same. */
+/* These files are all equivalent. */
 static const char *const files[] = {
     "node-id = n1\nsession-ttl-min = 20s\nlog-level = info # quiet\nlog-format = json\n",
     "\xef\xbb\xbfnode-id = n1\nsession-ttl-min = 20s\nlog-level = info\nlog-format = json\n",
@@ -89,7 +89,7 @@ START_TEST(utf16_is_called_that)
 }
 END_TEST
 
-/* Each line of an old Mac's file counts. */
+/* A lone CR (classic Mac OS) also ends a line. */
 START_TEST(line_is_counted_whatever_ends_it)
 {
     ck_assert_int_eq(apply("#\r#\r\n#\nnode-idd = n1\n", 20), RK_INVALID);
@@ -161,8 +161,8 @@ START_TEST(misspelt_flag_and_variable_name_the_nearest)
 }
 END_TEST
 
-/* Kubernetes sets those of each service, for every container; others are of the raftkv command, or
- * of somebody's scripts. */
+/* Variables that are not server options. They come from Kubernetes service links, the raftkv command or
+ * user scripts. */
 static const char *const others[] = {
     "RAFTKV_PORT=tcp://10.0.0.1:8500",
     "RAFTKV_SERVICE_HOST=10.0.0.1",
@@ -224,7 +224,7 @@ START_TEST(pipe_without_a_writer_is_given_up)
 }
 END_TEST
 
-/* Its writer writes twice and closes: the first piece is not all. */
+/* The writer writes twice, so one read may not return everything. */
 START_TEST(pipe_is_read_to_its_end)
 {
     int ends[2];

@@ -8,7 +8,7 @@
 extern const struct raft_entry_id nothing;
 
 void election_start(void);
-/* Goes on to node 1's deadline and strikes. */
+/* Advances to node 1's deadline and fires its timer. */
 void await_deadline(void);
 /* Node 1 has campaigned: candidate in term 1, its own vote not yet durable. */
 void become_candidate(void);

@@ -1,5 +1,4 @@
-/* The registry by itself: what is there after services and checks came and went, in which order, and whose
- * indexes moved. */
+/* The catalog in isolation: contents, ordering and indexes after registrations and deregistrations. */
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,7 +35,7 @@ static bool add(const struct registry_registration *it)
     return registry_register(&registry, ++last_index, it, &fault);
 }
 
-/* An instance with one check of its own, named like it. */
+/* Registers an instance with one check that has the same ID. */
 static raft_index put(const char *node, const char *id, const char *name)
 {
     struct registry_registration it = registration_begin(&parts, node, "10.0.0.1");
@@ -78,7 +77,7 @@ static bool is_absent(const char *service)
     return absent;
 }
 
-/* "node/id " of each. */
+/* Writes "node/id " for each item of the walk. */
 static void walk_text(struct registry_walk *walk, char *text, size_t size)
 {
     struct registry_item item;
@@ -114,7 +113,7 @@ static void expect_checks(const char *node, const char *id, const char *expected
     ck_assert_str_eq(text, expected);
 }
 
-/* --- what is there --- */
+/* --- contents --- */
 
 START_TEST(instances_stand_by_node_and_then_by_id)
 {
@@ -178,7 +177,7 @@ START_TEST(host_goes_with_its_last_service_and_a_named_node_stays)
     ck_assert(!has(REGISTRY_NODE, "10.0.0.7", ""));
 
     (void)put("n1", "a", "web");
-    it = host("n1", "b"); /* it stays what it was registered as */
+    it = host("n1", "b"); /* n1 remains an explicitly registered node */
     ck_assert(add(&it));
     ck_assert(drop(REGISTRY_SERVICE, "n1", "a"));
     ck_assert(drop(REGISTRY_SERVICE, "n1", "b"));
@@ -273,7 +272,7 @@ START_TEST(checks_of_an_instance_are_bounded)
 }
 END_TEST
 
-/* One that comes from elsewhere is one more. */
+/* A check that moves to an instance counts towards that instance's limit. */
 START_TEST(checks_that_move_to_an_instance_are_bounded_too)
 {
     char id[16];
@@ -367,7 +366,7 @@ START_TEST(index_of_a_service_that_went_does_not_fall)
 }
 END_TEST
 
-/* --- memory, and what follows from the rows --- */
+/* --- memory and derived indexes --- */
 
 START_TEST(orders_follow_from_the_rows)
 {

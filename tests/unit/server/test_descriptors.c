@@ -9,7 +9,7 @@
 
 #include "support/run.h"
 
-/* For any limit that a start accepts: nobody's share is taken out of another's. */
+/* For every descriptor limit that startup accepts, the shares add up to at most that limit. */
 START_TEST(shares_fit_into_what_is_allowed)
 {
     const struct options options = {.http_threads = 1 + (uint32_t)_i, .max_connections = 16384};
@@ -48,7 +48,7 @@ START_TEST(more_than_configured_is_given_to_nobody)
 }
 END_TEST
 
-/* As filters of system calls do that keep a service from changing its limits. */
+/* Blocks prlimit64, as the seccomp filter of a hardened service does. */
 static void forbid_limits(void)
 {
     struct sock_filter code[] = {

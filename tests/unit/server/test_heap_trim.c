@@ -1,4 +1,4 @@
-/* A state that shrank leaves its memory to the system, not to the heap. */
+/* Memory is returned to the operating system after the state shrinks. */
 #include "server/heap_trim.h"
 
 #include <dirent.h>
@@ -45,7 +45,7 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-/* The last item is in use, and by itself keeps glibc from giving back what lies before it. */
+/* The last item stays allocated, which prevents glibc from releasing the memory below it. */
 START_TEST(memory_between_what_is_in_use_goes_back)
 {
     static char *items[ITEMS];
@@ -62,7 +62,7 @@ START_TEST(memory_between_what_is_in_use_goes_back)
         rk_heap_free(items[i]);
     }
     const uint64_t before = resident_bytes();
-    if (mallinfo2().fordblks >= (size_t)ITEMS * ITEM_SIZE) { /* else it is a sanitizer's heap */
+    if (mallinfo2().fordblks >= (size_t)ITEMS * ITEM_SIZE) { /* false under a sanitizer */
         heap_trim_start((uint64_t)ITEMS * ITEM_SIZE);
         while (resident_bytes() > before / 2 && rk_monotonic_ms() < until_ms) {
             (void)poll(NULL, 0, 1);
@@ -87,7 +87,7 @@ static uint32_t threads_count(void)
     return count - 2; /* . and .. */
 }
 
-/* What is taken from the heap to be given back must not be more than the process may have. */
+/* Trimming allocates temporarily, and must cope with an address space limit. */
 START_TEST(process_that_may_not_grow_keeps_its_memory_and_goes_on)
 {
     const struct rlimit little = {.rlim_cur = 256 * MIB, .rlim_max = RLIM_INFINITY};
@@ -95,7 +95,7 @@ START_TEST(process_that_may_not_grow_keeps_its_memory_and_goes_on)
 
     rk_heap_tune();
     rk_heap_free(rk_heap_alloc(MIB));
-    if (mallinfo2().arena > 0) { /* else it is a sanitizer's heap, which needs far more */
+    if (mallinfo2().arena > 0) { /* false under a sanitizer, which needs far more memory */
         const uint32_t threads_before = threads_count(); /* qemu-user has one of its own */
         ck_assert_int_eq(setrlimit(RLIMIT_AS, &little), 0);
         heap_trim_start(1024 * (uint64_t)MIB);

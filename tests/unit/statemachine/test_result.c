@@ -1,4 +1,4 @@
-/* What applying a command says, as it goes from node to node. */
+/* Encoding of command results for transfer between nodes. */
 #include <check.h>
 #include <stdlib.h>
 

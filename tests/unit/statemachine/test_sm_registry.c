@@ -1,5 +1,5 @@
-/* Services and checks in the state machine: their commands as bytes, who is woken by which, and what a
- * restore makes of them. What the registry does by itself: test_registry.c. */
+/* Services and checks in the state machine: command encoding, watcher wake-ups and restores.
+ * test_registry.c tests the catalog in isolation. */
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -124,7 +124,7 @@ START_TEST(commands_come_back_whole)
 }
 END_TEST
 
-/* Cut anywhere but between two checks, copied so that a sanitizer sees a read behind the end. */
+/* Truncation is detected except between checks. The exact-size copy lets a sanitizer see overreads. */
 START_TEST(command_that_is_cut_is_corrupt)
 {
     struct sm_command command =
@@ -202,10 +202,10 @@ START_TEST(transaction_with_a_service_is_encoded_as_in_version_1)
     ck_assert(sm_kv_op_next(&rest, &op));
     ck_assert_int_eq(op.verb, SM_REGISTRY_CAS);
     ck_assert_uint_eq(op.index, 7);
-    buf.data[0] = SM_COMMAND_TXN; /* which older members read, and do not know these */
+    buf.data[0] = SM_COMMAND_TXN; /* the older command, which has no catalog verbs */
     ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&buf), &command), RK_CORRUPT);
     buf.data[0] = SM_COMMAND_TXN_REGISTRY;
-    buf.data[buf.size - 7] = 'x'; /* a row of no kind */
+    buf.data[buf.size - 7] = 'x'; /* invalid row kind */
     ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&buf), &command), RK_CORRUPT);
 }
 END_TEST
@@ -232,7 +232,7 @@ START_TEST(only_a_check_with_a_ttl_is_told_how_it_is)
     ck_assert(sm_do(sm, ++last_index, &command).accepted);
     command = check_command("ttl", REGISTRY_PASSING);
     ck_assert(sm_do(sm, ++last_index, &command).accepted);
-    ck_assert(sm_do(sm, ++last_index, &command).accepted); /* as it is already: no new index */
+    ck_assert(sm_do(sm, ++last_index, &command).accepted); /* unchanged, so no new index */
     const struct sm_root root = sm_publish(sm);
     ck_assert(
         registry_get(&root.registry, REGISTRY_CHECK, bytes_of("n1"), bytes_of("ttl"), &found));
@@ -322,7 +322,7 @@ START_TEST(what_must_exist_and_does_not_is_unknown)
 }
 END_TEST
 
-/* --- who is woken --- */
+/* --- watchers --- */
 
 struct waits {
     struct sm_watch_set *set;
@@ -344,7 +344,7 @@ static void watch(struct waits *waits, const char *service, struct sm_watcher *w
         sm_watch_add(waits->set, &topic, sm_topic_state(&waits->root, &topic).index, watcher));
 }
 
-/* The only one that is woken by what was done; NULL: nobody. */
+/* Returns the watcher that the latest changes woke, or NULL. Asserts that there is at most one. */
 static struct sm_watcher *woken(struct waits *waits)
 {
     uint32_t budget = 1000;
@@ -371,7 +371,7 @@ START_TEST(change_of_a_service_wakes_nobody_who_waits_for_another)
     (void)put("n1", "a2", "web");
     ck_assert_ptr_eq(woken(&waits), &web);
     watch(&waits, "web", &web);
-    (void)drop("n2", "b"); /* the last one of it */
+    (void)drop("n2", "b"); /* the last instance of `api` */
     ck_assert_ptr_eq(woken(&waits), &api);
     (void)put("n3", "c", "absent");
     ck_assert_ptr_eq(woken(&waits), &absent);
@@ -407,7 +407,7 @@ END_TEST
 
 /* --- on disk --- */
 
-/* Body of the image's record of services; it is appended to `buf`. */
+/* Stores the body of the serialized state's catalog record in `buf`. */
 static void registry_record_of(const struct sm_root *root)
 {
     struct sm_image_writer writer;
@@ -420,7 +420,7 @@ static void registry_record_of(const struct sm_root *root)
     } while (type != SM_IMAGE_REGISTRY);
 }
 
-/* What the first version that had services wrote stays readable: rows in the order of their keys. */
+/* The first catalog format, with rows in key order, must stay readable. */
 START_TEST(services_stand_in_an_image_as_in_the_fourth_feature_level)
 {
     static const char *const keys[] = {
@@ -454,7 +454,7 @@ END_TEST
 
 /* --- restore --- */
 
-/* The records of the state that a restore takes, applied to a new state machine at `index`. */
+/* Counts and digests the restorable records. Unless `count` is 0, applies them to `to` after `index`. */
 static uint32_t restore_parts(const struct sm_root *root, struct sm *to, raft_index index,
                               uint32_t count, uint64_t *digest)
 {
@@ -479,7 +479,7 @@ static uint32_t restore_parts(const struct sm_root *root, struct sm *to, raft_in
     return (uint32_t)command.restore.number;
 }
 
-/* What `to` becomes when it takes over the state of `sm`; *ret_index: of the last entry. */
+/* Restores the state of `sm` into `to` and returns the successor. *ret_index is the last entry's index. */
 static struct sm *restore_into(struct sm *to, raft_index *ret_index)
 {
     const struct sm_root root = sm_publish(sm);
@@ -547,7 +547,7 @@ static void expect_address(struct sm *of, const char *address)
     ck_assert_mem_eq(found.data, address, found.size);
 }
 
-/* An instance that no check looks at, beside the one of put(). */
+/* Registers an instance without a check on the node n1. */
 static void put_unchecked(void)
 {
     struct sm_command command = {.type = SM_COMMAND_REGISTER};
@@ -570,8 +570,8 @@ START_TEST(services_of_a_member_stand_where_it_is)
 }
 END_TEST
 
-/* One that was well (its ID is taken from it first) leaves all; of one that was silent only what is looked at
- * can be told from what ended with it. */
+/* Removing a healthy member (whose ID is cleared first) keeps all of its services. Removing an unreachable
+ * one keeps only the services that have a check. */
 START_TEST(services_outlive_a_member_as_they_were)
 {
     const struct sm_command gone = {.type = SM_COMMAND_NODE_CLEAR,

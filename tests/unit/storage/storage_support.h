@@ -10,8 +10,8 @@
 
 enum { MADE_INDEX_MAX = 2048 };
 
-/* Remembers the chain at every index it made, so that an entry made again at an index continues
- * the one before it. Frames live until made_free(). */
+/* Entry factory. It remembers the chain hash at each index, so that a replacement entry chains to its
+ * predecessor. Frames live until made_free(). */
 struct made;
 
 struct made *made_new(void);

@@ -19,7 +19,7 @@ extern uint64_t checkpoint_bytes; /* for the next open; 0: the default */
 void store_begin(void);
 void store_end(void);
 
-/* Opens `store`; as node n1 with incarnation 7, which has to succeed, is must_open(). */
+/* Opens `store`. must_open() does so as node n1 with incarnation 7, and asserts success. */
 enum rk_status open_as(const char *node_name, uint64_t incarnation);
 void must_open(void);
 void close_store(void);

@@ -36,7 +36,7 @@ struct ref_policy {
 struct ref_grants {
     bool has_policy[REF_POLICIES];
     const char *service; /* of an identity for this datacenter, or NULL */
-    const char *node;    /* the same */
+    const char *node;    /* likewise, for a node identity */
 };
 
 struct ref_role {

@@ -1,4 +1,4 @@
-/* What a node decides by itself about a token, and when it asks the leader first. */
+/* When a node authorizes a token locally, and when it consults the leader first. */
 #include "api/access.h"
 #include "base/frame.h"
 #include "statemachine/sm.h"
@@ -127,7 +127,7 @@ START_TEST(stale_backup_needs_a_management_token_but_no_leader)
 }
 END_TEST
 
-/* As after a snapshot from the leader: what was remembered points into memory that is freed. */
+/* As after a snapshot installation, when cached permissions point into freed memory. */
 START_TEST(rights_are_looked_up_again_in_a_state_that_took_over)
 {
     struct sm *next = sm_new();

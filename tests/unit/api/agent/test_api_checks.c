@@ -1,4 +1,4 @@
-/* What is stored with a check for those who run it, and how they find it. */
+/* The data stored with a check for its runners, and how they look it up. */
 #include <stdio.h>
 
 #include "base/prng.h"
@@ -92,7 +92,7 @@ START_TEST(default_check_goes_to_the_address_and_port_of_the_instance)
 }
 END_TEST
 
-/* The number of a check is its TTL in nanoseconds. */
+/* Each check's TTL in nanoseconds serves as its index into `seen`. */
 static bool take_change(struct registry_changes *changes, raft_index seen[])
 {
     const struct registry_root root = sm_registry(harness.sm);

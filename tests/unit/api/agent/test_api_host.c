@@ -1,5 +1,5 @@
-/* Services and checks through the agent's calls: the contract's cases 55 to 59, 69 to 96 and 120 to 137 that
- * need no check to be run, and whose a registration is. */
+/* Agent endpoints for services and checks, and the host that a registration belongs to. Covers those of
+ * tests/contract's cases 55-59, 69-96 and 120-137 that run no check. */
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #define REGISTER       "/v1/agent/service/register"
 #define REGISTER_CHECK "/v1/agent/check/register"
 
-/* Done, with an empty answer. */
+/* Sends a PUT and expects an empty 200 response. */
 static void does(const char *target, const char *body)
 {
     expect("PUT", target, body, 200, "");
@@ -128,7 +128,6 @@ START_TEST(case_80_81_service_that_is_not_there)
 }
 END_TEST
 
-/* Cases 59, 121: IDs with slashes and hashes. */
 START_TEST(conditional_deregistration_needs_the_notes_of_a_check)
 {
     does("/v1/agent/service/register",
@@ -152,7 +151,7 @@ START_TEST(id_is_the_whole_rest_of_the_path)
 }
 END_TEST
 
-/* Unlike a key's, a slash at the beginning is part of it: `orders` is another service. */
+/* Unlike in a key, a leading slash is significant: `/web` and `web` are different services. */
 START_TEST(name_that_begins_with_a_slash_is_another)
 {
     static const char *const empty[] = {
@@ -262,7 +261,7 @@ START_TEST(case_56_85_check_is_as_it_is_told)
         does(target, calls[i].body);
         ck_assert_msg(shows("/v1/agent/checks", calls[i].shown), "%s", harness.answer.body);
     }
-    does(REGISTER_CHECK, "{\"name\":\"c\",\"ttl\":\"20s\"}"); /* keeps what it was told */
+    does(REGISTER_CHECK, "{\"name\":\"c\",\"ttl\":\"20s\"}"); /* keeps status and output */
     ck_assert(shows("/v1/agent/checks", "\"Status\":\"passing\",\"Notes\":\"\",\"Output\":\"y\""));
     does("/v1/agent/check/deregister/c", "");
     expect("GET", "/v1/agent/checks", "", 200, "{}");
@@ -316,7 +315,7 @@ START_TEST(case_96_136_137_health_is_that_of_the_worst_check)
 }
 END_TEST
 
-/* --- whose it is --- */
+/* --- the owning host --- */
 
 START_TEST(same_id_from_another_host_is_another_instance)
 {
@@ -331,7 +330,7 @@ START_TEST(same_id_from_another_host_is_another_instance)
     ck_assert(shows("/v1/catalog/service/web", "\"Node\":\"10.1.1.1\",\"Address\":\"10.1.1.1\""));
     ck_assert(shows("/v1/catalog/service/web", "\"Node\":\"10.1.1.2\""));
     does("/v1/agent/service/deregister/web", "");
-    ck_assert(!shows("/v1/catalog/nodes", "10.1.1.2")); /* it went with its last service */
+    ck_assert(!shows("/v1/catalog/nodes", "10.1.1.2")); /* removed with its last service */
     does("/v1/agent/service/deregister/web?node=10.1.1.1", "");
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
 }
@@ -349,7 +348,7 @@ START_TEST(host_that_is_named_is_the_same_from_everywhere)
 }
 END_TEST
 
-/* Maintenance and registrations for a host come from an administrator's machine, too. */
+/* Requests for a host may also come from an administrator's machine. */
 START_TEST(ttl_update_reports_its_source_and_moves_no_host)
 {
     call_from(1);
@@ -388,7 +387,7 @@ START_TEST(host_stays_where_it_is_whoever_does_something_for_it)
 }
 END_TEST
 
-/* What stands before the last address that is no proxy's is the caller's own word. */
+/* X-Forwarded-For entries before the last non-proxy address come from the caller and are untrusted. */
 START_TEST(caller_behind_a_trusted_proxy_is_whom_it_names)
 {
     static const struct {
@@ -430,7 +429,7 @@ static void member_add(const char *name, const char *address)
     (void)snprintf(member->peer_address, sizeof(member->peer_address), "%s", address);
 }
 
-/* As the command line names it: by the loopback address alone nobody would find the service. */
+/* The CLI names the host like this. Other machines could not reach a loopback address. */
 START_TEST(host_that_is_named_from_a_members_machine_is_where_the_member_is)
 {
     memset(harness.peer, 0, sizeof(harness.peer));
@@ -446,7 +445,7 @@ START_TEST(host_that_is_named_from_a_members_machine_is_where_the_member_is)
 }
 END_TEST
 
-/* The members of one machine all say the same. */
+/* All members on one machine must choose the same catalog node. */
 START_TEST(caller_on_a_members_machine_is_its_first_member)
 {
     member_add("a-node", "127.0.0.1:8301"); /* beside node1, 127.0.0.1:8300 */

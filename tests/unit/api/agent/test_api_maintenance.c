@@ -1,4 +1,4 @@
-/* Maintenance of a whole service, and maintenance that ends by itself. */
+/* Maintenance mode for a whole service, and maintenance with an expiry. */
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
@@ -19,7 +19,7 @@ static uint64_t index_of_web(void)
     return header_u64("X-Consul-Index");
 }
 
-/* What the leader does at that time; `meanwhile` comes into the log before its entry. */
+/* Runs the leader's expiry at `time_ms`. `meanwhile` runs before the expiry entry is applied. */
 static void expire_at(uint64_t time_ms, void (*meanwhile)(void))
 {
     struct sm_command command;
@@ -78,7 +78,7 @@ START_TEST(each_kind_ends_after_its_time)
 
     for (int i = 0; i < 3; i++) {
         does(targets[i], "");
-        harness.time_ms += 1000; /* and it is prolonged */
+        harness.time_ms += 1000; /* the next request extends it */
         const uint64_t end_ms = harness.time_ms + 30000;
         does(targets[i], "");
         expire_at(end_ms - 1, NULL);

@@ -1,4 +1,4 @@
-/* User events, coordinates and prepared queries: their bounds, their choices, and their commands. */
+/* User events, coordinates and prepared queries: limits, selection and commands. */
 #include <check.h>
 #include <stdio.h>
 #include <string.h>

@@ -29,7 +29,7 @@ static void set_up_all(void)
     }
 }
 
-/* `has` is in the answer, `lacks` is not. */
+/* The response must contain `has` and must not contain `lacks`. */
 static const struct {
     const char *target;
     const char *has;

@@ -1,5 +1,5 @@
-/* Nodes, services and checks that clients register for others, and how the catalog lists them: the
- * contract's cases 60, 61, 97 to 101, 109 and those beside them. */
+/* Catalog registration and listing of nodes, services and checks. Covers tests/contract's cases 60, 61,
+ * 97-101, 109 and related ones. */
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +22,7 @@ static void refused(const char *body, uint32_t status, const char *text)
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
 }
 
-/* Whether the answer of a GET has the text. */
+/* True if the response to a GET contains `text`. */
 static bool shows(const char *target, const char *text)
 {
     return strstr(get(target)->body, text) != NULL;
@@ -180,7 +180,7 @@ START_TEST(definition_reads_back_as_written_in_every_view)
 }
 END_TEST
 
-/* ?passing: every check that is shown with it, the node's own too. */
+/* ?passing considers the node's checks as well as the instance's. */
 START_TEST(instance_passes_when_all_its_checks_do)
 {
     catalog("register", "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\"},"
@@ -197,7 +197,7 @@ START_TEST(instance_passes_when_all_its_checks_do)
 }
 END_TEST
 
-/* A member that is restarted takes no service down that has a check of its own. */
+/* Restarting a member must not fail services that have their own check. */
 START_TEST(member_that_is_critical_fails_only_instances_without_a_check)
 {
     const struct sm_command member = {.type = SM_COMMAND_NODE_SET,
@@ -295,7 +295,7 @@ START_TEST(what_is_missing_or_wrong_is_said_and_nothing_is_registered)
 }
 END_TEST
 
-/* Case 123, 124: stock clients send these. */
+/* Standard Consul clients send these fields. */
 START_TEST(nulls_and_members_that_nobody_knows_say_nothing)
 {
     catalog("register",
@@ -307,7 +307,7 @@ START_TEST(nulls_and_members_that_nobody_knows_say_nothing)
 }
 END_TEST
 
-/* 3000 instances are more than a slice, and than the body that is made whole. */
+/* 3000 instances exceed both one stream slice and the limit for a buffered response. */
 START_TEST(long_list_is_streamed_whole)
 {
     char body[256];
@@ -345,7 +345,7 @@ START_TEST(turn_looks_at_so_many_instances_only_for_the_tags_of_a_service)
 }
 END_TEST
 
-/* What is registered can be asked for: in a path, and on a terminal. */
+/* A registered name must be usable in a URL path and on a terminal. */
 START_TEST(names_are_text_without_control_characters)
 {
     static const char *const bad[] = {"a\\nb", "a\\tb", "\\u007f", "\\u0085", "\\ufffd"};

@@ -1,5 +1,5 @@
-/* Keys are bytes. Text names them by one rule, in paths and transactions: leading slashes are left out.
- * What no text names is said, and named, in base64. */
+/* Keys are byte strings. In paths and transactions alike, leading slashes are dropped. Keys that cannot be
+ * written as text are sent and returned in base64. */
 #include <check.h>
 #include <string.h>
 
@@ -71,7 +71,7 @@ START_TEST(leading_slashes_belong_to_no_text)
 }
 END_TEST
 
-/* A store may have such keys from before there was a rule. */
+/* Older versions could create such keys. */
 START_TEST(key_that_begins_with_a_slash_is_reached_in_bytes)
 {
     (void)put("/v1/txn", SET_BYTES("L2E="));

@@ -1,4 +1,4 @@
-/* Sessions that end with a check of the registry. */
+/* Sessions that are invalidated by a catalog health check. */
 #include <stdio.h>
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #include "unit/api/api_harness.h"
 
 static struct api_call call;
-static struct rk_buf story; /* "reset put:a listed " */
+static struct rk_buf story; /* events received, e.g. "reset put:a listed " */
 static json_t *known;       /* the entries that the reader has, by node and ID */
 static char last_id[48];
 
@@ -85,7 +85,7 @@ static void event_take(const char *event, json_t *data)
     json_decref(data);
 }
 
-/* The reader gets at most so many events of the next slice. True: there are more slices. */
+/* Delivers up to `events_count` events of the next slice. Returns true if more slices follow. */
 static bool slice(uint64_t events_count)
 {
     const struct sm_root root = sm_publish(harness.sm);
@@ -134,7 +134,7 @@ static void reader_has(const char *target)
     json_decref(list);
 }
 
-/* Instance and check `id` of the node h0, h1 or h2, with the status as a tag too. */
+/* Registers instance and check `id` on node h0, h1 or h2. The status is also set as a tag. */
 static void enter(const char *service, uint32_t id, const char *status)
 {
     char body[300];
@@ -258,7 +258,7 @@ static void change_any(struct rk_prng *prng, uint32_t count)
     }
 }
 
-/* Of a few instances, and of so many that they change in the middle of a pass. */
+/* Runs with a few instances, and with so many that they change in the middle of a pass. */
 START_TEST(reader_that_is_cut_off_anywhere_ends_with_the_whole_service)
 {
     const uint32_t count = _i == 0 ? 4 : 400;

@@ -1,4 +1,4 @@
-/* Nodes, services and checks in /v1/txn: all of it or none, each operation on what those before it made. */
+/* Nodes, services and checks in /v1/txn: atomicity, and each operation seeing the earlier ones. */
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +39,7 @@ START_TEST(what_is_set_is_registered_and_yielded)
     ck_assert_ptr_nonnull(strstr(harness.answer.body, ",{\"Check\":{\"Node\":\"n1\""));
     ck_assert_ptr_nonnull(strstr(get("/v1/health/service/web?passing")->body, "\"CheckID\":\"c\""));
     txn("[" SERVICE("get", "") "]", 200, "\"Port\":80");
-    ck_assert_ptr_null(header("X-Consul-Index")); /* it was only read */
+    ck_assert_ptr_null(header("X-Consul-Index")); /* a read-only transaction */
     txn("[" SERVICE("delete", "") "]", 200, "{\"Results\":[],\"Errors\":null}");
     expect("GET", "/v1/health/node/n1", "", 200, "[]");
 }
@@ -108,7 +108,7 @@ START_TEST(what_is_no_operation_is_said)
 }
 END_TEST
 
-/* An instance has 64 checks, whether they came one by one or together. */
+/* The limit of 64 checks per instance also applies to checks that are added together. */
 START_TEST(limits_hold_for_all_of_a_transaction)
 {
     static char body[16384];

@@ -1,4 +1,4 @@
-/* Addresses and networks as people write them. */
+/* Parsing of IP addresses and networks. */
 #include "base/net/network.h"
 
 #include <check.h>
@@ -31,7 +31,7 @@ START_TEST(network_has_the_addresses_that_begin_like_it)
 }
 END_TEST
 
-/* One address, however a socket for both kinds says it. */
+/* A dual-stack socket reports IPv4 peers as IPv4-mapped addresses. */
 START_TEST(mapped_address_is_the_ipv4_one)
 {
     ck_assert(has("10.0.0.0/8", "::ffff:10.0.0.1"));

@@ -1,4 +1,4 @@
-/* Quotas of control groups, in a tree of the test's own. */
+/* Reading cgroup quotas from a fake cgroup tree. */
 #include "base/os/cgroup.h"
 
 #include <ftw.h>

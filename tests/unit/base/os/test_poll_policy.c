@@ -1,4 +1,4 @@
-/* When threads poll: loads are played to the policy in virtual time. */
+/* The busy-polling policy under simulated loads, in virtual time. */
 #include "base/os/poll_policy.h"
 
 #include "base/prng.h"
@@ -23,7 +23,7 @@ static uint64_t exactly(uint64_t mean)
     return mean;
 }
 
-/* Arrivals that know nothing of each other. */
+/* Draws a number of independent arrivals with the given mean. */
 static uint64_t by_chance(uint64_t mean)
 {
     uint64_t count = 0;
@@ -39,7 +39,7 @@ static uint64_t with_stalls(uint64_t mean)
     return rk_prng_below(&prng, 20) == 0 ? mean / 4 : mean;
 }
 
-/* So much work is done in a slice either way. Returns in how many of the slices threads polled. */
+/* `sleeping` and `polling` are the work per slice in each mode. Returns the number of polled slices. */
 static uint32_t play(uint32_t slices, uint64_t (*draw)(uint64_t), uint64_t sleeping,
                      uint64_t polling)
 {

@@ -1,4 +1,4 @@
-/* Durations and sizes as people type them; one meaning each, or none. */
+/* Parsing of user-typed durations and sizes. Ambiguous input is rejected. */
 #include "base/text/typed.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* A member that is more open than the others is named. */
+/* Warnings about a member whose security settings are weaker than the others'. */
 #include <string.h>
 
 #include "unit/cli/cli_process.h"

@@ -34,8 +34,7 @@ START_TEST(check_says_in_one_line_why_not)
 }
 END_TEST
 
-/* It takes the connection, as the kernel does for a process that stands still, and says nothing. Other calls
- * wait for 30 s. */
+/* The socket accepts connections but never responds, like a stopped process. Other commands wait 30 s. */
 START_TEST(check_does_not_wait_for_a_node_that_hangs)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};

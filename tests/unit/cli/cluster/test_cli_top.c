@@ -1,4 +1,4 @@
-/* What raftkv top finds wrong, and the line of progress. */
+/* The problems that raftkv top reports, and the progress line. */
 #include <string.h>
 
 #include "cli/cluster/overview.h"

@@ -1,4 +1,4 @@
-/* raftkv env, and kv watch and service watch with a command: what it is given, and when it runs. Part of test_cli. */
+/* raftkv env, kv watch and service watch with a child command: its input, and when it runs. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-/* raftkv lock: how it waits, and that nothing runs on without the lock. */
+/* raftkv lock: waiting for the lock, and stopping the command when the lock is lost. */
 #include <poll.h>
 #include <pty.h>
 #include <signal.h>
@@ -42,16 +42,16 @@
 
 enum { RULES_MAX = 16, LOG_SIZE = 256 * 1024, DEADLINE_MS = 20 * 1000, LATE_TTL_MS = 2000 };
 
-/* How requests are answered that have `part` in them; the first rule that fits counts. */
+/* The response to requests that contain `part`. The first matching rule applies. */
 struct rule {
     const char *part;
     const char *answer;
-    uint32_t times; /* then the rule is used up; 0: never */
+    uint32_t times; /* maximum number of uses; 0: unlimited */
     /* Called before the answer is given. */
     void (*before)(void);
 };
 
-/* A node with one lock, which whoever asks gets, unless a rule says otherwise. */
+/* Default rules: the node grants the lock to every caller. */
 static const struct rule obliging[] = {
     {.part = "/session/create", .answer = CREATED},
     {.part = "GET /v1/kv/job HTTP", .answer = NO_KEY},
@@ -63,7 +63,7 @@ static const struct rule obliging[] = {
 };
 
 static struct rule rules[RULES_MAX];
-static char requests[LOG_SIZE]; /* all that came, one behind the other */
+static char requests[LOG_SIZE]; /* all requests received, concatenated */
 static char path[64];           /* a file that the command may write to */
 
 static const char *rule_answer(void *context, const char *request)
@@ -86,7 +86,7 @@ static const char *rule_answer(void *context, const char *request)
     return "";
 }
 
-/* `special` goes before what an obliging node does, and ends with an empty rule. */
+/* `special` takes precedence over the default rules and ends with an empty rule. */
 static struct http_stub *lock_node_start(const struct rule *special)
 {
     uint32_t count = 0;
@@ -111,7 +111,7 @@ static void lock_node_stop(struct http_stub *node)
 
 #define OBLIGING ((const struct rule[]){{.part = NULL}})
 
-/* The number in the file; 0: there is no whole line yet. */
+/* Returns the PID in the file, or 0 if it has no complete line yet. */
 static pid_t pid_read(void)
 {
     char line[32] = "";
@@ -136,7 +136,7 @@ static pid_t pid_await(void)
     return pid_read();
 }
 
-/* Before an answer: the command has begun. */
+/* Delays a response until the command has started. */
 static void worker_await(void)
 {
     (void)pid_await();
@@ -147,7 +147,7 @@ static bool runs(pid_t pid)
     return kill(pid, 0) == 0;
 }
 
-/* A shell with somebody in the background whose pid is in the file; neither ends by itself. */
+/* A shell that starts a background worker and writes its PID to the file. Both run until killed. */
 #define SHELL_WITH_WORKER "sh", "-c", "tail -f /dev/null & echo $! >\"$0\"; wait", path
 
 START_TEST(lock_runs_the_command_with_its_fence_and_passes_its_status_on)
@@ -186,7 +186,7 @@ START_TEST(lock_says_as_a_shell_that_a_command_cannot_be_started)
 }
 END_TEST
 
-/* Somebody else holds it, then nobody. */
+/* Another session holds the lock at first and then releases it. */
 START_TEST(lock_waits_for_its_turn)
 {
     struct http_stub *node = lock_node_start(
@@ -216,7 +216,7 @@ START_TEST(lock_that_is_not_to_be_had_in_time_has_a_status_of_its_own)
 }
 END_TEST
 
-/* Somebody else wrote it between the look and the lock: his value is looked at, and stays. */
+/* Another client writes the key between the read and the acquire. Its value must be preserved. */
 START_TEST(lock_leaves_the_key_what_it_holds)
 {
     struct http_stub *node = lock_node_start((const struct rule[]){
@@ -240,7 +240,7 @@ START_TEST(lock_leaves_the_key_what_it_holds)
 }
 END_TEST
 
-/* Leaders change while it waits. What is asked again as it was carries the same token. */
+/* Leaders change during the wait. A retried request must reuse its idempotency key. */
 START_TEST(lock_goes_on_when_nobody_can_say)
 {
     struct http_stub *node = lock_node_start(
@@ -275,7 +275,7 @@ START_TEST(lock_gives_up_waiting_when_its_session_has_ended)
 }
 END_TEST
 
-/* Nothing runs on without the lock, in whichever way it is lost. */
+/* Ways to lose the lock. Each must stop the command. */
 static const struct rule losses[][2] = {
     {{.part = "/session/renew/", .answer = GONE}},
     {{.part = "/session/renew/", .answer = ""}},
@@ -291,7 +291,7 @@ START_TEST(lost_lock_ends_all_that_the_command_started)
 
     ck_assert_contains(err_text, "job was lost; the command was stopped");
     const pid_t worker = pid_read();
-    ck_assert(worker == 0 || !runs(worker)); /* a slow machine may not even have begun */
+    ck_assert(worker == 0 || !runs(worker)); /* on a slow machine it may never have started */
     lock_node_stop(node);
 }
 END_TEST
@@ -308,7 +308,7 @@ START_TEST(lost_lock_kills_who_does_not_listen)
 }
 END_TEST
 
-/* Who was told to end has the time that it was given then: a renewal that comes after all gives it no more. */
+/* Once SIGTERM has been sent, a late renewal does not postpone SIGKILL. */
 START_TEST(time_to_end_is_not_prolonged)
 {
     char shell[] = "sh";
@@ -344,7 +344,7 @@ static void clock_await(uint64_t time_ms)
     }
 }
 
-/* The node answers when the session could have ended: too late, whatever it says. */
+/* Delays the response until the session could have expired. */
 static void late(void)
 {
     clock_await(rk_boottime_ms() + LATE_TTL_MS);
@@ -370,7 +370,7 @@ static void a_little_late(void)
     clock_await(received_ms + 20);
 }
 
-/* The session's time begins anew when the node has the renewal, which may be long before its answer. */
+/* The TTL restarts when the node receives the renewal, which may be long before it responds. */
 START_TEST(renewal_counts_from_when_it_was_sent)
 {
     struct http_stub *node = lock_node_start((const struct rule[]){
@@ -392,8 +392,8 @@ START_TEST(renewal_counts_from_when_it_was_sent)
 }
 END_TEST
 
-/* A node that hangs does not cost the lock when there are others: a renewal goes on to them, and who only
- * looks leaves it the time for that. */
+/* One unresponsive node must not cost the lock. A renewal fails over to the next node, and a read of the
+ * lock returns early to leave time for that. */
 START_TEST(renewal_goes_on_to_the_next_node)
 {
     static const struct http_stub_answer silent[] = {{.answer = ""}};
@@ -418,7 +418,7 @@ START_TEST(renewal_goes_on_to_the_next_node)
 }
 END_TEST
 
-/* The worker ends after its shell, and only then somebody else may have the lock. */
+/* The worker outlives its shell. The lock must be held until the worker exits. */
 START_TEST(lock_is_held_until_all_that_the_command_started_has_ended)
 {
     struct http_stub *node = lock_node_start(OBLIGING);
@@ -448,7 +448,7 @@ START_TEST(lock_does_not_wait_for_a_daemon)
 }
 END_TEST
 
-/* raftkv in a process of its own, until its command has begun; *ret_worker is somebody that started. */
+/* Forks raftkv and waits until its command has started. *ret_worker is the background worker's PID. */
 static pid_t lock_start(pid_t *ret_worker)
 {
     const pid_t pid = fork();
@@ -481,7 +481,7 @@ START_TEST(signal_ends_the_command_and_gives_the_lock_back)
 }
 END_TEST
 
-/* Then nobody knows what else the command had started, and the lock stays taken while that may matter. */
+/* Without the supervisor, descendants of the command may still run, so the lock is left to expire. */
 START_TEST(lock_without_its_guard_is_not_given_back)
 {
     struct http_stub *node = lock_node_start(OBLIGING);
@@ -558,8 +558,8 @@ static void shown_await(int terminal, const char *text)
     }
 }
 
-/* The command reads from the terminal as if nobody stood between, and hears its Ctrl-C once: what raftkv
- * passes on, it passes on in turn, so a second one would come before the SIGTERM. */
+/* The command reads the terminal directly and gets one SIGINT per Ctrl-C. raftkv forwards signals in
+ * order, so a duplicate would arrive before the SIGTERM. */
 START_TEST(command_has_the_terminal)
 {
     struct http_stub *node = lock_node_start(OBLIGING);
@@ -586,7 +586,7 @@ START_TEST(command_has_the_terminal)
 }
 END_TEST
 
-/* The first process of a terminal is the only one that hears of its end. */
+/* Only the session leader receives SIGHUP when the terminal closes. */
 START_TEST(command_ends_with_the_terminal)
 {
     struct http_stub *node = lock_node_start(OBLIGING);

@@ -1,4 +1,4 @@
-/* Tokens as raftkv sends them, what it does when they are refused, and raftkv acl. */
+/* How raftkv sends ACL tokens and handles denials, and the raftkv acl commands. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -79,7 +79,7 @@ START_TEST(node_has_the_role_and_its_hosts_and_a_client_neither)
         ck_assert(!is_for("server.raftkv.pem", hosts[i]));
     }
     ck_assert(!is_for("n2.pem", "a.example"));
-    ck_assert(is_for("server.raftkv.pem", "client.raftkv")); /* so its common name is no host */
+    ck_assert(is_for("server.raftkv.pem", "client.raftkv")); /* so the CN is not used as a host */
     ca_remove();
 }
 END_TEST

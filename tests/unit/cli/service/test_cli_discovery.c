@@ -1,4 +1,4 @@
-/* Checks, maintenance and watching of services, and lines that cannot be used. Part of test_cli. */
+/* Service checks, maintenance, watches and invalid command lines. Part of test_cli. */
 #include "unit/cli/cli_process.h"
 
 static const char *const checks[][3] = {

@@ -1,4 +1,4 @@
-/* raftkv service: what is asked of the node, and what is shown. Part of test_cli. */
+/* raftkv service: its requests and its output. Part of test_cli. */
 #include <string.h>
 #include <unistd.h>
 
@@ -37,7 +37,7 @@ START_TEST(service_definition_is_sent_with_its_own_token)
 }
 END_TEST
 
-/* Its address may change, and it may have several. */
+/* A host's address may change, and a host may have several. */
 START_TEST(service_belongs_to_this_host_by_its_name)
 {
     struct http_stub *node = node_start(OK_EMPTY);
@@ -105,7 +105,7 @@ END_TEST
     "{\"Node\":{\"Node\":\"h1\",\"Address\":\"10.0.0.1\"},\"Service\":{\"ID\":\"web\"," \
     "\"Address\":\"" address "\",\"Port\":80,\"Tags\":[]},\"Checks\":[" checks "]}"
 
-/* Maintenance says it in the notes; a check that never ran says nothing. */
+/* The maintenance reason is in Notes. A check that never ran has no output. */
 START_TEST(service_instances_says_why_one_is_in_maintenance)
 {
     struct http_stub *node = node_start(

@@ -1,4 +1,4 @@
-/* raftkv service run: what the node hears, and when, in the life of a command. Part of test_cli. */
+/* raftkv service run: the requests that it sends during a command's lifetime. Part of test_cli. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@
 #define SUCCESSOR ",\"service:web-80:successor\":{}"
 #define ALIVE     CHECKS("other", PASSING, "")
 
-/* As the only one of its id. */
+/* Starts a run whose instance ID is not registered yet. */
 #define START_WEB(...) (START(WEB, __VA_ARGS__), checks_set(OK "{}"))
 
 static char checks[256]; /* the response to LOOK */
@@ -173,7 +173,7 @@ END_TEST
 
 static const int stops[] = {SIGTERM, SIGINT};
 
-/* The heartbeat is never answered, and the first deregistration meets an election. */
+/* The TTL update gets no response, and the first deregistration fails during an election. */
 START_TEST(run_deregisters_before_it_passes_a_stop_on)
 {
     START_WEB("--", "sh", "-c", "echo up; exec cat");
@@ -203,7 +203,7 @@ END_TEST
 
 static const int reloads[] = {SIGHUP, SIGUSR1};
 
-/* The worker in the background would die of the signal. */
+/* The signal would kill the background worker if it reached it. */
 START_TEST(run_passes_a_reload_to_the_command_alone_and_stays)
 {
     START_WEB("--", "sh", "-c",
@@ -263,7 +263,7 @@ static void second_run_begin(void)
     process_prints("up\n");
 }
 
-/* Nobody would answer a deregistration, and that would be said. */
+/* A deregistration would get no response here, and would show up as an error message. */
 START_TEST(second_run_that_fails_leaves_the_instance_alone)
 {
     second_run_begin();

@@ -87,7 +87,7 @@ START_TEST(new_directory_looks_for_a_cluster)
 }
 END_TEST
 
-/* Pitfall 94: the leader's first message leaves only a term on a joining node's disk. */
+/* The leader's first message leaves only a term on a joining node's disk. */
 START_TEST(term_without_log_resumes_bootstrap_only_for_an_initial_node)
 {
     context.view.hard_state.term = 1;
@@ -340,7 +340,7 @@ START_TEST(foreign_member_and_its_replacement_count_once)
 }
 END_TEST
 
-/* -- removal (pitfalls 85, 86) -- */
+/* -- removal -- */
 
 START_TEST(member_suspects_removal_after_three_timeouts_without_a_leader)
 {

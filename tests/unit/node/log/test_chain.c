@@ -55,7 +55,7 @@ static void hold(struct tail *tail, const struct raft_entry *entry, uint64_t cha
     block_unref(block);
 }
 
-/* The leader's next entry, sealed. */
+/* Appends the leader's next entry and writes its frame header. */
 static struct raft_entry lead(uint32_t number, const char *body)
 {
     const struct raft_entry entry = propose(&frames[number], leader.last + 1, body);

@@ -28,7 +28,6 @@ START_TEST(learner_is_promoted_when_it_has_caught_up)
 }
 END_TEST
 
-/* Pitfall 80. */
 START_TEST(joint_configuration_is_left_once_after_it_commits)
 {
     client_begin(0, ADMIN_REMOVE, "n3");

@@ -73,7 +73,7 @@ START_TEST(nothing_is_undecided_if_the_leader_has_no_digest)
 }
 END_TEST
 
-/* Two learners with the same mistake are no majority. */
+/* Two learners with the same wrong digest do not form a majority. */
 START_TEST(learner_is_checked_but_not_counted)
 {
     const struct raft_config config = {

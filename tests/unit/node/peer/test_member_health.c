@@ -163,7 +163,7 @@ START_TEST(failure_tolerance_counts_spare_voters)
     ck_assert_uint_eq(member_failure_tolerance(context, peers), 1);
     other->differs = 5;
     ck_assert_uint_eq(member_failure_tolerance(context, peers), 0);
-    learner->differs = 5; /* fewer than are needed */
+    learner->differs = 5; /* fewer healthy voters than a quorum */
     ck_assert_uint_eq(member_failure_tolerance(context, peers), 0);
     context->view.role = RAFT_FOLLOWER;
     ck_assert_uint_eq(member_failure_tolerance(context, peers), 0);

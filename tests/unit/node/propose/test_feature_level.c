@@ -1,4 +1,4 @@
-/* Admission of commands in a cluster of mixed versions (pitfall 141). */
+/* Admission of commands in a cluster of mixed versions. */
 #include "unit/node/propose/leader_fixture.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Batching of proposals, and the outcomes that their origins receive (pitfalls 111 to 114). */
+/* Batching of proposals, and the outcomes that their origins receive. */
 #include "unit/node/propose/leader_fixture.h"
 
 #include "base/frame.h"
@@ -113,7 +113,7 @@ START_TEST(regained_leadership_cancels_the_timeout)
 }
 END_TEST
 
-/* Pitfall 111: nothing was appended, so the write can be retried without the client's knowledge. */
+/* Nothing was appended, so the write can be retried without the client's knowledge. */
 START_TEST(write_that_the_core_rejects_is_returned_with_its_frame)
 {
     struct rk_buf before = command_frame(&command);

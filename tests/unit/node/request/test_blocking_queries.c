@@ -1,4 +1,4 @@
-/* Blocking queries (contract 1.7, pitfalls 132, 137, 138). */
+/* Blocking queries: wake-ups, timeouts and large numbers of waiters. */
 #include "node/request/blocking_queries.h"
 
 #include "node/common/completions.h"
@@ -123,7 +123,7 @@ START_TEST(read_that_need_not_wait_is_answered_at_once)
 }
 END_TEST
 
-/* Pitfall 132: the change came while the read waited for its read index. */
+/* The change arrives while the read is waiting for its read index. */
 START_TEST(change_before_the_wait_begins_ends_it_at_once)
 {
     requests[0] = read_of("k", 1000);
@@ -217,7 +217,7 @@ static uint32_t responses_count(void)
     return count;
 }
 
-/* Pitfall 137: the node thread must keep applying entries while it completes many queries. */
+/* The node thread must keep applying entries while it completes many queries. */
 START_TEST(many_queries_complete_over_several_iterations)
 {
     uint32_t turns = 0;

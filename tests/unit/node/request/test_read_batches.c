@@ -1,4 +1,4 @@
-/* Pitfall 101: a batch is served when its read index is confirmed and applied, and in order. */
+/* Read batches are served in order, once their read index is confirmed and applied. */
 #include "node/request/read_batches.h"
 
 #include <check.h>

@@ -110,7 +110,7 @@ START_TEST(read_is_served_when_its_index_is_confirmed_and_applied)
 }
 END_TEST
 
-/* Pitfall 98. */
+/* Heartbeats that were sent before a read arrived cannot confirm that read. */
 START_TEST(waiting_reads_share_a_round_and_later_reads_need_another)
 {
     add_read(0);

@@ -30,7 +30,7 @@ static void finish_slice(raft_index base, uint64_t took_us)
     disk_job_free(job);
 }
 
-/* Pitfall 59. */
+/* Otherwise a power failure could lose both the snapshot and the compacted entries. */
 START_TEST(log_is_compacted_only_after_the_snapshot_is_recorded)
 {
     write_snapshot();

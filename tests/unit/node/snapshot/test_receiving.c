@@ -134,7 +134,7 @@ START_TEST(response_reports_the_bytes_received)
 {
     send_chunk(0, 0);
     ck_assert_uint_eq(latest->answers, 0);
-    context->view.hard_state.term = TERM + 1; /* pitfall 1: not durable, so it must not be sent */
+    context->view.hard_state.term = TERM + 1; /* not durable, so it must not be sent */
     finish_write(1200);
     const struct wire_snapshot_answer response = response_to(latest);
     ck_assert(!response.is_over && response.term == TERM && response.sequence == SEQUENCE);

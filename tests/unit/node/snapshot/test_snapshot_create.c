@@ -99,8 +99,8 @@ START_TEST(missing_file_triggers_a_snapshot)
 }
 END_TEST
 
-/* Pitfall 65: a lagging node may have two later configurations in its log, and neither belongs to the
- * state that it would write. */
+/* A lagging node may have two later configurations in its log, and neither belongs to the state that it
+ * would write. */
 START_TEST(no_snapshot_without_the_applied_configuration)
 {
     fixture.node->identity.before_index = 2;

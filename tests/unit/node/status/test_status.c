@@ -226,7 +226,7 @@ START_TEST(node_without_a_leader_does_not_catch_up)
 }
 END_TEST
 
-/* Pitfall 86. */
+/* Such a node must stop serving reads. */
 START_TEST(diverged_or_removed_node_is_no_longer_caught_up)
 {
     fixture.node->check.differs = DIVERGED_AT;

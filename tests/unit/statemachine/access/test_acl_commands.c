@@ -1,4 +1,4 @@
-/* The commands of tokens: their bytes, and that a write is judged at its place in the log. */
+/* ACL commands: their encoding, and authorization of a write at its position in the log. */
 #include "base/le.h"
 #include "statemachine/feature.h"
 #include "statemachine/sm.h"

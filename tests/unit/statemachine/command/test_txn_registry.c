@@ -1,4 +1,4 @@
-/* What a transaction may make of the registry, where that is full. */
+/* Catalog transactions when the catalog is full. */
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
