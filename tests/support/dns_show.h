@@ -24,7 +24,7 @@ static uint32_t shown_u16(const uint8_t *at)
     return (uint32_t)(at[0] << 8 | at[1]);
 }
 
-/* Writes the name there, without its last dot; returns where it ends. */
+/* Prints the name at offset `at` without its final dot. Returns the offset after the name. */
 static uint32_t shown_name(FILE *file, const uint8_t *data, uint32_t size, uint32_t at)
 {
     uint32_t end = 0;
@@ -93,7 +93,7 @@ static uint32_t shown_record(FILE *file, const uint8_t *data, uint32_t size, uin
     return at + 10 + length;
 }
 
-/* Asserts that it is well-formed to its last byte. */
+/* Renders a response into *ret and asserts that all of it is well-formed. */
 static void show(const uint8_t *data, uint32_t size, struct shown *ret)
 {
     static const char *const sections[] = {"answer", "authority", "additional"};

@@ -1,4 +1,4 @@
-/* dns_zone.h -- a small catalog to look names up in, and questions for it. */
+/* dns_zone.h -- a small fake catalog and a query builder for the DNS tests. */
 #ifndef RK_TESTS_SUPPORT_DNS_ZONE_H
 #define RK_TESTS_SUPPORT_DNS_ZONE_H
 
@@ -127,7 +127,7 @@ static struct dns_owner zone_owner_of(void *context, struct rk_bytes address)
     return (struct dns_owner){.kind = DNS_OWNER_NONE};
 }
 
-/* "key=value", once. */
+/* Iterates over a list that holds a single "key=value" pair. */
 static bool zone_next_text(struct rk_bytes *list, struct rk_bytes *ret)
 {
     const uint8_t *equals = list->size > 0 ? memchr(list->data, '=', list->size) : NULL;
@@ -170,7 +170,7 @@ static const struct dns_catalog zone = {
     .next_text = zone_next_text,
 };
 
-/* A question with id 7 that wants recursion; udp_size 0: without EDNS. Returns its size. */
+/* Builds a query with ID 7 and the RD flag, using EDNS unless udp_size is 0. Returns its size. */
 static inline uint32_t zone_ask(uint8_t *ret, const char *name, uint16_t type, uint16_t udp_size)
 {
     struct dns_data data = {.size = 0};

@@ -1,4 +1,4 @@
-/* history_internal.h -- between history.c, which knows the witness, and history_search.c. */
+/* history_internal.h -- shared by history.c (the witness check) and history_search.c. */
 #ifndef RK_TESTS_SUPPORT_HISTORY_INTERNAL_H
 #define RK_TESTS_SUPPORT_HISTORY_INTERNAL_H
 
@@ -7,21 +7,21 @@
 /* `returned` of an operation whose outcome is open: it may happen at any time after its request. */
 #define HISTORY_NEVER UINT64_MAX
 
-/* One operation on its way through the check. */
+/* An operation with the checker's working data. */
 struct history_item {
     struct history_operation operation;
     size_t number; /* its place in the history */
-    size_t slot;   /* of its key: 0, 1, ... */
-    bool observes; /* its index says what it met, not what it wrote */
+    size_t slot;   /* dense number of its key: 0, 1, ... */
+    bool observes; /* its index refers to a write that it saw, not to its own */
 };
 
-/* What a register that holds `*state` makes of the operation: false if it could not give that
- * answer, and `*state` is then unchanged. */
+/* Applies the operation to a register that holds `*state`. Returns false, leaving `*state` unchanged, if
+ * the register could not give the recorded response. */
 bool history_step(const struct history_operation *operation, uint64_t *state);
 
-/* Decides for the operations of one key: first those that returned, by invocation, then those that
- * are open, by invocation. Sets the verdict, adds to `states`, and names the operation that was due
- * where the longest beginning of an order ends. */
+/* Searches for a linearization of one key. `items` has the completed operations, then the open ones, each
+ * sorted by invocation. Sets the verdict, adds to `states`, and reports the operation at which the longest
+ * valid prefix ends. */
 void history_search(const struct history_item *items, size_t count, uint64_t states_max,
                     struct history_result *result);
 

@@ -14,12 +14,12 @@
 
 #include "support/history.h"
 
-/* False: not such a line. */
+/* Returns false if the line is malformed. */
 bool history_parse(const char *line, struct history_operation *operation);
 
 enum { HISTORY_LINE_SIZE = 160 };
 
-/* The line, without its end; `line` has room for HISTORY_LINE_SIZE bytes. */
+/* Formats the operation without a newline. `line` must hold HISTORY_LINE_SIZE bytes. */
 void history_print(const struct history_operation *operation, char *line);
 
 #endif

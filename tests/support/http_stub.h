@@ -1,8 +1,7 @@
-/* http_stub.h -- a server of canned answers on a loopback port, and what it was asked.
+/* http_stub.h -- a loopback HTTP server that sends canned responses and records requests.
  *
- * One connection at a time, one request each. Thread: its own; http_stub_request() is for after
- * http_stub_stop(), or for when the client has its answer.
- */
+ * It runs on its own thread and serves one connection at a time, with one request each. Call
+ * http_stub_request() only after http_stub_stop() or after the client has its response. */
 #ifndef RK_TESTS_SUPPORT_HTTP_STUB_H
 #define RK_TESTS_SUPPORT_HTTP_STUB_H
 
@@ -11,19 +10,18 @@
 
 struct http_stub;
 
-/* `target` is the raw request target; NULL matches every one. `answer` is all that is sent,
- * status line and headers included; "" closes the connection without a word. */
+/* `target` is the raw request target; NULL matches all. `answer` is the raw response, including status
+ * line and headers; "" closes the connection without responding. */
 struct http_stub_answer {
     const char *target;
     const char *answer;
 };
 
-/* `answers` is borrowed until http_stub_stop(); what matches none gets a 501. */
+/* `answers` is borrowed until http_stub_stop(). Unmatched requests get a 501. */
 struct http_stub *http_stub_start(const struct http_stub_answer *answers, uint32_t count);
-/* The first request gets the first answer, and so on; the last answer is also for all that follow.
- * Targets are not looked at. */
+/* Sends the responses in order, ignoring targets, and then keeps repeating the last one. */
 struct http_stub *http_stub_start_sequence(const struct http_stub_answer *answers, uint32_t count);
-/* `answer` is asked for each, on the stub's thread, with the request as it came. */
+/* Calls `answer` with each raw request, on the stub's thread, to get the response. */
 struct http_stub *http_stub_start_with(const char *(*answer)(void *context, const char *request),
                                        void *context);
 /* The same as http_stub_start(), on that port. */
@@ -35,7 +33,7 @@ uint16_t http_stub_port(const struct http_stub *stub);
 
 /* The last request as it came: request line, headers, body. */
 const char *http_stub_request(const struct http_stub *stub);
-/* A request was read. Any thread, at any time. */
+/* True once a request has been read. Thread-safe. */
 bool http_stub_was_asked(const struct http_stub *stub);
 
 /* A port on which nothing listens. */

@@ -1,4 +1,4 @@
-/* quick.h -- an assertion for inner loops: Check's own leave a mark on disk at every call. */
+/* quick.h -- a cheap assertion for inner loops. Check's assertions write to a file on every call. */
 #ifndef RK_TESTS_SUPPORT_QUICK_H
 #define RK_TESTS_SUPPORT_QUICK_H
 

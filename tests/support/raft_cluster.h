@@ -1,13 +1,12 @@
-/* raft_cluster.h -- a handful of consensus cores on a virtual clock, with a network and disks that
- * a test holds in its hands. Unit tests, scenario transcripts and the simulator share it.
+/* raft_cluster.h -- a few Raft cores on a virtual clock, with a network and disks that the test controls.
+ * Shared by unit tests, scenario transcripts and the simulator.
  *
- * Every node has a log as the core sees it and a log as the disk has it: a write reaches the second
- * only when it is persisted, and a crash loses the rest. Messages leave a node when the write they
- * wait for is durable; then they are in flight until delivered or dropped.
+ * Each node has two logs: the core's view and the disk's. A write reaches the disk's log when it is
+ * persisted, and a crash loses the rest. A message is sent once the write that it depends on is durable,
+ * and stays in flight until it is delivered or dropped.
  *
- * Two ways to drive it, to be mixed at will: by hand (cluster_deliver, cluster_persist, ...), or by
- * the clock (cluster_elapse), when the options give latencies.
- */
+ * Drive the cluster manually (cluster_deliver, cluster_persist, ...), by the clock with the configured
+ * latencies (cluster_elapse), or both. */
 #ifndef RK_TESTS_SUPPORT_RAFT_CLUSTER_H
 #define RK_TESTS_SUPPORT_RAFT_CLUSTER_H
 
@@ -34,8 +33,7 @@ struct cluster_entry {
     struct raft_config config;
 };
 
-/* What a snapshot covers stays in `entries`, as the state that was made of it: only the core does
- * not see it any more. */
+/* Compacted entries stay in `entries` to represent the snapshot's state, hidden from the core. */
 struct cluster_log {
     uint32_t count;  /* entry i has index i + 1 */
     raft_index base; /* the core's log begins after it */
@@ -47,11 +45,11 @@ struct cluster_write {
     uint64_t number;
     bool has_hard_state;
     struct raft_hard_state hard_state;
-    struct cluster_log *installed; /* owned, NULL: none; the log that a snapshot makes */
+    struct cluster_log *installed; /* owned; the log after a snapshot install, or NULL */
     raft_index truncate_from;
     uint32_t entries_count;
     struct cluster_entry *entries; /* owned */
-    uint64_t due_ms;               /* when the disk will have done it */
+    uint64_t due_ms;               /* completion time */
 };
 
 struct cluster_read {
@@ -66,7 +64,7 @@ struct cluster_node {
     struct raft *raft;         /* NULL while down */
     struct raft_outputs *out;  /* of the latest step */
     enum rk_status status;     /* of the latest step */
-    struct raft_config config; /* to start from */
+    struct raft_config config; /* initial configuration */
 
     struct cluster_log *log;  /* as the core sees it */
     struct cluster_log *disk; /* as it survives a crash */
@@ -78,11 +76,11 @@ struct cluster_node {
     struct raft_message held[CLUSTER_HELD_MAX];
 
     uint32_t slow_ms;         /* its disk takes this much longer for each write */
-    uint64_t paused_until_ms; /* the process stands still: nothing of it runs before */
+    uint64_t paused_until_ms; /* the node is paused until this time */
 
     raft_index applied;
     uint64_t deadline_ms;
-    uint32_t reads_count; /* confirmed in this life */
+    uint32_t reads_count; /* reads confirmed since the node started */
     struct cluster_read reads[CLUSTER_READS_MAX];
     struct raft_view seen; /* view after the latest step; its config pointer is not valid */
 };
@@ -98,22 +96,22 @@ struct cluster_flight {
 
 struct cluster;
 
-/* Watches what happens; every member may be NULL. */
+/* Observer callbacks. Each may be NULL. */
 struct cluster_hooks {
     void *context;
-    /* After every step of a node and what followed from it. */
+    /* Called after each step of a node, once its outputs are handled. */
     void (*stepped)(void *context, struct cluster *cluster, struct cluster_node *node);
-    /* A message leaves `node` now. */
+    /* Called when `node` sends a message. */
     void (*left)(void *context, struct cluster *cluster, struct cluster_node *node,
                  const struct raft_message *message);
-    /* `node` cuts its log: entries from `from` on go. Called before they are gone. */
+    /* Called before `node` deletes the entries from index `from` on. */
     void (*truncated)(void *context, struct cluster *cluster, struct cluster_node *node,
                       raft_index from);
 };
 
 struct cluster_options {
     uint32_t nodes_count;  /* voters 1 .. nodes_count */
-    uint32_t spares_count; /* nodes after them, that start as members of nothing */
+    uint32_t spares_count; /* further nodes, outside the initial configuration */
     uint64_t seed;
     uint32_t election_timeout_ms;   /* 0: 1000 */
     uint32_t heartbeat_interval_ms; /* 0: 100 */
@@ -131,7 +129,7 @@ struct cluster_options {
     uint32_t persist_ms_max;
     uint32_t drop_per_mille;
     uint32_t duplicate_per_mille;
-    uint32_t straggler_per_mille; /* so many messages take up to straggler_ms_max more */
+    uint32_t straggler_per_mille; /* share of messages delayed by up to straggler_ms_max */
     uint32_t straggler_ms_max;
     struct cluster_hooks hooks;
 };
@@ -140,14 +138,14 @@ struct cluster {
     struct cluster_options options;
     struct rk_prng prng;
     uint64_t now_ms;
-    uint64_t asleep_ms; /* by so much the clock for leases is ahead of the other */
+    uint64_t asleep_ms; /* how far the lease clock is ahead of now_ms */
     uint32_t nodes_count;
     struct cluster_node nodes[CLUSTER_NODES_MAX];
     bool is_cut[CLUSTER_NODES_MAX + 1][CLUSTER_NODES_MAX + 1]; /* [from][to] */
     uint32_t flights_count;
     struct cluster_flight flights[CLUSTER_FLIGHT_MAX];
     uint64_t departures;
-    FILE *trace; /* NULL: none; else a line per thing that happens */
+    FILE *trace; /* receives one line per event; may be NULL */
     bool is_heartbeat_traced;
 };
 
@@ -167,51 +165,50 @@ enum rk_status cluster_propose_config(struct cluster *cluster, raft_node_id id,
                                       const struct raft_config *config);
 enum rk_status cluster_read(struct cluster *cluster, raft_node_id id, uint64_t number);
 enum rk_status cluster_transfer(struct cluster *cluster, raft_node_id id, raft_node_id peer);
-/* `id` has a durable snapshot of what it has applied up to `index`, and cuts its log at `base`. */
+/* Gives node `id` a durable snapshot at the applied `index`, and compacts its log up to `base`. */
 void cluster_compact(struct cluster *cluster, raft_node_id id, raft_index index, raft_index base);
-/* The same, with what peers need that are at most `lag_max` entries behind. */
+/* The same, but keeps the entries needed by peers that lag by at most `lag_max`. */
 void cluster_compact_sparing(struct cluster *cluster, raft_node_id id, raft_index index,
                              raft_index base, uint64_t lag_max);
-/* The snapshot that `id` waits for is there. Its content is what any node has up to it, or made up
- * when none has. */
+/* Delivers the snapshot that `id` is waiting for. Its contents come from any node that has those entries,
+ * or are made up. */
 enum rk_status cluster_install(struct cluster *cluster, raft_node_id id);
-/* Makes a message of the test's own arrive. */
+/* Delivers a message that the test has built. */
 void cluster_inject(struct cluster *cluster, const struct raft_message *message);
-/* The node's clock strikes: now, which is at its deadline or after it. */
+/* Fires the node's timer. The current time must be at or after its deadline. */
 void cluster_fire(struct cluster *cluster, raft_node_id id);
 
-/* Goes on to the node's deadline, nobody else noticing, and strikes. */
+/* Advances to the node's deadline without running other nodes, and fires its timer. */
 void cluster_await_deadline(struct cluster *cluster, raft_node_id id);
-/* Restarts `id` with a log of commands of these terms, in the last of them, on its disk. */
+/* Restarts `id` with a durable log of commands with these terms. The last is its current term. */
 void cluster_set_log(struct cluster *cluster, raft_node_id id, const raft_term *terms,
                      uint32_t count);
-/* Lets `id` time out and win with the votes of `voter` alone, which knows nothing of it. Needs a
- * manual network and disk. */
+/* Makes `id` time out and win with faked votes from `voter`. Needs a manual network and disk. */
 void cluster_make_leader(struct cluster *cluster, raft_node_id id, raft_node_id voter);
 
-/* All writes that `id` has handed out become durable, or the oldest alone. */
+/* Makes all pending writes of `id` durable, or only the oldest. */
 void cluster_persist(struct cluster *cluster, raft_node_id id);
 void cluster_persist_one(struct cluster *cluster, raft_node_id id);
 
-/* Position of the oldest message in flight of that type and way (0: any), or -1. */
+/* Returns the position of the oldest matching message in flight (0 matches any), or -1. */
 int cluster_find(const struct cluster *cluster, enum raft_message_type type, raft_node_id from,
                  raft_node_id to);
 void cluster_deliver_at(struct cluster *cluster, int at);
 void cluster_drop_at(struct cluster *cluster, int at);
-/* The oldest one found arrives; false when there is none. */
+/* Delivers the oldest matching message. Returns false if there is none. */
 bool cluster_deliver(struct cluster *cluster, enum raft_message_type type, raft_node_id from,
                      raft_node_id to);
-/* All that are found are lost; how many. */
+/* Drops all matching messages and returns their number. */
 uint32_t cluster_drop(struct cluster *cluster, enum raft_message_type type, raft_node_id from,
                       raft_node_id to);
-/* Everything in flight arrives and every write becomes durable, until nothing is left. */
+/* Delivers messages and persists writes until none are left. */
 void cluster_settle(struct cluster *cluster);
 
 /* ---- by the clock ---- */
 
 /* Runs what falls due in the next `ms`. */
 void cluster_elapse(struct cluster *cluster, uint64_t ms);
-/* Runs until some node leads that all reachable ones follow, at most `ms`; 0: nobody. */
+/* Runs for up to `ms`, until all reachable nodes follow one leader. Returns that leader, or 0. */
 raft_node_id cluster_await_leader(struct cluster *cluster, uint64_t ms);
 /* The leader of the greatest term among the running nodes; 0: none. */
 raft_node_id cluster_leader(struct cluster *cluster);
@@ -221,7 +218,7 @@ raft_node_id cluster_leader(struct cluster *cluster);
 void cluster_cut(struct cluster *cluster, raft_node_id a, raft_node_id b); /* both ways */
 void cluster_isolate(struct cluster *cluster, raft_node_id id);
 void cluster_heal(struct cluster *cluster);
-/* What was not durable is lost; messages that have left are on their way still. */
+/* Discards the node's non-durable state. Messages already sent stay in flight. */
 void cluster_crash(struct cluster *cluster, raft_node_id id);
 void cluster_start(struct cluster *cluster, raft_node_id id);
 

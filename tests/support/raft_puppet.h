@@ -1,8 +1,6 @@
-/* raft_puppet.h -- node 1 is real; what the others say to it is made up by the test.
+/* raft_puppet.h -- tests one real core, node 1, against peers that the test scripts.
  *
- * For tests of one core: `cluster` is driven by hand, the messages that node 1 sends stay in
- * flight, and a puppet answers what the test wants it to answer.
- */
+ * `cluster` is driven manually. Node 1's messages stay in flight, and the test fakes the responses. */
 #ifndef RK_TESTS_SUPPORT_RAFT_PUPPET_H
 #define RK_TESTS_SUPPORT_RAFT_PUPPET_H
 
@@ -15,7 +13,7 @@ extern struct cluster *cluster;
 void puppet_start(uint32_t nodes_count);
 void puppet_stop(void);
 
-/* Node 1 restarts with a log of these terms, in the last of them. */
+/* Restarts node 1 with a log of these terms. The last is its current term. */
 void puppet_log(const raft_term *terms, uint32_t count);
 /* Node 1 wins an election by the vote of node 3; its no-op is durable on its own disk. */
 void puppet_lead(void);
@@ -23,9 +21,9 @@ void puppet_lead(void);
 struct raft_view view(void);             /* of node 1 */
 const struct raft_message *answer(void); /* what node 1 sent last in its latest step */
 uint32_t answers_count(void);            /* how many messages its latest step sent */
-raft_term term_at(raft_index index);     /* in node 1's log; 0 behind its end */
+raft_term term_at(raft_index index);     /* in node 1's log; 0 past its end */
 
-/* To node 1, as from `from`. Entries have the term given for each. */
+/* These deliver a request from `from` to node 1. `terms` gives the term of each entry. */
 void say_heartbeat(raft_node_id from, raft_term term, raft_index commit);
 void say_append(raft_node_id from, raft_term term, struct raft_entry_id previous,
                 const raft_term *terms, uint32_t count);
@@ -33,16 +31,16 @@ void say_append_commit(raft_node_id from, raft_term term, struct raft_entry_id p
                        raft_index commit);
 void say_vote(raft_node_id from, raft_term term, struct raft_entry_id last);
 void say_pre_vote(raft_node_id from, raft_term term, struct raft_entry_id last);
-/* Offers a snapshot; `sequence` of the offer. */
+/* Offers a snapshot, with the given sequence number. */
 void say_snapshot(raft_node_id from, raft_term term, const struct raft_snapshot *snapshot,
                   uint64_t sequence);
 void say_timeout_now(raft_node_id from, raft_term term);
 
-/* Answers to what node 1 sent `from` last, of that kind; they must be in flight. */
+/* These respond to node 1's latest matching request to `from`, which must be in flight. */
 void grant(raft_node_id from);
 void accept(raft_node_id from, raft_index match);
 void refuse(raft_node_id from, struct raft_entry_id hint);
-/* What node 1 offered last is there, or it was refused. */
+/* Reports node 1's latest snapshot offer as installed or rejected. */
 void install(raft_node_id from, bool is_accepted);
 void confirm(raft_node_id from); /* the latest heartbeat round */
 

@@ -1,5 +1,5 @@
-/* raft_solo.h -- one consensus core and nothing around it, quick to make and to copy: for tests that
- * try all states of a kind. Time stands still but for the election. */
+/* raft_solo.h -- a single Raft core that is cheap to create and copy, for exhaustive tests. Time advances
+ * only for the election. */
 #ifndef RK_TESTS_SUPPORT_RAFT_SOLO_H
 #define RK_TESTS_SUPPORT_RAFT_SOLO_H
 
@@ -25,21 +25,22 @@ void solo_copy(struct solo *to, const struct solo *from);
 /* Begins with `log`, in `term`, as node `id` of `config`. */
 void solo_start(struct solo *solo, raft_node_id id, const struct raft_config *config,
                 const struct solo_log *log, raft_term term);
-/* Begins with what is given. */
+/* Starts the core from the given restored state. */
 void solo_restore(struct solo *solo, raft_node_id id, const struct raft_restored *restored);
 
 enum rk_status solo_step(struct solo *solo, struct raft_event event);
 void solo_receive(struct solo *solo, const struct raft_message *message);
 void solo_persist(struct solo *solo); /* all writes are durable */
 
-/* Wins the next term by the votes of `voters`; its no-op is not durable here yet, and what it sent at
- * the beginning is in solo->out. */
+/* Wins the next term with the votes of `voters`. The no-op is not yet durable, and the leader's first
+ * messages are in solo->out. */
 void solo_lead(struct solo *solo, const raft_node_id *voters, uint32_t voters_count);
 
 /* Whether two logs may exist in one cluster: where they have the same entry, they are the same up to
  * it (Log Matching, 3.5). */
 bool solo_logs_match(const struct solo_log *a, const struct solo_log *b);
-/* All logs of up to `length_max` entries in the terms 1 .. `terms`, at most `logs_max` of them (asserted); how many. */
+/* Generates all logs of up to `length_max` entries with terms 1 .. `terms`. Returns their number (<=
+ * logs_max). */
 uint32_t solo_all_logs(struct solo_log *logs, uint32_t logs_max, uint32_t length_max,
                        raft_term terms);
 

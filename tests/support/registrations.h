@@ -1,4 +1,4 @@
-/* registrations.h -- registrations made of texts, for tests of what is done with them. */
+/* registrations.h -- builds catalog registrations from strings. */
 #ifndef RK_TESTS_SUPPORT_REGISTRATIONS_H
 #define RK_TESTS_SUPPORT_REGISTRATIONS_H
 
@@ -7,7 +7,7 @@
 #include "registry/registry.h"
 #include "support/quick.h"
 
-/* What a registration points into; one at a time. */
+/* Backing buffers for one registration at a time. */
 struct registration_parts {
     struct rk_buf node;
     struct rk_buf service;
@@ -33,7 +33,7 @@ static inline void registration_parts_done(struct registration_parts *parts)
     rk_buf_done(&parts->checks);
 }
 
-/* A node that stays when its services go. */
+/* Begins the registration of a node that remains after its last service is removed. */
 static inline struct registry_registration registration_begin(struct registration_parts *parts,
                                                               const char *node, const char *address)
 {
@@ -60,7 +60,7 @@ static inline void registration_service(struct registration_parts *parts,
     it->service_record = rk_buf_bytes(&parts->service);
 }
 
-/* `service` "": of the node. */
+/* Adds a check. An empty `service` makes it a node check. */
 static inline void registration_check(struct registration_parts *parts,
                                       struct registry_registration *it, const char *id,
                                       const char *service, enum registry_status status)

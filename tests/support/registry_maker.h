@@ -7,7 +7,7 @@
 #include "support/registrations.h"
 #include "support/sm_commands.h"
 
-/* What the last command points into. */
+/* Generator state, including the buffers that back the last command. */
 struct registry_maker {
     struct rk_prng *prng;
     const raft_index *last_index; /* indexes are drawn up to it */
@@ -62,7 +62,7 @@ static inline void random_deregistration(struct registry_maker *maker, struct sm
     }
 }
 
-/* One row, of which the record is that of a random registration. */
+/* Generates an operation on one row of a random registration. */
 static inline void random_registry_op(struct registry_maker *maker, struct sm_kv_op *ret,
                                       struct registry_key *key)
 {
@@ -103,7 +103,7 @@ static inline void random_registry_txn(struct registry_maker *maker, struct sm_c
     ret->txn.ops = rk_buf_bytes(&maker->ops);
 }
 
-/* Enough items that some name a check as it is. */
+/* Generates enough items that some match a check's current modify index. */
 static inline void random_report(struct registry_maker *maker, struct sm_command *ret)
 {
     rk_buf_reset(&maker->ops);
@@ -141,7 +141,7 @@ static inline void random_tied_session(struct registry_maker *maker, struct sm_c
     ret->session.record.checks[0] = bytes_of(rk_prng_below(maker->prng, 2) == 0 ? "a" : "b");
 }
 
-/* ret->type says which. */
+/* Generates a command of the type that the caller has set in ret->type. */
 static inline void random_registry_command(struct registry_maker *maker, struct sm_command *ret)
 {
     if (ret->type == SM_COMMAND_REGISTER || ret->type == SM_COMMAND_REGISTER_DISPLACING) {

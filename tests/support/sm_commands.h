@@ -15,7 +15,7 @@
 /* Cluster time of what is applied next. */
 static uint64_t sm_now_ms;
 
-/* The result without its body. */
+/* Applies `command` at `index`. Returns the result with its body already freed. */
 static inline struct sm_result sm_do(struct sm *sm, raft_index index,
                                      const struct sm_command *command)
 {
