@@ -15,7 +15,9 @@
 
 static const char default_addr[] = "127.0.0.1:8500";
 
-static enum cli_exit usage(const struct cli *cli, const char *message, const char *word)
+/* Prints `message` and `word`, and points to the help of the command or group that `args` names. */
+static enum cli_exit usage(const struct cli *cli, const struct args *args, const char *message,
+                           const char *word)
 {
     struct rk_buf buf;
 
@@ -23,8 +25,12 @@ static enum cli_exit usage(const struct cli *cli, const char *message, const cha
     const size_t size = strlen(word);
     output_append_safe(&buf, (struct rk_bytes){.data = (const uint8_t *)word,
                                                .size = size > 200 ? 200 : (uint32_t)size});
-    fprintf(cli->err, "raftkv: %s%.*s; `raftkv --help` lists the commands\n", message,
-            (int)buf.size, buf.data != NULL ? (const char *)buf.data : "");
+    fprintf(cli->err, "raftkv: %s%.*s; see `raftkv help", message, (int)buf.size,
+            buf.data != NULL ? (const char *)buf.data : "");
+    for (uint32_t i = 0; i < commands_shared(args->words); i++) {
+        fprintf(cli->err, " %s", args->words[i]);
+    }
+    fputs("`\n", cli->err);
     rk_buf_done(&buf);
     return CLI_USAGE;
 }
@@ -38,7 +44,7 @@ enum cli_exit cli_usage(const struct cli *cli, const struct args *args)
     RK_ASSERT(command != NULL);
     (void)snprintf(message, sizeof(message), "usage: raftkv%s ",
                    command_name(command, COMMAND_WORDS_MAX, name));
-    return usage(cli, message, command->operands);
+    return usage(cli, args, message, command->operands);
 }
 
 static enum cli_exit command_check(const struct cli *cli, const struct command *command,
@@ -48,7 +54,7 @@ static enum cli_exit command_check(const struct cli *cli, const struct command *
     const enum args_flag foreign = args_other_than(args, command->flags);
 
     if (foreign != ARGS_NONE) {
-        return usage(cli, "this command does not take --", flag_table[foreign].name);
+        return usage(cli, args, "this command does not take --", flag_table[foreign].name);
     }
     for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
         const enum args_flag *other = args_has(args, id) ? flag_table[id].conflicts : NULL;
@@ -57,7 +63,7 @@ static enum cli_exit command_check(const struct cli *cli, const struct command *
                 char names[80];
                 (void)snprintf(names, sizeof(names), "--%s and --%s", flag_table[id].name,
                                flag_table[*other].name);
-                return usage(cli, "these flags cannot be combined: ", names);
+                return usage(cli, args, "these flags cannot be combined: ", names);
             }
         }
     }
@@ -81,7 +87,7 @@ static enum cli_exit subcommand_missing(const struct cli *cli, const struct args
         }
     }
     rk_buf_append_byte(&words, '\0');
-    const enum cli_exit result = usage(cli, "expected a subcommand: ", (char *)words.data);
+    const enum cli_exit result = usage(cli, args, "expected a subcommand: ", (char *)words.data);
     rk_buf_done(&words);
     return result;
 }
@@ -93,7 +99,7 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
         chosen = default_addr;
     }
     if (nodes_parse(chosen, credentials_want_tls(&cli->credentials), &cli->nodes) != RK_OK) {
-        return usage(cli,
+        return usage(cli, args,
                      args->addr != NULL ? "--addr: invalid address (expected host or host:port, or "
                                           "a comma-separated list): "
                                         : "RAFTKV_ADDR: invalid address (expected host or "
@@ -112,7 +118,7 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
     char name[COMMAND_NAME_SIZE];
 
     if (args->words_count == 0) {
-        return usage(cli, "no command", "");
+        return usage(cli, args, "no command", "");
     }
     if (command == NULL) {
         return subcommand_missing(cli, args);
@@ -179,7 +185,7 @@ static enum cli_exit parse_and_run(struct cli *cli, const char *addr, int argc, 
         return CLI_USAGE;
     }
     if (!is_valid) {
-        return usage(cli, message, "");
+        return usage(cli, &args, message, "");
     }
     if (args_has(&args, ARGS_HELP)) {
         help_print(cli->out, args.words, args_has(&args, ARGS_ALL));

@@ -179,8 +179,32 @@ START_TEST(unknown_command_gets_a_suggestion_whatever_its_flags)
 }
 END_TEST
 
+static const struct {
+    const char *words[4];
+    const char *hint;
+} misuses[] = {
+    {{"kv", "get", "--x"}, "; see `raftkv help kv get`\n"},
+    {{"kv", "put", "a", "--ttl=x"}, "; see `raftkv help kv put`\n"},
+    {{"status", "--check", "--watch"}, "; see `raftkv help status`\n"},
+    {{"top", "--yes"}, "; see `raftkv help top`\n"},
+    {{"acl", "token", "update"}, "[--description TEXT]; see `raftkv help acl token update`\n"},
+    {{"acl", "role"}, "; see `raftkv help acl role`\n"},
+    {{"--x"}, "; see `raftkv help`\n"},
+};
+
+START_TEST(usage_error_points_to_the_help_of_its_command)
+{
+    const char *const *words = misuses[_i].words;
+
+    ck_assert_int_eq(RUN(words[0], words[1], words[2], words[3]), CLI_USAGE);
+    ck_assert_contains(err_text, misuses[_i].hint);
+}
+END_TEST
+
 void help_tests_add(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, usage_error_points_to_the_help_of_its_command, 0,
+                        sizeof(misuses) / sizeof(misuses[0]));
     tcase_add_loop_test(tcase, shared_flag_has_the_help_of_the_command, 0,
                         sizeof(own_help) / sizeof(own_help[0]));
     tcase_add_test(tcase, every_flag_is_accepted_and_explained);
