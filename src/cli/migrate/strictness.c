@@ -176,10 +176,18 @@ static bool anonymous_check(struct migration *migration, enum strictness of_targ
                         wanted != NULL ? " or use --overwrite" : "");
 }
 
-/* RaftKV has no such setting. It is off by default, so only a source that reports it is refused. */
+/* RaftKV has no such setting. A snapshot does not record it, and is assumed to have Consul's default, which is off. */
 static bool key_list_policy_check(struct endpoint *source)
 {
-    json_t *agent = source->nodes.count > 0 ? endpoint_get(source, "/v1/agent/self", "") : NULL;
+    if (source->nodes.count == 0) {
+        return true;
+    }
+    json_t *agent = endpoint_get(source, "/v1/agent/self", "");
+    if (agent == NULL) {
+        return report_error(source->report,
+                            "cannot tell whether the source has enable_key_list_policy, because "
+                            "its /v1/agent/self cannot be read");
+    }
     const bool is_enabled = json_is_true(
         json_object_get(json_object_get(agent, "DebugConfig"), "ACLEnableKeyListPolicy"));
 

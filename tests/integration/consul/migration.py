@@ -554,6 +554,11 @@ def data_waits_for_the_denials_of_the_anonymous_token():
 
 
 def key_list_policy_is_refused():
+    responses = {f"/v1/acl/token/{ANONYMOUS}?expanded": (200, {}, b'{"AgentACLDefaultPolicy": "allow"}'),
+                 "/v1/agent/self": (403, {}, b"blocked by a proxy")}
+    source.before = lambda _, path: responses.get(path)
+    refuse(source.url, says="cannot tell whether the source has enable_key_list_policy")
+    source.before = None
     source.agent["DebugConfig"]["ACLEnableKeyListPolicy"] = True
     refuse(source.url, says="the source has enable_key_list_policy")
     migrate(0, source.url, "--allow-weaker-acls", says=["note: ACLs: the source has enable_key_list_policy"])
