@@ -11,7 +11,7 @@ AM_PROG_AR
 AC_PROG_RANLIB
 PKG_PROG_PKG_CONFIG
 
-dnl RK_TRY_FLAGS(VARIABLE, FLAGS): those of FLAGS that the compiler takes are appended.
+dnl RK_TRY_FLAGS(VARIABLE, FLAGS): appends to VARIABLE each flag that the compiler accepts.
 AC_DEFUN([RK_TRY_FLAGS], [
   for rk_flag in $2; do
     rk_saved=$CFLAGS
@@ -79,7 +79,7 @@ AS_IF([test "$enable_test_hooks" = yes],
 AS_IF([test "$enable_deep_checks" = yes],
   [AC_DEFINE([RK_VERIFY], [1], [Deep invariant checks are compiled in.])])
 
-dnl Hardening is for what is shipped; sanitizers bring their own.
+dnl Hardening flags are for release builds. Sanitizer builds have their own checks.
 AS_IF([test -z "$SAN_CFLAGS"], [
   RK_TRY_FLAGS([HARDEN_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection -fcf-protection -fPIE])
   RK_TRY_FLAGS([HARDEN_LDFLAGS], [-pie -Wl,-z,relro -Wl,-z,now])

@@ -20,7 +20,7 @@ ci='clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 eslint node
     node-typescript chromium prometheus debootstrap systemd-container'
 clients='knot-dnsutils dnsmasq-base haproxy nginx patroni python3-jsonschema'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
-# The tests with the npm package; from wherever node is from, where it is there.
+# The client tests need npm. Use an existing installation if there is one.
 command -v npm >/dev/null || clients="$clients nodejs npm"
 
 command -v dpkg-query >/dev/null || {
@@ -44,8 +44,7 @@ if [ "$(id -u)" -ne 0 ]; then
     command -v sudo >/dev/null || die "run as root, or install: $missing"
 fi
 
-# Debian starts a server when it is installed, unless this file forbids it. One that is there already is
-# the administrator's and stays as it is.
+# Debian starts a server on installation unless policy-rc.d forbids it. An existing policy file is left alone.
 servers_hold_back() {
     policy=/usr/sbin/policy-rc.d
     if [ ! -e $policy ] && [ ! -L $policy ]; then
@@ -64,7 +63,7 @@ server_disable() {
     fi
 }
 
-# Only those of this run: a server that was installed before is somebody's.
+# Only the servers that this run installs. Those installed earlier may be in use.
 servers=
 for package in $missing; do
     case $package in

@@ -1,7 +1,6 @@
 #!/bin/sh
-# coverage.sh [--missing] -- builds src/raft for gcov in build-coverage/, runs the tests of the core
-# (unit, scenarios, simulator, small worlds) and prints what they took of it. Fails below the floor,
-# which only rises.
+# coverage.sh [--missing] -- builds src/raft for gcov in build-coverage/, runs the core's tests (unit, scenarios,
+# simulator, model checker) and prints their coverage. Fails below a minimum, which may only be raised.
 set -eu
 cd "$(dirname "$0")/.."
 . scripts/lib.sh

@@ -1,9 +1,6 @@
-"""What the files in deploy/ must hold among themselves, and of the program. Run by check-deploy:
+"""deploy_rules.py SOURCE VERSION -- checks the files in deploy/ against each other and the program.
 
-    deploy_rules.py SOURCE VERSION
-
-Each rule is a function; what it yields is wrong.
-"""
+Run by check-deploy. Each rule is a function that yields its violations."""
 import os
 import re
 import sys
@@ -29,7 +26,7 @@ def seconds(text):
 
 
 def pattern(line):
-    """A line of .dockerignore as Docker reads it: of a path, or of a directory above it."""
+    """Compiles a .dockerignore line. As in Docker, it matches a path or any of its parent directories."""
     parts = {"**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]"}
     found = re.findall(r"\*\*/|\*\*|\*|\?|[^*?]+", line)
     return re.compile("".join(parts.get(part, re.escape(part)) for part in found) + "(?:/.*)?")
@@ -54,7 +51,7 @@ def files(top):
 
 
 def built():
-    """What a build in the tree would leave there: this one, of a directory of its own, has the same names."""
+    """Returns the files that an in-tree build would create, judging by this out-of-tree build."""
     if os.path.exists("configure.ac"):
         return []
     made = ["config.h", "config.log", "config.status", "stamp-h1", "Makefile", "raftkv", "raftkvd"]

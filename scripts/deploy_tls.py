@@ -1,10 +1,7 @@
-"""The files in deploy/ that turn TLS on fit the programs. Run by check-deploy, from the build directory:
+"""deploy_tls.py SOURCE -- tests the TLS examples in deploy/. Run by check-deploy from the build directory.
 
-    deploy_tls.py SOURCE
-
-The `raftkv tls` commands at the head of each file are run, and raftkvd judges each node's settings with the
-files that it would be given. A reader yields, for each node, its variables and {path it sees: file made}.
-"""
+Runs the `raftkv tls` commands in each file's header, then has raftkvd validate each node's settings with the
+generated files. A reader yields each node's variables and {path seen by the node: generated file}."""
 import os
 import pathlib
 import re

@@ -46,8 +46,7 @@ packages_missing() {
     done
 }
 
-# From the top of the tree: configures in build/ where that is needed, with CONFIGURE_FLAGS, and
-# builds all there.
+# Builds everything in build/, first configuring with CONFIGURE_FLAGS if needed. Call from the top directory.
 tree_build() {
     if [ ! -x configure ] || [ ! -f Makefile.in ] || [ -n "$(find configure.ac -newer configure)" ]; then
         say "autoreconf"
@@ -67,8 +66,8 @@ tree_build() {
     )
 }
 
-# make check leaves NAME.trs for each test, and NAME.log.tap for each Check program, and for a script with
-# a line a case. Prints "PASSED FAILED SKIPPED": functions of Check programs, cases, and scripts as one each.
+# Prints "PASSED FAILED SKIPPED" from the results of `make check`. A test with a NAME.log.tap file counts once per
+# case, and any other test counts once, from its NAME.trs file.
 tests_count() {
     find "$1" -name '*.trs' -print | while read -r trs; do
         result=$(sed -n 's/^:global-test-result: //p' "$trs" | head -n 1)
@@ -88,7 +87,7 @@ tests_count() {
     done | awk '{ p += $1; f += $2; s += $3 } END { print p + 0, f + 0, s + 0 }'
 }
 
-# Forgets what earlier runs left, so that tests_count sees this one.
+# Deletes earlier results, so that tests_count sees only this run.
 tests_forget() {
     find "$1" \( -name '*.trs' -o -name '*.log.tap' \) -exec rm -f {} +
 }

@@ -47,7 +47,7 @@ tools_check() {
     [ -z "$missing" ] || die "first run: apt-get install $missing"
 }
 
-# Of the sources and not of the build, so that the same sources give the same package.
+# Use the time of the sources instead of the build time, to keep the package reproducible.
 source_time() {
     { [ -e "$top/.git" ] && git -C "$top" log -1 --format=%ct 2>/dev/null; } || stat -c %Y "$top/CHANGELOG.md"
 }

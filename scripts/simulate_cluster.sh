@@ -38,7 +38,7 @@ status_show() {
     "$RK_BUILD/raftkv" status --addr "$(url "$1")" | sed 's/^/   /'
 }
 
-# One curl puts or gets every file: one connection, and no process for each.
+# Uploads or downloads all files with one curl process and one connection.
 curl_all() {
     jq -rR --arg base "$(url "$2")/v1/kv/" --arg data "$data/" --arg back "$WORK/back/" \
         --arg direction "$1" '

@@ -28,7 +28,7 @@ def read_until(stream, mark):
 
 
 def receive(link):
-    """The answer, with its body as `data` and `text`; of a stream up to the end of its listing."""
+    """Returns the response with its body in `data` and `text`. A stream is read up to its `listed` event."""
     answer = link.getresponse()
     is_stream = answer.headers["Content-Type"] == "text/event-stream"
     answer.data = read_until(answer, "event: listed").encode() if is_stream else answer.read()
@@ -60,12 +60,12 @@ def bootstrap():
 
 
 def rules(*triples):
-    """Of "key_prefix a/ write", ..."""
+    """Builds HCL rules from strings such as "key_prefix a/ write"."""
     return "".join('{} "{}" {{ policy = "{}" }}\n'.format(*each.split(" ")) for each in triples)
 
 
 class Token(str):
-    """Its secret; with a policy of its own."""
+    """The secret ID of a new token that has its own policy."""
 
     def __new__(cls, text, **more):
         policy = done(ROOT, "PUT", "acl/policy", {"Name": uuid.uuid4().hex, "Rules": text})

@@ -276,7 +276,7 @@ def test_hidden_change_wakes_no_stream_and_no_reader_of_a_service():
 
 
 def refusal_is_audited(part, *request):
-    """Earlier cases may have used up the lines of this second."""
+    """Repeats the request until it is audited, since earlier cases may have hit the rate limit."""
     wait_for("the audit log", lambda: ask(*request) and part in AUDIT.read_text())
     return AUDIT.read_text()
 

@@ -41,7 +41,7 @@ def costs(cluster, tokens):
 
 
 def costs_without(cluster):
-    """With keys in place of the policies' rows: a node checks its memory by the clock, whatever is in it."""
+    """Keys replace the policies' rows, so that the periodic memory check costs the same."""
     for i in range(2 * POLICIES):
         asker.done(None, "PUT", f"kv/ballast/{i}", "x" * (16 if i % 2 else 300))
     return costs(cluster, []), costs(cluster, [asker.ROOT])

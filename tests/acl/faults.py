@@ -1,4 +1,4 @@
-"""faults.py LEADER FOLLOWER -- a follower that lags (FOLLOWER_PID) judges as the leader would."""
+"""faults.py LEADER FOLLOWER -- a lagging follower (FOLLOWER_PID) authorizes as the leader would."""
 import contextlib
 import os
 import signal

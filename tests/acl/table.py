@@ -1,6 +1,6 @@
-"""table.py ADDRESS < ROUTES -- asks every route with every kind of token, and prints who gets what.
+"""table.py ADDRESS < ROUTES -- requests every route with every kind of token and prints the results.
 
-A new route is asked without anybody adding it here, and fails until its request shows what it guards."""
+New routes are included automatically, and fail until their request exercises the protected resource."""
 import functools
 import json
 import re
@@ -11,7 +11,7 @@ from harness.waiting import wait_for
 
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
-# Said a second time, so that a slip in the route table shows.
+# Deliberately duplicates the route table, to catch mistakes in it.
 FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "operator:write",
          "GET /v1/history/revert/": "key:read", "(PUT|DELETE) /v1/history/(revert|kv)/": "key:write",
          r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
@@ -19,7 +19,7 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
          r"(PUT|DELETE) /v1/schema/": "operator:write"}
-# What nobody sees who may not read the resource.
+# Patterns that may appear in a response only if the token can read the resource.
 MARKS = {"key": "the-key", "session": "the-session", "service": "the-tag", "event": "the-event",
          "query": "the-query", "node": r'node-note|127\.0\.0\.9|"Coord":\{|\[\{"Name":"n1","Addr"'}
 NOBODY = "99999999-9999-4999-8999-999999999999"
@@ -46,7 +46,7 @@ def register():
 
 
 def furnish():
-    """What the routes are asked about; returns what stands for the rest of a path."""
+    """Creates the objects that the routes operate on. Returns the path suffixes that name them."""
     register()
     done(ROOT, "PUT", "agent/check/register?node=box", {"Name": "own", "TTL": "1h", "Notes": "node-note"})
     session = done(ROOT, "PUT", "session/create", {"Name": "the-session", "Node": "box", "Checks": []})["ID"]
@@ -67,7 +67,7 @@ def token_with(others, **levels):
 
 
 def tokens_for(scope, resource, level):
-    """Those that are refused come first: the others may delete what is asked about."""
+    """Tokens that are denied come first, because the others may delete the target object."""
     beside = {"node": "read"} if (scope, resource) == ("each", "service") else {}
     return {"unknown": NOBODY, "anonymous": None, "empty": token_with(None),
             "denied": token_with("write", **{resource: "deny"}),

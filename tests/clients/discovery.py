@@ -22,7 +22,7 @@ def tests_choose(words):
 
 
 def npm_install(build):
-    """Sets NODE_PATH if the package can be had; else install.sh says why not."""
+    """Sets NODE_PATH if the npm package can be installed. Otherwise install.sh prints the reason."""
     into = f"{build}/tests/clients/npm"
     os.environ.pop("NODE_PATH", None)
     if subprocess.run([f"{with_libraries.HERE}/install.sh", into], check=False).returncode == 0:

@@ -1,7 +1,7 @@
 #!/bin/sh
-# install.sh DIRECTORY -- puts the npm package "consul", at the version of package.json, and what it needs
-# into DIRECTORY/node_modules, unless it is there. Needs the registry that npm is configured for. Exit 0: it
-# is there; 77: it cannot be had here, and why.
+# install.sh DIRECTORY -- installs the npm package "consul", at the version in package.json, and its dependencies
+# into DIRECTORY/node_modules if missing. Uses npm's configured registry. Exits with 0 on success, or prints the
+# reason and exits with 77 if the package is unavailable.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 into=$1

@@ -98,7 +98,7 @@ class PatroniMember:
                                     "service_check_interval": "1s"})
 
     def announce(self, role, state="running"):
-        """What each turn of Patroni's loop does."""
+        """Performs one iteration of Patroni's main loop."""
         self.server.healthy_path = f"/{role}"
         self.store.get_cluster()
         assert self.store.touch_member({"role": role, "state": state, "api_url": f"{self.server.url}/patroni",

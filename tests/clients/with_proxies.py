@@ -81,7 +81,7 @@ def test_nginx_follows_a_service_to_another_address(cluster):
 
 @contextlib.contextmanager
 def haproxy(cluster, service):
-    """Gives a function that says who answers through it."""
+    """Runs HAProxy and yields a function that returns the instances reachable through it."""
     port = free_port()
     text = HAPROXY.format(dns=cluster.dns_ports, service=service, port=port)
     with running(["haproxy", "-q", "-db", "-f", cluster.write_file("haproxy.cfg", text)]):
@@ -105,7 +105,7 @@ def test_haproxy_follows_an_instance_that_comes_fails_and_goes(cluster):
 
 
 def test_haproxy_follows_twelve_instances_past_a_killed_leader(cluster):
-    """Twelve are more than 512 bytes hold."""
+    """Twelve instances do not fit into a 512-byte DNS response."""
     names = {f"api-{number}" for number in range(12)}
     with contextlib.ExitStack() as servers, haproxy(cluster, "api") as reached:
         for name in names:

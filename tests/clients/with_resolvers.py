@@ -28,7 +28,7 @@ def reads_every_kind_of_answer(cluster, tool, port, service):
 
 
 def gets_a_long_answer_whole(cluster, tool, port, service):
-    """40 records fit into no datagram that these tools offer: they must come again over TCP."""
+    """40 records exceed these tools' UDP size limit, so they must retry over TCP."""
     for number in range(1, 41):
         register(cluster, service, number, f"127.0.2.{number}")
     becomes(lambda: records(tool, port, f"{service}.service.consul", "SRV"),

@@ -1,4 +1,4 @@
-"""What the cases about services do most."""
+"""Request helpers for the service test cases."""
 import contextlib
 import functools
 

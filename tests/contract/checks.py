@@ -1,4 +1,4 @@
-"""Checks that a host registers: told, run out, and run."""
+"""Checks registered through the agent API: TTL updates, expiry and active probes."""
 import contextlib
 import http.server
 import socket

@@ -1,4 +1,4 @@
-"""The catalog's writes, and what its lists make of their parameters."""
+"""Catalog writes, and the query parameters of catalog listings."""
 import wire
 from calls import add, add_node, filtered, fresh_case, ids, put, read
 from harness.cases import check, same

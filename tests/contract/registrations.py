@@ -1,4 +1,4 @@
-"""Instances that a host registers, good and bad."""
+"""Valid and invalid service registrations through the agent API."""
 import json
 import socket
 

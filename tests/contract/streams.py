@@ -1,4 +1,4 @@
-"""Ours, beside the contract: the instances of a service as server-sent events."""
+"""A RaftKV extension to Consul's API: a service's instances as server-sent events."""
 import contextlib
 import http.client
 import json

@@ -1,13 +1,12 @@
-# lib.sh -- what the integration tests share: nodes in a directory of their own, waiting for a
-# condition, requests, and an end that leaves no process and no file. Sourced, bash.
+# lib.sh -- bash helpers that the integration tests source: nodes in a temporary directory, waiting for
+# conditions, requests, and cleanup of all processes and files.
 # shellcheck shell=bash
 #
-# A test says `. lib.sh`, `cluster_new 3`, `cluster_start`, its facts, and `finish`. Nodes are
-# numbered from 1. A test that fails keeps nothing either, but prints the end of every node's log;
-# RK_KEEP=1 keeps the directory. Exit: 0 passed, 1 failed, 77 skipped (and why).
+# A test runs `. lib.sh`, `cluster_new 3`, `cluster_start`, its checks, and `finish`. Nodes are numbered from 1. A
+# failing test prints the end of every node's log and cleans up too; RK_KEEP=1 keeps the directory. Exit status: 0
+# passed, 1 failed, 77 skipped.
 #
-# Needs RK_BUILD, the build directory, as `make check-integration` sets it; RAFTKVD may name another
-# program than the one there.
+# Needs RK_BUILD, the build directory, which `make check-integration` sets. RAFTKVD overrides the server binary.
 #
 # Results must not depend on the machine's load, so deadlines are generous and limits on speed and memory are
 # not enforced. RK_BENCH=1 (`make bench-integration`) enforces them, with the product's default timeouts.
@@ -29,10 +28,10 @@ CLAIMS=() # of ports, against tests that run beside this one
 
 [ -x "$RAFTKVD" ] || { echo "no $RAFTKVD: set RK_BUILD"; exit 1; }
 
-# Whatever a test registers, and whatever guard is broken: no check reaches another machine.
+# Confine health checks to loopback, even if the target policy is broken.
 export RK_LOOPBACK_ONLY=1
 
-# Sanitizers: the first report ends the node, and all are many times slower.
+# A sanitizer's first report terminates the node. Sanitized nodes are many times slower.
 export ASAN_OPTIONS=detect_leaks=1:exitcode=86:allocator_may_return_null=0
 export UBSAN_OPTIONS=print_stacktrace=1
 export TSAN_OPTIONS=halt_on_error=1:exitcode=86:second_deadlock_stack=1
@@ -57,7 +56,7 @@ else
 fi
 export RK_DEADLINE_FACTOR=$DEADLINE_FACTOR PYTHONPATH=$TESTS_DIR/support PYTHONDONTWRITEBYTECODE=1
 
-# A pause without a process: a read from a pipe that nobody writes to.
+# Pauses without forking, by reading with a timeout from a pipe that stays empty.
 exec {PAUSE_FD}<> <(:)
 pause() {
     read -rt "${1:-0.05}" -u "$PAUSE_FD" || :
@@ -78,7 +77,7 @@ fail() {
     for ((i = 1; i < ${#BASH_SOURCE[@]}; i++)); do
         echo "  at $(basename "${BASH_SOURCE[i]}"):${BASH_LINENO[i - 1]}"
     done
-    # From a subshell too, the whole test ends.
+    # End the whole test, even when called from a subshell.
     [ "$BASHPID" = "$MAIN_PID" ] || kill -TERM "$MAIN_PID"
     exit 1
 }
@@ -111,7 +110,7 @@ wait_for() {
     done
 }
 
-# -- the end --
+# -- cleanup --
 
 reports() {
     grep -hE 'Sanitizer:|runtime error:|assertion failed|Assertion|double free|corrupted size' \
@@ -170,8 +169,8 @@ port_is_free() {
     ! { exec 9<>"/dev/tcp/127.0.0.1/$1"; } 2>/dev/null
 }
 
-# A run of up to 32 free ports below those that the system hands out, so that nobody takes them while a
-# node is down. Sets PORT to the first. The Python harness and tests/ui use the ports from 26000 up.
+# Finds up to 32 consecutive free ports below the ephemeral range, so that they stay free while a node is down.
+# Sets PORT to the first. The Python harness and tests/ui use the ports from 26000 up.
 ports_choose() {
     local count=$1 i tries
     for ((tries = 0; tries < 200; tries++)); do
@@ -223,8 +222,8 @@ tls_run() {
     unset 'CHILDREN[-1]'
 }
 
-# The flags of node I, one a line, with two HTTP loops on any machine; EXTRA[I] (words) goes last. With
-# JOIN[I], a peer address, it joins. WRAP[I] (words) stands before the program.
+# Prints node I's flags, one per line, always with two HTTP threads. EXTRA[I] is appended. JOIN[I] is a peer
+# address to join, and WRAP[I] is a command prefix.
 node_flags() {
     printf '%s\n' --node-id "n$1" --data-dir "$WORK/d$1" --client-listen "${CLIENT[$1]}" \
         --peer-listen "${PEER[$1]}" --http-threads 2 "${TEST_FLAGS[@]}" "${FLAGS[@]}"
@@ -256,7 +255,7 @@ node_runs() {
     [ -n "${PID[$1]:-}" ] && kill -0 "${PID[$1]}" 2>/dev/null
 }
 
-# Waits for the end of a node that was told to end, or ends by itself; its exit status is in ENDED.
+# Waits for a node to exit and stores its exit status in ENDED.
 node_wait() {
     local pid=${PID[$1]} until=$((SECONDS + 1 + ${2:-10} * DEADLINE_FACTOR))
     while kill -0 "$pid" 2>/dev/null; do
@@ -274,7 +273,7 @@ node_kill() {
     unset "PID[$1]"
 }
 
-# Several nodes at one moment.
+# Kills several nodes simultaneously.
 nodes_kill() {
     local i pids=()
     for i in "$@"; do
@@ -298,7 +297,7 @@ db.commit()
 END
 }
 
-# An orderly end: SIGTERM, and exit status 0.
+# Stops a node with SIGTERM and expects exit status 0.
 node_stop() {
     kill -TERM "${PID[$1]}"
     node_wait "$1" 6
@@ -405,8 +404,8 @@ header() {
     sed -n "s/^$1: //Ip" <<<"$HEADERS" | head -n 1
 }
 
-# put I KEY VALUE: must be acknowledged. An election may come in between on a busy machine, so an
-# outcome that is open is written again: the same value, which changes nothing.
+# put I KEY VALUE: must be acknowledged. The write is idempotent, so it is retried after an unknown outcome, which
+# an election on a busy machine can cause.
 put() {
     local try
     for try in 1 2 3 4 5; do
@@ -428,7 +427,7 @@ put_range() {
     [ "$(grep -cx true <<<"$responses")" = $(($4 - $3 + 1)) ] || fail "put $2 at node $1: $(sort -u <<<"$responses")"
 }
 
-# get_is I KEY VALUE [QUERY]: what the node answers now.
+# get_is I KEY VALUE [QUERY]: succeeds if node I returns VALUE.
 get_is() {
     http GET "$(url "$1")/v1/kv/$2?raw${4:+&$4}"
     [ "$STATUS" = 200 ] && [ "$BODY" = "$3" ]
@@ -460,14 +459,14 @@ fetch() {
     curl -s --noproxy '*' -m $((5 * DEADLINE_FACTOR)) "${@:3}" "$SCHEME://${CLIENT[$1]}$2"
 }
 
-# node_field I FILTER: of /v1/status/node, as jq says it.
+# node_field I FILTER: applies the jq FILTER to node I's /v1/status/node.
 node_field() {
     fetch "$1" /v1/status/node | jq -r "$2" 2>/dev/null
 }
 
 # -- members --
 
-# member_list I FILTER: of the leader's list of members, whoever is asked, as jq says it.
+# member_list I FILTER: applies the jq FILTER to the leader's member list, requested through node I.
 member_list() {
     fetch "$1" '/v1/cluster/members?consistent' | jq -r "$2" 2>/dev/null
 }
@@ -484,7 +483,7 @@ member_change() {
     expect_status 200
 }
 
-# member_add I J: asks node J to add node I, which is to vote.
+# member_add I J: asks node J to add node I as a voter.
 member_add() {
     member_change POST "$(url "$2")/v1/cluster/members" \
         -d "{\"name\": \"n$1\", \"peer_address\": \"${PEER[$1]}\"}"
@@ -548,12 +547,12 @@ all_pass_in_the_catalog() {
     [ "$STATUS" = 200 ] && [ "$(jq length <<<"$BODY")" = "$COUNT" ]
 }
 
-# The leader writes the catalog once it has heard all nodes; then nothing is written by itself.
+# Waits until the leader has recorded all members as healthy. No background writes follow.
 catalog_wait() {
     wait_for 10 "all nodes pass in the catalog" all_pass_in_the_catalog
 }
 
-# A running node that does not lead, into FOLLOWER.
+# Sets FOLLOWER to a running node other than the leader.
 follower_find() {
     leader_wait
     for FOLLOWER in "${!PID[@]}"; do
@@ -583,7 +582,7 @@ nodes_are_level() {
     done
 }
 
-# What is in a node's own state, as a checksum.
+# Prints a checksum of the keys in a node's local state.
 node_checksum() {
     curl -sf --noproxy '*' -m 60 "$(url "$1")/v1/kv/?recurse&stale" | sha256sum
 }
@@ -595,7 +594,7 @@ checksums_are_equal() {
     done | sort -u | wc -l | grep -qx 1
 }
 
-# acknowledged_are PREFIX COUNT: at least that many by now.
+# acknowledged_are PREFIX COUNT: succeeds once at least COUNT writes are acknowledged.
 acknowledged_are() {
     [ "$(grep -c ' acknowledged$' "$WORK/$1.acks")" -ge "$2" ]
 }
@@ -604,7 +603,7 @@ log_says() {
     grep -q -- "$2" "$WORK/n$1.log"
 }
 
-# A line is written by a thread of its own, so it may come after the answer that showed the same.
+# Waits for a log line. Logging is asynchronous, so the line may appear after the response.
 log_comes_to_say() {
     wait_for 10 "node $1 logs $2" log_says "$@"
 }
@@ -633,7 +632,7 @@ writers_stop() {
     load_wait "$1"
 }
 
-# The end of the load: LOAD holds its line, LOAD_COUNT[name] its numbers.
+# Waits for the load to finish. Sets LOAD to its summary line and LOAD_COUNT[name] to its counters.
 declare -A LOAD_COUNT=()
 load_wait() {
     local word
@@ -645,7 +644,7 @@ load_wait() {
     [ "${LOAD_COUNT[acknowledged]}" -gt 0 ] || fail "load $1: nothing was acknowledged: $LOAD"
 }
 
-# Every acknowledged write is there, nothing refused is; at node I by linearizable reads.
+# Verifies by linearizable reads at one node that all acknowledged writes exist and no rejected write does.
 load_verify() {
     local out
     out=$("$KVLOAD" verify --node "$(url "$2")" --in "$WORK/$1.acks" "${@:3}" 2>&1) ||
@@ -654,7 +653,7 @@ load_verify() {
     VERIFIED=$out
 }
 
-# The same at every running node, each from its own state, and all states are equal.
+# Verifies the same against each running node's local state, and that all states are equal.
 load_verify_all() {
     local i
     cluster_wait

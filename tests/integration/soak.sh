@@ -1,7 +1,7 @@
 #!/bin/bash
-# Three nodes under all the writes that they take, a snapshot every 20,000 entries, and every minute
-# one of them is ended, by SIGKILL and by SIGTERM in turns, and started again: memory and disk stay
-# flat, every read gives what was written, and all replicas end up equal.
+# Three nodes run at full write load with a snapshot every 20,000 entries. Every minute one is restarted,
+# alternately with SIGKILL and SIGTERM. Memory and disk use must stay flat, every read must be correct, and all
+# replicas must end up equal.
 #
 #   SOAK_MINUTES=30    how long (2; make soak MINUTES=30); below five a node is restarted every 10 s
 #   SOAK_CLIENTS=16    that write, each over 500 keys of its own
@@ -55,7 +55,7 @@ restart_next() {
     restarts=$((restarts + 1))
 }
 
-# growth COLUMN ROOM: what the last third has on average, the middle third, and whether that is flat.
+# growth COLUMN ROOM: reports the means of the last and middle thirds, and whether usage is flat.
 growth() {
     awk -v column="$1" -v room="$2" '
         { value[NR] = $column }

@@ -1,4 +1,4 @@
-"""What the tests of metrics cannot say in bash. `helper.py FUNCTION ARGUMENT...` calls a function below."""
+"""Python helpers of the metrics tests. `helper.py FUNCTION ARGUMENT...` calls a function below."""
 import http.client
 import json
 import os
@@ -58,7 +58,7 @@ def alerts():
 
 
 def register(address, count, checks_each):
-    """Services, of which the first check warns, the second is critical, and the others pass."""
+    """Registers services whose first check warns, second is critical, and others pass."""
     ask = connect(address)
     statuses = ["warning", "critical"] + ["passing"] * (int(checks_each) - 2)
     for i in range(int(count)):
@@ -83,7 +83,7 @@ def cost(address):
 
 
 def shorten(folder, *targets):
-    """The shipped files, for these nodes, with a minute made half a second."""
+    """Adapts the shipped Prometheus files to these nodes, scaling a minute down to half a second."""
     def shorter(match):
         return f"{int(match[1]) * {'s': 1000, 'm': 60000}[match[2]] // 120}ms"
     for name in RULES, "deploy/prometheus/prometheus.yml":

@@ -55,7 +55,7 @@ mirror_find() {
         skip "the mirror does not serve $CODENAME"
 }
 
-# Below our own: the systemd that is booted sees and manages only this one.
+# Creates a child of our cgroup. The booted systemd sees and manages only that child.
 cgroup_make() {
     local mounted
     mounted=$(findmnt --first-only --noheadings --types cgroup2 --output TARGET) || return 0
@@ -63,7 +63,7 @@ cgroup_make() {
     chmod 755 "$CGROUP"
 }
 
-# unshare ends only after its child, and that only when its namespace is empty.
+# unshare waits for its child, which exits only when its namespace is empty.
 clean_up() {
     local job
     trap '' INT TERM HUP

@@ -1,6 +1,6 @@
 #!/bin/bash
-# installed.sh -- the package's life under systemd, each step on what the last one left. It purges a node's data,
-# and so runs only in the container of bare_debian.sh, whose ports are its own.
+# installed.sh -- tests the package's lifecycle under systemd; each step builds on the previous one. It purges
+# node data, so it runs only in the network-isolated container of bare_debian.sh.
 set -u
 if [ "$0" != /srv/installed.sh ] || [ "$(systemd-detect-virt --container)" != systemd-nspawn ]; then
     echo "installed.sh: run bare_debian.sh instead" >&2

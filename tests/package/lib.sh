@@ -17,7 +17,7 @@ step() {
     [ $result = ok ] || tail -n 100 "$log" | cut -c 1-300 | sed 's/^/  | /'
 }
 
-# `set -e` does not look at a command behind `!`.
+# `set -e` ignores a command that is negated with `!`, but not a failing function.
 not() {
     ! "$@"
 }

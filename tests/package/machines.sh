@@ -103,7 +103,7 @@ target_boots_and_ends() {
     cp "$top"/tests/package/{installed.sh,lib.sh} "$WORK/booted/srv/"
     cp "$top/tests/package/installed.service" "$WORK/booted/etc/systemd/system/"
     echo "$BASHPID" >"$CGROUP/cgroup.procs"
-    # systemd-nspawn takes the cgroup of process 1 for the root of all.
+    # systemd-nspawn treats the cgroup of process 1 as the root cgroup.
     unshare --mount --cgroup --pid --fork --mount-proc sh -ec 'mount -t tmpfs tmpfs /run
         mount -t tmpfs tmpfs /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup; "$@"; exit' sh \
         env -u NOTIFY_SOCKET systemd-nspawn --directory "$WORK/booted" --private-network --register=no \

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What raftkvd tells systemd, heard on sockets of this test. Run by `make check` from the build directory."""
+"""Tests raftkvd's systemd notifications on private sockets. Run by `make check` from the build directory."""
 import contextlib
 import ctypes
 import json
@@ -63,7 +63,7 @@ class Node(cluster.Node):
         return next(task for task in tasks if (task / "comm").read_text().startswith(name))
 
     def stop_outside_locks(self, task):
-        """A thread stopped with a lock would stop the reports too. In epoll it holds none."""
+        """Stops the thread inside epoll, where it holds no lock that could block the notifications."""
         while ptrace(PTRACE_SEIZE, int(task.name)) and ptrace(PTRACE_INTERRUPT, int(task.name)):
             os.waitpid(int(task.name), WAIT_ALL)
             if self.is_in_epoll(task):

@@ -1,4 +1,4 @@
-"""What TLS costs in CPU time of the nodes, beside plain HTTP on the same nodes in the same run."""
+"""Compares the nodes' CPU time under TLS and plain HTTP, on the same nodes in one run."""
 import contextlib
 import json
 import re
@@ -34,7 +34,7 @@ def sample_after(seconds, leader, nodes):
 
 
 def cost_us(nodes, scheme, script):
-    """Of a kept-alive request: the first second, which has the handshakes, is left out."""
+    """Measures keep-alive requests. The first second, which includes the handshakes, is excluded."""
     leader = next(node for node in nodes if node.status(None)["role"] == "leader")
     with subprocess.Popen(["wrk", "-t1", "-c64", "-d3s", "-s", SCRIPTS / f"{script}.lua",
                            f"{scheme}://{HOST}:{leader.port}"], stdout=subprocess.PIPE) as load:

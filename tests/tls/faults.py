@@ -1,4 +1,4 @@
-"""What is wrong with files, certificates or the other end is refused, and the cause is named."""
+"""Invalid files, certificates and peers are rejected with an error that names the cause."""
 import os
 import signal
 import ssl

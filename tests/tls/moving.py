@@ -55,7 +55,7 @@ def clients_use(writers, tls):
 
 
 def indent(*paths):
-    """As copied out of YAML, which GnuTLS reads and OpenSSL does not."""
+    """Indents PEM files as if copied from YAML. GnuTLS accepts that, but OpenSSL does not."""
     for path in map(pathlib.Path, paths):
         path.write_text(textwrap.indent(path.read_text(), "  "))
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# All that is built in of the web page comes to 150 KB at most. Run from the build directory.
+# The embedded web UI must not exceed 150 KB. Run from the build directory.
 set -eu
 size=$(awk '$1 == "0}," { sum += $2 } END { print sum + 0 }' ui_files.c)
 echo "the page has $size bytes"

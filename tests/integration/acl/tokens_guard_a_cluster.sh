@@ -19,7 +19,7 @@ is_hidden() {
     ! resolves "$@"
 }
 
-# A long timeout: no answer here is to be that of an election.
+# A long election timeout keeps elections from affecting the responses.
 cluster_new 3 --election-timeout 2s
 ports_choose 4
 DNS=$PORT

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A backup from any node, and back in through any node (contract case 66): all of it or nothing, also when
-# the leader is killed in the middle; readers that wait are woken; what is damaged changes nothing.
+# Backup and restore work through any node. A restore is atomic even if the leader is killed midway, and wakes
+# blocking queries. A corrupt backup changes nothing.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -24,8 +24,8 @@ gives() {
     http PUT "$(url "$to")/v1/snapshot" -m $((60 * DEADLINE_FACTOR)) -T "$file" "$@"
 }
 
-# restores I FILE [CURL ARGUMENT...]: must be done. On a busy machine an election may come in between; then
-# it says that nothing was changed, and is done again, as put does.
+# restores I FILE [CURL ARGUMENT...]: must succeed. Retries if an election aborted the restore, which can happen
+# on a busy machine.
 restores() {
     local try
     for try in 1 2 3 4 5; do
@@ -37,7 +37,7 @@ restores() {
     fail "restore at node $1: $STATUS $BODY"
 }
 
-# refused I FILE STATUS WORDS: and nothing is changed.
+# refused I FILE STATUS WORDS: the restore must fail and change nothing.
 refused() {
     gives "$1" "$2"
     expect_status "$3"
@@ -56,7 +56,7 @@ session=$(curl -s --noproxy '*' -X PUT -d '{"TTL": "1h"}' "$(url 1)/v1/session/c
 http PUT "$(url 1)/v1/kv/lock?acquire=$session" -d me
 fence=$(header X-Raftkv-Fence)
 
-# Taken at each node; the same state, whoever writes it.
+# Backups from all nodes contain the same state.
 for i in 1 2 3; do
     takes $i "$WORK/backup$i"
 done
@@ -66,7 +66,7 @@ takes "$FOLLOWER" "$WORK/stale" '?stale'
     "$("$RAFTKV" snapshot inspect --json "$WORK/backup2" | jq -r .state_digest)" ] || fail "digests differ"
 RAFTKV_ADDR=$(url 2) "$RAFTKV" snapshot save "$WORK/saved" >/dev/null || fail "snapshot save"
 
-# What is damaged, cut off, too large, or no backup, is refused with the reason.
+# Corrupt, truncated, oversized and foreign files are rejected with a reason.
 put 1 color green
 put 1 later x
 size=$(stat -c %s "$WORK/saved")
@@ -85,7 +85,7 @@ refused 2 "$WORK/zeros" 500 'not a RaftKV backup'
 http PUT "$(url 1)/v1/snapshot" -d ''
 expect_status 400
 
-# Back in through a follower, in chunks, as Go's clients send it. Every waiting reader wakes.
+# Restore through a follower with chunked encoding, as Go clients do. Every blocking query wakes.
 waits=()
 for i in 1 2 3; do
     for key in color never/there app/; do
@@ -115,7 +115,7 @@ http PUT "$(url 2)/v1/kv/lock?acquire=$session" -d me
 wait_for 10 "equal replicas" checksums_are_equal
 note "restored at index $restored"
 
-# The leader is killed in the middle, again and again: each time all of it is there, or nothing.
+# Repeatedly kill the leader during a restore. Each restore must apply completely or not at all.
 head -c 400000 /dev/urandom >"$WORK/value"
 for i in $(seq 1 24); do
     put 1 "bulk/$i" "@$WORK/value"

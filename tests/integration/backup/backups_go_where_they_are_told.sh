@@ -1,6 +1,6 @@
 #!/bin/bash
-# A backup is written to a pipe, a device or standard output as to a file, and read from there; a link stays a
-# link. Nothing that is no plain file is ever replaced by one.
+# Backups can be written to and read from pipes, devices and standard streams. Symbolic links and other special
+# files are never replaced by regular files.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -33,7 +33,7 @@ verify "$WORK/store/today"
 
 "$raftkv" snapshot save - >"$WORK/dash" || fail "save to standard output"
 verify "$WORK/dash"
-# As /dev/stdout is one: that itself is not put at risk here.
+# Use a private equivalent of /dev/stdout, so that a bug cannot replace the real link.
 ln -s /proc/self/fd/1 "$WORK/stdout"
 "$raftkv" snapshot save "$WORK/stdout" | cat >"$WORK/written"
 [ -L "$WORK/stdout" ] || fail "the link to standard output is a file now"
@@ -50,7 +50,7 @@ cat "$WORK/dash" | "$raftkv" snapshot inspect /dev/stdin | grep -q '^keys  *1$' 
 cat "$WORK/dash" | "$raftkv" snapshot restore - >/dev/null || fail "restore from a pipe"
 [ "$("$raftkv" kv get a)" = 1 ] || fail "the backup is not back"
 
-# A device that is always full, as /dev/full; who is to blame is said.
+# A private equivalent of /dev/full. The error must name the cause.
 if mknod "$WORK/full" c 1 7 2>/dev/null && { true >"$WORK/full"; } 2>/dev/null; then
     "$raftkv" snapshot save "$WORK/full" 2>"$WORK/err" && fail "a full device holds no backup"
     grep -q "No space left on device" "$WORK/err" || fail "$(cat "$WORK/err")"

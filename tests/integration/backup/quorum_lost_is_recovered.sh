@@ -1,12 +1,12 @@
 #!/bin/bash
-# Two of three are gone for good: raftkv recover makes the third a cluster of its own, which has all that
-# its log held. Former members that come back after all, and it, refuse each other; emptied, they join.
+# After two of three nodes are lost, `raftkv recover` turns the third into a new cluster that keeps its whole log.
+# It and returning former members reject each other. They can join once their data is wiped.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
 RAFTKV=$RK_BUILD/raftkv
 
-# refuses WORDS FLAG...: recover says no, and why.
+# refuses WORDS FLAG...: recover must fail with WORDS in its message.
 refuses() {
     local words=$1 said
     shift
@@ -17,7 +17,7 @@ refuses() {
     esac
 }
 
-# Whichever of the former members speaks to node 1: who follows may never have to.
+# Accept either former member, because a follower may never contact node 1.
 # shellcheck disable=SC2317 # wait_for calls it
 one_was_refused() {
     log_says 2 'event=refused_by_peer' || log_says 3 'event=refused_by_peer'
@@ -57,7 +57,7 @@ node_start 1
 cluster_wait
 expect_get 1 after recovery
 
-# Those that were lost come back: a majority of the former cluster, which knows nothing of it.
+# The lost nodes return. They are a majority of the old cluster and are unaware of the recovery.
 INITIAL=$three
 node_start 2
 node_start 3
@@ -70,7 +70,7 @@ put 1 after again
 expect_get 1 after again
 [ "$(node_field 1 .role)" = leader ] || fail "node 1 does not lead"
 
-# Emptied, they are members.
+# With empty data directories, they can join.
 nodes_kill 2 3
 for i in 2 3; do
     rm -rf "$WORK/d$i"

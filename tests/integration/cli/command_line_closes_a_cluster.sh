@@ -1,5 +1,5 @@
 #!/bin/bash
-# From nothing to three nodes under TLS and tokens with raftkv alone, and what it says when it is refused.
+# Sets up three nodes with TLS and ACLs using only raftkv, and checks its messages when access is denied.
 # shellcheck disable=SC2317 # conditions are called by name
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -79,7 +79,7 @@ says 0 '^b$' kv get app/a --token=
 must acl token update anonymous --no-policies
 says 1 'no token was sent' kv get app/a --token=
 
-# One holds a lock and one waits for it when their token is revoked: both end, and say why.
+# Revoke the token of a lock holder and a waiter. Both must exit and report why.
 for who in holder waiter; do
     timeout 300 raftkv lock app/lock --ttl 10s --token-file app.token -- \
         sh -c 'touch held; exec tail -f /dev/null' 2>$who.err &

@@ -1,7 +1,7 @@
 #!/bin/bash
-# raftkv, each command against three nodes: what it prints, plain and with --json, its exit status (0 done,
-# 1 the server said no, 2 usage) and its words on standard error. A line of TAP for each fact; what
-# `raftkv help --all` does not list is "not yet".
+# Runs each raftkv command against three nodes and checks its output (plain and --json), exit status (0 success, 1
+# rejected, 2 usage) and standard error. Prints one TAP line per check. Features that `raftkv help --all` does not
+# list are reported as "not yet".
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -23,7 +23,7 @@ run() {
     status=$?
     OUT=$(tr '\0' '?' <"$WORK/out") ERR=$(cat "$WORK/err")
     [ $status = "$expected" ] || fail "raftkv $*: exit $status, expected $expected: $OUT $ERR"
-    # Whoever does well is silent on standard error; whoever does not has one line there, and nothing to print.
+    # Success leaves standard error empty. Failure prints one line there and nothing on standard output.
     if [ "$expected" = 0 ]; then
         [ -z "$ERR" ] || fail "raftkv $*: words on standard error: $ERR"
     else
@@ -32,7 +32,7 @@ run() {
     fi
 }
 
-# prints WHAT TEXT ARGUMENT...: exit 0, and exactly this.
+# prints WHAT TEXT ARGUMENT...: expects exit status 0 and exactly TEXT as output.
 prints() {
     local what=$1 text=$2
     shift 2
@@ -41,7 +41,7 @@ prints() {
     fact "$what"
 }
 
-# says WHAT STATUS WORDS ARGUMENT...: no is said, and the line holds these words.
+# says WHAT STATUS WORDS ARGUMENT...: expects failure with STATUS, and WORDS in the error message.
 says() {
     local what=$1 status=$2 words=$3
     shift 3
@@ -50,7 +50,7 @@ says() {
     fact "$what"
 }
 
-# shows WHAT FILTER ARGUMENT...: exit 0, JSON, and jq's filter is true of it.
+# shows WHAT FILTER ARGUMENT...: expects exit status 0 and JSON output that satisfies the jq FILTER.
 shows() {
     local what=$1 filter=$2
     shift 2
@@ -108,7 +108,7 @@ prints "kv list --json" '["tree/1","tree/2","tree/sp ace"]' kv list tree/ --json
 prints "kv list of nothing" '' kv list none/
 prints "kv delete --recurse" '' kv delete tree/ --recurse
 prints "nothing is left of it" '' kv list tree/
-# The value is gone when the TTL is over; what it says of itself is the server's.
+# Keys with a TTL.
 if built 'kv put --ttl'; then
     prints "kv put --ttl" '' kv put short x --ttl 60s
     prints "it is there" x kv get short
@@ -212,7 +212,7 @@ if built 'inspect --data-dir'; then
     cluster_wait
 fi
 
-# -- whom it asks, and usage --
+# -- node selection and usage errors --
 prints "--addr goes before RAFTKV_ADDR" "from standard input" kv get in --addr "$(url 3)"
 RAFTKV_ADDR=http://127.0.0.1:1 says "nobody listens: a read" 1 "Failed to connect" kv get in
 RAFTKV_ADDR=http://127.0.0.1:1 says "nobody listens: a write was not done" 1 "(nothing was written)" kv put in x

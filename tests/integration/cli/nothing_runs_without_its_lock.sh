@@ -1,7 +1,7 @@
 #!/bin/bash
-# `raftkv lock` on three nodes: whoever waits goes on while leaders are killed and while one of its addresses
-# is a dead node's, no two commands ever run at once, and a lock is free at once when its holder is told to
-# end, a moment after its session was destroyed, and by itself when raftkv was killed.
+# `raftkv lock` on three nodes. Waiters survive leader kills and a dead address, and no two commands ever overlap.
+# A lock is freed at once when its holder is asked to stop, shortly after its session is destroyed, and by expiry
+# when raftkv is killed.
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -14,7 +14,7 @@ cluster_start
 RAFTKV_ADDR=$(urls)
 export RAFTKV_ADDR
 
-# holds NAME: whether somebody holds that lock.
+# holds I NAME: succeeds if node I reports the lock as held.
 holds() {
     http GET "$(url "$1")/v1/kv/$2"
     case $BODY in
@@ -23,7 +23,7 @@ holds() {
     return 1
 }
 
-# Each worker makes a directory while it works: who finds one has company.
+# Each worker creates a directory while it holds the lock. Finding one means that two overlap.
 worker() {
     local i
     for ((i = 0; i < 15; i++)); do
@@ -54,7 +54,7 @@ done
 sort -nc "$WORK/busy.fences" || fail "a fencing token that does not rise"
 note "$((15 * WORKERS)) turns of $WORKERS workers, $ROUNDS leaders killed meanwhile"
 
-# lock_start NAME [TTL]: in the background, until it is held by a shell whose worker is in PID_OF_WORKER.
+# lock_start NAME [TTL]: starts a holder in the background and waits for the lock. Sets PID_OF_WORKER.
 lock_start() {
     rm -f "$WORK/worker.pid"
     # shellcheck disable=SC2016
@@ -76,7 +76,7 @@ wait "$LOCK_PID"
 worker_ended || fail "the worker goes on after SIGTERM"
 "$raftkv" lock told --try -- true || fail "the lock is not free after SIGTERM"
 
-# The node that it talks to hangs for longer than a session lives without renewals.
+# The holder's node hangs for longer than a session survives without renewal.
 follower_find
 other=$((FOLLOWER % 3 + 1))
 RAFTKV_ADDR=$(url "$FOLLOWER"),$(url $other) lock_start kept 6s

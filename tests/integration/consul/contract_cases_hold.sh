@@ -1,7 +1,6 @@
 #!/bin/bash
-# The contract's cases (tests/contract) at one node, and at each of three: leader and followers answer
-# alike. A line a case goes into contract_cases_hold.log.tap, which is where scripts/lib.sh counts them.
-# CASES, a list such as 14,64, runs only these.
+# Runs tests/contract against a single node and against each of three nodes. Writes one line per case to
+# contract_cases_hold.log.tap for scripts/lib.sh to count. CASES, such as 14,64, selects cases.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

@@ -1,16 +1,15 @@
 #!/bin/bash
-# The contract's cases of status, operator and agent (28, 32, 33, 53, 54, 62, 63; 1.9, 2.8) at each of
-# three nodes: leader and followers answer alike.
+# The status, operator and agent endpoints respond as Consul's do, on the leader and on both followers.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-# says NODE METHOD PATH STATUS TEXT: the answer is that.
+# says NODE METHOD PATH STATUS TEXT: expects exactly this status and body.
 says() {
     http "$2" "$(url "$1")$3"
     [ "$STATUS $BODY" = "$4 $5" ] || fail "node $1: $2 $3: $STATUS $BODY"
 }
 
-# holds NODE PATH FILTER: a JSON answer of which the filter is true.
+# holds NODE PATH FILTER: expects a JSON response that satisfies the jq FILTER.
 holds() {
     http GET "$(url "$1")$2"
     expect_status 200
@@ -57,7 +56,7 @@ for i in 1 2 3; do
     [ "$(header X-Consul-Default-Acl-Policy)" = allow ] || fail "node $i: no default policy"
 done
 
-# Each node has measured its own requests: the leader those above, nobody more than it was asked.
+# Each node's metrics count only the requests that it received.
 http PUT "$(url "$LEADER")/v1/kv/measured" --data-binary v
 expect_status 200
 # shellcheck disable=SC2016 # $t is jq's
@@ -69,7 +68,7 @@ follower_find
 holds "$FOLLOWER" /v1/status/stages ".node == \"n$FOLLOWER\" and .since_start.times_us.write.count == 0 and
     .since_start.times_us.disk_write.count > 0"
 
-# One is gone: the leader's agent and autopilot say so.
+# The leader's agent and autopilot endpoints report a killed node.
 gone=$FOLLOWER
 node_kill "$gone"
 # shellcheck disable=SC2317 # wait_for calls it

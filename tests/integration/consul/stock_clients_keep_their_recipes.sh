@@ -1,7 +1,7 @@
 #!/bin/bash
-# Debian's python3-consul and the npm package consul, as they come, on three nodes whose leader is killed
-# KILLS times meanwhile: the lock, the elected leader, the semaphore, and CHANGES watched changes
-# (tests/clients). Before that, what the two clients call, each once. Lines of TAP go beside the log.
+# Runs the unmodified python3-consul and npm consul clients (tests/clients) against three nodes. After a smoke
+# test of each call, they run a lock, a leader election, a semaphore and a watch of CHANGES changes, while the
+# leader is killed KILLS times. TAP output is written next to the log.
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -19,7 +19,7 @@ tap_line() {
     echo "ok $number - $*" >>"$tap"
 }
 
-# smoke CLIENT COMMAND...: what it calls, at each node; its lines are "ok - WHAT".
+# smoke CLIENT COMMAND...: runs a client's smoke test at each node. It prints "ok - WHAT" lines.
 smoke() {
     local client=$1 out line
     shift
@@ -31,13 +31,13 @@ smoke() {
     done
 }
 
-# count_is FILE N: the referee has counted so far, or has ended.
+# count_is FILE N: succeeds if the referee's count has reached N or the referee has exited.
 # shellcheck disable=SC2317 # wait_for calls it
 count_is() {
     [ "$(cat "$WORK/$1" 2>/dev/null || echo 0)" -ge "$2" ] || ! kill -0 "$referee" 2>/dev/null
 }
 
-# background NAME COMMAND...: its process in STARTED.
+# background NAME COMMAND...: starts the command and stores its PID in STARTED.
 background() {
     local name=$1
     shift
@@ -96,7 +96,7 @@ wait "$referee" || fail "$(tail -n 5 "$WORK"/*.out)"
 verdict=$(tail -n 1 "$WORK/referee.out")
 note "$killed leaders killed: $verdict"
 
-# held WHAT CLIENT: it took part.
+# held WHAT CLIENT: asserts that CLIENT held WHAT at least once.
 held() {
     grep -q "[1-9][0-9]* $1 $2" <<<"$verdict" || fail "$2 never held $1: $verdict"
     tap_line "$2: $1 under $killed leader kills"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# python3-consul, Patroni's class for Consul and the npm package consul, as they come, with a token over HTTPS.
+# Unmodified python3-consul, Patroni and npm consul clients work with an ACL token over HTTPS.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

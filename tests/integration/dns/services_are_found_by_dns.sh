@@ -1,6 +1,5 @@
 #!/bin/bash
-# What is registered has a name at every member, over UDP and TCP, as long as it is healthy; and also while there is
-# no leader.
+# Healthy services resolve at every member over UDP and TCP, even while there is no leader.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -15,7 +14,7 @@ registers() {
     expect_status 200
 }
 
-# names I NAME TYPE: over both; the answer is in NAMED, without its last line feed.
+# names I NAME TYPE: queries over UDP and TCP. Stores the result in NAMED, without the final newline.
 names() {
     NAMED=$($PYTHON "$HERE/naming.py" $((DNS + $1)) "$2" "$3") || fail "node $1 does not answer"
 }
@@ -60,7 +59,7 @@ is_named 2 big-hosT.node.consul A $'NOERROR \nA 10.0.1.1' || fail "a node in ano
 registers h4 10.0.1.2 passing orders
 wait_for 10 "both spellings" is_named 2 oRDers.service.consul A $'NOERROR \nA 10.0.1.1\nA 10.0.1.2'
 
-# The only one with the tag stands behind as many others as a name can have.
+# The only tagged instance sorts after the maximum number of instances per name.
 $PYTHON - "$(url 1)" <<'END' || fail "the crowd was not registered"
 import json, sys, urllib.request
 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

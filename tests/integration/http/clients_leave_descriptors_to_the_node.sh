@@ -1,6 +1,6 @@
 #!/bin/bash
-# Clients that hold every connection they can get, where few files may be open: the node goes on to take
-# snapshots, talks to its peers, and is not taken for dead by a probe that connects anew each time.
+# Clients take every available connection under a low descriptor limit. The node must still take snapshots, reach
+# its peers, and answer health probes on new connections.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -19,7 +19,7 @@ follower_find
 limit=$(sed -n 's/.*event=few_descriptors .*client_connections=\([0-9]*\).*/\1/p' "$WORK/n$LEADER.log")
 [ -n "$limit" ] || fail "the log does not say how many connections there may be"
 
-# Each backup that comes in is a file as well: no more than a few at a time.
+# Each backup upload also needs a file, so only a few may run at a time.
 uploads=()
 for ((upload = 0; upload < 4; upload++)); do
     exec {fd}<>"/dev/tcp/${CLIENT[$LEADER]%:*}/${CLIENT[$LEADER]#*:}"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Three nodes: writes and all three kinds of reads work at each of them, and a read at one sees what
-# was acknowledged at another a moment before (design: a write, a read).
+# Writes and all three read modes work at each of three nodes, and a read sees a write that another node has just
+# acknowledged.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

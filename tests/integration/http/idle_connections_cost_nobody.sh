@@ -1,6 +1,6 @@
 #!/bin/bash
-# 10,000 idle connections to one node while others are served, and all of it goes back when they
-# close. Fewer where the limit of open files does not allow so many: then it says how many.
+# A node keeps serving with 10,000 idle connections, and frees their resources when they close. If the descriptor
+# limit is too low, the test uses fewer and reports how many.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Every ambiguity of HTTP that libmicrohttpd lets through, and every hostile key, on a real node's
-# client listener (correctness 4.1): seam.py has a row for each. The node goes on, unharmed.
+# Sends a real node the ambiguous HTTP requests that libmicrohttpd accepts, and hostile keys (see seam.py). The
+# node must keep working.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -23,7 +23,7 @@ for chunked in '' 'Transfer-Encoding: chunked'; do
     http GET "$(url 1)/v1/kv/over"
     expect_status 404
 done
-# Beyond max-request-size the answer comes before the body has: clients hear it all the same.
+# A body over max-request-size is rejected before it is read. Clients must still get the response.
 head -c 9000000 /dev/zero >"$WORK/huge"
 for chunked in '' 'Transfer-Encoding: chunked'; do
     http PUT "$(url 1)/v1/kv/huge" -T "$WORK/huge" -H 'Expect:' ${chunked:+-H "$chunked"}

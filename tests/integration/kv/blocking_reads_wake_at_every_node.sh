@@ -1,6 +1,6 @@
 #!/bin/bash
-# Blocking reads (contract 1.7 and its cases 21 to 28) at each of three nodes; they outlive the loss
-# of the leader and wake under the next one, who goes is forgotten, and a node that stops answers all.
+# Blocking queries at each of three nodes. They survive a leader change, are dropped when the client disconnects,
+# and are all answered when a node stops.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 BLOCKING=$HERE/../blocking.py
@@ -40,7 +40,7 @@ answer_read "$WORK/waited"
 [ "$ANSWER_INDEX" -gt "$index" ] || fail "after the election: index $ANSWER_INDEX, was $index"
 note "woken after $ANSWER_MS ms, an election among them"
 
-# Who goes is forgotten long before the wait is over.
+# A query whose client disconnects is dropped long before its timeout.
 # shellcheck disable=SC2317 # wait_for calls it
 holds_nobody() {
     [ -z "$(ss -Htn state established state close-wait "( sport = :${CLIENT[$1]##*:} )")" ]
@@ -51,7 +51,7 @@ kill -KILL "$WAITER"
 wait "$WAITER" 2>/dev/null
 wait_for 10 "the node to forget who went" holds_nobody "$FOLLOWER"
 
-# A node that is asked to stop answers those who wait with what is there.
+# A stopping node answers its blocking queries with the current data.
 index=$ANSWER_INDEX
 wait_start "$FOLLOWER" "$index" "$WORK/stopped"
 node_stop "$FOLLOWER"

@@ -1,7 +1,6 @@
 #!/bin/bash
-# Keys with a time to live on three nodes, through an election, a snapshot and a restart: none ends
-# early, all end soon after, on every node by the same entry. Then listings in pages, and a file of keys
-# that goes out at one node and in at another.
+# Keys with a TTL on three nodes, across an election, a snapshot and a restart: none expires early, and all expire
+# promptly, by the same entry on every node. Also tests paginated listings, export and import.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -9,14 +8,14 @@ TTL_S=10
 STORM=3000
 RAFTKV=$RK_BUILD/raftkv
 
-# is_gone I KEY: node I's own state has it no more.
+# is_gone I KEY: succeeds if the key is absent from node I's local state.
 # shellcheck disable=SC2317 # wait_for calls it
 is_gone() {
     http GET "$(url "$1")/v1/kv/$2?stale"
     [ "$STATUS" = 404 ]
 }
 
-# keys_are I PREFIX COUNT, as node I's command says.
+# keys_are I PREFIX COUNT: succeeds if `raftkv kv list` at node I prints COUNT keys.
 keys_are() {
     [ "$("$RAFTKV" kv list "$2" --addr "$(url "$1")" | wc -l)" = "$3" ]
 }
@@ -36,7 +35,7 @@ http PUT "$(url "$FOLLOWER")/v1/kv/stays?ttl=1s" -d x
 http PUT "$(url "$FOLLOWER")/v1/kv/stays" -d y
 [ "$STATUS $BODY" = "200 true" ] || fail "the put that makes it stay: $STATUS $BODY"
 
-# A state out of a snapshot knows when it ends, too; and so does the next leader.
+# Expiry times survive a restart from a snapshot and a leader change.
 put_range "$LEADER" fill/ 0 109
 node_kill "$FOLLOWER"
 node_start "$FOLLOWER"
@@ -59,7 +58,7 @@ note "lived $lived ms of $((TTL_S * 1000)), an election, a snapshot and a restar
 follower_find
 wait_for 10 "its end in the stream" grep -q '"Cause":"expire"' "$WORK/events"
 
-# Many at once: they end in slices, and writes go on between.
+# Mass expiry proceeds in batches, with other writes in between.
 for ((i = 0; i < STORM; i++)); do
     echo "url = \"$(url "$FOLLOWER")/v1/kv/storm/$i?ttl=2s\""
     echo 'upload-file = "/dev/null"'
@@ -69,7 +68,7 @@ curl -sZ --parallel-max 50 --noproxy '*' -K "$WORK/storm" 2>/dev/null || fail "n
 wait_for 20 "the storm to end" keys_are "$FOLLOWER" storm/ 0
 put "$FOLLOWER" after storm
 
-# Pages, each command one.
+# Paginate, with one command per page.
 after='' pages=0 listed=0
 while :; do
     "$RAFTKV" kv list fill/ --limit 40 --start-after "$after" --addr "$(url "$FOLLOWER")" \
@@ -80,7 +79,7 @@ while :; do
 done
 [ "$pages $listed" = "3 110" ] || fail "$pages pages with $listed keys"
 
-# Out and in again.
+# Export, then import.
 "$RAFTKV" kv put 'fill/odd "<é>"' 'a b' --flags 18446744073709551615 --addr "$(url "$FOLLOWER")" ||
     fail "kv put"
 "$RAFTKV" kv export --addr "$(url "$FOLLOWER")" >"$WORK/file" || fail "kv export"

@@ -1,7 +1,6 @@
 #!/bin/bash
-# Sessions, locks and Idempotency-Keys on three nodes whose leader is killed (contract cases 41, 46 and
-# 67): every node says the same, the loss of the leader ends no session early and forgets no token, and
-# what takes a lock over has a higher fencing token.
+# Sessions, locks and idempotency keys on three nodes whose leader is killed. All nodes respond alike, no session
+# expires early, no idempotency key is forgotten, and the next lock holder gets a higher fencing token.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -26,7 +25,7 @@ cluster_new 3 --session-ttl-min 1s
 cluster_start
 follower_find
 
-# Case 41: from leader and follower alike, and nothing in front of the text.
+# Leader and followers return exactly Consul's error text, without a prefix.
 for i in 1 2 3; do
     http PUT "$(url $i)/v1/kv/lock?acquire=11111111-1111-1111-1111-111111111111" -d x
     [ "$STATUS $BODY" = '500 invalid session "11111111-1111-1111-1111-111111111111"' ] ||
@@ -55,7 +54,7 @@ http PUT "$(url "$FOLLOWER")/v1/kv/counter?cas=0" -H 'Idempotency-Key: first' -d
 http PUT "$(url "$FOLLOWER")/v1/kv/counter?cas=0" -H 'Idempotency-Key: first' -d 2
 expect_status 422
 
-# Case 46: not before its time, whoever leads; and then the delay.
+# Under any leader, the lock is free only after the session's full lifetime plus the lock delay.
 wait_for 60 "the session to end" acquire "$FOLLOWER" lock "$heir"
 taken=$(($(now_ms) - renewed))
 [ "$taken" -ge $((2 * TTL_S * 1000 + DELAY_S * 1000)) ] || fail "taken over after only $taken ms"

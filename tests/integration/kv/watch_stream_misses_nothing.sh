@@ -1,6 +1,6 @@
 #!/bin/bash
-# Who follows /v1/watch sees each of thousands of changes once and in order, though it comes back at another
-# node all the time, and the leader is killed twice meanwhile. A node that stops says so.
+# A /v1/watch client sees thousands of changes exactly once and in order, although it keeps reconnecting to other
+# nodes and the leader is killed twice. A stopping node notifies its streams.
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -36,7 +36,7 @@ kill -TERM "$watching"
 wait "$watching" || fail "$(cat "$WORK/watched")"
 note "$(cat "$WORK/watched")"
 
-# A stream ends with a word when its node stops.
+# A stream gets a final event when its node stops.
 follower_find
 curl -sN --noproxy '*' "$(url "$FOLLOWER")/v1/watch/" >"$WORK/stopped" &
 CHILDREN+=($!)

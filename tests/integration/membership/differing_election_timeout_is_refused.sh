@@ -1,6 +1,6 @@
 #!/bin/bash
-# election-timeout is a setting of the cluster: a node with another one is refused by the others,
-# both say why, and the two that agree go on (design: configuration).
+# election-timeout must be the same on all members. A node with another value is rejected, both sides log why, and
+# the two that agree keep working.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two of three form the cluster without the third, after waiting a moment for it. When it comes, the
-# leader writes its incarnation down, and it votes: the cluster then survives the loss of another.
+# Two of three nodes bootstrap after briefly waiting for the third. When it arrives, the leader records its
+# incarnation and it can vote, so the cluster survives the loss of another node.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

@@ -39,8 +39,7 @@ for i in 1 2 3; do
     refused $i 500 'unknown node: "n9"' POST '/v1/operator/raft/transfer-leader?id=n9'
 done
 
-# A learner whose address leads nowhere: it never catches up, and while it is to get a vote nothing
-# else may begin but to give it up.
+# An unreachable learner never catches up. While its promotion is pending, the only change allowed is its removal.
 http POST "$(url 1)$members" -d "$(new n9 127.0.0.1:1)"
 expect_status 200
 refused 1 409 'in flight: "n9"' POST $members "$(new n8 127.0.0.1:2)"
@@ -53,7 +52,7 @@ expect_status 200
 refused 3 409 'not caught up: "n9" is matching 0 of' PATCH $members/n9 '{"role": "voter"}'
 member_remove 9 3
 
-# One of three is down: without another one, the last could not commit.
+# With one of three nodes down, removing another would lose the quorum.
 leader_wait
 follower_find
 node_kill "$FOLLOWER"
@@ -95,7 +94,7 @@ done
 cluster_wait
 [ "$(member_list 1 'map([.id, .name, .role])')" = "$before" ] || fail "the members changed"
 
-# Of one node, nobody may go.
+# The last member cannot be removed.
 wait_for 10 "every voter answers" all_answer 1
 for i in 2 3; do
     wait_for 10 "every voter answers" all_answer 1

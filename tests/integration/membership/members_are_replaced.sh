@@ -1,10 +1,10 @@
 #!/bin/bash
-# A dead node is replaced by another one, a wiped node by itself, two at once in one step, and
-# leadership goes where it is sent, all under load: nothing acknowledged is lost.
+# Under load, replaces a dead node, a wiped node and two nodes at once, and transfers leadership. No acknowledged
+# write is lost.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-# replace I BODY: node I is asked.
+# replace I BODY: sends a replace request to node I.
 replace() {
     http POST "$(url "$1")/v1/cluster/members/replace" -d "$2"
     expect_status 200
@@ -62,7 +62,7 @@ wait_for 20 "n5 and n6 in the places of n2 and n4" names_are 1 "n1 n5 n6"
 node_stop 2
 node_stop 4
 
-# Leadership goes where it is sent.
+# Leadership transfers reach the requested node.
 for to in 5 6 1; do
     wait_for 10 "every voter answers" all_answer 1
     leader_wait
@@ -77,7 +77,7 @@ writers_stop replace
 load_verify_all replace
 note "replaced and handed over: $LOAD"
 
-# All of it is there after a start from the disks.
+# Everything survives a restart of all nodes.
 nodes_kill 1 5 6
 nodes_start 1 5 6
 cluster_wait

@@ -32,7 +32,7 @@ load_verify_all grow
 note "1 -> 5: $LOAD"
 grown=${LOAD_COUNT[gap_ms]}
 
-# The leader goes first, and of the others one stays, whose clients see it all.
+# Remove the leader first. One other node stays and serves clients throughout.
 leader_wait
 removed=$LEADER
 stays=$((removed % 5 + 1))

@@ -1,7 +1,6 @@
 #!/bin/bash
-# A member that comes back at another address waits until the cluster is told, and then goes on with its
-# data, under load. A copy of its directory that is started at the old address gets no part in anything. A
-# single node needs nobody's word.
+# A member that restarts at a new address waits for `member update`, then resumes with its data, under load. A
+# copy of its directory at the old address is excluded. A single node can move without an update.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -9,7 +8,7 @@ cli() {
     "$RK_BUILD/raftkv" --addr "$(url "$1")" "${@:2}"
 }
 
-# Where the leader says that node I is.
+# knows_at I NAME FIELD VALUE: compares a field of the leader's entry for member NAME.
 knows_at() {
     [ "$(member_list "$1" "map(select(.name == \"$2\")) | .[0].$3")" = "$4" ]
 }
@@ -35,7 +34,7 @@ INITIAL=${INITIAL/$old/$new}
 node_start "$moved"
 wait_for 10 "it names the old address" readyz_says "$moved" "at peer address $old"
 readyz_says "$moved" "raftkv member update n$moved $new" || fail "it does not name the command"
-# For an election timeout after its last answer, the leader takes it to be where it was.
+# The leader considers the old address live for one election timeout after the last response.
 wait_for 10 "the leader to miss it" knows_at "$other" "n$moved" "contact_age_ms | . == null or . > $((ELECTION_MS + 100))" true
 cli "$other" member update "n$moved" "$new" || fail "the cluster was not told"
 wait_for 10 "node $moved ready at its new address" node_is_ready "$moved"
@@ -44,14 +43,14 @@ voters_are "$other" 3 || fail "not three voters"
 expect_get "$moved" before yes
 writers_stop moved
 
-# The new address is in its log: nothing is to be told at the next start. Clients may find it elsewhere.
+# The new peer address is in the log, so a restart needs no update. The client address may change freely.
 node_stop "$moved"
 CLIENT[$moved]=127.0.0.1:$((fresh + 1))
 node_start "$moved"
 wait_for 10 "node $moved ready again" node_is_ready "$moved"
 wait_for 10 "its client address is known" knows_at "$other" "n$moved" client_address "${CLIENT[$moved]}"
 
-# What was left behind comes up, as a machine does that nobody has switched off.
+# Start the stale copy, as if the old machine had never been switched off.
 "$RAFTKVD" --node-id "n$moved" --data-dir "$WORK/left" --client-listen "127.0.0.1:$((fresh + 2))" \
     --peer-listen "$old" --initial-cluster "$initial" "${TEST_FLAGS[@]}" >>"$WORK/n4.log" 2>&1 &
 PID[4]=$! CLIENT[4]=127.0.0.1:$((fresh + 2))

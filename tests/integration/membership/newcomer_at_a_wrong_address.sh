@@ -1,6 +1,6 @@
 #!/bin/bash
-# A newcomer is added at an address that is not its own, removed, and added as it should be: it takes the new
-# id and votes, without being started again.
+# A new node is added with a wrong address, removed, and added correctly. It adopts the new ID and becomes a voter
+# without a restart.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

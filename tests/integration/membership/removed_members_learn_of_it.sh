@@ -1,7 +1,6 @@
 #!/bin/bash
-# A member that is removed while it runs, one that is away meanwhile, and a leader that removes itself
-# learn of it: they say so, serve nothing that would grow old, and disturb nobody (diss. 4.2.2, 4.2.3;
-# pitfalls 85, 86).
+# A running member, a stopped member and a leader each learn of their own removal. They report it, stop serving
+# reads, and do not disrupt the cluster (diss. 4.2.2, 4.2.3).
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -13,7 +12,7 @@ says_removed() {
     readyz_says "$1" "removed"
 }
 
-# A node that was removed answers at once, and not with what it has.
+# A removed node fails requests immediately instead of serving stale data.
 expect_gone() {
     wait_for 15 "node $1 learns that it is removed" says_removed "$1"
     http GET "$(url "$1")/v1/kv/register?raw"

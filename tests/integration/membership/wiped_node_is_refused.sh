@@ -1,7 +1,6 @@
 #!/bin/bash
-# A member whose directory was deleted comes back with a new one: it is refused, says so in /readyz
-# and in its log, does not vote (with it and one other there is no majority), and the others go on
-# (design: identity). Its old directory, brought back, is taken again.
+# A member that restarts with a wiped directory is rejected, reports that in /readyz and its log, and does not
+# vote. The others keep working. It is accepted again once its old directory is restored.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -49,8 +48,8 @@ wait_for 15 "the other two serve again" get_is "$third" goes-on yes
 node_kill "$wiped"
 rm -r "$WORK/d$wiped"
 
-# Started as if it were alone it has a cluster of its own. That ends no member that starts again, whose own
-# initial-cluster does not count any more.
+# Started alone, it bootstraps a separate cluster. That must not stop a restarting member, whose initial-cluster
+# setting no longer applies.
 three=$INITIAL
 INITIAL=n$wiped=${PEER[$wiped]}
 node_start "$wiped"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Addresses typed wrong, of nobody and of a client port where a peer's is meant: the node waits, and both its
-# log and /readyz say for whom. One that listens elsewhere than the others are told says that.
+# With a mistyped peer address (unused, or a client port), a node waits and names that peer in its log and
+# /readyz. A node also reports when it listens on an address other than the advertised one.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

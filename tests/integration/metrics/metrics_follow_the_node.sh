@@ -1,6 +1,6 @@
 #!/bin/bash
-# Metrics say what was done to a node, are served without a leader, and are those that the rules, the
-# dashboard and the manual name.
+# Metrics reflect a node's activity, are served without a leader, and match the names in the alert rules, the
+# dashboard and the manual.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source-path=SCRIPTDIR source=../../metrics/lib.sh
@@ -46,7 +46,7 @@ expect_body $'\nraftkv_keys 3\n'
 done_at GET /v1/agent/metrics
 [ "$(jq '.Gauges[] | select(.Name == "raftkv_keys").Value' <<<"$BODY")" = 3 ] || fail "$BODY"
 
-# Three on two loops: two of them may share an answer.
+# Three blocking queries on two HTTP threads, so two of them may share a response.
 for _ in 1 2 3; do
     curl -s --noproxy '*' -o /dev/null "$(url 1)/v1/kv/secret-b?index=$index" &
     CHILDREN+=($!)

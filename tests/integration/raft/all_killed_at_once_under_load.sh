@@ -1,7 +1,7 @@
 #!/bin/bash
-# kill -9 of all three nodes at one moment under load, ROUNDS times: what was acknowledged is there
-# when they are back, what was refused is not, and all three hold the same bytes (issue A: 100 rounds
-# with make check-integration ONLY=all_killed_at_once_under_load ROUNDS=100).
+# Kills all three nodes at once under load, ROUNDS times. After the restart, acknowledged writes exist, rejected
+# ones do not, and all replicas are equal. For a long run: make check-integration
+# ONLY=all_killed_at_once_under_load ROUNDS=100
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"

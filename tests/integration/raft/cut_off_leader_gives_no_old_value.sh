@@ -1,8 +1,7 @@
 #!/bin/bash
-# A leader that no longer reaches the others, nor they it, while its clients still do: it steps down
-# within two election timeouts, gives no old value, acknowledges no write, and follows when the cut
-# heals. Also when only its packets vanish and the others' arrive (correctness 3.1: a neighbour
-# entry that leads nowhere). Each node has a network namespace of its own; needs root.
+# A leader is partitioned from its peers but not from its clients. It steps down within two election timeouts,
+# serves no stale value, acknowledges no write, and follows once the partition heals. The same holds when only its
+# outgoing packets are lost. Each node has its own network namespace; needs root.
 ELECTION_MS=600
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"

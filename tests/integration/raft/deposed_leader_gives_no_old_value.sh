@@ -1,7 +1,7 @@
 #!/bin/bash
-# A leader that slept through its successor's election and write answers with the new value or an
-# error, never with the old one, to a default and to a ?consistent read (diss. 6.4; pitfalls 97, 98);
-# and to a write with the truth. The requests wait in its socket before it wakes.
+# A leader is paused while a successor is elected and commits a write. Requests queue in its socket. On resuming,
+# it answers default and ?consistent reads with the new value or an error, never the old value (diss. 6.4), and
+# reports a write's outcome correctly.
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Five nodes go on without any two of them, the leader among them; without a third they refuse, and
-# go on when it is back.
+# Five nodes tolerate the loss of any two, including the leader. With three down they reject requests, and they
+# recover when one returns.
 ELECTION_MS=1000
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The peer listener: bodies that are no messages, messages of another cluster, of unknown senders and
-# cut short are refused with 4xx, nothing of it is stored, no term moves, the cluster goes on; and
-# the client API is not served there.
+# The peer listener rejects malformed and truncated messages, and those from other clusters or unknown senders,
+# with 4xx. Nothing is stored, no term changes, and the cluster keeps working. The listener does not serve the
+# client API.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -33,7 +33,7 @@ for endpoint in /raft/vote /raft/append /raft/timeout-now /raft/read-index /raft
     http GET "http://${PEER[1]}$endpoint"
     expect_status 405
 done
-# What an administrator would ask for, from a stranger: of another cluster, cut short, or no request.
+# Admin requests that come from another cluster, or are truncated or malformed.
 stranger='"protocol":1,"cluster":"00000000000000000000000000000001","from":1,"to":0,"incarnation":"0000000000000003","election_timeout_ms":400'
 members=$(member_list 1 'map([.id, .name, .role])')
 for i in 1 2 3; do

@@ -1,6 +1,6 @@
 #!/bin/bash
-# SIGTERM of the leader under load: it hands over, answers what is in flight and ends with status 0
-# within 5 s; another leads at once, and hardly a write is left with an open outcome.
+# On SIGTERM under load, the leader transfers leadership, answers requests in flight and exits with status 0
+# within 5 s. Another node leads at once, and few writes have an unknown outcome.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -24,7 +24,7 @@ for ((round = 1; round <= 3; round++)); do
     node_start "$old"
     writers_stop "round-$round"
     gaps+=("${LOAD_COUNT[gap_ms]}")
-    # At most what every client had under way at that moment.
+    # At most the one write that each client had in flight.
     [ "${LOAD_COUNT[unknown]}" -le 8 ] || fail "too many open outcomes: $LOAD"
     load_verify_all "round-$round"
 done

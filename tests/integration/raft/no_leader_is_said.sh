@@ -1,7 +1,6 @@
 #!/bin/bash
-# A node without a leader: reads and writes get 500 `No cluster leader` after a moment and never
-# hang, the write says that it was not done, streams end, ?stale and ?cached go on,
-# /readyz says why, /healthz is well.
+# Without a leader, reads and writes promptly fail with 500 `No cluster leader`, writes report "not done", and
+# streams end. ?stale and ?cached still work, /readyz gives the reason, and /healthz passes.
 ELECTION_MS=600
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -36,7 +35,7 @@ for method in GET PUT DELETE; do
     [ "$TOOK_MS" -le $((5000 * DEADLINE_FACTOR)) ] || fail "$method hung: $TOOK_MS ms"
     [ $method = GET ] || [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "outcome: $HEADERS"
 done
-# Nor does an administrator wait for ever; and what cannot be said is refused before anybody waits.
+# Admin requests time out too, and invalid ones are rejected without waiting.
 for request in 'GET /v1/operator/raft/configuration' 'DELETE /v1/cluster/members/n2' \
     'POST /v1/operator/raft/transfer-leader' 'DELETE /v1/operator/raft/peer?id=1'; do
     http "${request% *}" "$(url 1)${request#* }"
@@ -77,8 +76,8 @@ expect_status 200
 ! "$RK_BUILD/raftkv" status --check --addr "${CLIENT[1]}" 2>"$WORK/said" || fail "the check passes without a quorum"
 grep -q '503 no leader' "$WORK/said" || fail "the check says: $(cat "$WORK/said")"
 
-# Restarted without a leader it cannot know what of its log is committed: not even ?stale is served,
-# or it would say that there are no keys.
+# After a restart without a leader, the node does not know its commit index. It must reject even ?stale reads,
+# which would otherwise report an empty store.
 node_kill 1
 node_start 1
 wait_for 10 "node 1 is up again" answers_health 1
@@ -86,7 +85,7 @@ http GET "$(url 1)/v1/kv/kept?stale&cached"
 expect_status 500
 expect_body 'No cluster leader'
 
-# Who waits for a leader is served when one comes.
+# A request that is waiting for a leader is served once one is elected.
 curl -s --noproxy '*' -m $((15 * DEADLINE_FACTOR)) -X PUT -d waited "$(url 1)/v1/kv/waited" >"$WORK/answer" &
 waiter=$!
 CHILDREN+=("$waiter")

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A leader that appended alone, was killed and comes back gives up what never was committed, and
-# goes on with the log of the others (diss. 3.5); so does a node that is killed once more in between.
+# A leader appends entries alone and is killed. On restart it discards them and adopts the others' log (diss.
+# 3.5), even if it is killed again in between.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -15,7 +15,7 @@ for i in 1 2 3; do
     [ "$i" = "$old" ] || others+=("$i")
 done
 
-# The connection is there before.
+# Connect before killing the others.
 exec 8<>"/dev/tcp/${CLIENT[$old]/://}"
 nodes_kill "${others[@]}"
 printf 'PUT /v1/kv/alone HTTP/1.1\r\nHost: n\r\nContent-Length: 5\r\n\r\nalone' >&8

@@ -1,7 +1,7 @@
-"""asking.py HOST:PORT CLIENTS BLOCKING STREAMS -- clients that ask on and on until the port refuses
-them: kept connections and new ones, reads and writes; others in a blocking read or a stream. Says
-"asking" when all have had an answer, and in the end what became of the questions; exits with 1 if one
-got no answer."""
+"""asking.py HOST:PORT CLIENTS BLOCKING STREAMS -- sends requests until the port refuses connections.
+
+Uses reads and writes on reused and new connections, blocking queries and streams. Prints "asking" once all
+clients have had a response, and a summary at the end. Exits with 1 if a request got no response."""
 import http.client
 import socket
 import sys
@@ -23,12 +23,12 @@ def note(what):
 
 
 class ClosedInSilence(Exception):
-    """The node closed the connection before this question was sent, as it may."""
+    """The node closed the connection before this request was sent, which is allowed."""
 
 
 def answer_to(link, *question):
-    """Sends a question and waits for its answer. It was lost if the connection had been used less than
-    SILENCE before; else the client may have been kept waiting for a processor, and the node has closed."""
+    """Sends a request and waits for the response. A failure counts as a lost request only if the connection
+    was used within SILENCE. Otherwise the client may have been descheduled while the node closed it."""
     used, link.used, sent = link.used, time.monotonic(), None
     try:
         link.request(*question)
@@ -41,7 +41,7 @@ def answer_to(link, *question):
 
 
 def ask(link, number):
-    """One question; whether the connection may be used again. The first and the third quarter write."""
+    """Sends one request, a write if `number` is even. Returns whether the connection can be reused."""
     if number % 2 == 0:
         answer = answer_to(link, "PUT", f"/v1/kv/asking/{number}", b"x" * 100)
     else:
@@ -81,7 +81,7 @@ def go_on(number):
 
 
 def wait(path, what):
-    """Waits for one answer to its end."""
+    """Reads one response completely."""
     try:
         link = socket.create_connection((HOST, int(PORT)), timeout=300)
         link.sendall(f"GET {path} HTTP/1.1\r\nHost: n\r\n\r\n".encode())

@@ -6,7 +6,7 @@
 # shellcheck source-path=SCRIPTDIR source=../../metrics/lib.sh
 . "$TESTS_DIR/metrics/lib.sh"
 
-# Without a disk, whose speed would decide whether there is load enough.
+# Use the in-memory log, so that disk speed does not limit the load.
 cluster_new 3 --busy-poll auto
 EXTRA[1]="--log-store memory"
 EXTRA[2]="--log-store memory --busy-poll off"

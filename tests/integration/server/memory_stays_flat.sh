@@ -1,16 +1,15 @@
 #!/bin/bash
-# A mixed load of a fixed number of keys, put, get and delete through every node, SOAK_SECONDS long
-# (20; make check-soak: 300): after the first fifth no node's memory grows by more than the tail of
-# the log (4 MiB) and what allocators breathe, and every read gave what was written. A node just started,
-# one that 256 clients press, and one that they have left, stay below a ceiling each.
-# Memory depends on the load of the machine, so only benchmarks enforce the ceilings; other runs last 3 s.
+# Runs puts, gets and deletes on a fixed set of keys through every node for SOAK_SECONDS (20; make check-soak:
+# 300). After the first fifth, memory may grow only by the log cache (4 MiB) plus allocator slack, and every read
+# must be correct. There are ceilings for a fresh node, one with 256 clients, and one after they have left. Memory
+# depends on the machine's load, so only benchmarks enforce the ceilings; other runs last 3 s.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
 seconds=${SOAK_SECONDS:-${SOAK_LONG:+300}}
 is_benchmark || seconds=${seconds:-3}
 seconds=${seconds:-20}
-# In the short run the tail is still filling.
+# In a short run the log cache is still filling.
 room_kib=$((seconds >= 100 ? 8192 : 16384))
 # KiB. What 256 clients take comes on top of what the node held before, which depends on how much a machine
 # writes in that time.

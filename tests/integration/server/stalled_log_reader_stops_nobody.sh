@@ -1,6 +1,6 @@
 #!/bin/bash
-# Nobody reads the pipe behind a node's standard error any more: the node leads, writes and stops as ever.
-# When somebody reads again, the lines come, the last ones too. With standard error closed it works as well.
+# A node keeps leading, writing and stopping normally while its standard error pipe is not read. The lines,
+# including the last ones, arrive when reading resumes. A closed standard error also works.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

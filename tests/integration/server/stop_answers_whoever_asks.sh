@@ -1,7 +1,6 @@
 #!/bin/bash
-# SIGTERM while hundreds ask, wait for a change or follow a stream: every question is answered, with what it
-# asked for or with the reason why not, until the port refuses new ones; within 5 s the node has ended. At the
-# leader of three and at a node alone.
+# SIGTERM with hundreds of active requests, blocking queries and streams. Each gets a result or an error until the
+# port refuses connections, and the node exits within 5 s. Tests a leader of three and a single node.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

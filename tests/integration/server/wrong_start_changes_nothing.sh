@@ -45,7 +45,7 @@ refuses 'bad.conf.*2.*no-such-key' "${free[@]}" --config "$WORK/bad.conf"
     refuses 'only 100 open files are allowed, and a node needs [1-9]' "${free[@]}"
 )
 
-# With each of these one thread or another could not be had.
+# Each of these memory limits makes the creation of some thread fail.
 refuses_without_memory() {
     local size # KiB
     for size in 40000 50000 60000; do
@@ -56,7 +56,7 @@ refuses_without_memory() {
     done
 }
 
-# Root may have as many threads as it likes; whoever has another real user may not.
+# The process limit does not apply to root, so switch to another real user.
 refuses_without_threads() {
     under=(prlimit --nproc=1)
     [ "$(id -u)" -ne 0 ] || under=(setpriv --ruid 64321 "--bounding-set=-sys_resource,-sys_admin"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Heartbeats are taken at every node and cost no entry. The next leader expires who sends none, which ends the
-# session that was tied to that check, and nobody else. The caller may be named by the PROXY protocol.
+# Every node accepts TTL updates, without a log entry for each. A new leader expires only the checks that get no
+# updates, which invalidates their sessions. The PROXY protocol can identify the caller.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

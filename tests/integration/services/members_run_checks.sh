@@ -15,7 +15,7 @@ registers() {
     expect_status 200
 }
 
-# checks FILTER: of all checks, as jq says it.
+# checks FILTER: applies the jq FILTER to the list of all checks.
 checks() {
     curl -s --noproxy '*' -m 60 "$(url "$AT")/v1/health/state/any" | jq -r "$1" 2>/dev/null
 }
@@ -80,7 +80,7 @@ http PUT "$TARGET/web/500"
 expect_shown web "critical: HTTP GET $TARGET/web: 500 Internal Server Error Output: said web"
 expect_shown twin 'critical: Aliased check * failing: *500*'
 
-# With an interval of an hour, each run is that of a new owner.
+# With an interval of an hour, a check runs only when it gets a new owner.
 term=$(node_field $AT .term)
 http PUT "$(url "$AT")/v1/catalog/register" -d "$(jq -n --arg url "$TARGET/many" --argjson count $MANY '{
     Node: "outside", Address: "127.0.0.1", Service: {Service: "many"},
@@ -89,7 +89,7 @@ expect_status 200
 wait_for 15 "all of catalog/register to pass" all_of_many_pass
 index=$(node_field $AT .last_applied)
 wait_for 15 "two more runs" has_run web $(($(runs web) + 2))
-# An election, as on a busy machine, writes an entry and has the runs under way repeated.
+# An election, possible on a busy machine, writes an entry and repeats the probes in flight.
 if [ "$(node_field $AT .term)" = "$term" ]; then
     [ "$(node_field $AT .last_applied)" = "$index" ] || fail "entries were written while nothing changed"
     [ "$(runs many)" = "$MANY" ] || fail "$(runs many) runs of $MANY checks"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The catalog of three nodes, one of which is killed (contract 2.4, 2.6, 5.17): every node lists the same,
-# a blocking read of the checks wakes when the dead node is critical, sessions that are tied to it end
-# with their locks, those without checks do not, and it passes again once it is back.
+# One of three nodes is killed. All nodes list the same catalog, and a blocking query wakes when the dead node
+# turns critical. Sessions tied to it are invalidated with their locks, while sessions without checks survive. The
+# node passes again after a restart.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

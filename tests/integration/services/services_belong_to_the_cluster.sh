@@ -1,6 +1,6 @@
 #!/bin/bash
-# What is registered at one node is listed at all, wakes who waits for that service alone, and outlives restarts
-# from a snapshot and a restore of a backup.
+# A service registered at one node is listed at all nodes, wakes only its own watchers, and survives a restart
+# from a snapshot and a backup restore.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -13,7 +13,7 @@ registers() {
     expect_body true
 }
 
-# lists I SERVICE NODES: those on which an instance passes, in order.
+# lists I SERVICE NODES: expects passing instances on exactly these nodes, in order.
 lists() {
     local nodes
     nodes=$(curl -s --noproxy '*' "$(url "$1")/v1/health/service/$2?passing" | jq -r '[.[].Node.Node] | join(" ")')
@@ -31,7 +31,7 @@ for i in 1 2 3; do
     lists "$i" api ""
 done
 
-# One waits for each service, at a node that is not asked.
+# Start a blocking query per service, at a node other than the one that gets the writes.
 declare -A WAITS=()
 for service in web api; do
     http GET "$(url 2)/v1/health/service/$service"
@@ -48,7 +48,7 @@ kill -0 "${WAITS[web]}" || fail "a change of api woke who waits for web"
 registers 3 web h3 passing
 wait "${WAITS[web]}" || fail "who waits for web is not answered"
 
-# A host is the same to every member: what it registered at one it lists, and takes out, at another.
+# A host can register a service through one member, and list and deregister it through another.
 http PUT "$(url 1)/v1/agent/service/register" -d '{"Name": "job", "Check": {"TTL": "1h"}}'
 expect_status 200
 http PUT "$(url 2)/v1/agent/check/pass/service:job"
@@ -81,7 +81,7 @@ for i in 1 2 3; do
     lists "$i" api h1
 done
 
-# What was registered on a member outlives it, at its address; so it does in a backup.
+# Services on a member keep its address after it is removed, and in a backup.
 left_is_where_n3_was() {
     lists 1 left n3
     http GET "$(url 1)/v1/catalog/service/left"

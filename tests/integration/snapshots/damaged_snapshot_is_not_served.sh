@@ -1,8 +1,7 @@
 #!/bin/bash
-# A node whose newest snapshot is damaged starts from the one before where the log reaches back to it.
-# Where it does not, a node that is alone says so and does not start; a member of a cluster comes up,
-# neither votes nor serves, and says so until its leader has healed it. A damaged entry of the log is
-# healed the same way. Nobody serves from damage.
+# If the newest snapshot is corrupt, a node starts from the previous one, provided that the log reaches back to
+# it. Otherwise a single node refuses to start, while a cluster member starts but neither votes nor serves until
+# the leader has repaired it. A corrupt log entry is repaired the same way. Corrupt data is never served.
 # shellcheck disable=SC2317 # wait_for calls them
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -11,7 +10,7 @@ taken_are() {
     [ "$(grep -c event=taken "$WORK/n1.log")" -ge "$1" ]
 }
 
-# fill TRAILING: a node of its own with a few snapshots, stopped.
+# fill TRAILING: runs a single node until it has a few snapshots, then stops it.
 fill() {
     local i
     cluster_new 1 --snapshot-entries 20 --trailing-entries "$1"
@@ -30,7 +29,7 @@ snapshots_of() {
     find "$WORK/d$1/snapshots" -name '*.rks' | sort
 }
 
-# damage I FILE...: a byte of each.
+# damage I FILE...: corrupts one byte of each file.
 damage() {
     local file
     for file in "${@:2}"; do
@@ -92,7 +91,7 @@ says_recovering() {
     http GET "$(url "$hurt")/readyz"
     [ "$STATUS" = 503 ] && [[ $BODY == recovering* ]]
 }
-# It and one that has everything: no leader may come of the two, at the first start nor at the second.
+# The corrupt node and one intact node must not elect a leader, even after a second restart.
 node_start "$third"
 for i in 1 2; do
     node_start "$hurt"
@@ -131,7 +130,7 @@ for row in 'SELECT min(idx) FROM (SELECT idx FROM log ORDER BY idx DESC LIMIT 3)
     cluster_wait
     wait_for 10 "all nodes are level" nodes_are_level
     log_comes_to_say "$hurt" 'event=damage_found'
-    # Where its newest snapshot stands for all that the log held, nothing is missing.
+    # No refill is needed if the newest snapshot covers the whole log.
     log_comes_to_say "$hurt" 'event=log_refilled\|event=log_gives_way_to_snapshot'
     checksums_are_equal || fail "the nodes differ"
 done

@@ -1,7 +1,6 @@
 #!/bin/bash
-# A node that was away for longer than the log lives is sent a snapshot and catches up while writes
-# go on; so does a node that joins a cluster whose log no longer begins at its beginning. A start
-# reads the snapshot, not the log from its first entry.
+# A node that needs compacted entries, after downtime or when joining, receives a snapshot and catches up while
+# writes continue. A restart loads the snapshot instead of replaying the whole log.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A replica that applied a write otherwise than the others is named with the entry, told so, and serves
-# no more, over restarts too; the cluster goes on. It is healed on an operator's word. The same for a
-# leader, and for a bit that flips in memory. Needs a build with --enable-test-hooks.
+# A diverged replica is reported with the entry's index, is notified, and stops serving, even across restarts,
+# until an operator requests its repair. The cluster keeps working. Also covers a diverged leader and a bit flip
+# in memory. Needs a build with --enable-test-hooks.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh disable=SC2317 # wait_for calls
 . "$(dirname "$0")/../lib.sh"
 
@@ -9,7 +9,7 @@ differs() {
     [ "$(node_field "$1" .role)" = differing ]
 }
 
-# Of its member list's `differs_at`, as the leader has it; 0: not there.
+# differs_at I J: prints node J's `differs_at` from the leader's member list, or 0.
 differs_at() {
     member_list "$1" ".[] | select(.name == \"n$2\") | .differs_at // 0"
 }
@@ -22,7 +22,7 @@ is_not_listed() {
     [ "$(differs_at "$1" "$2")" = 0 ]
 }
 
-# expect_silence I: it answers nothing about the state, and says why.
+# expect_silence I: node I must reject all reads and give the reason.
 expect_silence() {
     local query
     for query in '' '?stale' '?consistent'; do
@@ -38,7 +38,7 @@ expect_silence() {
     expect_body 'differ from the others'
 }
 
-# make_differ I: the next put is applied otherwise there, to a key that stays as it is then.
+# make_differ I: makes node I misapply the next put, to a key that is not written again.
 make_differ() {
     kill -ALRM "${PID[$1]}"
     wait_for 5 "the fault is in" log_says_after_put "$1"
@@ -58,7 +58,7 @@ repair() {
     checksums_are_equal || fail "the replicas differ after the repair"
 }
 
-# Enough entries for the next look; a node that falls silent meanwhile takes some of them.
+# Writes enough entries to trigger the next digest comparison. The node may stop serving midway.
 write_some() {
     curl -s --noproxy '*' -m 60 -o "$WORK/some" -X PUT -d "$2" "$(url "$1")/v1/kv/k[1-70]" ||
         fail "cannot write at node $1"
@@ -87,7 +87,7 @@ http POST "$(url "$LEADER")/v1/cluster/members/repair" -d "{\"name\": \"n$LEADER
 expect_status 409
 repair "$FOLLOWER"
 
-# The leader is the odd one.
+# Now the leader diverges.
 leader_wait
 odd=$LEADER
 make_differ "$odd"

@@ -1,7 +1,6 @@
 #!/bin/bash
-# A snapshot is on its way to a node when the receiver is killed, then when the sender is: the
-# transfer goes on from what is there, and nothing that was acknowledged is lost meanwhile. A part that
-# was damaged on disk is found out and fetched anew.
+# A snapshot transfer resumes after the receiver is killed, and after the sender is, without losing acknowledged
+# writes. A partial file that is corrupted on disk is detected and fetched again.
 # shellcheck disable=SC2317 # wait_for calls them
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -40,7 +39,7 @@ wait_for 20 "the transfer goes on after the receiver was killed" goes_on "$away"
 wait_for 20 "more of the file at node $away" some_arrived "$away"
 was=$LEADER
 node_kill "$was"
-# It can commit nothing, and so is not ready, until the rest of the file has come to the other.
+# The new leader cannot commit, and so is not ready, until the transfer completes.
 wait_for 40 "a leader with a majority" leader_find
 [ "$LEADER" != "$was" ] || fail "node $was was killed and leads"
 node_start "$was"
@@ -49,12 +48,12 @@ wait_for 20 "node $away ready" node_is_ready "$away"
 wait_for 20 "all nodes at the same index" nodes_are_level
 wait_for 10 "all nodes hold the same bytes" checksums_are_equal
 
-# Damage in what has come: the whole is checked before it counts.
+# Corrupt the partial file. The complete file is verified before it is installed.
 node_kill "$away"
 leader_wait
 fill 2
 put_range "$LEADER" small/ 1 12
-# With one more to come the leader would send that one, and never finish what is damaged below.
+# If another snapshot were due, the leader would send that instead of finishing the corrupted one.
 none_is_due() {
     local newest
     newest=$(sed -n 's/.*event=taken index=\([0-9]*\).*/\1/p' "$WORK/n$1.log" | tail -n 1)

@@ -1,7 +1,6 @@
 #!/bin/bash
-# The log behind a snapshot is gone, so that without the file no start finds what stood before. Somebody who
-# makes room removes it, or its directory, under a running node: the state is in memory, and the node takes
-# another one at once.
+# After compaction, a node cannot restart without its snapshot. If the file or its directory is deleted while the
+# node runs, the node immediately writes a new snapshot from memory.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -10,7 +9,7 @@ cluster_start
 put 1 first kept
 at=$WORK/d1/snapshots
 
-# What a start would find now, as a copy tells.
+# Checks on a copy of the directory whether a restart would find a snapshot.
 # shellcheck disable=SC2317 # wait_for calls it
 start_finds_snapshot() {
     rm -rf "$WORK/copy"
@@ -18,7 +17,7 @@ start_finds_snapshot() {
         [ "$("$RK_BUILD/raftkv" inspect --data-dir "$WORK/copy" 2>/dev/null |
             jq '(.snapshots | length > 0 and all(.whole)) and .log.base_index > 0')" = true ]
 }
-# made_again COMMAND...: after that has taken the newest away.
+# made_again COMMAND...: runs a command that removes the newest snapshot, and expects a new one.
 made_again() {
     : >"$WORK/n1.log"
     "$@" || fail "cannot do: $*"

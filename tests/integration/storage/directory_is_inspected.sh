@@ -6,7 +6,7 @@
 
 RAFTKV=$RK_BUILD/raftkv
 
-# of FILTER: what jq says of the output.
+# of FILTER: applies the jq FILTER to the output.
 of() {
     jq -r "$1" "$WORK/out"
 }
@@ -48,7 +48,7 @@ inspects
 [ "$(of .hard_state.term)" -ge 1 ] || fail "hard state: $(of .hard_state)"
 [ "$(of .high_water.log_reaches_it)" = true ] || fail "mark: $(of .high_water)"
 
-# Damage is said where it is.
+# Corruption is reported with its location.
 for file in "$WORK"/d1/snapshots/snap-*.rks; do :; done
 printf 'X' | dd of="$file" bs=1 seek=100 conv=notrunc status=none
 inspects

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A data directory in use by another process, of another node or of another cluster: one line on
-# standard error, exit status 1, nothing in it changed; and whoever holds it goes on.
+# A data directory that is in use, or belongs to another node or cluster, is rejected with one line on standard
+# error and exit status 1. The directory and its owner are unaffected.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -10,7 +10,7 @@ put 1 kept yes
 ports_choose 4
 other=$PORT
 
-# refuses WORDS FLAG...: a start that must fail so.
+# refuses WORDS FLAG...: startup must fail with WORDS in its message.
 refuses() {
     local words=$1 status
     shift
@@ -31,7 +31,7 @@ expect_get 1 kept yes
 put 1 kept still
 node_stop 1
 
-# What it holds: SQLite may fold its WAL in when it opens a file, which changes bytes and no row.
+# Checksums the logical contents, because SQLite may checkpoint its WAL on opening, which changes bytes.
 sum() {
     rm -rf "$WORK/copy"
     cp -r "$WORK/d1" "$WORK/copy"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A disk that hangs, one that turns read-only, a database put back from an old copy, clocks that jump:
-# what one node has to bear costs the cluster neither its leader for long nor an acknowledged write.
+# One node suffers a hung disk, a read-only disk, an outdated database or clock jumps. The cluster must not lose
+# an acknowledged write or stay leaderless for long.
 # shellcheck disable=SC2317 # wait_for calls them
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -33,7 +33,7 @@ level() {
     checksums_are_equal || fail "the nodes differ"
 }
 
-# -- a leader whose disk hangs: it gives up within three election timeouts (F9) --
+# -- a leader whose disk hangs steps down within three election timeouts --
 leader_wait
 old=$LEADER
 shim_set "$old" 0 0 600
@@ -80,7 +80,7 @@ for key in before:1 during:2 wall:3 slept:4 leader-slept:5; do
     expect_get 1 "${key%:*}" "${key#*:}"
 done
 
-# -- a database put back from an old copy, beside the mark of now --
+# -- an old copy of the database, with the current high-water mark --
 follower_find
 [ "$FOLLOWER" != 3 ] || for FOLLOWER in 1 2; do [ "$FOLLOWER" = "$LEADER" ] || break; done
 node_stop "$FOLLOWER"

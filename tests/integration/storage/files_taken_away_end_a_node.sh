@@ -1,6 +1,6 @@
 #!/bin/bash
-# A node whose files are removed, replaced or moved away while it runs, or covered by a mount, ends with
-# status 3 and one line that names the file: a restart would not find what it goes on to acknowledge.
+# If a running node's files are removed, replaced, moved or hidden by a mount, it exits with status 3 and names
+# the file. Otherwise it would acknowledge writes that a restart could not find.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -13,7 +13,7 @@ anew() {
     put 1 kept yes
 }
 
-# ends_after FILE COMMAND...: once the command has taken that file away.
+# ends_after FILE COMMAND...: the node must exit after the command removes FILE.
 ends_after() {
     local file=$1 lines
     shift

@@ -1,7 +1,6 @@
 #!/bin/bash
-# Three nodes, one of them on a file system that fills up under load until nothing is left: the
-# cluster goes on without losing a write, whether or not that one leads, and it is level again when
-# it has room. Needs root.
+# One of three nodes, leader or follower, runs out of disk space under load. The cluster continues without losing
+# a write, and the node catches up once it has space. Needs root.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

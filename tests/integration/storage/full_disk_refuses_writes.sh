@@ -1,7 +1,7 @@
 #!/bin/bash
-# A real file system of 32 MiB that fills up (design §3, ballast and soft limit; pitfall 55): writes are
-# refused as not done and the answer names the disk, reads go on, nothing acknowledged is lost, not
-# by a restart on the full disk either, and service resumes when there is room. Needs root.
+# A real 32 MiB file system fills up. Writes are rejected as "not done" with an error that names the disk, and
+# reads continue. No acknowledged write is lost, even by a restart on the full disk, and writes resume once there
+# is space. Needs root.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -25,7 +25,7 @@ is_taken() {
     [ "$STATUS $BODY" = '200 true' ]
 }
 
-# fill BYTES: leaves about so many free.
+# fill BYTES: fills the disk until about BYTES are free.
 fill() {
     local free
     free=$(df --output=avail -B1 "$WORK/disk" | tail -n 1)

@@ -1,7 +1,6 @@
 #!/bin/bash
-# A node whose log lost its end (SQLite ends a damaged WAL without a word) finds it shorter than its
-# high-water mark: it neither votes nor stands, says so, and a leader refills it (correctness F1,
-# pitfall 49).
+# SQLite silently truncates a corrupt WAL. A node whose log is shorter than its high-water mark reports that, and
+# neither votes nor campaigns until a leader has refilled the log.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -19,7 +18,7 @@ node_stop "$cut" # in order: its mark is written
 nodes_kill "$leader" "$third"
 sql "$cut" 'DELETE FROM log WHERE idx > 10'
 
-# It and one that has everything: nobody may lead, for acknowledged writes are on one of the two.
+# This node and one intact node must not elect a leader: only one of them has all acknowledged writes.
 node_start "$cut"
 node_start "$third"
 # shellcheck disable=SC2317 # wait_for calls it
@@ -40,7 +39,7 @@ log_comes_to_say "$cut" 'event=log_refilled'
 [ "$(fetch "$cut" '/v1/kv/key-[1-40]?raw' -w '\n')" = "$(seq 40)" ] || fail "node $cut has lost values"
 checksums_are_equal || fail "the nodes differ"
 
-# All of the log is lost, and with it who the members are: the others say so, and the leader sends it.
+# The whole log is lost, including the membership. Peers supply the membership, and the leader the log.
 for lost in 'UPDATE log SET frame = zeroblob(80) WHERE idx = (SELECT min(idx) FROM log)' 'DELETE FROM log'; do
     wait_for 10 "all nodes are level" nodes_are_level
     node_stop "$cut"

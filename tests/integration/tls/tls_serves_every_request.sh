@@ -1,5 +1,5 @@
 #!/bin/bash
-# Under TLS every kind of request is served as without it; limits by client hold.
+# Every kind of request works under TLS, and per-client limits still apply.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 

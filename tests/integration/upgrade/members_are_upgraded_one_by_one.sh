@@ -1,8 +1,7 @@
 #!/bin/bash
-# Three members of an older version are upgraded one by one under load. What only the newer one reads is
-# refused at each node, with the name of a member that is in the way, until the last one is upgraded; no
-# acknowledged write is lost and nobody stops. Then a version that is too old neither starts on its
-# directory nor is taken as a member.
+# Rolling upgrade of three members under load. Until the last is upgraded, every node rejects writes that need the
+# new feature level and names a member that lacks it. No acknowledged write is lost and no node stops. Afterwards,
+# a version that is too old can neither open its directory nor join.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -10,7 +9,7 @@ put_with_ttl() {
     http PUT "$(url "$1")/v1/kv/short?ttl=600s" --data-binary yes
 }
 
-# Names in the refusal: of members that are not upgraded, or not heard of yet.
+# The error names members that are not upgraded or have not reported their level yet.
 expect_refusal() {
     put_with_ttl "$1"
     expect_status 500
@@ -57,7 +56,7 @@ for i in 1 2 3; do
 done
 note "upgraded one by one: $LOAD"
 
-# The way back is closed.
+# Downgrading is no longer possible.
 follower_find
 node_stop "$FOLLOWER"
 EXTRA[$FOLLOWER]='--feature-level-max 1'
