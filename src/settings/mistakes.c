@@ -27,8 +27,11 @@ static bool has_typographic_quotes(struct rk_bytes text)
 /* For example, "C:\temp" has a tab after the colon. */
 static bool is_unescaped_path(struct rk_bytes text)
 {
-    return text.size > 3 && text.data[0] >= 'A' && text.data[0] <= 'Z' && text.data[1] == ':' &&
-           text.data[2] < ' ';
+    const struct text_cursor cursor = {.rest = text};
+
+    /* A lowercase letter, a colon and a line break are more likely embedded YAML. */
+    return text.size > 3 && text.data[1] == ':' && text.data[2] < ' ' &&
+           cursor_is_at(&cursor, text.data[2] == '\n' ? CURSOR_CAPITALS : CURSOR_LETTERS);
 }
 
 static void string_check(struct reading *reading, const struct document_node *node)

@@ -66,8 +66,8 @@ static bool profiles_add(struct activation *activation, const struct document_no
         has_more = cursor_accept(&cursor, ",") || cursor_accept(&cursor, "|");
         if (profile.size == 0 || (!has_more && cursor.rest.size > 0)) {
             return reading_fail(activation->reading, node->line,
-                                "expected profile names, separated by commas; expressions with ! "
-                                "or & are not supported");
+                                "expected comma-separated profile names with only A-Z, a-z, 0-9 "
+                                "and _.+-; expressions with ! or & are not supported");
         }
         if (!profile_add(activation, profile, node->line)) {
             return false;
@@ -77,12 +77,10 @@ static bool profiles_add(struct activation *activation, const struct document_no
 }
 
 /* Before version 2.4, Spring Boot used `spring.profiles` in YAML files with several documents. */
-static bool names_profiles(const struct reading *reading, const struct path *path,
-                           const struct document_node *value)
+static bool is_legacy_condition(const struct path *path, const struct document_node *value)
 {
-    return strcmp(path->text, "spring.config.activate.onprofile.") == 0 ||
-           (strcmp(path->text, "spring.profiles.") == 0 && value->kind != DOCUMENT_OBJECT &&
-            value->kind != DOCUMENT_NULL && reading_document(reading, 1) != NULL);
+    return strcmp(path->text, "spring.profiles.") == 0 && value->kind != DOCUMENT_OBJECT &&
+           value->kind != DOCUMENT_NULL;
 }
 
 /* Moves the profile names from `object` to `activation`, and removes the objects that held nothing else. */
@@ -97,8 +95,13 @@ static bool activation_extract(struct activation *activation, struct path parent
     for (uint32_t i = 0; is_valid && i < object->count; i++) {
         struct document_member member = object->members[i];
         const struct path path = path_join(parent, member.key.text);
+        const bool is_legacy = is_legacy_condition(&path, &member.value);
         bool is_kept = true;
-        if (names_profiles(reading, &path, &member.value)) {
+        if (is_legacy && reading_document(reading, 1) == NULL) {
+            reading_warn(reading, member.key.line,
+                         "spring.profiles is an ordinary setting in a file with one document; to "
+                         "select a profile, use spring.config.activate.on-profile");
+        } else if (is_legacy || strcmp(path.text, "spring.config.activate.onprofile.") == 0) {
             is_valid = profiles_add(activation, &member.value);
             is_kept = false;
         } else if (member.value.kind == DOCUMENT_OBJECT && member.value.count > 0 &&
@@ -134,8 +137,8 @@ static bool section_add(struct reading *reading, struct rk_bytes profile,
     }
     if (profile.size == 0 && profiles_count > 0) {
         reading_warn(reading, root->line,
-                     "the document has no profile, and does not override the profiles above it as "
-                     "it does in Spring Boot; move it up");
+                     "the document has no profile, so its settings are common; unlike in Spring "
+                     "Boot, the profiles above override it, so move it up");
     } else if (profile.size == 0 && existing != NULL) {
         reading_warn(reading, root->line,
                      "the document has no profile, so it is merged into the common settings");
@@ -185,6 +188,7 @@ static bool document_place(struct reading *reading, struct document_node root)
 bool profiles_separate(struct reading *reading)
 {
     for (size_t i = 0; reading_document(reading, i) != NULL; i++) {
+        reading->settings->documents_count++;
         if (!document_place(reading, *reading_document(reading, i))) {
             return false;
         }

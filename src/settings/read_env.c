@@ -21,11 +21,20 @@ static bool is_at_assignment(struct text_cursor cursor)
            cursor_accept(&cursor, "=") && !cursor_is_at(&cursor, "=\n\"'");
 }
 
+/* Whether only a comment follows the quote. A # right after it is part of the value if the line has another quote. */
 static bool is_at_last_quote(struct text_cursor cursor)
 {
     (void)cursor_take(&cursor);
     const bool has_blank = cursor_span(&cursor, CURSOR_BLANKS).size > 0;
-    return cursor_is_at_line_end(&cursor) || (has_blank && cursor_peek(&cursor) == '#');
+    if (!cursor_accept(&cursor, "#")) {
+        return cursor_is_at_line_end(&cursor);
+    }
+    while (!has_blank && !cursor_is_at_line_end(&cursor)) {
+        if (cursor_take(&cursor) == '\'') {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* These two functions start after a backslash, and return the next byte of the value. */
@@ -95,6 +104,7 @@ static void unquoted_read(struct reading *reading, struct text_cursor *cursor, b
 {
     struct rk_buf *value = &reading->value;
     size_t size = 0;
+    bool has_open_quote = false;
 
     if (cursor_peek(cursor) == '`') {
         reading_warn(reading, cursor->line,
@@ -115,6 +125,7 @@ static void unquoted_read(struct reading *reading, struct text_cursor *cursor, b
                 "the second NAME=VALUE is part of the value; start a new line, or quote the value");
         }
         rk_buf_append_byte(value, byte);
+        has_open_quote ^= byte == '"';
         size = follows_blank ? size : value->size;
     }
     if (cursor_peek(cursor) == '#' && !text_ends_with(rk_buf_bytes(value), " ")) {
@@ -126,6 +137,9 @@ static void unquoted_read(struct reading *reading, struct text_cursor *cursor, b
     if (text_ends_with(rk_buf_bytes(value), "\\")) {
         reading_warn(reading, cursor->line,
                      "the backslash is kept and does not continue the line; quote the value");
+    } else if (has_open_quote) {
+        reading_warn(reading, cursor->line,
+                     "the value has an unmatched \"; put the whole value in single quotes");
     }
 }
 

@@ -8,10 +8,12 @@ struct parser {
     struct reading *reading;
     struct text_cursor cursor;
     bool has_non_ascii;
-    uint8_t comment_mark; /* of the previous line, or 0 if it is no comment */
-    uint32_t
-        rule_line; /* of a comment with dashes that follows an assignment of this document, or 0 */
+    bool has_profile;     /* the current document selects a profile */
+    uint8_t comment_mark; /* the # or ! of the previous line, or 0 if that is not a comment */
+    uint32_t rule_line;   /* the last comment with dashes inside the current document, or 0 */
 };
+
+static const char condition[] = "spring.config.activate.";
 
 static void continuations_skip(struct parser *parser)
 {
@@ -114,13 +116,12 @@ static void name_check(const struct parser *parser, uint32_t line)
     if (rk_bytes_has_prefix(name, text_of(";")) || rk_bytes_has_prefix(name, text_of("//"))) {
         reading_warn(reading, line, "the line is read as a setting; start a comment with #");
     } else if (!cursor_is_at(&parser->cursor, "=:")) {
-        reading_warn(reading, line, "no = follows the first word, which is still read as a name");
+        reading_warn(reading, line, "expected NAME=VALUE; the first word is read as the name");
     } else if (text_ends_with(name, "[]")) {
         reading_warn(
             reading, line,
             "NAME[] is one setting, but Spring Boot splits it; write NAME[0], NAME[1] and so on");
-    } else if (parser->rule_line != 0 &&
-               rk_bytes_has_prefix(name, text_of("spring.config.activate."))) {
+    } else if (parser->rule_line != 0 && rk_bytes_has_prefix(name, text_of(condition))) {
         reading_warn(reading, parser->rule_line,
                      "the line is not exactly #---, so the profile below also applies to the "
                      "settings above");
@@ -170,32 +171,67 @@ static bool assignment_read(struct parser *parser)
     return reading_end_assignment(reading, line);
 }
 
-static bool comment_read(struct parser *parser, bool is_indented)
+static bool is_at_separator(struct text_cursor cursor)
+{
+    if (!cursor_accept(&cursor, "#---") && !cursor_accept(&cursor, "!---")) {
+        return false;
+    }
+    (void)cursor_span(&cursor, CURSOR_BLANKS);
+    return cursor_is_at_line_end(&cursor);
+}
+
+/* Whether a line before the next separator selects a profile. */
+static bool precedes_profile(struct text_cursor cursor)
+{
+    while (cursor.rest.size > 0 && !is_at_separator(cursor)) {
+        (void)cursor_span(&cursor, CURSOR_BLANKS);
+        if (cursor_accept(&cursor, condition) ||
+            (cursor_accept(&cursor, "spring.profiles") && !cursor_is_at(&cursor, "."))) {
+            return true;
+        }
+        (void)cursor_take_line(&cursor);
+    }
+    return false;
+}
+
+/* Spring Boot ignores a separator next to a comment, because it may frame a heading. If a profile follows, however, the
+ * author meant to start a document. */
+static bool separator_read(struct parser *parser)
 {
     struct reading *reading = parser->reading;
     const uint32_t line = parser->cursor.line;
-    const uint8_t mark = cursor_take(&parser->cursor);
-    const struct rk_bytes comment = cursor_take_line(&parser->cursor);
-    struct text_cursor rest = {.rest = comment};
+    const uint8_t mark = cursor_take_line(&parser->cursor).data[0];
+    const bool starts_profile = precedes_profile(parser->cursor);
     struct text_cursor next = parser->cursor;
-    const bool has_dashes = cursor_accept(&rest, "---");
 
-    (void)cursor_span(&rest, CURSOR_BLANKS);
-    if (is_indented || !has_dashes || rest.rest.size > 0) {
-        parser->comment_mark = mark;
-        if (reading->assignments.size > 0 && text_contains(comment, "--")) {
-            parser->rule_line = line;
-        }
-        return true;
-    }
     (void)cursor_span(&next, CURSOR_BLANKS "\n");
     if (parser->comment_mark == mark || cursor_is_at(&next, "#!")) {
+        if (!starts_profile) {
+            if (parser->has_profile) {
+                reading_warn(reading, line,
+                             "a separator next to a comment is ignored, as in Spring Boot, so the "
+                             "profile above continues");
+            }
+            return true;
+        }
         reading_warn(reading, line,
-                     "the line starts a new document, but Spring Boot may ignore a separator "
-                     "beside a comment");
+                     "the line starts a new document, but Spring Boot ignores a separator next to "
+                     "a comment; move the comment");
     }
+    parser->has_profile = starts_profile;
     parser->rule_line = 0;
     return reading_end_document(reading);
+}
+
+static void comment_read(struct parser *parser)
+{
+    const uint32_t line = parser->cursor.line;
+    const struct rk_bytes comment = cursor_take_line(&parser->cursor);
+
+    parser->comment_mark = comment.data[0];
+    if (parser->reading->assignments.size > 0 && text_contains(comment, "--")) {
+        parser->rule_line = line;
+    }
 }
 
 bool format_read_properties(struct reading *reading, struct rk_bytes text)
@@ -204,14 +240,18 @@ bool format_read_properties(struct reading *reading, struct rk_bytes text)
     struct text_cursor *cursor = &parser.cursor;
     bool is_read = true;
 
+    parser.has_profile = precedes_profile(*cursor);
     while (is_read && cursor->rest.size > 0) {
         const bool is_indented = cursor_span(cursor, CURSOR_BLANKS).size > 0;
         if (cursor->rest.size == 0 || cursor_accept(cursor, "\n") ||
             cursor_accept(cursor, "\\\n")) {
             parser.comment_mark = 0;
+        } else if (!is_indented && is_at_separator(*cursor)) {
+            is_read = separator_read(&parser);
+        } else if (cursor_is_at(cursor, "#!")) {
+            comment_read(&parser);
         } else {
-            is_read = cursor_is_at(cursor, "#!") ? comment_read(&parser, is_indented)
-                                                 : assignment_read(&parser);
+            is_read = assignment_read(&parser);
         }
     }
     return is_read && reading_end_document(reading);

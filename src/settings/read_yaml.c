@@ -58,6 +58,18 @@ static bool adjacency_check(const struct scan *scan, const yaml_token_t *token)
     return true;
 }
 
+/* Whether the comment of the line starts like `#fff` or `#channel`. */
+static bool has_comment_like_value(struct rk_bytes line)
+{
+    struct text_cursor cursor = {.rest = line};
+
+    while (cursor.rest.size > 0 && !cursor_accept(&cursor, " #")) {
+        (void)cursor_take(&cursor);
+    }
+    (void)cursor_span(&cursor, "#");
+    return cursor.rest.size > 0 && !cursor_is_at(&cursor, CURSOR_BLANKS);
+}
+
 /* Call this if no value follows the previous token. */
 static void omission_check(struct scan *scan)
 {
@@ -72,7 +84,7 @@ static void omission_check(struct scan *scan)
         while (scan->lines.line <= line && scan->lines.rest.size > 0) {
             text = cursor_take_line(&scan->lines);
         }
-        if (text_contains(text, " #") && !text_contains(text, "# ")) {
+        if (has_comment_like_value(text)) {
             reading_warn(scan->reading, line,
                          "the value is empty; quote a string that starts with #");
         }

@@ -39,7 +39,8 @@ struct settings_warning {
 
 struct settings {
     struct settings_section sections[SETTINGS_SECTIONS_MAX];
-    uint32_t sections_count; /* 0 if the file has only comments and empty documents */
+    uint32_t sections_count;  /* 0 if the file has only comments and empty documents */
+    uint32_t documents_count; /* without the empty ones */
     struct settings_warning warnings[SETTINGS_WARNINGS_MAX]; /* sorted by line */
     uint32_t warnings_count;
     uint32_t omitted_warnings_count;

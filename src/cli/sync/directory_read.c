@@ -157,6 +157,12 @@ static void leaves_add(struct walk *walk, const struct settings *settings, struc
     struct expansion expansion = {.key = key, .visit = key_add, .context = walk};
 
     key->size = stem_size;
+    if (settings->documents_count == 1 && settings->sections_count > 0 &&
+        expand_main_section(settings, rk_buf_bytes(key)) == NULL) {
+        line_report(walk, settings->sections[0].root.line, ": warning",
+                    "the profile applies to the whole file; add the missing --- (#--- in "
+                    ".properties), or name the file NAME,PROFILE");
+    }
     if (!expand(settings, &expansion)) {
         line_report(walk, expansion.line, "", expansion.reason);
         walk->faults_count++;

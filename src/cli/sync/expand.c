@@ -56,26 +56,41 @@ static bool node_expand(struct expansion *expansion, const struct document_node 
     return true;
 }
 
-/* A file such as app-prod.yml is already apart from the common settings. */
 static bool is_named_after(struct rk_bytes stem, struct rk_bytes profile)
 {
-    if (stem.size <= profile.size) {
+    if (stem.size < profile.size) {
         return false;
     }
     const uint8_t *end = stem.data + stem.size - profile.size;
-    return (end[-1] == '-' || end[-1] == ',') && memcmp(end, profile.data, profile.size) == 0;
+    return memcmp(end, profile.data, profile.size) == 0 &&
+           (end == stem.data || strchr("/-_.,", end[-1]) != NULL);
+}
+
+const struct settings_section *expand_main_section(const struct settings *settings,
+                                                   struct rk_bytes stem)
+{
+    const struct settings_section *named = NULL;
+
+    for (uint32_t i = 0; i < settings->sections_count; i++) {
+        const struct settings_section *section = &settings->sections[i];
+        if (section->profile.size == 0) {
+            return section;
+        }
+        named = is_named_after(stem, section->profile) ? section : named;
+    }
+    return settings->documents_count == 1 || settings->sections_count == 1 ? named : NULL;
 }
 
 bool expand(const struct settings *settings, struct expansion *expansion)
 {
     struct rk_buf *key = expansion->key;
     const size_t stem_size = key->size;
+    const struct settings_section *main_section = expand_main_section(settings, rk_buf_bytes(key));
 
     for (uint32_t i = 0; i < settings->sections_count; i++) {
         const struct rk_bytes profile = settings->sections[i].profile;
         key->size = stem_size;
-        if (profile.size > 0 &&
-            (settings->sections_count > 1 || !is_named_after(rk_buf_bytes(key), profile))) {
+        if (&settings->sections[i] != main_section) {
             rk_buf_append_byte(key, ',');
             rk_buf_append(key, profile.data, profile.size);
         }

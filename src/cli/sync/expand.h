@@ -30,4 +30,9 @@ struct rk_bytes expand_without_profile(struct rk_bytes folder);
 /* Whether a name that has no settings format, such as app.toml or app.env.prod, still suggests a settings file. */
 bool expand_is_expected(const char *file_name);
 
+/* Returns the section that is stored under `stem` without a profile suffix, or NULL. That is the common section, or the
+ * profile of a file such as app-prod.yml, which is already apart from the common settings. */
+const struct settings_section *expand_main_section(const struct settings *settings,
+                                                   struct rk_bytes stem);
+
 #endif
