@@ -1,4 +1,5 @@
 /* compile.c -- checks the keywords of a schema and converts them to rules. */
+#include "base/equal.h"
 #include "base/heap.h"
 #include "schema/compare.h"
 #include "schema/number.h"
@@ -124,13 +125,14 @@ static bool compile_key_patterns(struct compiler *compiler, struct rule *rule)
 static bool compile_format(struct compiler *compiler, enum draft draft, struct rule *rule)
 {
     /* Later drafts make formats annotations. The other formats stay enforced there for compatibility. */
-    if (draft <= DRAFT_7 && text_is(rule->value->text, format_table[FORMAT_REGEX].name)) {
+    if (draft <= DRAFT_7 &&
+        rk_bytes_equal_text(rule->value->text, format_table[FORMAT_REGEX].name)) {
         compiler->schema->is_extended = true;
         rule->number = FORMAT_REGEX;
         return true;
     }
     for (uint32_t i = 0; i < FORMAT_REGEX; i++) {
-        if (text_is(rule->value->text, format_table[i].name)) {
+        if (rk_bytes_equal_text(rule->value->text, format_table[i].name)) {
             rule->number = i;
             rule->patterns = new_pointers(compiler, 1);
             const bool is_ok =
@@ -191,7 +193,8 @@ static bool compile_types(struct compiler *compiler, struct rule *rule)
     for (uint32_t i = 0; i < (is_list ? rule->value->count : 1); i++) {
         const struct document_node *name = is_list ? &rule->value->items[i] : rule->value;
         uint32_t type = name->kind == DOCUMENT_STRING ? 0 : TYPE_NAMES_COUNT;
-        while (type < TYPE_NAMES_COUNT && !text_is(name->text, keyword_type_names[type])) {
+        while (type < TYPE_NAMES_COUNT &&
+               !rk_bytes_equal_text(name->text, keyword_type_names[type])) {
             type++;
         }
         if (type == TYPE_NAMES_COUNT) {

@@ -1,6 +1,7 @@
 #include "schema/keyword.h"
 
 #include "base/ascii.h"
+#include "base/equal.h"
 #include "schema/format.h"
 #include "schema/text.h"
 
@@ -24,14 +25,16 @@ enum draft draft_find(struct rk_bytes uri)
     while (draft < DRAFT_UNKNOWN && !text_take(&uri, paths[draft])) {
         draft++;
     }
-    return text_is(uri, "/schema") || text_is(uri, "/schema#") ? draft : DRAFT_UNKNOWN;
+    return rk_bytes_equal_text(uri, "/schema") || rk_bytes_equal_text(uri, "/schema#")
+               ? draft
+               : DRAFT_UNKNOWN;
 }
 
 enum keyword keyword_find(struct rk_bytes name)
 {
     enum keyword keyword = 0;
 
-    while (keyword < KEYWORDS_COUNT && !text_is(name, keyword_table[keyword].name)) {
+    while (keyword < KEYWORDS_COUNT && !rk_bytes_equal_text(name, keyword_table[keyword].name)) {
         keyword++;
     }
     return keyword;

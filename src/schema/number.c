@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/assert.h"
+#include "base/equal.h"
 #include "base/min.h"
 #include "schema/text.h"
 
@@ -53,12 +54,14 @@ static bool split(struct rk_bytes text, struct literal *ret)
         ret->integer = take_digits(&text, ret->base);
         return ret->integer.size > 0 && text.size == 0;
     }
-    if (text_is(text, ".nan") || text_is(text, ".NaN") || text_is(text, ".NAN")) {
+    if (rk_bytes_equal_text(text, ".nan") || rk_bytes_equal_text(text, ".NaN") ||
+        rk_bytes_equal_text(text, ".NAN")) {
         ret->class = NUMBER_NAN;
         return true;
     }
     ret->is_negative = take_sign(&text);
-    if (text_is(text, ".inf") || text_is(text, ".Inf") || text_is(text, ".INF")) {
+    if (rk_bytes_equal_text(text, ".inf") || rk_bytes_equal_text(text, ".Inf") ||
+        rk_bytes_equal_text(text, ".INF")) {
         ret->class = NUMBER_INFINITE;
         return true;
     }

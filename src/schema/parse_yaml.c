@@ -3,6 +3,7 @@
 #include <search.h>
 #include <yaml.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "schema/number.h"
 #include "schema/parse.h"
@@ -130,12 +131,13 @@ static bool read_alias(struct reader *reader, const yaml_event_t *event)
 
 static enum document_kind resolve_plain(struct rk_bytes text)
 {
-    if (text.size == 0 || text_is(text, "~") || text_is(text, "null") || text_is(text, "Null") ||
-        text_is(text, "NULL")) {
+    if (text.size == 0 || rk_bytes_equal_text(text, "~") || rk_bytes_equal_text(text, "null") ||
+        rk_bytes_equal_text(text, "Null") || rk_bytes_equal_text(text, "NULL")) {
         return DOCUMENT_NULL;
     }
-    if (text_is(text, "true") || text_is(text, "True") || text_is(text, "TRUE") ||
-        text_is(text, "false") || text_is(text, "False") || text_is(text, "FALSE")) {
+    if (rk_bytes_equal_text(text, "true") || rk_bytes_equal_text(text, "True") ||
+        rk_bytes_equal_text(text, "TRUE") || rk_bytes_equal_text(text, "false") ||
+        rk_bytes_equal_text(text, "False") || rk_bytes_equal_text(text, "FALSE")) {
         return DOCUMENT_BOOLEAN;
     }
     return number_is_valid(text) ? DOCUMENT_NUMBER : DOCUMENT_STRING;
@@ -184,7 +186,7 @@ static bool read_scalar(struct reader *reader, const yaml_event_t *event)
     const struct rk_bytes text = {.data = event->data.scalar.value,
                                   .size = (uint32_t)event->data.scalar.length};
     const bool is_merge =
-        is_plain && tag == NULL && text_is(text, "<<") && builder_expects_key(builder);
+        is_plain && tag == NULL && rk_bytes_equal_text(text, "<<") && builder_expects_key(builder);
     const bool is_string = tag == NULL ? !is_plain : is_string_tag(tag);
     struct document_node node = node_at(event->start_mark);
 

@@ -20,11 +20,6 @@ static inline int text_compare(struct rk_bytes a, struct rk_bytes b)
     return a.size == 0 ? 0 : memcmp(a.data, b.data, a.size);
 }
 
-static inline bool text_is(struct rk_bytes text, const char *string)
-{
-    return text_compare(text, text_of(string)) == 0;
-}
-
 /* Removes `prefix` from the start of `text` if it is there. */
 static inline bool text_take(struct rk_bytes *text, const char *prefix)
 {

@@ -1,5 +1,6 @@
 #include "schema/uri.h"
 
+#include "base/equal.h"
 #include "schema/text.h"
 
 /* The offsets at which the components start. An absent component is empty. */
@@ -70,13 +71,13 @@ static uint32_t remove_dot_segments(uint8_t *data, uint32_t size)
     for (uint32_t at = parts.path, end = 0; at < parts.query; at = end) {
         const struct rk_bytes segment = slice(uri, at, find_any(uri, at, "/?"));
         end = at + segment.size + (at + segment.size < parts.query ? 1 : 0);
-        if (text_is(segment, "..") && depth > 0) {
+        if (rk_bytes_equal_text(segment, "..") && depth > 0) {
             depth--;
             do {
                 kept--;
             } while (kept > parts.path && data[kept - 1] != '/');
-        } else if (!text_is(segment, ".")) {
-            depth += segment.size > 0 && !text_is(segment, "..") ? 1 : 0;
+        } else if (!rk_bytes_equal_text(segment, ".")) {
+            depth += segment.size > 0 && !rk_bytes_equal_text(segment, "..") ? 1 : 0;
             memmove(data + kept, data + at, end - at);
             kept += end - at;
         }
