@@ -22,7 +22,7 @@ FROM debian:12-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends \
         ca-certificates libsqlite3-0 libmicrohttpd12 libcurl4 libjansson4 libgnutls30 libmsgpackc2 zlib1g \
-        libyaml-0-2 \
+        libunistring2 libyaml-0-2 \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 8500 --home-dir /var/lib/raftkv --create-home raftkv \
     && chmod 0700 /var/lib/raftkv

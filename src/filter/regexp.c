@@ -104,6 +104,12 @@ void regexp_free(struct regexp *regexp)
 
 /* ---- characters ---- */
 
+static bool is_unicode_space(uint32_t rune)
+{
+    return rune == 0xa0 || rune == 0x1680 || (rune >= 0x2000 && rune <= 0x200a) || rune == 0x2028 ||
+           rune == 0x2029 || rune == 0x202f || rune == 0x205f || rune == 0x3000 || rune == 0xfeff;
+}
+
 static bool is_in(const struct regexp *regexp, const struct regexp_class *class, uint32_t rune)
 {
     for (uint32_t i = 0; i < class->count; i++) {
@@ -117,7 +123,8 @@ static bool is_in(const struct regexp *regexp, const struct regexp_class *class,
             return true;
         }
     }
-    return false;
+    return rune > REGEXP_ASCII_MAX &&
+           (is_unicode_space(rune) ? class->has_unicode_spaces : class->has_unicode_non_spaces);
 }
 
 static bool is_letter(uint32_t rune)

@@ -14,9 +14,9 @@
 
 enum {
     REGEXP_PATTERN_SIZE_MAX = 1024,
-    REGEXP_CODE_MAX = 4096, /* instructions, after expanding repetitions */
-    REGEXP_REPEAT_MAX = 1000,
-    REGEXP_DEPTH_MAX = 32, /* nested groups */
+    REGEXP_CODE_MAX = 4096,   /* instructions, after expanding repetitions */
+    REGEXP_REPEAT_MAX = 1000, /* only in RE2 syntax */
+    REGEXP_DEPTH_MAX = 32,    /* nested groups */
     REGEXP_LOOKAROUNDS_MAX = 32,
     REGEXP_CAPTURE_TEXT_SIZE_MAX = 255,
 };

@@ -15,9 +15,6 @@ static const struct named escapes[] = {
     {"s", "\t\n\f\r  "},
 };
 
-static const char ecma_spaces[] =
-    "\t\r  \u00a0\u00a0\u1680\u1680\u2000\u200a\u2028\u2029\u202f\u202f"
-    "\u205f\u205f\u3000\u3000\ufeff\ufeff";
 static const char ecma_line_terminators[] = "\n\n\r\r\u2028\u2029";
 
 static const struct named posix[] = {
@@ -89,11 +86,21 @@ bool regexp_class_take_escape(struct regexp_parser *parser, struct regexp_class 
         take_property(parser, class, is_negated);
         return true;
     }
+    if (parser->is_ecma && pattern_take(parser, "s")) {
+        add_named(parser->tree, class, "\t\r  ", false);
+        class->has_unicode_spaces = true;
+        return true;
+    }
+    if (parser->is_ecma && pattern_take(parser, "S")) {
+        add_range(parser->tree, class, 0, '\t' - 1);
+        add_range(parser->tree, class, '\r' + 1, ' ' - 1);
+        add_range(parser->tree, class, ' ' + 1, REGEXP_ASCII_MAX);
+        class->has_unicode_non_spaces = true;
+        return true;
+    }
     for (uint32_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
         if (escapes[i].name[0] == (is_negated ? letter - 'A' + 'a' : letter)) {
-            const bool is_ecma_space = parser->is_ecma && escapes[i].name[0] == 's';
-            add_named(parser->tree, class, is_ecma_space ? ecma_spaces : escapes[i].pairs,
-                      is_negated);
+            add_named(parser->tree, class, escapes[i].pairs, is_negated);
             pattern_skip(parser, 1);
             return true;
         }

@@ -13,9 +13,10 @@
 #define REGEXP_ANY_NUMBER UINT32_MAX
 
 enum {
+    REGEXP_ASCII_MAX = 0x7f,
     REGEXP_RUNE_MAX = 0x10ffff,
     REGEXP_NO_RUNE = 0x110000, /* start or end of the text, or invalid UTF-8 */
-    REGEXP_RANGES_MAX = 6 * REGEXP_PATTERN_SIZE_MAX, /* the two bytes of \S make 11 ranges */
+    REGEXP_RANGES_MAX = 3 * REGEXP_PATTERN_SIZE_MAX,         /* `.` makes three ranges */
     REGEXP_PROPERTIES_MAX = REGEXP_PATTERN_SIZE_MAX / 5 + 1, /* \p{L} has five bytes */
 };
 
@@ -30,8 +31,11 @@ struct regexp_class {
     uint32_t count;
     uint8_t properties_first;
     uint8_t properties_count;
-    bool is_negated;
-    bool is_folded; /* case-insensitive */
+    /* The parts of ECMA-262's \s and \S above ASCII. As ranges, they would slow down every match. */
+    bool has_unicode_spaces : 1;
+    bool has_unicode_non_spaces : 1;
+    bool is_negated : 1;
+    bool is_folded : 1; /* case-insensitive */
 };
 
 enum regexp_piece_type {

@@ -161,7 +161,7 @@ static bool take_number(struct regexp_parser *parser, uint32_t *ret)
 
     *ret = 0;
     while (pattern_peek(parser) >= '0' && pattern_peek(parser) <= '9') {
-        if (*ret <= REGEXP_REPEAT_MAX) {
+        if (*ret <= REGEXP_CODE_MAX) {
             *ret = *ret * 10 + (uint32_t)(pattern_peek(parser) - '0');
         }
         pattern_skip(parser, 1);
@@ -188,8 +188,10 @@ static bool take_bounds(struct regexp_parser *parser, struct regexp_piece *piece
     }
     piece->min = min;
     piece->max = is_exact ? min : has_max ? max : REGEXP_ANY_NUMBER;
-    if (min > REGEXP_REPEAT_MAX ||
-        (piece->max != REGEXP_ANY_NUMBER && (piece->max > REGEXP_REPEAT_MAX || piece->max < min))) {
+    const uint32_t largest = min > max ? min : max;
+    if (parser->is_ecma && largest > REGEXP_CODE_MAX) {
+        (void)pattern_fail(parser, "expression too large");
+    } else if (piece->max < min || (!parser->is_ecma && largest > REGEXP_REPEAT_MAX)) {
         (void)pattern_fail(parser, "invalid repeat count");
     }
     return true;

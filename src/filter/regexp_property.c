@@ -4,6 +4,45 @@
 
 enum { NAME_SIZE_MAX = 63 };
 
+static bool is_ascii(ucs4_t rune)
+{
+    return rune <= 0x7f;
+}
+
+static bool is_any(ucs4_t rune)
+{
+    return rune <= 0x10ffff;
+}
+
+/* uc_property_byname() does not find these properties in libunistring 1.0. */
+static bool find_function(const char *name, struct regexp_property *ret)
+{
+    static const struct {
+        const char *name;
+        const char *alias;
+        bool (*function)(ucs4_t rune);
+    } rows[] = {
+        {"ASCII", "ASCII", is_ascii},
+        {"Any", "Any", is_any},
+        {"Emoji", "Emoji", uc_is_property_emoji},
+        {"Emoji_Component", "EComp", uc_is_property_emoji_component},
+        {"Emoji_Modifier", "EMod", uc_is_property_emoji_modifier},
+        {"Emoji_Modifier_Base", "EBase", uc_is_property_emoji_modifier_base},
+        {"Emoji_Presentation", "EPres", uc_is_property_emoji_presentation},
+        {"Extended_Pictographic", "ExtPict", uc_is_property_extended_pictographic},
+        {"Regional_Indicator", "RI", uc_is_property_regional_indicator},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (strcmp(name, rows[i].name) == 0 || strcmp(name, rows[i].alias) == 0) {
+            ret->kind = PROPERTY_FUNCTION;
+            ret->function = rows[i].function;
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool find_category(const char *name, struct regexp_property *ret)
 {
     ret->kind = PROPERTY_CATEGORY;
@@ -22,7 +61,7 @@ bool regexp_property_find(struct rk_bytes name, bool is_negated, struct regexp_p
     ret->is_negated = is_negated;
     char *value = strchr(text, '=');
     if (value == NULL) {
-        if (find_category(text, ret)) {
+        if (find_category(text, ret) || find_function(text, ret)) {
             return true;
         }
         ret->kind = PROPERTY_BINARY;
@@ -44,7 +83,8 @@ bool regexp_property_matches(const struct regexp_property *property, uint32_t ru
     const bool has_property =
         property->kind == PROPERTY_CATEGORY ? uc_is_general_category(rune, property->category)
         : property->kind == PROPERTY_SCRIPT ? uc_is_script(rune, property->script)
-                                            : uc_is_property(rune, property->binary);
+        : property->kind == PROPERTY_BINARY ? uc_is_property(rune, property->binary)
+                                            : property->function(rune);
 
     return has_property != property->is_negated;
 }

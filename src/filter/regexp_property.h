@@ -8,12 +8,13 @@
 #include "base/bytes.h"
 
 struct regexp_property {
-    enum { PROPERTY_CATEGORY, PROPERTY_SCRIPT, PROPERTY_BINARY } kind;
+    enum { PROPERTY_CATEGORY, PROPERTY_SCRIPT, PROPERTY_BINARY, PROPERTY_FUNCTION } kind;
     bool is_negated;
     union {
         uc_general_category_t category;
         const uc_script_t *script;
         uc_property_t binary;
+        bool (*function)(ucs4_t rune);
     };
 };
 

@@ -163,6 +163,7 @@ static const char *const bad_schemas[][2] = {
     {"multipleOf: 1234567890123456789", "1:13 /multipleOf schema:"},
     {"anyOf: []", "1:8 /anyOf schema: \"anyOf\" must be a non-empty array"},
     {"pattern: (a)\\1", "1:10 /pattern schema: invalid pattern \"(a)\\1\": a backreference"},
+    {"pattern: a{5000}", "1:10 /pattern schema: invalid pattern \"a{5000}\": expression too large"},
     {"patternProperties: {'[': {}}", "1:21 /patternProperties/[ schema: invalid pattern"},
     {"$ref: other.json", "1:7 /$ref schema: the reference \"other.json\" points to another file"},
     {"$ref: #/definitions/a", "1:6 /$ref schema: \"$ref\" must be a quoted string"},
@@ -258,6 +259,7 @@ static const char *const pairs[][3] = {
     {"minItems: 1e0", "[1]", "[]"},
     {"pattern: ^\\S+$", "a\u200bb", "a\u00a0b"},
     {"pattern: ^[\\s]$", "\"\\ufeff\"", "a"},
+    {"pattern: ^[^\\S\\n]+$", "\"\\v \\u2028\\u3000\"", "\"\\x85\""},
     {"pattern: ^.$", "\u20ac", "\"\\r\""},
     {"pattern: ^[]a][[:digit:]]\\x{41}\\z", "']1A'", "b1A"},
     {"pattern: ^[]([]$", "(", "a"},
@@ -311,6 +313,10 @@ static const char *const extended_pairs[][3] = {
     {"pattern: ^\\u20AC\\ud83d\\ude00\\u{41}\\cI\\0[\\b]$", "\"\u20ac\U0001F600A\\t\\0\\b\"",
      "u20AC"},
     {"pattern: ^\\p{Lu}[\\p{Script=Greek}\\d]\\P{Letter}$", "\u00c9\u03b1-", "\u00c9\u03b1\u00e9"},
+    {"pattern: ^(\\p{Extended_Pictographic}|\\p{Emoji_Component})+$", "\U0001F44D\U0001F3FD",
+     "\U0001F44Da"},
+    {"pattern: ^\\p{ASCII}\\P{Emoji}\\p{Any}$", "a\u00e9\U0001F44D", "\u00e9aa"},
+    {"pattern: ^.{2,1024}$", "ab", "a"},
     {"pattern: ^[^]$", "\"\\n\"", "ab"},
     {"pattern: ^[+-\\d]+$", "1-+", "','"},
     {"pattern: ^(?!\\.)(?!.*\\.\\.).+$", "a.b.c", "a.b..c"},
@@ -339,6 +345,17 @@ START_TEST(lookahead_takes_linear_time)
     must_compile(text_of("pattern: (?=.*x)"));
     append_lines("aaaaaaaaa", 10000);
     ck_assert_int_eq(validate_yaml(rk_buf_bytes(&buf)), RK_INVALID);
+}
+END_TEST
+
+/* Version 0.2.0, whose \s covers only ASCII, accepts this value. */
+START_TEST(unicode_whitespace_does_not_make_a_pattern_more_expensive)
+{
+    must_compile(text_of("pattern: ^\\s*\\S[\\s\\S]*$"));
+    while (buf.size < 520000) {
+        rk_buf_append_text(&buf, "aaaaaaaaaa");
+    }
+    ck_assert_int_eq(validate_yaml(rk_buf_bytes(&buf)), RK_OK);
 }
 END_TEST
 
@@ -456,6 +473,7 @@ TEST_SUITE(schema)
                         COUNT(warnings));
     tcase_add_test(tcase, warnings_are_limited);
     tcase_add_test(tcase, lookahead_takes_linear_time);
+    tcase_add_test(tcase, unicode_whitespace_does_not_make_a_pattern_more_expensive);
     tcase_add_test(tcase, long_enum_is_abbreviated);
     tcase_add_test(tcase, exponential_schema_exhausts_the_budget);
     tcase_add_test(tcase, pattern_exhausts_the_budget);
