@@ -178,7 +178,9 @@ static bool find_file(struct lookup *lookup, struct rk_bytes path, struct subsch
             ? "the name contains a NUL character"
             : compiler->options.load(compiler->options.context, lookup->scope->file, name, &file);
     if (reason != NULL) {
-        return !lookup->is_final || fail(lookup, "cannot be read as a local file: ", reason);
+        return !lookup->is_final || compiler_fail(compiler, lookup->reference,
+                                                  "cannot read the referenced file \"%s\": %s",
+                                                  excerpt_of(text_of(name)).text, reason);
     }
     compiler->schema->refers_to_files = true;
     if (file.number == compiler->schema->files_count) {
@@ -200,11 +202,9 @@ static bool find_resource(struct lookup *lookup, struct rk_bytes address, struct
         return true;
     }
     /* Schemas that are published in one directory are expected in one local directory. */
-    const struct rk_bytes directory = uri_directory(root->scope->base);
+    const struct rk_bytes directory = resolve_uri(lookup->compiler, root->scope, text_of("."));
     const bool is_absolute_path =
         address.data[0] == '/' && root->scope->base.data == root->outer->base.data;
-    (void)schema_budget_spend(lookup->compiler->budget,
-                              (uint64_t)root->scope->base.size * BYTE_STEPS);
     if (!is_absolute_path && rk_bytes_has_prefix(uri, directory)) {
         return find_file(
             lookup, (struct rk_bytes){uri.data + directory.size, uri.size - directory.size}, ret);

@@ -49,7 +49,7 @@ bool uri_is_path(struct rk_bytes reference)
     return split(reference).path == 0;
 }
 
-struct rk_bytes uri_directory(struct rk_bytes uri)
+static struct rk_bytes uri_directory(struct rk_bytes uri)
 {
     const struct parts parts = split(uri);
 

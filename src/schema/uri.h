@@ -10,8 +10,6 @@
 struct rk_bytes uri_take_fragment(struct rk_bytes *uri);
 /* Whether the reference has neither a scheme nor a host. */
 bool uri_is_path(struct rk_bytes reference);
-/* Returns the URI up to and including the last slash of its path. */
-struct rk_bytes uri_directory(struct rk_bytes uri);
 
 /* Neither argument has a fragment, and `reference` is not empty. Unlike in RFC 3986, a ".." above the root is kept,
  * because it names another local file. */

@@ -43,7 +43,7 @@ expect_status 404
 # A reference is relative to the file that contains it, and an error names that file.
 mkdir "$WORK/parts"
 echo "items: {\$ref: parts/list%20item.yaml}" >"$WORK/list.yaml"
-cli 1 'cannot be read as a local file' schema set list/ "$WORK/list.yaml"
+cli 1 'cannot read the referenced file "parts/list item.yaml"' schema set list/ "$WORK/list.yaml"
 echo 'type: text' >"$WORK/parts/list item.yaml"
 cli 1 'list item.yaml: line 1, column 7' schema set list/ "$WORK/list.yaml"
 echo "anyOf: [\$ref: ../integer.json, {type: array, \$ref: ../list.yaml}]" >"$WORK/parts/list item.yaml"

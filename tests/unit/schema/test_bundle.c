@@ -21,6 +21,7 @@ static struct example {
       "{$id: other, $ref: '#/$defs/a', $defs: {a: {const: 2}}}"},
      "2",
      "1"},
+    {{"{$id: 'https://h', $ref: f1}", "const: 1"}, "1", "2"},
     /* The first reference is declared by a file that only the second one loads. */
     {{"items: [$ref: 'urn:one', $ref: f1]", "{$id: 'urn:one', const: 1}"}, "[1, 1]", "[2, 1]"},
     /* Each file keeps its draft. */
