@@ -16,6 +16,7 @@ struct entry {
 struct schema_cache {
     uint64_t clock; /* counts uses */
     uint64_t series_start;
+    bool has_overflowed;
     size_t size;
     uint32_t count;
     struct entry entries[SCHEMA_CACHE_ENTRIES_MAX];
@@ -32,6 +33,7 @@ static void evict_oldest(struct schema_cache *cache)
             oldest = &cache->entries[i];
         }
     }
+    cache->has_overflowed |= oldest->used_at > cache->series_start;
     cache->size -= schema_size(oldest->schema) + oldest->text_size;
     schema_free(oldest->schema);
     rk_heap_free(oldest->text);
@@ -68,7 +70,13 @@ struct schema_cache *schema_cache_begin(void)
         }
     }
     cache->series_start = cache->clock;
+    cache->has_overflowed = false;
     return cache;
+}
+
+bool schema_cache_has_overflowed(const struct schema_cache *cache)
+{
+    return cache->has_overflowed;
 }
 
 const struct schema *schema_cache_find(struct schema_cache *cache, uint64_t version,

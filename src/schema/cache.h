@@ -18,6 +18,8 @@ struct schema_cache;
 /* Returns this thread's cache for a series of lookups. Within a series, a text is compared only once and then
  * recognized by its address, so it must not be changed or freed. */
 struct schema_cache *schema_cache_begin(void);
+/* Whether a schema that this series used has been evicted. Repeating the series would then compile it again. */
+bool schema_cache_has_overflowed(const struct schema_cache *cache);
 
 /* Returns the compiled form of `text`, or NULL. `version` is any number that usually differs between schemas, and only
  * saves comparisons. The result is valid until the next schema_cache_add(). */

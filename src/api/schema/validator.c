@@ -1,5 +1,7 @@
 #include "api/schema/validator.h"
 
+#include <stdio.h>
+
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/propose.h"
@@ -23,13 +25,13 @@ static const struct schema *compiled_get(struct validator *validator,
         return cached;
     }
     if (validator->compile_steps > 2 * SCHEMA_COMPILE_STEPS) {
-        validator->status = RK_BUSY;
-        validator->violation =
-            (struct schema_violation){.line = 1,
-                                      .column = 1,
-                                      .rule = "limit",
-                                      .message = "Too many large schemas to compile for one "
-                                                 "request. Retry, or use smaller transactions"};
+        const bool can_retry = !schema_cache_has_overflowed(validator->cache);
+        validator->status = can_retry ? RK_BUSY : RK_FULL;
+        validator->violation = (struct schema_violation){.line = 1, .column = 1, .rule = "limit"};
+        (void)snprintf(validator->violation.message, sizeof(validator->violation.message), "%s",
+                       can_retry
+                           ? "Too many large schemas to compile for one request. Retry the request"
+                           : "the schemas of this key are too large to compile together");
         return NULL;
     }
     if (schema_compile(stored->text, NULL, &budget, &schema, &validator->violation) == RK_OK) {
@@ -123,11 +125,13 @@ static bool value_visit(void *context, const struct sm_schema_value *value)
     struct write_validation *write = context;
     struct schema_budget *budget = &write->validator.budget;
     const int64_t granted = write->steps < SCHEMA_BUDGET_STEPS ? write->steps : SCHEMA_BUDGET_STEPS;
+    const bool is_first = !write->validator.has_validated;
 
     budget->steps = granted;
     const bool is_valid = validator_check(&write->validator, value);
     write->steps -= granted - budget->steps;
-    write->is_too_large = budget->steps < 0 && granted < SCHEMA_BUDGET_STEPS;
+    write->is_too_large = (budget->steps < 0 && granted < SCHEMA_BUDGET_STEPS) ||
+                          (write->validator.status == RK_FULL && !is_first);
     return is_valid;
 }
 

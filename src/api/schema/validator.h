@@ -26,7 +26,8 @@ void validator_init(struct validator *validator, const struct sm_root *root);
 
 /* Validates a value against all stored schemas that apply to it, or against one schema, which need not be stored.
  * After false, validator->status is RK_INVALID, RK_TOO_LARGE (the budget is exhausted), RK_CORRUPT (this node cannot
- * compile the schema) or RK_BUSY (the request has compiled too many schemas; a retry finds them in the cache). */
+ * compile the schema), RK_BUSY (the request has compiled too many schemas; a retry finds them in the cache) or RK_FULL
+ * (the same, but they do not fit in the cache). */
 bool validator_check(struct validator *validator, const struct sm_schema_value *value);
 bool validator_check_against(struct validator *validator, const struct sm_schema *schema,
                              const struct sm_schema_value *value);

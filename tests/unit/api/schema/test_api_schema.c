@@ -130,23 +130,43 @@ START_TEST(size_is_limited_after_minifying)
 }
 END_TEST
 
-/* Each schema takes most of the budget for compiling, but little memory. */
-START_TEST(compiling_is_limited_for_a_request_and_kept_for_its_retry)
+/* Each schema takes most of the budget for compiling, and about 110 KiB of memory for each large pattern. */
+static void set_costly_schemas(uint32_t large_patterns_count)
 {
     static const char *const targets[] = {"/v1/schema/x", "/v1/schema/xx", "/v1/schema/xxx",
                                           "/v1/schema/xxxx"};
     char text[4096];
-    char *at = stpcpy(text, "allOf: [&a {pattern: '((){1000}){16}'}");
+    char *at = stpcpy(text, "allOf: [&a {pattern: '((){1000}){16}'}, &b {pattern: '(a{999}){4}'}");
 
     for (uint32_t i = 0; i < 600; i++) {
-        at = stpcpy(at, ", *a");
+        at = stpcpy(at, i < large_patterns_count ? ", *b" : ", *a");
     }
     (void)stpcpy(at, "]");
     for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {
         ck_assert_uint_eq(put(targets[i], text)->status, 200);
     }
+}
+
+START_TEST(compiling_is_limited_for_a_request_and_kept_for_its_retry)
+{
+    set_costly_schemas(0);
     expect_part(send_text("POST", "/v1/schema-check/xxxx", "1"), 429, "Too many large schemas");
     expect("POST", "/v1/schema-check/xxxx", "1", 200, "{\"HasSchema\":true}");
+}
+END_TEST
+
+START_TEST(request_whose_schemas_exceed_the_cache_is_not_told_to_retry)
+{
+    set_costly_schemas(150);
+    if (_i == 0) {
+        expect_part(put("/v1/kv/xxxx", "1"), 422, "too large to compile together");
+    } else {
+        expect_part(put("/v1/txn",
+                        "[{\"KV\":{\"Verb\":\"set\",\"Key\":\"xx\",\"Value\":\"MQ==\"}},"
+                        "{\"KV\":{\"Verb\":\"set\",\"Key\":\"xxx\",\"Value\":\"MQ==\"}}]"),
+                    413, "Transaction is too large");
+        expect("PUT", "/v1/kv/xxx", "1", 200, "true");
+    }
 }
 END_TEST
 
@@ -258,6 +278,7 @@ TEST_SUITE(api_schema)
     tcase_add_test(tcase, unknown_keyword_is_reported_and_the_others_are_enforced);
     tcase_add_test(tcase, size_is_limited_after_minifying);
     tcase_add_test(tcase, compiling_is_limited_for_a_request_and_kept_for_its_retry);
+    tcase_add_loop_test(tcase, request_whose_schemas_exceed_the_cache_is_not_told_to_retry, 0, 2);
     tcase_add_test(tcase, deleted_schema_no_longer_applies);
     tcase_add_test(tcase, setting_a_schema_reports_existing_keys);
     tcase_add_test(tcase, pages_of_a_report_cover_each_key_once);
