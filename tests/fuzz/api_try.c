@@ -11,6 +11,7 @@
 #include "base/text/json_read.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm.h"
+#include "support/bytes.h"
 
 static const struct api_options options = {.key_size_max = 64,
                                            .value_size_max = 64,
@@ -36,15 +37,10 @@ static void store_apply(const struct sm_command *command)
     rk_buf_done(&buf);
 }
 
-static struct rk_bytes text_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 static void store_put(const char *key, const char *value)
 {
     store_apply(&(struct sm_command){.type = SM_COMMAND_KV_PUT,
-                                     .put = {.key = text_of(key), .value = text_of(value)}});
+                                     .put = {.key = bytes_of(key), .value = bytes_of(value)}});
 }
 
 static void store_make(void)
@@ -57,8 +53,8 @@ static void store_make(void)
     store_put("a/y", "");
     store_put("a\xff\xff", "<&>");
     store_put("b", "two");
-    store_apply(&(struct sm_command){.type = SM_COMMAND_SCHEMA,
-                                     .schema = {.prefix = text_of("a/x"), .text = text_of("{}")}});
+    store_apply(&(struct sm_command){
+        .type = SM_COMMAND_SCHEMA, .schema = {.prefix = bytes_of("a/x"), .text = bytes_of("{}")}});
 }
 
 static const char *header(const struct http_response *response, const char *name)

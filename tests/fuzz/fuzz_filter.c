@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "filter/filter.h"
 #include "fuzz/fuzz.h"
+#include "support/bytes.h"
 
 static const char shape[] =
     "{\"Node\":\"\",\"Port\":0,\"Up\":false,\"Tags\":[\"\"],\"Meta\":{\"*\":\"\"},"
@@ -13,11 +14,6 @@ static const char shape[] =
 static const char item[] =
     "{\"Node\":\"n1\",\"Port\":80,\"Tags\":[\"a\",\"\\u0041\"],\"Meta\":{\"k\":\"v\"},"
     "\"Checks\":[{\"Status\":\"passing\",\"Port\":1},{\"Status\":\"\"}]}";
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static bool negated_takes(struct rk_bytes text)
 {

@@ -5,21 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/equal.h"
 #include "dns/catalog.h"
 #include "dns/message.h"
+#include "support/bytes.h"
 
 /* How many instances `many` has. */
 static uint32_t zone_many = 3;
-
-static struct rk_bytes zone_text(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
-static bool zone_is(struct rk_bytes bytes, const char *text)
-{
-    return bytes.size == strlen(text) && memcmp(bytes.data, text, bytes.size) == 0;
-}
 
 /* web: 10.0.0.1:80 (tag v1) and [fd00::1]:81 (v2); alias: a name; both: an address and a name; many: 10.1.x.y;
  * twins: two ports of one address; dual: a tagged IPv6 address; hopN: N aliases before n1; loop: its own alias. */
@@ -32,53 +24,52 @@ static void zone_instances(void *context, struct rk_bytes service, struct rk_byt
     if (service.size == 4 && memcmp(service.data, "hop", 3) == 0) {
         char next[] = "hop0.service.consul";
         next[3] = (char)(service.data[3] - 1);
-        take(of, &(struct dns_instance){.address =
-                                            zone_text(next[3] == '0' ? "n1.node.consul" : next)});
-    }
-    if (zone_is(service, "loop")) {
-        take(of, &(struct dns_instance){.address = zone_text("loop.service.consul")});
-    }
-    if (zone_is(service, "dual")) {
-        take(of, &(struct dns_instance){.address = zone_text("10.0.0.4"),
-                                        .tagged = {.ipv6 = zone_text("fd00::4")}});
-    }
-    if (zone_is(service, "web") && (tag.size == 0 || zone_is(tag, "v1"))) {
-        take(of, &(struct dns_instance){
-                     .address = zone_text("10.0.0.1"), .port = 80, .priority = 1, .weight = 5});
-    }
-    if (zone_is(service, "web") && (tag.size == 0 || zone_is(tag, "v2"))) {
         take(of,
-             &(struct dns_instance){.address = zone_text("fd00::1"), .port = 81, .priority = 2});
+             &(struct dns_instance){.address = bytes_of(next[3] == '0' ? "n1.node.consul" : next)});
     }
-    if (zone_is(service, "alias") || zone_is(service, "both")) {
-        take(of, &(struct dns_instance){.address = zone_text("db.example.com"), .port = 5432});
+    if (rk_bytes_equal_text(service, "loop")) {
+        take(of, &(struct dns_instance){.address = bytes_of("loop.service.consul")});
     }
-    if (zone_is(service, "both")) {
-        take(of, &(struct dns_instance){.address = zone_text("10.0.0.2"), .port = 5432});
+    if (rk_bytes_equal_text(service, "dual")) {
+        take(of, &(struct dns_instance){.address = bytes_of("10.0.0.4"),
+                                        .tagged = {.ipv6 = bytes_of("fd00::4")}});
     }
-    for (uint16_t port = 1; port <= 2 && zone_is(service, "twins"); port++) {
-        take(of, &(struct dns_instance){.address = zone_text("10.0.0.3"), .port = port});
+    if (rk_bytes_equal_text(service, "web") && (tag.size == 0 || rk_bytes_equal_text(tag, "v1"))) {
+        take(of, &(struct dns_instance){
+                     .address = bytes_of("10.0.0.1"), .port = 80, .priority = 1, .weight = 5});
     }
-    for (uint32_t i = 0; i < zone_many && zone_is(service, "many"); i++) {
+    if (rk_bytes_equal_text(service, "web") && (tag.size == 0 || rk_bytes_equal_text(tag, "v2"))) {
+        take(of, &(struct dns_instance){.address = bytes_of("fd00::1"), .port = 81, .priority = 2});
+    }
+    if (rk_bytes_equal_text(service, "alias") || rk_bytes_equal_text(service, "both")) {
+        take(of, &(struct dns_instance){.address = bytes_of("db.example.com"), .port = 5432});
+    }
+    if (rk_bytes_equal_text(service, "both")) {
+        take(of, &(struct dns_instance){.address = bytes_of("10.0.0.2"), .port = 5432});
+    }
+    for (uint16_t port = 1; port <= 2 && rk_bytes_equal_text(service, "twins"); port++) {
+        take(of, &(struct dns_instance){.address = bytes_of("10.0.0.3"), .port = port});
+    }
+    for (uint32_t i = 0; i < zone_many && rk_bytes_equal_text(service, "many"); i++) {
         (void)snprintf(addresses[i], sizeof(addresses[i]), "10.1.%u.%u", i / 256, i % 256);
-        take(of, &(struct dns_instance){.address = zone_text(addresses[i]), .port = (uint16_t)i});
+        take(of, &(struct dns_instance){.address = bytes_of(addresses[i]), .port = (uint16_t)i});
     }
 }
 
 static uint64_t zone_service_index(void *context, struct rk_bytes service)
 {
     (void)context;
-    return zone_is(service, "many") ? zone_many : 1;
+    return rk_bytes_equal_text(service, "many") ? zone_many : 1;
 }
 
 /* n3 is n1 with metadata. */
 static bool zone_node(void *context, struct rk_bytes name, struct dns_node *ret)
 {
     (void)context;
-    *ret = (struct dns_node){.name = zone_text("n1"),
-                             .address = zone_text("10.0.0.9"),
-                             .meta = zone_text(zone_is(name, "n3") ? "os=linux" : "")};
-    return zone_is(name, "n1") || zone_is(name, "n3");
+    *ret = (struct dns_node){.name = bytes_of("n1"),
+                             .address = bytes_of("10.0.0.9"),
+                             .meta = bytes_of(rk_bytes_equal_text(name, "n3") ? "os=linux" : "")};
+    return rk_bytes_equal_text(name, "n1") || rk_bytes_equal_text(name, "n3");
 }
 
 /* `web` and `a.b` have the instances 10.2.0.0 to 10.2.0.3, and prefer the one that ends like the client. */
@@ -88,12 +79,13 @@ static enum dns_code zone_prepared(void *context, struct rk_bytes name, struct d
     *ret = (struct dns_prepared){.definition_index = 1,
                                  .service_index = 1,
                                  .depends_on_client = true,
-                                 .has_ttl = zone_is(name, "web"),
+                                 .has_ttl = rk_bytes_equal_text(name, "web"),
                                  .ttl_s = 77};
-    if (zone_is(name, "broken")) {
+    if (rk_bytes_equal_text(name, "broken")) {
         return DNS_FAILED;
     }
-    return zone_is(name, "web") || zone_is(name, "a.b") ? DNS_NO_ERROR : DNS_NO_NAME;
+    return rk_bytes_equal_text(name, "web") || rk_bytes_equal_text(name, "a.b") ? DNS_NO_ERROR
+                                                                                : DNS_NO_NAME;
 }
 
 static void zone_prepared_instances(void *context, const uint8_t client[RK_IP_SIZE],
@@ -105,24 +97,24 @@ static void zone_prepared_instances(void *context, const uint8_t client[RK_IP_SI
     (void)context;
     for (uint8_t i = 0; i < 4; i++) {
         address[7] = (char)('0' + i);
-        take(of, &(struct dns_instance){.address = zone_text(address),
+        take(of, &(struct dns_instance){.address = bytes_of(address),
                                         .is_preferred = client[RK_IP_SIZE - 1] == i});
     }
 }
 
 static bool zone_member_after(void *context, struct rk_bytes after, struct dns_node *ret)
 {
-    return after.size == 0 && zone_node(context, zone_text("n1"), ret);
+    return after.size == 0 && zone_node(context, bytes_of("n1"), ret);
 }
 
 static struct dns_owner zone_owner_of(void *context, struct rk_bytes address)
 {
     (void)context;
-    if (zone_is(address, "10.0.0.9") || zone_is(address, "fd00::9")) {
-        return (struct dns_owner){.kind = DNS_OWNER_NODE, .name = zone_text("n1")};
+    if (rk_bytes_equal_text(address, "10.0.0.9") || rk_bytes_equal_text(address, "fd00::9")) {
+        return (struct dns_owner){.kind = DNS_OWNER_NODE, .name = bytes_of("n1")};
     }
-    if (zone_is(address, "10.0.0.1")) {
-        return (struct dns_owner){.kind = DNS_OWNER_SERVICE, .name = zone_text("web")};
+    if (rk_bytes_equal_text(address, "10.0.0.1")) {
+        return (struct dns_owner){.kind = DNS_OWNER_SERVICE, .name = bytes_of("web")};
     }
     return (struct dns_owner){.kind = DNS_OWNER_NONE};
 }
@@ -179,7 +171,7 @@ static inline uint32_t zone_ask(uint8_t *ret, const char *name, uint16_t type, u
     for (uint32_t i = 0; i < 6; i++) {
         dns_data_u16(&data, header[i]);
     }
-    dns_data_name(&data, zone_text(name));
+    dns_data_name(&data, bytes_of(name));
     dns_data_u16(&data, type);
     dns_data_u16(&data, 1);
     if (udp_size > 0) {

@@ -52,12 +52,6 @@ raft_term term_at(raft_index index)
     return index <= log->count ? log->entries[index - 1].id.term : 0;
 }
 
-static void say(struct raft_message message)
-{
-    message.to = 1;
-    cluster_inject(cluster, &message);
-}
-
 void say_heartbeat(raft_node_id from, raft_term term, raft_index commit)
 {
     say((struct raft_message){.type = RAFT_HEARTBEAT_REQUEST,
@@ -212,4 +206,42 @@ void confirm(raft_node_id from)
 void clear_flight(void)
 {
     (void)cluster_drop(cluster, 0, 0, 0);
+}
+
+void puppet_start_three(void)
+{
+    puppet_start(3);
+}
+
+void puppet_lead_settled(void)
+{
+    puppet_lead();
+    accept(2, 1);
+    accept(3, 1);
+    clear_flight();
+}
+
+void say(struct raft_message message)
+{
+    message.to = 1;
+    cluster_inject(cluster, &message);
+}
+
+void say_confirmed(raft_node_id from, raft_term term, uint64_t round, raft_index last)
+{
+    say((struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE,
+                              .from = from,
+                              .term = term,
+                              .heartbeat_response = {.round = round, .last = last}});
+}
+
+void say_entry(enum raft_entry_type type, const struct raft_config *config)
+{
+    const struct raft_entry entry = {.id = {.term = 1, .index = 1}, .type = type, .config = config};
+    say((struct raft_message){
+        .type = RAFT_APPEND_REQUEST,
+        .from = 2,
+        .term = 1,
+        .append_request = {
+            .entries_last = 1, .entries = &entry, .entries_count = 1, .sequence = 1}});
 }

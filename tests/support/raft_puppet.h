@@ -49,4 +49,19 @@ const struct raft_message *sent(enum raft_message_type type, raft_node_id to);
 /* Forgets all that is in flight. */
 void clear_flight(void);
 
+/* A Check fixture with three voters. */
+void puppet_start_three(void);
+
+/* Node 1 leads, nodes 2 and 3 have accepted its no-op, and no message is in flight. */
+void puppet_lead_settled(void);
+
+/* Delivers `message` to node 1. */
+void say(struct raft_message message);
+
+/* Responds to a heartbeat that need not be in flight. The log of `from` ends at `last`. */
+void say_confirmed(raft_node_id from, raft_term term, uint64_t round, raft_index last);
+
+/* Node 2, the leader of term 1, sends the first entry of the log. */
+void say_entry(enum raft_entry_type type, const struct raft_config *config);
+
 #endif

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "registry/registry.h"
+#include "statemachine/command.h"
+#include "support/bytes.h"
 #include "support/quick.h"
 
 /* Backing buffers for one registration at a time. */
@@ -13,11 +15,6 @@ struct registration_parts {
     struct rk_buf service;
     struct rk_buf checks;
 };
-
-static inline struct rk_bytes registration_text(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static inline void registration_parts_init(struct registration_parts *parts)
 {
@@ -42,10 +39,9 @@ static inline struct registry_registration registration_begin(struct registratio
     rk_buf_reset(&parts->node);
     rk_buf_reset(&parts->service);
     rk_buf_reset(&parts->checks);
-    quick_assert(registry_put_text(&writer, REGISTRY_NODE_ADDRESS, registration_text(address)));
-    return (struct registry_registration){.node = registration_text(node),
-                                          .has_node = true,
-                                          .node_record = rk_buf_bytes(&parts->node)};
+    quick_assert(registry_put_text(&writer, REGISTRY_NODE_ADDRESS, bytes_of(address)));
+    return (struct registry_registration){
+        .node = bytes_of(node), .has_node = true, .node_record = rk_buf_bytes(&parts->node)};
 }
 
 static inline void registration_service(struct registration_parts *parts,
@@ -54,9 +50,9 @@ static inline void registration_service(struct registration_parts *parts,
 {
     struct registry_writer writer = {.kind = REGISTRY_SERVICE, .buf = &parts->service};
 
-    quick_assert(registry_put_text(&writer, REGISTRY_SERVICE_NAME, registration_text(name)));
+    quick_assert(registry_put_text(&writer, REGISTRY_SERVICE_NAME, bytes_of(name)));
     quick_assert(registry_put_number(&writer, REGISTRY_SERVICE_PORT, port));
-    it->service_id = registration_text(id);
+    it->service_id = bytes_of(id);
     it->service_record = rk_buf_bytes(&parts->service);
 }
 
@@ -69,10 +65,10 @@ static inline void registration_check(struct registration_parts *parts,
     struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
 
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    quick_assert(registry_put_text(&writer, REGISTRY_CHECK_NAME, registration_text(id)));
+    quick_assert(registry_put_text(&writer, REGISTRY_CHECK_NAME, bytes_of(id)));
     quick_assert(registry_put_number(&writer, REGISTRY_CHECK_STATUS, status));
-    quick_assert(registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, registration_text(service)));
-    registry_check_put(&parts->checks, registration_text(id), rk_buf_bytes(&record));
+    quick_assert(registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, bytes_of(service)));
+    registry_check_put(&parts->checks, bytes_of(id), rk_buf_bytes(&record));
     rk_buf_done(&record);
     it->checks = rk_buf_bytes(&parts->checks);
 }
@@ -92,6 +88,28 @@ static inline uint64_t orders_digest(const struct omap_node *orders)
         digest += omap_entry_hash(&entry);
     }
     return digest;
+}
+
+/* Registers a service instance with one passing check. */
+static inline struct sm_command register_command(struct registration_parts *parts, const char *node,
+                                                 const char *id, const char *name)
+{
+    struct sm_command command = {.type = SM_COMMAND_REGISTER};
+
+    command.registration = registration_begin(parts, node, "h");
+    registration_service(parts, &command.registration, id, name, 258);
+    registration_check(parts, &command.registration, "c", id, REGISTRY_PASSING);
+    command.registration.keeps_status = true;
+    return command;
+}
+
+static inline struct sm_command deregister_command(const char *node, const char *id)
+{
+    return (struct sm_command){.type = SM_COMMAND_DEREGISTER,
+                               .deregister = {.kind = REGISTRY_SERVICE,
+                                              .must_exist = true,
+                                              .node = bytes_of(node),
+                                              .id = bytes_of(id)}};
 }
 
 #endif

@@ -3,12 +3,8 @@
 
 #include "acl/rights.h"
 #include "base/prng.h"
+#include "support/bytes.h"
 #include "support/run.h"
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static struct acl_fault fault;
 

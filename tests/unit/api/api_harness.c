@@ -259,3 +259,56 @@ uint64_t member_u64(const char *name)
     ck_assert_msg(at[0] == '"' && at[1] == ':', "%s is not a member", name);
     return strtoull(at + 2, NULL, 10);
 }
+
+bool get_has(const char *target, const char *text)
+{
+    return strstr(get(target)->body, text) != NULL;
+}
+
+uint32_t count_in(const char *target, const char *part)
+{
+    uint32_t count = 0;
+
+    for (const char *at = strstr(get(target)->body, part); at != NULL; at = strstr(at + 1, part)) {
+        count++;
+    }
+    return count;
+}
+
+void put_all(const char *const *keys)
+{
+    char target[256];
+    for (; *keys != NULL; keys++) {
+        (void)snprintf(target, sizeof(target), "/v1/kv/%s", *keys);
+        expect("PUT", target, "v", 200, "true");
+    }
+}
+
+void events_hang_up(struct api_call *call)
+{
+    if (call->events != NULL) {
+        api_end(call);
+        call->events = NULL;
+    }
+}
+
+void events_connect(struct api_call *call, const char *target, const struct http_field *headers,
+                    uint32_t headers_count)
+{
+    const struct http_request request = {.method = HTTP_GET,
+                                         .method_name = "GET",
+                                         .target = target,
+                                         .headers = headers,
+                                         .headers_count = headers_count};
+    const struct sm_root root = sm_publish(harness.sm);
+    struct http_response response;
+    bool streams = false;
+
+    events_hang_up(call);
+    ck_assert_int_eq(api_begin(call, &harness.options, &request, &harness.node, &response),
+                     API_READ);
+    api_finish_read(call, &root, &harness.node, &response, &streams);
+    ck_assert_ptr_nonnull(call->events);
+    ck_assert_uint_eq(response.status, 200);
+    http_response_done(&response);
+}

@@ -68,4 +68,20 @@ void expect_containing(const char *method, const char *target, const char *body,
 /* Returns a numeric field of the last JSON response. Ignores nesting. */
 uint64_t member_u64(const char *name);
 
+/* Returns whether the response to GET `target` contains `text`. */
+bool get_has(const char *target, const char *text);
+
+/* Counts the occurrences of `part` in the response to GET `target`. */
+uint32_t count_in(const char *target, const char *part);
+
+/* Stores the value "v" under each key. The list ends with NULL. */
+void put_all(const char *const *keys);
+
+/* Ends the event stream of `call`, if there is one. */
+void events_hang_up(struct api_call *call);
+
+/* Opens an event stream in `call`, after ending the previous one. */
+void events_connect(struct api_call *call, const char *target, const struct http_field *headers,
+                    uint32_t headers_count);
+
 #endif

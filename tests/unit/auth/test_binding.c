@@ -5,6 +5,7 @@
 
 #include "auth/identity.h"
 #include "auth/jose.h"
+#include "support/bytes.h"
 #include "support/run.h"
 
 static const char config_text[] =
@@ -22,11 +23,6 @@ static struct auth_config config;
 static char room[2][512];
 static struct rk_buf out;
 static struct rk_buf why;
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static void set_up(void)
 {

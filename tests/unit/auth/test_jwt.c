@@ -5,14 +5,10 @@
 #include <stdio.h>
 
 #include "auth/jose.h"
+#include "support/bytes.h"
 #include "support/run.h"
 
 #define URL "\"JWKSURL\":\"http://127.0.0.1/\""
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 /* Returns the error, or "". */
 static const char *config_read(const char *text, struct auth_config *config)

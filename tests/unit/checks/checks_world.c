@@ -38,9 +38,9 @@ static struct probe_result result_of(const struct world_target *target,
     if (target->delay_ms > target->timeout_ms) {
         return (struct probe_result){REGISTRY_CRITICAL, connection, REGISTRY_BYTES("timeout")};
     }
-    return (struct probe_result){
-        target->status != 0 ? target->status : REGISTRY_PASSING, connection,
-        registration_text(target->output != NULL ? target->output : "answer")};
+    return (struct probe_result){target->status != 0 ? target->status : REGISTRY_PASSING,
+                                 connection,
+                                 bytes_of(target->output != NULL ? target->output : "answer")};
 }
 
 static enum rk_status probe(void *context, const struct probe_request *request)

@@ -11,7 +11,7 @@ void member_set_alive(uint32_t number, bool is_alive)
 {
     const struct node_record record = {.status = is_alive ? SM_CHECK_PASSING : SM_CHECK_CRITICAL,
                                        .id = number + 1};
-    struct omap_entry row = {.key = registration_text(world.members[number].name)};
+    struct omap_entry row = {.key = bytes_of(world.members[number].name)};
     struct rk_buf value;
 
     rk_buf_init(&value, NODE_RECORD_SIZE_MAX);
@@ -24,7 +24,7 @@ void member_set_alive(uint32_t number, bool is_alive)
 void member_doubt_all(uint32_t number)
 {
     const struct registry_report doubt = {.verb = REGISTRY_REPORT_DOUBT,
-                                          .node = registration_text(world.members[number].name)};
+                                          .node = bytes_of(world.members[number].name)};
 
     registry_report_apply(&world.registry, ++world.index, &doubt);
 }
@@ -60,9 +60,9 @@ static void numbers_write(const struct world_check *check, struct rk_buf *buf)
 static void texts_set(struct registry_record *record, const struct world_check *check,
                       const char *id, const char *tcp)
 {
-    record->fields[REGISTRY_CHECK_NAME] = registration_text(id);
+    record->fields[REGISTRY_CHECK_NAME] = bytes_of(id);
     if (!check->is_of_node) {
-        record->fields[REGISTRY_CHECK_SERVICE_ID] = registration_text(id);
+        record->fields[REGISTRY_CHECK_SERVICE_ID] = bytes_of(id);
     }
     if (check->is_of_catalog) {
         record->fields[REGISTRY_CHECK_SHOWS_DEFINITION] = REGISTRY_BYTES("\1");
@@ -71,7 +71,7 @@ static void texts_set(struct registry_record *record, const struct world_check *
     if (check->tag != 0) {
         record->fields[check->tag] = check->text;
     } else {
-        record->fields[REGISTRY_CHECK_TCP] = registration_text(tcp);
+        record->fields[REGISTRY_CHECK_TCP] = bytes_of(tcp);
         record->fields[REGISTRY_CHECK_ORIGIN] = REGISTRY_BYTES("192.0.2.2");
     }
 }
@@ -90,7 +90,7 @@ static void check_put(struct rk_buf *checks, const char *id, const struct world_
     quick_assert(registry_record_read(REGISTRY_CHECK, rk_buf_bytes(&numbers), &record));
     texts_set(&record, check, id, tcp);
     registry_record_write(&record, &whole);
-    registry_check_put(checks, registration_text(id), rk_buf_bytes(&whole));
+    registry_check_put(checks, bytes_of(id), rk_buf_bytes(&whole));
     rk_buf_done(&numbers);
     rk_buf_done(&whole);
 }
@@ -139,7 +139,7 @@ void world_deregister(uint32_t number)
 
     (void)snprintf(id, sizeof(id), "c%u", number);
     ck_assert(registry_deregister(&world.registry, ++world.index, REGISTRY_SERVICE,
-                                  REGISTRY_BYTES("h"), registration_text(id)));
+                                  REGISTRY_BYTES("h"), bytes_of(id)));
 }
 
 void targets_set(uint32_t count, enum probe_connection connection)
@@ -158,8 +158,7 @@ const char *shown(const char *id)
     const struct registry_root root = registry_view(&world.registry);
     struct registry_item check;
 
-    ck_assert(
-        registry_get(&root, REGISTRY_CHECK, REGISTRY_BYTES("h"), registration_text(id), &check));
+    ck_assert(registry_get(&root, REGISTRY_CHECK, REGISTRY_BYTES("h"), bytes_of(id), &check));
     memset(text, 0, sizeof(text));
     const int size = snprintf(text, sizeof(text), "%s: ", names[registry_check_status(&check)]);
     rk_bytes_copy(text + size, registry_text(&check.record, REGISTRY_CHECK_OUTPUT));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "support/bytes.h"
 #include "support/run.h"
 
 static struct dns_cache cache;
@@ -11,11 +12,6 @@ static uint64_t index_now;
 static uint32_t walks;
 static uint32_t instances_count;
 static const char *address;
-
-static struct rk_bytes text(const char *string)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)string, .size = (uint32_t)strlen(string)};
-}
 
 static uint64_t service_index(void *context, struct rk_bytes service)
 {
@@ -33,7 +29,7 @@ static void instances(void *context, struct rk_bytes service, struct rk_bytes ta
     (void)tag;
     walks++;
     for (uint32_t i = 0; i < instances_count; i++) {
-        take(of, &(struct dns_instance){.address = text(address), .port = (uint16_t)walks});
+        take(of, &(struct dns_instance){.address = bytes_of(address), .port = (uint16_t)walks});
     }
 }
 
@@ -52,7 +48,8 @@ static void setup(void)
 /* Returns the number of the catalog walk that produced the result. */
 static uint32_t walk_of(const char *service, const char *tag)
 {
-    const struct dns_endpoints found = dns_cache_get(&cache, &catalog, text(service), text(tag));
+    const struct dns_endpoints found =
+        dns_cache_get(&cache, &catalog, bytes_of(service), bytes_of(tag));
 
     ck_assert_uint_eq(found.count, instances_count);
     const uint8_t *srv = found.all[found.count - 1].srv.data;
@@ -72,7 +69,7 @@ END_TEST
 START_TEST(absent_service_is_not_walked)
 {
     index_now = 0;
-    ck_assert_uint_eq(dns_cache_get(&cache, &catalog, text("web"), text("")).count, 0);
+    ck_assert_uint_eq(dns_cache_get(&cache, &catalog, bytes_of("web"), bytes_of("")).count, 0);
     ck_assert_uint_eq(walks, 0);
 }
 END_TEST
@@ -127,7 +124,8 @@ END_TEST
 START_TEST(illegal_name_has_no_record)
 {
     address = "two..dots";
-    ck_assert_uint_eq(dns_cache_get(&cache, &catalog, text("web"), text("")).all[0].srv.size, 0);
+    ck_assert_uint_eq(
+        dns_cache_get(&cache, &catalog, bytes_of("web"), bytes_of("")).all[0].srv.size, 0);
 }
 END_TEST
 

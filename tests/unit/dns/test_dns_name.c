@@ -112,7 +112,7 @@ START_TEST(srv_target_encodes_every_digit_of_the_address)
 {
     /* The longest notation of an IPv6 address. */
     const struct dns_address address =
-        dns_address_parse(zone_text("0123:4567:89ab:cdef:fedc:ba98:255.254.253.252"));
+        dns_address_parse(bytes_of("0123:4567:89ab:cdef:fedc:ba98:255.254.253.252"));
     static const char expected[] = " 0123456789abcdeffedcba98fffefdfc\4addr\2eu\6consul";
     struct dns_data data = {.size = 0};
 

@@ -21,7 +21,7 @@ START_TEST(question_is_read)
     ck_assert(query.wants_recursion);
     ck_assert_uint_eq(query.type, DNS_SRV);
     ck_assert_uint_eq(query.labels.count, 3);
-    ck_assert(zone_is(query.labels.items[0], "Web"));
+    ck_assert(rk_bytes_equal_text(query.labels.items[0], "Web"));
     ck_assert(query.has_edns);
     ck_assert_uint_eq(query.udp_size, 1232);
 }

@@ -23,8 +23,8 @@ static bool node_find(void *context, struct rk_bytes name, struct dns_node *ret)
 static struct dns_owner owner_of(void *context, struct rk_bytes address)
 {
     (void)context;
-    return (struct dns_owner){.kind =
-                                  zone_is(address, "10.0.0.9") ? DNS_OWNER_NODE : DNS_OWNER_UNKNOWN,
+    return (struct dns_owner){.kind = rk_bytes_equal_text(address, "10.0.0.9") ? DNS_OWNER_NODE
+                                                                               : DNS_OWNER_UNKNOWN,
                               .name = node.name};
 }
 
@@ -35,7 +35,7 @@ static void instances(void *context, struct rk_bytes service, struct rk_bytes ta
     (void)service;
     (void)tag;
     for (size_t i = 0; addresses[i] != NULL; i++) {
-        take(of, &(struct dns_instance){.address = zone_text(addresses[i]), .port = 80});
+        take(of, &(struct dns_instance){.address = bytes_of(addresses[i]), .port = 80});
     }
 }
 
@@ -48,7 +48,7 @@ static void setup(void)
     resolver.catalog = &catalog;
     resolver.is_ready = true;
     rk_prng_seed(&resolver.prng, 1);
-    node = (struct dns_node){.name = zone_text("a.b"), .address = zone_text("10.0.0.9")};
+    node = (struct dns_node){.name = bytes_of("a.b"), .address = bytes_of("10.0.0.9")};
 }
 
 static const char *query(const char *name, uint16_t type)
@@ -104,17 +104,17 @@ END_TEST
 
 START_TEST(node_with_a_host_name_is_an_alias)
 {
-    node.address = zone_text("host.example");
+    node.address = bytes_of("host.example");
     ck_assert_str_eq(query("n.node.consul", DNS_AAAA), "answer n.node.consul CNAME host.example\n");
-    node.address = zone_text("two..dots");
+    node.address = bytes_of("two..dots");
     ck_assert_str_eq(query("n.node.consul", DNS_A), NO_DATA);
 }
 END_TEST
 
 START_TEST(alias_stands_alone)
 {
-    node.address = zone_text("host.example");
-    node.meta = zone_text("a=b");
+    node.address = bytes_of("host.example");
+    node.meta = bytes_of("a=b");
     ck_assert_str_eq(query("n.node.consul", DNS_TXT), "answer n.node.consul TXT a=b\n");
     ck_assert_str_eq(query("n.node.consul", DNS_ANY), "answer n.node.consul CNAME host.example\n");
 }
@@ -122,19 +122,19 @@ END_TEST
 
 START_TEST(tagged_addresses_take_precedence_if_they_are_valid)
 {
-    node.tagged = (struct dns_tagged){.ipv4 = zone_text("fd00::4"), .ipv6 = zone_text("fd00::6")};
+    node.tagged = (struct dns_tagged){.ipv4 = bytes_of("fd00::4"), .ipv6 = bytes_of("fd00::6")};
     ck_assert_str_eq(query("n.node.consul", DNS_ANY),
                      "answer n.node.consul A 10.0.0.9\nanswer n.node.consul AAAA fd00::6\n");
-    node.tagged.ipv4 = zone_text("10.0.0.4");
+    node.tagged.ipv4 = bytes_of("10.0.0.4");
     ck_assert_str_eq(query("n.node.consul", DNS_A), "answer n.node.consul A 10.0.0.4\n");
 }
 END_TEST
 
 START_TEST(metadata_is_quoted_unless_its_key_says_otherwise)
 {
-    node.meta = zone_text("a=b`c");
+    node.meta = bytes_of("a=b`c");
     ck_assert_str_eq(query("n.node.consul", DNS_TXT), "answer n.node.consul TXT a=b``c\n");
-    node.meta = zone_text("RFC1035-a=b`c");
+    node.meta = bytes_of("RFC1035-a=b`c");
     ck_assert_str_eq(query("n.node.consul", DNS_TXT), "answer n.node.consul TXT b`c\n");
 }
 END_TEST

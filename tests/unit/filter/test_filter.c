@@ -4,6 +4,7 @@
 #include <check.h>
 #include <string.h>
 
+#include "support/bytes.h"
 #include "support/run.h"
 
 static const char shape[] = "{\"Node\":{\"Node\":\"\",\"Meta\":{\"*\":\"\"}},"
@@ -18,11 +19,6 @@ static const char item[] =
     "\"Meta\":{\"version\":\"2\"},\"TaggedAddresses\":{\"lan\":{\"Address\":\"10.0.0.1\",\"Port\":"
     "80}}},"
     "\"Checks\":[{\"Status\":\"passing\"},{\"Status\":\"critical\",\"Tags\":[\"t\"]}]}";
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static const struct {
     const char *text;

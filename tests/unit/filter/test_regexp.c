@@ -5,12 +5,8 @@
 #include <string.h>
 
 #include "base/heap.h"
+#include "support/bytes.h"
 #include "support/run.h"
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static struct regexp *made(const char *pattern)
 {

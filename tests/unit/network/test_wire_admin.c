@@ -25,15 +25,15 @@ static void open_all(void)
     admin = (struct wire_admin){
         .envelope = plain_envelope,
         .method = "DELETE",
-        .target = text_bytes("/v1/cluster/members/n4"),
-        .body = text_bytes("{\"a\":1}\n"),
+        .target = bytes_of("/v1/cluster/members/n4"),
+        .body = bytes_of("{\"a\":1}\n"),
     };
     answer = (struct wire_admin_answer){
         .envelope = plain_envelope,
         .status = RK_OK,
         .http_status = 409,
         .is_json = true,
-        .body = text_bytes("would lose quorum"),
+        .body = bytes_of("would lose quorum"),
     };
 }
 

@@ -25,8 +25,8 @@ static void setup(void)
         .size = 1000,
         .digest = UINT64_MAX,
         .offset = 995,
-        .config = text_bytes("conf"),
-        .piece = text_bytes("piece"),
+        .config = bytes_of("conf"),
+        .piece = bytes_of("piece"),
     };
     answer = (struct wire_snapshot_answer){
         .envelope = plain_envelope,

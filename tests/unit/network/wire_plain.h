@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "network/wire.h"
+#include "support/bytes.h"
 
 static const struct wire_envelope plain_envelope = {
     .cluster_high = 1,
@@ -15,10 +16,5 @@ static const struct wire_envelope plain_envelope = {
     .protocol = RK_PROTOCOL_VERSION,
     .election_timeout_ms = 400,
 };
-
-static inline struct rk_bytes text_bytes(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 #endif

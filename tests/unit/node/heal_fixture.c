@@ -8,6 +8,7 @@
 #include "base/frame.h"
 #include "base/min.h"
 #include "storage/log_store_sqlite.h"
+#include "unit/node/node_fixture.h"
 
 enum { FILLING = 300, BATCH = 16, PACKING_LEVEL = 7 };
 
@@ -162,33 +163,12 @@ void damage_payload(raft_index index)
 static void take(raft_index index)
 {
     const raft_index config_index = is_changed_at(index) ? changes_at : 1;
-    const struct sm_place place = {.term = 1, .index = index, .time_ms = 5};
-    struct snap_work work = {.store = start.snaps};
-    struct snap_job *job = snap_job_new(SNAP_TAKE);
-    struct rk_buf config;
-
-    job->sm = sm_new();
-    sm_skip(job->sm, &place);
-    job->root = sm_publish(job->sm);
-    job->info = (struct snap_info){.ref = {.id = {1, index}},
+    const struct snap_info info = {.ref = {.id = {1, index}},
                                    .chain = written[index].chain,
                                    .config_index = config_index,
                                    .membership = *membership_at(index)};
-    ck_assert(!snap_work_run(&work, job));
-    while (snap_work_slice(&work) == NULL) {
-    }
-    ck_assert_int_eq(job->status, RK_OK);
-    rk_buf_init(&config, 4096);
-    membership_encode(membership_at(index), &config);
-    const struct log_snapshot noted = {.id = job->info.ref.id,
-                                       .chain = job->info.chain,
-                                       .config_index = config_index,
-                                       .config = rk_buf_bytes(&config),
-                                       .size = job->info.ref.size,
-                                       .digest = job->info.ref.digest};
-    ck_assert_int_eq(log_store_add_snapshot(start.store, &noted), RK_OK);
-    rk_buf_done(&config);
-    snap_job_free(job);
+
+    fixture_store_snapshot(start.snaps, start.store, &info, 5);
 }
 
 const char *path_of_snapshot(raft_index index)

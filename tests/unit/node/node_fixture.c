@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/heap.h"
+#include "snapshots/work.h"
 #include "statemachine/feature.h"
 
 enum { START_MS = 1000, POST_BODY_MAX = 16 << 20 };
@@ -282,8 +283,7 @@ void fixture_persist(void)
 
 void fixture_wait(uint64_t ms)
 {
-    fixture.now_ms += ms;
-    fixture.node->context.now_ms = fixture.now_ms;
+    fixture_advance(ms);
     consensus_turn(&fixture.node->consensus);
     node_deliver_results(fixture.node);
 }
@@ -397,18 +397,11 @@ void fixture_identify(struct fixture_post *post, const struct wire_identity *ide
     fixture_answer(post, &body);
 }
 
-static void answer_new(const char *name)
-{
-    const struct wire_identity identity = fixture_new_identity(name);
-
-    fixture_identify(fixture_post_to("/raft/identity", name), &identity);
-}
-
 void fixture_form(void)
 {
     handshake_turn(&fixture.node->bootstrap);
-    answer_new("n2");
-    answer_new("n3");
+    fixture_answer_new("n2");
+    fixture_answer_new("n3");
     handshake_turn(&fixture.node->bootstrap);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
 }
@@ -431,12 +424,9 @@ void fixture_reply(const char *path, const char *name, const struct raft_message
 static void grant(bool is_pre_vote)
 {
     struct wire_message asked;
-    const char *reason = NULL;
     const struct fixture_post *post = fixture_post_to("/raft/vote", "n2");
 
-    ck_assert(post != NULL);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), "/raft/vote", true, &asked, &reason), RK_OK);
+    fixture_decode(post, &asked);
     const struct raft_message answer = {
         .type = RAFT_VOTE_RESPONSE,
         .term = is_pre_vote ? 0 : asked.message.term,
@@ -459,12 +449,7 @@ void fixture_lead(void)
     grant(false);
     ck_assert_int_eq(fixture.node->context.view.role, RAFT_LEADER);
     fixture_persist();
-    fixture_reply("/raft/append", "n2",
-                  &(struct raft_message){
-                      .type = RAFT_APPEND_RESPONSE,
-                      .term = 1,
-                      .append_response = {.accepted = true, .match = 1, .sequence = 1},
-                  });
+    fixture_accept("n2", 1, 1);
     fixture_persist();
     ck_assert(fixture.node->context.view.is_term_committed);
     ck_assert(fixture.node->context.is_firm);
@@ -498,4 +483,118 @@ void fixture_receive(struct http_exchange *exchange, const char *name,
 void fixture_exchange_done(struct http_exchange *exchange)
 {
     rk_buf_done(&exchange->body);
+}
+
+void fixture_accept(const char *name, raft_index match, uint64_t sequence)
+{
+    const struct raft_message response = {
+        .type = RAFT_APPEND_RESPONSE,
+        .term = 1,
+        .append_response = {.accepted = true, .match = match, .sequence = sequence}};
+
+    fixture_reply("/raft/append", name, &response);
+}
+
+void fixture_follow(const char *name, raft_term term)
+{
+    struct http_exchange exchange;
+
+    fixture_receive(&exchange, name,
+                    &(struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = term});
+    fixture_persist();
+    fixture_exchange_done(&exchange);
+}
+
+void fixture_advance(uint64_t ms)
+{
+    fixture.now_ms += ms;
+    fixture.node->context.now_ms = fixture.now_ms;
+}
+
+enum rk_status fixture_forward_status(const struct http_exchange *exchange)
+{
+    struct wire_forward_answer *answer = rk_heap_zalloc(1, sizeof(*answer));
+    const char *reason = NULL;
+
+    ck_assert_uint_eq(exchange->answers, 1);
+    ck_assert_int_eq(wire_decode_forward_answer(rk_buf_bytes(&exchange->body), answer, &reason),
+                     RK_OK);
+    const enum rk_status status = answer->items[0].status;
+    rk_heap_free(answer);
+    return status;
+}
+
+void fixture_answer_new(const char *name)
+{
+    const struct wire_identity identity = fixture_new_identity(name);
+
+    fixture_answer_as(name, &identity);
+}
+
+void fixture_decode(const struct fixture_post *post, struct wire_message *ret)
+{
+    const char *reason = NULL;
+
+    ck_assert_ptr_nonnull(post);
+    ck_assert_int_eq(wire_decode_message(rk_buf_bytes(&post->body), post->path, true, ret, &reason),
+                     RK_OK);
+}
+
+void fixture_store_snapshot(struct snap_store *snaps, struct log_store *store,
+                            const struct snap_info *info, uint64_t time_ms)
+{
+    const struct sm_place place = {.term = 1, .index = info->ref.id.index, .time_ms = time_ms};
+    struct snap_work work = {.store = snaps};
+    struct snap_job *job = snap_job_new(SNAP_TAKE);
+    struct rk_buf config;
+
+    job->sm = sm_new();
+    sm_skip(job->sm, &place);
+    job->root = sm_publish(job->sm);
+    job->info = *info;
+    ck_assert(!snap_work_run(&work, job));
+    while (snap_work_slice(&work) == NULL) {
+    }
+    ck_assert_int_eq(job->status, RK_OK);
+    rk_buf_init(&config, 4096);
+    membership_encode(&info->membership, &config);
+    const struct log_snapshot noted = {.id = job->info.ref.id,
+                                       .chain = job->info.chain,
+                                       .config_index = info->config_index,
+                                       .config = rk_buf_bytes(&config),
+                                       .size = job->info.ref.size,
+                                       .digest = job->info.ref.digest};
+    ck_assert_int_eq(log_store_add_snapshot(store, &noted), RK_OK);
+    rk_buf_done(&config);
+    snap_job_free(job);
+}
+
+void fixture_answer_as(const char *name, const struct wire_identity *identity)
+{
+    fixture_identify(fixture_post_to("/raft/identity", name), identity);
+}
+
+uint64_t fixture_heartbeat_round(const char *name)
+{
+    static struct wire_message sent;
+
+    fixture_decode(fixture_post_to("/raft/append", name), &sent);
+    ck_assert_int_eq(sent.message.type, RAFT_HEARTBEAT_REQUEST);
+    return sent.message.heartbeat_request.round;
+}
+
+void fixture_forward(struct http_exchange *exchange, const struct rk_buf *frames, uint32_t count,
+                     struct rk_buf *body)
+{
+    static struct wire_forward forward;
+
+    forward.envelope = fixture_envelope(fixture_peer("n2"));
+    forward.count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        forward.payloads[i] = (struct rk_bytes){frames[i].data + RK_FRAME_HEADER_SIZE,
+                                                (uint32_t)frames[i].size - RK_FRAME_HEADER_SIZE};
+    }
+    rk_buf_init(body, RK_PEER_BODY_SIZE_MAX);
+    wire_encode_forward(&forward, body);
+    fixture_request(exchange, "/raft/forward", body);
 }

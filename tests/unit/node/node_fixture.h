@@ -103,4 +103,36 @@ void fixture_receive(struct http_exchange *exchange, const char *name,
 void fixture_request(struct http_exchange *exchange, const char *path, struct rk_buf *body);
 void fixture_exchange_done(struct http_exchange *exchange);
 
+/* In term 1, `name` accepts the append with this sequence number, up to index `match`. */
+void fixture_accept(const char *name, raft_index match, uint64_t sequence);
+
+/* A heartbeat makes the node follow `name` as the leader of `term`. */
+void fixture_follow(const char *name, raft_term term);
+
+/* Advances the clock without running the Raft timers. */
+void fixture_advance(uint64_t ms);
+
+/* Returns the status of the first write in the response to a forwarded batch. */
+enum rk_status fixture_forward_status(const struct http_exchange *exchange);
+
+/* `name` responds to the handshake as a new node. */
+void fixture_answer_new(const char *name);
+
+/* Decodes the Raft message in `post`. Fails the test if `post` is NULL. */
+void fixture_decode(const struct fixture_post *post, struct wire_message *ret);
+
+/* Writes a snapshot of an empty state to `snaps`, and records it in `store`. */
+void fixture_store_snapshot(struct snap_store *snaps, struct log_store *store,
+                            const struct snap_info *info, uint64_t time_ms);
+
+/* `name` responds to the handshake with `identity`. */
+void fixture_answer_as(const char *name, const struct wire_identity *identity);
+
+/* Returns the round of the heartbeat that is in flight to `name`. */
+uint64_t fixture_heartbeat_round(const char *name);
+
+/* n2 forwards these writes. Initializes `body`, which the exchange borrows and the caller frees. */
+void fixture_forward(struct http_exchange *exchange, const struct rk_buf *frames, uint32_t count,
+                     struct rk_buf *body);
+
 #endif

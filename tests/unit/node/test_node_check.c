@@ -46,13 +46,9 @@ static void answer(const char *name, raft_index index, uint64_t digest)
 static struct wire_check asked(const char *name)
 {
     static struct wire_message message;
-    const char *reason = NULL;
     const struct fixture_post *post = fixture_post_to("/raft/append", name);
 
-    ck_assert_ptr_nonnull(post);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), "/raft/append", true, &message, &reason),
-        RK_OK);
+    fixture_decode(post, &message);
     ck_assert_int_eq(message.message.type, RAFT_HEARTBEAT_REQUEST);
     return message.envelope.check;
 }

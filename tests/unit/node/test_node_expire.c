@@ -6,6 +6,7 @@
 #include "base/frame.h"
 #include "registry/report.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 
 enum { TTL_MS = 100 };
 
@@ -30,16 +31,8 @@ static void apply(const struct sm_command *command)
                                : fixture.node->context.last_applied + 1,
         .time_ms = cluster_time_ms(&fixture.node->log.time, fixture.node->context.now_ms),
     };
-    struct sm_result result;
-    struct rk_buf buf;
 
-    rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(command, &buf);
-    ck_assert_int_eq(sm_apply(fixture.node->context.sm, &place, rk_buf_bytes(&buf), &result),
-                     RK_OK);
-    ck_assert(result.accepted);
-    sm_result_done(&result);
-    rk_buf_done(&buf);
+    ck_assert(sm_do_at(fixture.node->context.sm, &place, command).accepted);
 }
 
 /* A session that lives for TTL_MS. */

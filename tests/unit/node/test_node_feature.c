@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/frame.h"
+#include "node/common/command_frame.h"
 #include "statemachine/feature.h"
 #include "support/run.h"
 
@@ -32,10 +33,7 @@ static void write_of(const struct sm_command *command)
     request = (struct client_request){
         .kind = CLIENT_WRITE, .exchange = &exchange, .give_up_ms = UINT64_MAX};
     sm_result_init(&request.result);
-    rk_buf_init(&request.frame, 4096);
-    const size_t begin = rk_frame_begin(&request.frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(command, &request.frame);
-    rk_frame_end(&request.frame, begin);
+    request.frame = command_frame(command);
     writes_wait(&fixture.node->writes, &request);
     fixture_writes_turn();
     completions_flush(&fixture.node->completions);
@@ -63,13 +61,7 @@ static raft_index last_index(void)
 static void commit(void)
 {
     fixture_persist();
-    fixture_reply(
-        "/raft/append", "n2",
-        &(struct raft_message){
-            .type = RAFT_APPEND_RESPONSE,
-            .term = 1,
-            .append_response = {.accepted = true, .match = last_index(), .sequence = last_index()},
-        });
+    fixture_accept("n2", last_index(), last_index());
     fixture_persist();
     fixture_wait(NODE_RETRY_MS);
 }
@@ -190,10 +182,7 @@ START_TEST(a_raise_that_is_passed_on_is_refused)
 
     lead(2, 2);
     forward.envelope = fixture_envelope(fixture_peer("n2"));
-    rk_buf_init(&frame, 4096);
-    const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(&raise, &frame);
-    rk_frame_end(&frame, begin);
+    frame = command_frame(&raise);
     forward.payloads[0] = (struct rk_bytes){frame.data + RK_FRAME_HEADER_SIZE,
                                             (uint32_t)frame.size - RK_FRAME_HEADER_SIZE};
     rk_buf_init(&body, 4096);

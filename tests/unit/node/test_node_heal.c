@@ -280,7 +280,7 @@ START_TEST(log_lost_from_its_first_entry_asks_who_it_is)
     for (int i = 2; i <= 3; i++) {
         const char *name = i == 2 ? "n2" : "n3";
         const struct wire_identity identity = fixture_new_identity(name);
-        fixture_identify(fixture_post_to("/raft/identity", name), &identity);
+        fixture_answer_as(name, &identity);
     }
     handshake_turn(&fixture.node->bootstrap);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);

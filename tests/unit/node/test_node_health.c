@@ -7,13 +7,9 @@
 #include "base/frame.h"
 #include "statemachine/feature.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 
 enum { HEALTH_MS = 15000 };
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static raft_index last_index(void)
 {
@@ -25,13 +21,7 @@ static void hear(const char *name)
 {
     struct fixture_post *post = fixture_post_to("/raft/append", name);
     ck_assert_ptr_nonnull(post);
-    fixture_reply(
-        "/raft/append", name,
-        &(struct raft_message){
-            .type = RAFT_APPEND_RESPONSE,
-            .term = 1,
-            .append_response = {.accepted = true, .match = last_index(), .sequence = last_index()},
-        });
+    fixture_accept(name, last_index(), last_index());
 }
 
 /* What was proposed becomes durable here and at n2, and is applied. */
@@ -175,8 +165,7 @@ START_TEST(leader_that_stood_still_counts_from_then)
     lead();
     pass(HEALTH_MS - 1000);
     const raft_index before = last_index();
-    fixture.now_ms += HEALTH_MS;
-    fixture.node->context.now_ms = fixture.now_ms;
+    fixture_advance(HEALTH_MS);
     turn();
     ck_assert_uint_eq(last_index(), before);
 }
@@ -186,17 +175,8 @@ END_TEST
 static void apply(const struct sm_command *command)
 {
     static raft_index index = 100;
-    const struct sm_place place = {.term = 1, .index = ++index};
-    struct sm_result result;
-    struct rk_buf buf;
 
-    rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(command, &buf);
-    ck_assert_int_eq(sm_apply(fixture.node->context.sm, &place, rk_buf_bytes(&buf), &result),
-                     RK_OK);
-    ck_assert(result.accepted);
-    sm_result_done(&result);
-    rk_buf_done(&buf);
+    ck_assert(sm_do(fixture.node->context.sm, ++index, command).accepted);
 }
 
 /* The last entry that was handed to the disk. */

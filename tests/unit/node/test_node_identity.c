@@ -7,11 +7,6 @@
 #include "node/peer/formation.h"
 #include "support/run.h"
 
-static void answer(const char *name, const struct wire_identity *identity)
-{
-    fixture_identify(fixture_post_to("/raft/identity", name), identity);
-}
-
 /* The time of one round of asking. */
 static void next_round(void)
 {
@@ -46,11 +41,11 @@ START_TEST(node_forms_with_a_new_majority_only_after_some_patience)
     const struct wire_identity identity = fixture_new_identity("n2");
 
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     next_round();
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
     for (uint32_t i = 0; i < 15 && fixture.node->context.standing == STANDING_ASKING; i++) {
-        answer("n2", &identity);
+        fixture_answer_as("n2", &identity);
         next_round();
     }
     ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
@@ -77,8 +72,8 @@ START_TEST(node_does_not_form_when_one_that_answers_is_not_new)
     old.term = 1;
     handshake_turn(&fixture.node->bootstrap);
     for (uint32_t i = 0; i < 30; i++) {
-        answer("n2", &fresh);
-        answer("n3", &old);
+        fixture_answer_as("n2", &fresh);
+        fixture_answer_as("n3", &old);
         next_round();
     }
     ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
@@ -91,7 +86,7 @@ START_TEST(node_with_another_initial_cluster_is_not_counted)
 
     identity.formation++;
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_uint_eq(fixture.node->bootstrap.round.new_nodes, 0);
 }
 END_TEST
@@ -105,7 +100,7 @@ START_TEST(answer_to_an_earlier_round_is_not_counted)
     struct fixture_post *late = fixture_post_to("/raft/identity", "n2");
     bootstrap_end_round(&fixture.node->bootstrap);
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     fixture_identify(late, &identity);
 
     ck_assert_uint_eq(fixture.node->bootstrap.round.responses, 1);
@@ -118,7 +113,7 @@ START_TEST(name_that_the_cluster_knows_with_another_disk_is_refused)
     const struct wire_identity identity = member_identity("n2", 0xdead);
 
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REFUSED);
     ck_assert(strstr(fixture.node->identity.refused_reason, "data directory") != NULL);
 
@@ -136,7 +131,7 @@ START_TEST(name_that_the_cluster_does_not_know_is_refused)
 
     identity.asked_is_member = false;
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REFUSED);
 }
 END_TEST
@@ -146,7 +141,7 @@ START_TEST(name_that_the_cluster_waits_for_claims_its_place)
     const struct wire_identity identity = member_identity("n2", 0);
 
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
     ck_assert_uint_eq(transport_envelope(&fixture.node->transport, 1).cluster_high, 0xc1);
 }
@@ -162,7 +157,7 @@ START_TEST(joining_node_learns_whether_the_cluster_is_new)
 
     identity.is_new_cluster = _i == 1;
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     history_upkeep_turn(&fixture.node->history_upkeep);
 
     identity = fixture_new_identity("n3");
@@ -276,7 +271,7 @@ START_TEST(replaced_node_with_a_term_and_no_log_takes_its_new_id)
     fixture.node->bootstrap.restored = &kept;
     identity.asked_id = 77;
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     fixture.node->bootstrap.restored = NULL;
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
     ck_assert_uint_eq(fixture.node->context.id, 77);
@@ -301,14 +296,14 @@ START_TEST(node_that_was_added_twice_takes_its_new_id)
     node->bootstrap.restored = &kept;
     identity.asked_id = 79;
     handshake_turn(&node->bootstrap);
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_int_eq(node->context.standing, STANDING_CLAIMING);
     ck_assert_uint_eq(node->context.id, 79);
 
     /* And once more, before anybody has reached it: it had been added at a wrong address. */
     identity.asked_id = 80;
     next_round();
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_uint_eq(node->context.id, 80);
     node->bootstrap.restored = NULL;
 }
@@ -417,7 +412,7 @@ START_TEST(one_member_of_another_cluster_ends_nobody)
 
     ask_as_a_member();
     fixture.options.initial_cluster_count = 1; /* as of a node that was started without it */
-    answer("n2", &foreign);
+    fixture_answer_as("n2", &foreign);
 
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
     ck_assert(fixture_peer("n2")->is_foreign);
@@ -430,10 +425,10 @@ START_TEST(node_ends_where_most_members_are_of_another_cluster)
     const struct wire_identity third = member_identity("n3", fixture_incarnation("n1"));
 
     ask_as_a_member();
-    answer("n2", &second);
+    fixture_answer_as("n2", &second);
     fixture.is_end_expected = true;
     fixture.end_status = RK_CONFLICT;
-    answer("n3", &third);
+    fixture_answer_as("n3", &third);
 }
 END_TEST
 
@@ -444,9 +439,9 @@ START_TEST(uncommitted_first_entry_gives_way_to_the_cluster_of_the_others)
 
     lead_without_commit();
     next_round();
-    answer("n2", &second); /* its leader will send what there is */
+    fixture_answer_as("n2", &second); /* its leader will send what there is */
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
-    answer("n3", &third); /* it waits for this node to ask */
+    fixture_answer_as("n3", &third); /* it waits for this node to ask */
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
 }
 END_TEST
@@ -553,7 +548,7 @@ START_TEST(leader_asks_a_member_that_is_not_written_down)
     const raft_index last = node->context.view.last.index;
     next_round();
     const struct wire_identity identity = fixture_new_identity("n3");
-    answer("n3", &identity);
+    fixture_answer_as("n3", &identity);
     ck_assert_uint_eq(node->context.view.last.index, last + 1);
     ck_assert_uint_eq(membership_by_name(&node->context.membership, "n3")->incarnation,
                       fixture_incarnation("n3"));
@@ -642,11 +637,11 @@ START_TEST(member_at_another_address_is_silent_until_the_cluster_knows_it_there)
     fixture_exchange_done(&exchange);
 
     handshake_turn(&fixture.node->bootstrap);
-    answer("n2", &identity); /* it knows the directory, at the old address */
+    fixture_answer_as("n2", &identity); /* it knows the directory, at the old address */
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REFUSED);
     identity.asked_is_there = true;
     next_round();
-    answer("n2", &identity);
+    fixture_answer_as("n2", &identity);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
     ck_assert_uint_eq(fixture.node->context.id, 71);
     fixture.node->bootstrap.restored = NULL;

@@ -2,7 +2,6 @@
 #include "unit/node/node_fixture.h"
 
 #include "base/frame.h"
-#include "base/heap.h"
 #include "statemachine/command.h"
 #include "support/run.h"
 
@@ -307,7 +306,6 @@ END_TEST
 
 static void forward(struct http_exchange *exchange, const struct rk_buf *command)
 {
-    struct wire_forward *forwarded = rk_heap_zalloc(1, sizeof(*forwarded));
     struct rk_buf frame;
     struct rk_buf body;
 
@@ -315,32 +313,10 @@ static void forward(struct http_exchange *exchange, const struct rk_buf *command
     const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_COMMAND);
     rk_buf_append(&frame, command->data, command->size);
     rk_frame_end(&frame, begin);
-    forwarded->envelope = fixture_envelope(fixture_peer("n2"));
-    forwarded->count = 1;
-    forwarded->payloads[0] = (struct rk_bytes){
-        .data = frame.data + RK_FRAME_HEADER_SIZE,
-        .size = (uint32_t)frame.size - RK_FRAME_HEADER_SIZE,
-    };
-    rk_buf_init(&body, 1 << 20);
-    wire_encode_forward(forwarded, &body);
-    fixture_request(exchange, "/raft/forward", &body);
+    fixture_forward(exchange, &frame, 1, &body);
     fixture_writes_turn();
     rk_buf_done(&body);
     rk_buf_done(&frame);
-    rk_heap_free(forwarded);
-}
-
-static enum rk_status forward_status(const struct http_exchange *exchange)
-{
-    struct wire_forward_answer *answer = rk_heap_zalloc(1, sizeof(*answer));
-    const char *reason = NULL;
-
-    ck_assert_uint_eq(exchange->answers, 1);
-    ck_assert_int_eq(wire_decode_forward_answer(rk_buf_bytes(&exchange->body), answer, &reason),
-                     RK_OK);
-    const enum rk_status status = answer->items[0].status;
-    rk_heap_free(answer);
-    return status;
 }
 
 /* Every node would apply it, at every start: it must not enter the log (pitfall 141). */
@@ -355,7 +331,7 @@ START_TEST(forwarded_command_that_cannot_be_read_does_not_enter_the_log)
     const raft_index last = fixture.node->context.view.last.index;
     forward(&exchange, &command);
 
-    ck_assert_int_eq(forward_status(&exchange), RK_INVALID);
+    ck_assert_int_eq(fixture_forward_status(&exchange), RK_INVALID);
     ck_assert_uint_eq(fixture.node->context.view.last.index, last);
     fixture_exchange_done(&exchange);
     rk_buf_done(&command);
@@ -378,15 +354,10 @@ START_TEST(forwarded_command_is_answered_when_it_is_applied)
     fixture_persist();
     ck_assert_uint_eq(exchange.answers, 0);
     const raft_index last = fixture.node->context.view.last.index;
-    fixture_reply("/raft/append", "n2",
-                  &(struct raft_message){
-                      .type = RAFT_APPEND_RESPONSE,
-                      .term = 1,
-                      .append_response = {.accepted = true, .match = last, .sequence = 2},
-                  });
+    fixture_accept("n2", last, 2);
     fixture_persist();
 
-    ck_assert_int_eq(forward_status(&exchange), RK_OK);
+    ck_assert_int_eq(fixture_forward_status(&exchange), RK_OK);
     fixture_exchange_done(&exchange);
     rk_buf_done(&command);
 }
@@ -406,7 +377,7 @@ START_TEST(forwarded_command_is_given_back_by_one_who_does_not_lead)
     sm_command_encode(&put, &command);
     forward(&exchange, &command);
 
-    ck_assert_int_eq(forward_status(&exchange), RK_NOT_LEADER);
+    ck_assert_int_eq(fixture_forward_status(&exchange), RK_NOT_LEADER);
     fixture_exchange_done(&exchange);
     rk_buf_done(&command);
 }

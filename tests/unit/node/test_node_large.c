@@ -2,7 +2,7 @@
  * writes overtake them. */
 #include "unit/node/node_fixture.h"
 
-#include "base/heap.h"
+#include "node/common/command_frame.h"
 #include "support/run.h"
 
 enum { VALUE_SIZE = 500 * 1000, WRITES_MAX = 64, PATIENCE_MS = 6 * 400 };
@@ -26,10 +26,7 @@ static void encode_put(size_t value_size, struct rk_buf *frame)
                 .value = {.data = value, .size = (uint32_t)value_size}},
     };
 
-    rk_buf_init(frame, RK_FRAME_SIZE_MAX);
-    const size_t begin = rk_frame_begin(frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(&put, frame);
-    rk_frame_end(frame, begin);
+    *frame = command_frame(&put);
 }
 
 /* Submits a client's write. */
@@ -48,6 +45,13 @@ static struct client_request *write_value(size_t value_size)
     count++;
     writes_take(&fixture.node->writes, request);
     return request;
+}
+
+static void write_values(uint32_t values_count)
+{
+    for (uint32_t i = 0; i < values_count; i++) {
+        (void)write_value(VALUE_SIZE);
+    }
 }
 
 static bool is_due(void)
@@ -85,9 +89,7 @@ static uint64_t bytes_under_way(void)
 START_TEST(large_writes_wait_for_those_in_flight_and_small_ones_pass)
 {
     fixture_lead();
-    for (uint32_t i = 0; i < 32; i++) {
-        (void)write_value(VALUE_SIZE);
-    }
+    write_values(32);
     turn();
     ck_assert_uint_ge(bytes_under_way(), LARGE_BYTES_MAX);
     ck_assert_uint_lt(bytes_under_way(), LARGE_BYTES_MAX + RK_FRAME_SIZE_MAX);
@@ -103,23 +105,14 @@ END_TEST
 /* `sequence` is that of an append which the follower was sent. */
 static void acknowledge(const char *name, uint64_t sequence)
 {
-    fixture_reply("/raft/append", name,
-                  &(struct raft_message){
-                      .type = RAFT_APPEND_RESPONSE,
-                      .term = 1,
-                      .append_response = {.accepted = true,
-                                          .match = fixture.node->context.view.last.index,
-                                          .sequence = sequence},
-                  });
+    fixture_accept(name, fixture.node->context.view.last.index, sequence);
 }
 
 START_TEST(large_write_goes_on_once_those_before_it_are_applied)
 {
     fixture_lead();
     acknowledge("n3", 1);
-    for (uint32_t i = 0; i < 32; i++) {
-        (void)write_value(VALUE_SIZE);
-    }
+    write_values(32);
     turn();
     const uint32_t waiting = fixture.node->writes.large.own.count;
     acknowledge("n2", 2);
@@ -136,9 +129,7 @@ START_TEST(large_write_waits_for_a_slow_follower_but_not_for_a_stalled_one)
 {
     fixture_lead();
     acknowledge("n3", 1);
-    for (uint32_t i = 0; i < 32; i++) {
-        (void)write_value(VALUE_SIZE);
-    }
+    write_values(32);
     turn();
     acknowledge("n2", 2);
     fixture_persist();
@@ -168,9 +159,7 @@ END_TEST
 START_TEST(large_write_that_times_out_under_a_leader_reports_a_full_queue)
 {
     fixture_lead();
-    for (uint32_t i = 0; i < 32; i++) {
-        (void)write_value(VALUE_SIZE);
-    }
+    write_values(32);
     turn();
     const struct client_request *last = &requests[count - 1];
     ck_assert_uint_eq(last->exchange->answers, 0);
@@ -185,36 +174,13 @@ END_TEST
 
 static void forward_value(struct http_exchange *exchange)
 {
-    struct wire_forward *forwarded = rk_heap_zalloc(1, sizeof(*forwarded));
     static struct rk_buf body; /* the exchange refers to it */
     struct rk_buf frame;
 
     encode_put(VALUE_SIZE, &frame);
-    forwarded->envelope = fixture_envelope(fixture_peer("n2"));
-    forwarded->count = 1;
-    forwarded->payloads[0] = (struct rk_bytes){
-        .data = frame.data + RK_FRAME_HEADER_SIZE,
-        .size = (uint32_t)frame.size - RK_FRAME_HEADER_SIZE,
-    };
     rk_buf_done(&body);
-    rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
-    wire_encode_forward(forwarded, &body);
-    fixture_request(exchange, "/raft/forward", &body);
+    fixture_forward(exchange, &frame, 1, &body);
     rk_buf_done(&frame);
-    rk_heap_free(forwarded);
-}
-
-static enum rk_status forwarded_status(const struct http_exchange *exchange)
-{
-    struct wire_forward_answer *answer = rk_heap_zalloc(1, sizeof(*answer));
-    const char *reason = NULL;
-
-    ck_assert_uint_eq(exchange->answers, 1);
-    ck_assert_int_eq(wire_decode_forward_answer(rk_buf_bytes(&exchange->body), answer, &reason),
-                     RK_OK);
-    const enum rk_status status = answer->items[0].status;
-    rk_heap_free(answer);
-    return status;
 }
 
 START_TEST(forwarded_large_write_waits_and_is_returned_unapplied)
@@ -222,9 +188,7 @@ START_TEST(forwarded_large_write_waits_and_is_returned_unapplied)
     struct http_exchange exchange;
 
     fixture_lead();
-    for (uint32_t i = 0; i < 32; i++) {
-        (void)write_value(VALUE_SIZE);
-    }
+    write_values(32);
     turn();
     const raft_index last = fixture.node->context.view.last.index;
     forward_value(&exchange);
@@ -235,7 +199,7 @@ START_TEST(forwarded_large_write_waits_and_is_returned_unapplied)
     fixture.node->context.now_ms += PATIENCE_MS;
     turn();
     ck_assert_uint_eq(fixture.node->context.view.last.index, last);
-    ck_assert_int_eq(forwarded_status(&exchange), RK_BUSY);
+    ck_assert_int_eq(fixture_forward_status(&exchange), RK_BUSY);
     fixture_exchange_done(&exchange);
 }
 END_TEST

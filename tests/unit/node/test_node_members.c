@@ -1,5 +1,6 @@
 /* What an administrator asks for, on its way between two nodes: each request is answered exactly
  * once, and what was not done is not called done. The sender's side is in membership/test_admin_forward.c. */
+#include "support/bytes.h"
 #include "unit/node/membership/admin_fixture.h"
 
 static struct http_exchange exchange;
@@ -18,18 +19,13 @@ static void open_all(void)
     rk_buf_init(&exchange.body, 0);
 }
 
-static struct rk_bytes text_bytes(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 /* n2 passes on what an administrator asked it for. */
 static void ask(const char *method, const char *target, const char *content)
 {
     struct wire_admin admin = {
         .envelope = fixture_envelope(fixture_peer("n2")),
-        .target = text_bytes(target),
-        .body = text_bytes(content),
+        .target = bytes_of(target),
+        .body = bytes_of(content),
     };
     struct rk_buf body;
 
@@ -204,12 +200,7 @@ START_TEST(removal_that_leaves_too_few_who_vote_is_refused)
     fixture_lead();
     fixture.others_check.differs = differs ? 1 : 0;
     if (has_entries) {
-        fixture_reply("/raft/append", "n3",
-                      &(struct raft_message){
-                          .type = RAFT_APPEND_RESPONSE,
-                          .term = 1,
-                          .append_response = {.accepted = true, .match = 1, .sequence = 1},
-                      });
+        fixture_accept("n3", 1, 1);
     }
     fixture_reply("/raft/append", "n3",
                   &(struct raft_message){
@@ -241,7 +232,7 @@ END_TEST
 
 START_TEST(request_from_another_cluster_is_refused_with_403)
 {
-    struct wire_admin admin = {.method = "DELETE", .target = text_bytes("/v1/cluster/members/n3")};
+    struct wire_admin admin = {.method = "DELETE", .target = bytes_of("/v1/cluster/members/n3")};
     struct rk_buf body;
 
     lead_healthy_cluster();

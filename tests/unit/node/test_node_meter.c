@@ -2,6 +2,7 @@
 #include "unit/node/node_fixture.h"
 
 #include "base/clock.h"
+#include "node/common/command_frame.h"
 #include "support/run.h"
 
 enum { PROPOSE_MS = 3, COMMIT_MS = 50, APPLY_MS = 2, READ_MS = 7 };
@@ -29,17 +30,8 @@ static void write_begin(void)
     const struct sm_command put = {.type = SM_COMMAND_KV_PUT, .put = {.key = {key, 1}}};
 
     begin(CLIENT_WRITE, RK_MEASURE_FORWARD);
-    rk_buf_init(&request.frame, RK_FRAME_SIZE_MAX);
-    const size_t at = rk_frame_begin(&request.frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(&put, &request.frame);
-    rk_frame_end(&request.frame, at);
+    request.frame = command_frame(&put);
     writes_wait(&fixture.node->writes, &request);
-}
-
-static void go_on(uint64_t ms)
-{
-    fixture.now_ms += ms;
-    fixture.node->context.now_ms = fixture.now_ms;
 }
 
 static void expect_once(enum rk_measure_id id, uint64_t ms)
@@ -65,12 +57,12 @@ START_TEST(times_of_a_write_follow_each_other)
 {
     lead();
     write_begin();
-    go_on(PROPOSE_MS);
+    fixture_advance(PROPOSE_MS);
     fixture_writes_turn();
-    go_on(COMMIT_MS);
+    fixture_advance(COMMIT_MS);
     fixture.node->context.view.commit_index = fixture.node->context.view.last.index;
     fixture_apply();
-    go_on(APPLY_MS);
+    fixture_advance(APPLY_MS);
     completions_flush(&fixture.node->completions);
 
     ck_assert_int_eq(request.status, RK_OK);
@@ -105,7 +97,7 @@ START_TEST(read_waits_until_its_round_is_confirmed)
     begin(CLIENT_READ, RK_MEASURE_READ_WAIT);
     reads_ask(&fixture.node->reads, &request);
     reads_turn(&fixture.node->reads);
-    go_on(READ_MS);
+    fixture_advance(READ_MS);
     fixture.node->reads.batches.first->is_confirmed = true;
     reads_applied(&fixture.node->reads);
     completions_flush(&fixture.node->completions);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/frame.h"
+#include "node/common/command_frame.h"
 #include "statemachine/size.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
@@ -20,14 +21,6 @@ static void lead(void)
     quota_turn(&fixture.node->proposals.quota, &fixture.node->context, &fixture.node->peers);
 }
 
-static void frame_of(const struct sm_command *command, struct rk_buf *frame)
-{
-    rk_buf_init(frame, RK_FRAME_SIZE_MAX);
-    const size_t begin = rk_frame_begin(frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(command, frame);
-    rk_frame_end(frame, begin);
-}
-
 static struct sm_command put(const char *key)
 {
     static const uint8_t value[VALUE_SIZE];
@@ -39,9 +32,8 @@ static struct sm_command put(const char *key)
 
 static enum rk_status propose(struct sm_command command)
 {
-    struct rk_buf frame;
+    struct rk_buf frame = command_frame(&command);
 
-    frame_of(&command, &frame);
     const enum rk_status status = proposals_add(&fixture.node->proposals, &frame, nobody);
     rk_buf_done(&frame);
     return status;
@@ -52,12 +44,7 @@ static void commit(void)
     fixture_writes_turn();
     fixture_persist();
     const raft_index last = fixture.node->context.view.last.index;
-    fixture_reply("/raft/append", "n2",
-                  &(struct raft_message){
-                      .type = RAFT_APPEND_RESPONSE,
-                      .term = 1,
-                      .append_response = {.accepted = true, .match = last, .sequence = 2},
-                  });
+    fixture_accept("n2", last, 2);
     fixture_persist();
     ck_assert_uint_eq(fixture.node->context.last_applied, last);
 }
@@ -302,7 +289,7 @@ START_TEST(forwarded_write_is_refused_with_a_status_that_older_members_know)
     const char *reason = NULL;
 
     fill();
-    frame_of(&command, &frame);
+    frame = command_frame(&command);
     forward.payloads[0] = (struct rk_bytes){frame.data + RK_FRAME_HEADER_SIZE,
                                             (uint32_t)frame.size - RK_FRAME_HEADER_SIZE};
     rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);

@@ -46,20 +46,6 @@ static void confirm_round(uint64_t round)
                   });
 }
 
-/* The newest heartbeat that n2 was sent. */
-static uint64_t round_sent(void)
-{
-    struct wire_message *sent = fixture.node->receiver.decoded;
-    const char *reason = NULL;
-    const struct fixture_post *post = fixture_post_to("/raft/append", "n2");
-
-    ck_assert(post != NULL);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), "/raft/append", true, sent, &reason), RK_OK);
-    ck_assert_int_eq(sent->message.type, RAFT_HEARTBEAT_REQUEST);
-    return sent->message.heartbeat_request.round;
-}
-
 /* A whole snapshot may be far behind what this node had applied, and answered, before. */
 START_TEST(stale_reads_of_a_node_just_started_wait_for_what_its_log_held)
 {
@@ -83,12 +69,12 @@ END_TEST
 START_TEST(read_is_answered_when_its_round_is_confirmed)
 {
     fixture_lead();
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     const struct client_request *request = read_begin(0, 1000);
     turn();
     ck_assert_uint_eq(exchanges[0].answers, 0);
 
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     turn();
     ck_assert_uint_eq(exchanges[0].answers, 1);
     ck_assert_int_eq(request->status, RK_OK);
@@ -99,7 +85,7 @@ END_TEST
 START_TEST(read_is_not_confirmed_by_the_round_under_way_when_it_came)
 {
     fixture_lead();
-    const uint64_t before = round_sent();
+    const uint64_t before = fixture_heartbeat_round("n2");
     (void)read_begin(0, 1000);
     confirm_round(before);
     turn();
@@ -112,14 +98,14 @@ END_TEST
 START_TEST(reads_beyond_what_the_core_takes_wait_and_all_are_answered)
 {
     fixture_lead();
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     for (uint32_t i = 0; i < READS_MAX; i++) {
         (void)read_begin(i, 10000);
     }
     ck_assert_uint_gt(fixture.node->reads.waiting.count, 0);
     for (uint32_t i = 0; i < 40; i++) {
         if (fixture_post_to("/raft/append", "n2") != NULL) {
-            confirm_round(round_sent());
+            confirm_round(fixture_heartbeat_round("n2"));
         }
         fixture_wait(fixture.options.heartbeat_interval_ms);
         turn();
@@ -202,13 +188,8 @@ END_TEST
 /* A question that the leader did not answer waits in its old place. */
 START_TEST(lost_question_to_the_leader_is_asked_again)
 {
-    struct http_exchange exchange;
-
     fixture_form();
-    fixture_receive(&exchange, "n3",
-                    &(struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = 2});
-    fixture_persist();
-    fixture_exchange_done(&exchange);
+    fixture_follow("n3", 2);
     (void)read_begin(0, 1000);
     fixture_lose(fixture_post_to("/raft/read-index", "n3"), RK_UNKNOWN);
     ck_assert_uint_eq(fixture.node->reads.waiting.count, 1);
@@ -238,7 +219,7 @@ END_TEST
 START_TEST(lease_is_published_when_it_is_asked_for)
 {
     fixture_lead();
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     ck_assert(!node_lease_holds(fixture.node, UINT64_MAX));
 
     fixture_close();
@@ -246,7 +227,7 @@ START_TEST(lease_is_published_when_it_is_asked_for)
     fixture.options.lease_reads = true;
     fixture.options.lease_drift_percent = 1;
     fixture_lead();
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     ck_assert(node_lease_holds(fixture.node, fixture.node->context.view.commit_index));
     ck_assert(!node_lease_holds(fixture.node, fixture.node->context.view.commit_index - 1));
     fixture.now_ms += fixture.options.election_timeout_ms;
@@ -261,7 +242,7 @@ START_TEST(lease_serves_reads_but_strict_ones)
     fixture.options.lease_reads = true;
     consensus_start(&fixture.node->consensus, &(struct raft_restored){.base = {0}});
     fixture_lead();
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     turn();
     const struct client_request *request = read_begin(0, 1000);
     turn();
@@ -276,7 +257,7 @@ START_TEST(lease_serves_reads_but_strict_ones)
     reads_ask(&fixture.node->reads, &requests[1]);
     turn();
     ck_assert_uint_eq(exchanges[1].answers, 0);
-    confirm_round(round_sent());
+    confirm_round(fixture_heartbeat_round("n2"));
     turn();
     ck_assert_uint_eq(exchanges[1].answers, 1);
 }
@@ -290,7 +271,7 @@ START_TEST(round_reaches_a_follower_that_stands_by_after_its_pause)
     struct standby *standby = &fixture_peer("n2")->standby;
 
     (void)read_begin(0, 1000);
-    const uint64_t round = round_sent();
+    const uint64_t round = fixture_heartbeat_round("n2");
     confirm_round(round);
     standby->is_on[STANDBY_HEARTBEATS] = true;
     standby->due_ms[STANDBY_HEARTBEATS] = fixture.now_ms + STANDBY_PAUSE_MS;
@@ -301,7 +282,7 @@ START_TEST(round_reaches_a_follower_that_stands_by_after_its_pause)
     fixture_wait(STANDBY_PAUSE_MS);
     node_turn(fixture.node);
     ck_assert_uint_eq(fixture.posts_count, posts_count + 1);
-    ck_assert_uint_eq(round_sent(), round + 1);
+    ck_assert_uint_eq(fixture_heartbeat_round("n2"), round + 1);
 }
 END_TEST
 

@@ -54,11 +54,6 @@ static struct wire_identity word_of(const char *name, bool is_leader)
     return identity;
 }
 
-static void hear(const char *name, const struct wire_identity *identity)
-{
-    fixture_identify(fixture_post_to("/raft/identity", name), identity);
-}
-
 START_TEST(member_that_hears_a_leader_asks_nobody)
 {
     fixture_wait(fixture.options.election_timeout_ms);
@@ -70,7 +65,7 @@ START_TEST(pitfall_86_leaders_word_removes)
 {
     fall_silent();
     const struct wire_identity word = word_of("n2", true);
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REMOVED);
 }
 END_TEST
@@ -81,7 +76,7 @@ START_TEST(followers_word_does_not_remove)
     fall_silent();
     struct wire_identity word = word_of("n3", false);
     word.leader = fixture_peer("n2")->id;
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 END_TEST
@@ -92,7 +87,7 @@ START_TEST(word_of_an_older_leader_does_not_remove)
     fall_silent();
     struct wire_identity word = word_of("n2", true);
     word.term = fixture.node->context.view.last.term - 1;
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 END_TEST
@@ -102,7 +97,7 @@ START_TEST(word_of_another_cluster_does_not_remove)
     fall_silent();
     struct wire_identity word = word_of("n2", true);
     word.envelope.cluster_low++;
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 END_TEST
@@ -113,7 +108,7 @@ START_TEST(member_that_is_known_stays_one)
     struct wire_identity word = word_of("n2", true);
     word.asked_is_member = true;
     word.asked_id = fixture.node->context.id;
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 END_TEST
@@ -125,7 +120,7 @@ START_TEST(member_whose_name_has_another_id_is_removed)
     struct wire_identity word = word_of("n2", true);
     word.asked_is_member = true;
     word.asked_id = fixture.node->context.id + 1;
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REMOVED);
 }
 END_TEST
@@ -134,7 +129,7 @@ static void be_removed(void)
 {
     fall_silent();
     const struct wire_identity word = word_of("n2", true);
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
 }
 
 /* Pitfall 85. */
@@ -169,7 +164,7 @@ START_TEST(removed_node_becomes_a_member_again_when_told_so)
     struct wire_identity word = word_of("n3", true);
     word.asked_is_member = true;
     word.asked_id = fixture.node->context.id;
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 }
 END_TEST
@@ -198,10 +193,10 @@ START_TEST(pitfall_86_newcomer_that_was_removed_hears_of_it)
     claim();
     ck_assert(asks());
     struct wire_identity word = word_of("n3", false);
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
     word = word_of("n2", true);
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_REMOVED);
 
     fixture_lose_handshakes();
@@ -209,7 +204,7 @@ START_TEST(pitfall_86_newcomer_that_was_removed_hears_of_it)
     ck_assert(asks());
     word.asked_is_member = true;
     word.asked_id = fixture.node->context.id;
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_CLAIMING);
 }
 END_TEST
@@ -240,7 +235,7 @@ START_TEST(pitfall_86_leader_that_came_later_is_asked_and_removes)
     fall_silent();
     struct wire_identity word = word_with_leader("n3", "127.0.0.1:8309");
     word.leader = 77;
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_MEMBER);
 
     lose_all("/raft/identity");
@@ -258,9 +253,9 @@ START_TEST(leader_that_others_follow_is_asked_rather_than_a_former_one)
     fall_silent();
     struct wire_identity word = word_with_leader("n3", "127.0.0.1:8309");
     word.leader = 77;
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     word = word_with_leader("n2", "127.0.0.1:8308");
-    hear("n2", &word);
+    fixture_answer_as("n2", &word);
     ck_assert_str_eq(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER)->address,
                      "127.0.0.1:8309");
 }
@@ -272,7 +267,7 @@ START_TEST(node_that_led_does_not_ask_itself)
     fall_silent();
     const struct wire_identity word =
         word_with_leader("n3", fixture.node->context.options->peer_advertise);
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     ck_assert(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER) == NULL);
 }
 END_TEST
@@ -285,7 +280,7 @@ START_TEST(leader_that_was_named_is_forgotten_when_one_is_heard)
 
     fall_silent();
     const struct wire_identity word = word_with_leader("n3", "127.0.0.1:8309");
-    hear("n3", &word);
+    fixture_answer_as("n3", &word);
     ck_assert(peers_find(&fixture.node->peers, NODE_CONTACT_LEADER) != NULL);
     fixture_receive(&exchange, "n2", &heartbeat);
     fixture_persist();

@@ -82,20 +82,12 @@ static void run_until_asleep(void)
 
 static struct raft_message heartbeat_response(void)
 {
-    struct wire_message *sent = node->receiver.decoded;
-    const struct fixture_post *post = fixture_post_to("/raft/append", "n2");
-    const char *reason = NULL;
-
-    ck_assert_ptr_nonnull(post);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), "/raft/append", true, sent, &reason), RK_OK);
-    ck_assert_int_eq(sent->message.type, RAFT_HEARTBEAT_REQUEST);
     return (struct raft_message){
         .type = RAFT_HEARTBEAT_RESPONSE,
         .term = 1,
         .from = fixture_peer("n2")->id,
         .to = node->context.id,
-        .heartbeat_response = {.round = sent->message.heartbeat_request.round,
+        .heartbeat_response = {.round = fixture_heartbeat_round("n2"),
                                .last = 1,
                                .commit_index = 1},
     };
@@ -264,12 +256,7 @@ START_TEST(write_is_completed_in_the_iteration_that_commits_it)
     const struct client_request *write = submit(CLIENT_WRITE);
 
     fixture_turn();
-    fixture_reply("/raft/append", "n2",
-                  &(struct raft_message){
-                      .type = RAFT_APPEND_RESPONSE,
-                      .term = 1,
-                      .append_response = {.accepted = true, .match = 2, .sequence = 2},
-                  });
+    fixture_accept("n2", 2, 2);
     ck_assert_uint_le(node_deadline_ms(node), fixture.now_ms);
     run_until_asleep();
     ck_assert_uint_eq(write->exchange->answers, 0);

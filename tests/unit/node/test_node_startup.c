@@ -58,30 +58,10 @@ END_TEST
 /* Writes a snapshot at `index` to `snaps`, and records it. */
 static void make_one(struct snap_store *snaps, struct log_store *store, raft_index index)
 {
-    const struct sm_place place = {.term = 1, .index = index, .time_ms = TIME_MS};
-    struct snap_work work = {.store = snaps};
-    struct snap_job *job = snap_job_new(SNAP_TAKE);
-    struct rk_buf config;
-
-    job->sm = sm_new();
-    sm_skip(job->sm, &place);
-    job->root = sm_publish(job->sm);
-    job->info = (struct snap_info){
+    const struct snap_info info = {
         .ref = {.id = {.term = 1, .index = index}}, .chain = index, .membership = membership};
-    ck_assert(!snap_work_run(&work, job));
-    while (snap_work_slice(&work) == NULL) {
-    }
-    ck_assert_int_eq(job->status, RK_OK);
-    rk_buf_init(&config, 4096);
-    membership_encode(&job->info.membership, &config);
-    const struct log_snapshot noted = {.id = job->info.ref.id,
-                                       .chain = index,
-                                       .config = rk_buf_bytes(&config),
-                                       .size = job->info.ref.size,
-                                       .digest = job->info.ref.digest};
-    ck_assert_int_eq(log_store_add_snapshot(store, &noted), RK_OK);
-    rk_buf_done(&config);
-    snap_job_free(job);
+
+    fixture_store_snapshot(snaps, store, &info, TIME_MS);
 }
 
 /* The node has run in term 1, and its log is empty. */

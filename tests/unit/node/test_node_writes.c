@@ -2,6 +2,7 @@
 #include "unit/node/node_fixture.h"
 
 #include "base/frame.h"
+#include "node/common/command_frame.h"
 #include "support/run.h"
 
 static struct http_exchange exchange;
@@ -77,12 +78,8 @@ static uint64_t last_stamp_ms(void)
 
 static void propose(const struct sm_command *command)
 {
-    struct rk_buf frame;
+    struct rk_buf frame = command_frame(command);
 
-    rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
-    const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_COMMAND);
-    sm_command_encode(command, &frame);
-    rk_frame_end(&frame, begin);
     ck_assert_int_eq(
         proposals_add(&fixture.node->proposals, &frame, (struct origin){.type = ORIGIN_NOBODY}),
         RK_OK);

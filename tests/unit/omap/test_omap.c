@@ -4,10 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/heap.h"
 #include "base/prng.h"
 #include "omap/omap.h"
 #include "omap/omap_node.h"
+#include "support/bytes.h"
 #include "support/quick.h"
 #include "support/run.h"
 
@@ -48,11 +50,6 @@ static void teardown(void)
 
 /* --- the model --- */
 
-static struct rk_bytes text(const char *chars)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)chars, .size = (uint32_t)strlen(chars)};
-}
-
 static struct rk_bytes model_key(const struct model_entry *entry)
 {
     return (struct rk_bytes){.data = entry->key, .size = entry->key_size};
@@ -77,12 +74,6 @@ static void model_remove(struct model *of, uint32_t slot)
     of->count--;
     memmove(&of->entries[slot], &of->entries[slot + 1],
             (of->count - slot) * sizeof(of->entries[0]));
-}
-
-static bool starts_with(struct rk_bytes key, struct rk_bytes prefix)
-{
-    return key.size >= prefix.size &&
-           (prefix.size == 0 || memcmp(key.data, prefix.data, prefix.size) == 0);
 }
 
 /* --- both --- */
@@ -124,7 +115,7 @@ static void delete_prefix(struct rk_bytes prefix)
 {
     uint64_t count = 0;
     for (uint32_t slot = model->count; slot > 0; slot--) {
-        if (starts_with(model_key(&model->entries[slot - 1]), prefix)) {
+        if (rk_bytes_has_prefix(model_key(&model->entries[slot - 1]), prefix)) {
             model_remove(model, slot - 1);
             count++;
         }
@@ -195,7 +186,7 @@ static void check_equal(const struct omap_node *root, const struct model *expect
     }
     quick_assert(omap_total(root).count == expected->count);
     struct omap_place place =
-        omap_first_after(root, (struct omap_cut){.key = text(""), .side = OMAP_BEFORE});
+        omap_first_after(root, (struct omap_cut){.key = bytes_of(""), .side = OMAP_BEFORE});
     for (uint32_t i = 0; i < expected->count; i++) {
         const struct model_entry *entry = &expected->entries[i];
         struct omap_entry found;
@@ -220,7 +211,7 @@ static void check_prefix(const struct omap_node *root, const struct model *expec
     uint64_t count = 0;
     uint64_t index_max = 0;
     for (uint32_t i = 0; i < expected->count; i++) {
-        if (starts_with(model_key(&expected->entries[i]), prefix)) {
+        if (rk_bytes_has_prefix(model_key(&expected->entries[i]), prefix)) {
             const uint64_t index = expected->entries[i].modify_index;
             count++;
             index_max = index > index_max ? index : index_max;
@@ -372,7 +363,7 @@ static void put_number(uint32_t number, uint64_t index)
 {
     char key[KEY_MAX];
     (void)snprintf(key, sizeof(key), "key/%08u", number);
-    const struct rk_bytes bytes = text(key);
+    const struct rk_bytes bytes = bytes_of(key);
     omap_put(&map,
              &(struct omap_entry){.key = bytes, .create_index = index, .modify_index = index});
 }
@@ -391,11 +382,11 @@ START_TEST(digest_does_not_depend_on_the_shape)
         put_number(i - 1, 5000 + i);
         put_number(9000 + i, i);
     }
-    ck_assert_uint_eq(omap_delete_prefix(&map, text("key/0000")), 2000 + 999);
+    ck_assert_uint_eq(omap_delete_prefix(&map, bytes_of("key/0000")), 2000 + 999);
     for (uint32_t i = 0; i < 2000; i++) {
         put_number(i, i + 1);
     }
-    (void)omap_delete_prefix(&map, text("key/0001"));
+    (void)omap_delete_prefix(&map, bytes_of("key/0001"));
     other = map;
     map = ascending;
 
@@ -431,7 +422,7 @@ START_TEST(prefix_delete_touches_only_the_borders)
     while (omap_heap_reclaim(&heap, heap.version - 1, 1000)) {
     }
     const uint64_t before = heap.memory;
-    ck_assert_uint_eq(omap_delete_prefix(&map, text("key/0005")), 10000);
+    ck_assert_uint_eq(omap_delete_prefix(&map, bytes_of("key/0005")), 10000);
     ck_assert_uint_lt(heap.memory, before + 40000); /* copies of two paths, nothing freed yet */
     ck_assert_uint_eq(omap_total(map.root).count, 90000);
     check_node(map.root, (struct range){0}, 1);
@@ -448,15 +439,15 @@ END_TEST
 /* Retired while building version v: a holder of v - 1 still needs it, a holder of v does not. */
 START_TEST(what_a_version_replaced_goes_when_all_roots_have_that_version)
 {
-    put(text("a"), 1, 0);
+    put(bytes_of("a"), 1, 0);
     const struct omap_node *held = map.root;
     heap.version = 2;
-    put(text("a"), 2, 0);
+    put(bytes_of("a"), 2, 0);
     const uint64_t with_both = heap.memory;
     ck_assert(!omap_heap_reclaim(&heap, 1, 1000));
     ck_assert_uint_eq(heap.memory, with_both);
     struct omap_entry entry;
-    omap_item_read(omap_find(held, text("a")), &entry);
+    omap_item_read(omap_find(held, bytes_of("a")), &entry);
     ck_assert_uint_eq(entry.modify_index, 1);
     ck_assert(!omap_heap_reclaim(&heap, 2, 1000));
     ck_assert_uint_lt(heap.memory, with_both);
@@ -510,12 +501,12 @@ START_TEST(prefetching_reaches_the_items_of_a_batch)
 
     for (uint32_t i = 0; i < KEYS_COUNT; i++) {
         (void)snprintf(keys[0], sizeof(keys[0]), "app/%05u", i);
-        put(text(keys[0]), i + 1, 0);
+        put(bytes_of(keys[0]), i + 1, 0);
     }
     for (uint32_t i = 0; i < OMAP_BATCH_MAX; i++) {
         (void)snprintf(keys[i], sizeof(keys[i]), "app/%05u",
                        (uint32_t)rk_prng_below(&prng, KEYS_COUNT));
-        batch.keys[i] = text(keys[i]);
+        batch.keys[i] = bytes_of(keys[i]);
     }
     omap_prefetch_paths(map.root, &batch, 64);
     for (uint32_t i = 0; i < OMAP_BATCH_MAX; i++) {

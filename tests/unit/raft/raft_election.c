@@ -4,11 +4,6 @@
 
 const struct raft_entry_id nothing = {0};
 
-void election_start(void)
-{
-    puppet_start(3);
-}
-
 void await_deadline(void)
 {
     cluster_await_deadline(cluster, 1);

@@ -7,7 +7,6 @@
 /* The id before the first entry. */
 extern const struct raft_entry_id nothing;
 
-void election_start(void);
 /* Advances to node 1's deadline and fires its timer. */
 void await_deadline(void);
 /* Node 1 has campaigned: candidate in term 1, its own vote not yet durable. */

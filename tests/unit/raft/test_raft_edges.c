@@ -3,24 +3,10 @@
 #include "support/raft_puppet.h"
 #include "support/run.h"
 
-static void set_up(void)
-{
-    puppet_start(3);
-}
-
-/* Node 1 leads voters 1 2 3, its no-op committed, nothing in flight. */
-static void lead(void)
-{
-    puppet_lead();
-    accept(2, 1);
-    accept(3, 1);
-    clear_flight();
-}
-
 /* More than the leader has cannot be its log. */
 START_TEST(an_acceptance_behind_the_own_log_is_dropped)
 {
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose(cluster, 1, 7), RK_OK);
     accept(2, 3);
     ck_assert_uint_eq(view().commit_index, 1);
@@ -31,7 +17,7 @@ START_TEST(a_lost_message_is_the_leaders_affair)
 {
     const struct raft_event lost = {.type = RAFT_EVENT_UNREACHABLE, .peer = 2};
     ck_assert_int_eq(cluster_step(cluster, 1, lost), RK_OK);
-    lead();
+    puppet_lead_settled();
     const struct raft_event strange = {.type = RAFT_EVENT_UNREACHABLE, .peer = 9};
     ck_assert_int_eq(cluster_step(cluster, 1, strange), RK_OK);
     ck_assert_uint_eq(answers_count(), 0);
@@ -50,7 +36,7 @@ START_TEST(a_burst_is_bounded)
                                                     .inflight_max = 64,
                                                     .is_network_manual = true,
                                                     .is_disk_manual = true});
-    lead();
+    puppet_lead_settled();
     for (uint64_t value = 0; value < 60; value++) {
         ck_assert_int_eq(cluster_propose(cluster, 1, value), RK_OK);
     }
@@ -74,7 +60,7 @@ START_TEST(without_check_quorum_a_lonely_leader_stays_and_voters_vote)
                                                     .no_check_quorum = true,
                                                     .is_network_manual = true,
                                                     .is_disk_manual = true});
-    lead();
+    puppet_lead_settled();
     for (uint32_t i = 0; i < 30; i++) {
         cluster_await_deadline(cluster, 1);
     }
@@ -94,7 +80,7 @@ START_TEST(a_learner_is_no_heir)
 {
     const struct raft_config with_learner = {
         .voters = {1, 2, 3}, .voters_count = 3, .learners = {4}, .learners_count = 1};
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose_config(cluster, 1, &with_learner), RK_OK);
     cluster_persist(cluster, 1);
     accept(3, 2);
@@ -117,7 +103,7 @@ START_TEST(a_leader_stays_until_its_removal_is_committed)
     const struct raft_config without_1 = {
         .voters = {2, 3, 4}, .voters_count = 3, .old_voters = {1, 2, 3}, .old_voters_count = 3};
     const struct raft_config after = {.voters = {2, 3, 4}, .voters_count = 3};
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose_config(cluster, 1, &without_1), RK_OK);
     cluster_persist(cluster, 1);
     accept(2, 2);
@@ -138,7 +124,7 @@ END_TEST
 
 TEST_SUITE(raft_edges)
 {
-    tcase_add_checked_fixture(tcase, set_up, puppet_stop);
+    tcase_add_checked_fixture(tcase, puppet_start_three, puppet_stop);
     tcase_add_test(tcase, an_acceptance_behind_the_own_log_is_dropped);
     tcase_add_test(tcase, a_lost_message_is_the_leaders_affair);
     tcase_add_test(tcase, a_burst_is_bounded);

@@ -28,8 +28,7 @@ END_TEST
 START_TEST(a_response_of_a_newer_term_deposes_a_leader)
 {
     puppet_lead();
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_APPEND_RESPONSE, .from = 2, .to = 1, .term = 9});
+    say((struct raft_message){.type = RAFT_APPEND_RESPONSE, .from = 2, .term = 9});
     ck_assert_int_eq(view().role, RAFT_FOLLOWER);
     ck_assert_uint_eq(view().hard_state.term, 9);
     ck_assert_uint_eq(view().leader, 0);
@@ -94,16 +93,13 @@ START_TEST(pitfall_2_the_own_vote_counts_once_it_is_durable)
     become_candidate();
     ck_assert_int_eq(cluster_find(cluster, RAFT_VOTE_REQUEST, 1, 2),
                      cluster_find(cluster, RAFT_VOTE_REQUEST, 0, 2));
-    cluster_inject(cluster,
-                   &(struct raft_message){
-                       .type = RAFT_VOTE_RESPONSE,
-                       .from = 2,
-                       .to = 1,
-                       .term = 1,
-                       .vote_response = {
-                           .granted = true,
-                           .request_term = 1,
-                           .campaign = cluster_node(cluster, 1)->held[0].vote_request.campaign}});
+    say((struct raft_message){
+        .type = RAFT_VOTE_RESPONSE,
+        .from = 2,
+        .term = 1,
+        .vote_response = {.granted = true,
+                          .request_term = 1,
+                          .campaign = cluster_node(cluster, 1)->held[0].vote_request.campaign}});
     ck_assert_int_eq(view().role, RAFT_CANDIDATE);
     cluster_persist(cluster, 1);
     ck_assert_int_eq(view().role, RAFT_LEADER);
@@ -292,7 +288,7 @@ END_TEST
 
 TEST_SUITE(raft_election)
 {
-    tcase_add_checked_fixture(tcase, election_start, puppet_stop);
+    tcase_add_checked_fixture(tcase, puppet_start_three, puppet_stop);
     tcase_add_test(tcase, a_newer_term_makes_a_follower_of_every_role);
     tcase_add_test(tcase, a_response_of_a_newer_term_deposes_a_leader);
     tcase_add_test(tcase, a_vote_in_an_old_term_is_refused_with_the_own_term);

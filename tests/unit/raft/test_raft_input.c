@@ -11,32 +11,9 @@
 
 static const struct raft_entry_id nothing;
 
-static void set_up(void)
-{
-    puppet_start(3);
-}
-
 static void tear_down(void)
 {
     puppet_stop();
-}
-
-static void inject(struct raft_message message)
-{
-    message.to = 1;
-    cluster_inject(cluster, &message);
-}
-
-/* One entry after nothing, from leader 2 in term 1. */
-static void say_entry(enum raft_entry_type type, const struct raft_config *config)
-{
-    const struct raft_entry entry = {.id = {.term = 1, .index = 1}, .type = type, .config = config};
-    inject((struct raft_message){
-        .type = RAFT_APPEND_REQUEST,
-        .from = 2,
-        .term = 1,
-        .append_request = {
-            .entries_last = 1, .entries = &entry, .entries_count = 1, .sequence = 1}});
 }
 
 /* ---- appends ---- */
@@ -75,7 +52,7 @@ END_TEST
 
 START_TEST(a_message_from_nobody_is_dropped)
 {
-    inject((struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = 5});
+    say((struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = 5});
     ck_assert_uint_eq(answers_count(), 0);
     ck_assert_uint_eq(view().hard_state.term, 0);
 }
@@ -101,12 +78,12 @@ START_TEST(the_vote_of_a_stranger_does_not_count)
     cluster_await_deadline(cluster, 1);
     ck_assert_int_eq(view().role, RAFT_PRE_CANDIDATE);
     const struct raft_message *request = sent(RAFT_VOTE_REQUEST, 2);
-    inject((struct raft_message){.type = RAFT_VOTE_RESPONSE,
-                                 .from = 9,
-                                 .vote_response = {.pre_vote = true,
-                                                   .granted = true,
-                                                   .request_term = request->term,
-                                                   .campaign = request->vote_request.campaign}});
+    say((struct raft_message){.type = RAFT_VOTE_RESPONSE,
+                              .from = 9,
+                              .vote_response = {.pre_vote = true,
+                                                .granted = true,
+                                                .request_term = request->term,
+                                                .campaign = request->vote_request.campaign}});
     ck_assert_int_eq(view().role, RAFT_PRE_CANDIDATE);
 }
 END_TEST
@@ -286,7 +263,7 @@ END_TEST
 
 TEST_SUITE(raft_input)
 {
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_checked_fixture(tcase, puppet_start_three, tear_down);
     tcase_add_test(tcase, a_second_leader_of_a_term_is_not_obeyed);
     tcase_add_test(tcase, pitfall_43_an_entry_of_no_term_is_refused);
     tcase_add_test(tcase, pitfall_43_a_configuration_entry_needs_a_valid_configuration);

@@ -169,16 +169,14 @@ static void say_config(raft_node_id from, raft_term term, struct raft_entry_id p
     struct raft_entry entry = {.id = {.term = term, .index = previous.index + 1},
                                .type = RAFT_ENTRY_CONFIG,
                                .config = &phantom};
-    cluster_inject(cluster,
-                   &(struct raft_message){.type = RAFT_APPEND_REQUEST,
-                                          .from = from,
-                                          .to = 1,
-                                          .term = term,
-                                          .append_request = {.previous = previous,
-                                                             .entries_last = entry.id.index,
-                                                             .entries = &entry,
-                                                             .entries_count = 1,
-                                                             .sequence = 1}});
+    say((struct raft_message){.type = RAFT_APPEND_REQUEST,
+                              .from = from,
+                              .term = term,
+                              .append_request = {.previous = previous,
+                                                 .entries_last = entry.id.index,
+                                                 .entries = &entry,
+                                                 .entries_count = 1,
+                                                 .sequence = 1}});
 }
 
 /* Pitfall 64: an uncommitted configuration at an index that the snapshot covers is gone, although
@@ -265,13 +263,11 @@ END_TEST
 
 static void say_later_append(raft_node_id from, raft_term term, uint64_t sequence)
 {
-    cluster_inject(cluster, &(struct raft_message){.type = RAFT_APPEND_REQUEST,
-                                                   .from = from,
-                                                   .to = 1,
-                                                   .term = term,
-                                                   .append_request = {.previous = {2, 4},
-                                                                      .entries_last = 4,
-                                                                      .sequence = sequence}});
+    say((struct raft_message){
+        .type = RAFT_APPEND_REQUEST,
+        .from = from,
+        .term = term,
+        .append_request = {.previous = {2, 4}, .entries_last = 4, .sequence = sequence}});
 }
 
 /* A leader that sends entries has given the snapshot up; or it is another one. Waiting on would

@@ -114,20 +114,13 @@ START_TEST(a_round_long_forgotten_gives_no_lease)
     const struct raft_message old = *sent(RAFT_HEARTBEAT_REQUEST, 3);
     for (uint32_t i = 0; i < 70; i++) {
         (void)begin_round();
-        cluster_inject(cluster, &(struct raft_message){.type = RAFT_APPEND_RESPONSE,
-                                                       .from = 3,
-                                                       .to = 1,
-                                                       .term = 1,
-                                                       .append_response = {.sequence = 0}});
+        say((struct raft_message){.type = RAFT_APPEND_RESPONSE,
+                                  .from = 3,
+                                  .term = 1,
+                                  .append_response = {.sequence = 0}});
     }
     ck_assert_int_eq(view().role, RAFT_LEADER);
-    cluster_inject(cluster,
-                   &(struct raft_message){
-                       .type = RAFT_HEARTBEAT_RESPONSE,
-                       .from = 3,
-                       .to = 1,
-                       .term = 1,
-                       .heartbeat_response = {.round = old.heartbeat_request.round, .last = 1}});
+    say_confirmed(3, 1, old.heartbeat_request.round, 1);
     ck_assert_uint_eq(view().lease_end_ms, 0);
 }
 END_TEST
@@ -303,8 +296,7 @@ START_TEST(a_newer_term_does_not_free_a_voter_of_its_promise)
     cluster_free(cluster);
     cluster = cluster_new(&options);
     say_heartbeat(2, 3, 0);
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_APPEND_RESPONSE, .from = 3, .to = 1, .term = 7});
+    say((struct raft_message){.type = RAFT_APPEND_RESPONSE, .from = 3, .term = 7});
     cluster_persist(cluster, 1);
     ck_assert_uint_eq(view().hard_state.term, 7);
     cluster->now_ms += 999;

@@ -203,12 +203,10 @@ END_TEST
 /* Node 1 follows `from` in `in_term`; whether a hint then takes effect. */
 static bool takes_hint(raft_node_id from, raft_term in_term, bool is_leaseless)
 {
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_HEARTBEAT_REQUEST,
-                                .from = from,
-                                .to = 1,
-                                .term = in_term,
-                                .heartbeat_request = {.round = 1, .is_leaseless = is_leaseless}});
+    say((struct raft_message){.type = RAFT_HEARTBEAT_REQUEST,
+                              .from = from,
+                              .term = in_term,
+                              .heartbeat_request = {.round = 1, .is_leaseless = is_leaseless}});
     leader = from;
     hint(1);
     return view().is_leader_lost;

@@ -12,10 +12,7 @@ static struct cluster_node *node(void)
 static void set_up(void)
 {
     puppet_start(3);
-    puppet_lead();
-    accept(2, 1);
-    accept(3, 1);
-    clear_flight();
+    puppet_lead_settled();
 }
 
 static const struct raft_config with_learner = {

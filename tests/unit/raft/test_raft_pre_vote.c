@@ -47,12 +47,10 @@ START_TEST(pitfall_8_a_pre_vote_behind_the_times_is_told_the_term)
     puppet_stop();
     puppet_start(3);
     await_deadline();
-    cluster_inject(cluster,
-                   &(struct raft_message){.type = RAFT_VOTE_RESPONSE,
-                                          .from = 2,
-                                          .to = 1,
-                                          .term = 9,
-                                          .vote_response = {.pre_vote = true, .request_term = 1}});
+    say((struct raft_message){.type = RAFT_VOTE_RESPONSE,
+                              .from = 2,
+                              .term = 9,
+                              .vote_response = {.pre_vote = true, .request_term = 1}});
     ck_assert_int_eq(view().role, RAFT_FOLLOWER);
     ck_assert_uint_eq(view().hard_state.term, 9);
 }
@@ -191,11 +189,8 @@ START_TEST(pitfall_11_a_transfer_is_voted_for_in_spite_of_the_leader)
 {
     say_heartbeat(2, 1, 0);
     cluster_persist(cluster, 1);
-    cluster_inject(cluster, &(struct raft_message){.type = RAFT_VOTE_REQUEST,
-                                                   .from = 3,
-                                                   .to = 1,
-                                                   .term = 2,
-                                                   .vote_request = {.transfer = true}});
+    say((struct raft_message){
+        .type = RAFT_VOTE_REQUEST, .from = 3, .term = 2, .vote_request = {.transfer = true}});
     ck_assert(answer()->vote_response.granted);
 }
 END_TEST
@@ -261,7 +256,7 @@ END_TEST
 
 TEST_SUITE(raft_pre_vote)
 {
-    tcase_add_checked_fixture(tcase, election_start, puppet_stop);
+    tcase_add_checked_fixture(tcase, puppet_start_three, puppet_stop);
     tcase_add_test(tcase, pre_candidates_leave_their_term_alone);
     tcase_add_test(tcase, pitfall_7_a_pre_vote_grant_echoes_the_term_asked_about);
     tcase_add_test(tcase, pitfall_8_a_pre_vote_behind_the_times_is_told_the_term);

@@ -34,13 +34,7 @@ static struct raft_message round_to(raft_node_id to)
 /* The peer's answer to that heartbeat, however late. */
 static void answer_round(const struct raft_message *beat)
 {
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_HEARTBEAT_RESPONSE,
-                                .from = beat->to,
-                                .to = 1,
-                                .term = beat->term,
-                                .heartbeat_response = {.round = beat->heartbeat_request.round,
-                                                       .last = UINT32_MAX}});
+    say_confirmed(beat->to, beat->term, beat->heartbeat_request.round, UINT32_MAX);
 }
 
 /* "The leader needs to make sure it has not been superseded": a round of heartbeats at once. */
@@ -81,12 +75,10 @@ START_TEST(pitfall_96_reads_wait_for_the_terms_noop)
     confirm(3);
     ck_assert_uint_eq(node()->reads_count, 0);
     clear_flight();
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_APPEND_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = 1,
-                                .append_response = {.accepted = true, .match = 1, .sequence = 1}});
+    say((struct raft_message){.type = RAFT_APPEND_RESPONSE,
+                              .from = 2,
+                              .term = 1,
+                              .append_response = {.accepted = true, .match = 1, .sequence = 1}});
     confirm(2);
     ck_assert_uint_eq(node()->reads_count, 1);
     ck_assert_uint_eq(node()->reads[0].index, 1);

@@ -16,11 +16,6 @@ static const struct raft_append_response *appended(void)
     return &answer()->append_response;
 }
 
-static void set_up(void)
-{
-    puppet_start(3);
-}
-
 /* Node 1 follows node 2 in term 4 with the log 1 1 2 4, committed up to 2. */
 static void follow(void)
 {
@@ -184,16 +179,14 @@ START_TEST(pitfall_43_malformed_appends_are_refused_and_change_nothing)
         entries[i].id = malformed[_i].ids[i];
         entries[i].type = malformed[_i].type;
     }
-    cluster_inject(cluster,
-                   &(struct raft_message){.type = RAFT_APPEND_REQUEST,
-                                          .from = 2,
-                                          .to = 1,
-                                          .term = 4,
-                                          .append_request = {.previous = malformed[_i].previous,
-                                                             .leader_commit = 9,
-                                                             .entries = entries,
-                                                             .entries_count = malformed[_i].count,
-                                                             .sequence = 1}});
+    say((struct raft_message){.type = RAFT_APPEND_REQUEST,
+                              .from = 2,
+                              .term = 4,
+                              .append_request = {.previous = malformed[_i].previous,
+                                                 .leader_commit = 9,
+                                                 .entries = entries,
+                                                 .entries_count = malformed[_i].count,
+                                                 .sequence = 1}});
     ck_assert(!appended()->accepted);
     ck_assert_uint_eq(view().last.index, 4);
     ck_assert_uint_eq(view().commit_index, 2);
@@ -301,14 +294,12 @@ START_TEST(pitfall_30_a_stale_refusal_does_not_move_next_index)
     puppet_lead();
     const struct raft_message probe = *sent(RAFT_APPEND_REQUEST, 2);
     accept(2, 4);
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_APPEND_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = probe.term,
-                                .append_response = {.previous = 3,
-                                                    .hint = {1, 1},
-                                                    .sequence = probe.append_request.sequence}});
+    say((struct raft_message){.type = RAFT_APPEND_RESPONSE,
+                              .from = 2,
+                              .term = probe.term,
+                              .append_response = {.previous = 3,
+                                                  .hint = {1, 1},
+                                                  .sequence = probe.append_request.sequence}});
     struct raft_peer_view peer;
     ck_assert_int_eq(raft_peer_view(cluster_node(cluster, 1)->raft, 2, &peer), RK_OK);
     ck_assert(peer.is_replicating);
@@ -328,12 +319,10 @@ START_TEST(pitfall_31_answers_of_a_former_leadership_are_dropped)
     cluster->now_ms += 1000;
     puppet_lead();
     ck_assert_uint_eq(view().hard_state.term, 6);
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_APPEND_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = old.term,
-                                .append_response = {.accepted = true, .match = 2, .sequence = 1}});
+    say((struct raft_message){.type = RAFT_APPEND_RESPONSE,
+                              .from = 2,
+                              .term = old.term,
+                              .append_response = {.accepted = true, .match = 2, .sequence = 1}});
     ck_assert_uint_eq(view().commit_index, 0);
 }
 END_TEST
@@ -525,12 +514,7 @@ START_TEST(pitfall_49_a_peer_that_lost_entries_is_refilled)
     clear_flight();
     cluster_await_deadline(cluster, 1);
     const struct raft_message beat = *sent(RAFT_HEARTBEAT_REQUEST, 2);
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_HEARTBEAT_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = 1,
-                                .heartbeat_response = {.round = beat.heartbeat_request.round}});
+    say_confirmed(2, 1, beat.heartbeat_request.round, 0);
     ck_assert_ptr_nonnull(sent(RAFT_APPEND_REQUEST, 2));
     ck_assert_uint_eq(sent(RAFT_APPEND_REQUEST, 2)->append_request.previous.index, 0);
     struct raft_peer_view peer;
@@ -545,12 +529,7 @@ START_TEST(an_old_heartbeat_answer_is_no_loss)
     puppet_lead();
     const struct raft_message beat = *sent(RAFT_HEARTBEAT_REQUEST, 2);
     accept(2, 1);
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_HEARTBEAT_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = 1,
-                                .heartbeat_response = {.round = beat.heartbeat_request.round}});
+    say_confirmed(2, 1, beat.heartbeat_request.round, 0);
     struct raft_peer_view peer;
     ck_assert_int_eq(raft_peer_view(cluster_node(cluster, 1)->raft, 2, &peer), RK_OK);
     ck_assert_uint_eq(peer.match_index, 1);
@@ -624,7 +603,7 @@ END_TEST
 
 TEST_SUITE(raft_replication)
 {
-    tcase_add_checked_fixture(tcase, set_up, puppet_stop);
+    tcase_add_checked_fixture(tcase, puppet_start_three, puppet_stop);
     tcase_add_test(tcase, appends_after_an_entry_that_is_missing_or_different_are_refused);
     tcase_add_test(tcase, a_conflicting_suffix_is_replaced_in_one_write);
     tcase_add_test(tcase, entries_that_are_there_already_are_not_written_again);

@@ -5,20 +5,6 @@
 
 static const struct raft_entry_id nothing = {0};
 
-static void set_up(void)
-{
-    puppet_start(3);
-}
-
-/* Node 1 leads voters 1 2 3, its no-op committed, nothing in flight. */
-static void lead(void)
-{
-    puppet_lead();
-    accept(2, 1);
-    accept(3, 1);
-    clear_flight();
-}
-
 /* ---- Figure 3.1 ---- */
 
 /* Followers: "respond to RPCs from candidates and leaders", each once, whatever becomes of it. */
@@ -67,7 +53,7 @@ END_TEST
 /* Leaders: heartbeats are "repeated during idle periods to prevent election timeouts". */
 START_TEST(an_idle_leader_repeats_its_heartbeats)
 {
-    lead();
+    puppet_lead_settled();
     for (uint32_t i = 0; i < 5; i++) {
         const uint64_t before_ms = cluster->now_ms;
         cluster_await_deadline(cluster, 1);
@@ -97,7 +83,7 @@ END_TEST
 /* "If last log index >= nextIndex for a follower: send entries starting at nextIndex", and no others. */
 START_TEST(nothing_is_sent_to_who_has_everything)
 {
-    lead();
+    puppet_lead_settled();
     cluster_await_deadline(cluster, 1);
     confirm(2);
     ck_assert_ptr_null(sent(RAFT_APPEND_REQUEST, 2));
@@ -113,14 +99,12 @@ END_TEST
  * step down": even the request for a vote, for all that the leader is one. */
 START_TEST(the_successors_request_deposes_the_leader)
 {
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_transfer(cluster, 1, 2), RK_OK);
-    cluster_inject(cluster,
-                   &(struct raft_message){.type = RAFT_VOTE_REQUEST,
-                                          .from = 2,
-                                          .to = 1,
-                                          .term = 2,
-                                          .vote_request = {.transfer = true, .last = view().last}});
+    say((struct raft_message){.type = RAFT_VOTE_REQUEST,
+                              .from = 2,
+                              .term = 2,
+                              .vote_request = {.transfer = true, .last = view().last}});
     ck_assert_int_eq(view().role, RAFT_FOLLOWER);
     ck_assert_uint_eq(view().hard_state.term, 2);
     ck_assert(answer()->vote_response.granted);
@@ -131,16 +115,7 @@ END_TEST
 
 static void say_config(const struct raft_config *config)
 {
-    struct raft_entry entry = {
-        .id = {.term = 1, .index = 1}, .type = RAFT_ENTRY_CONFIG, .config = config};
-    cluster_inject(cluster, &(struct raft_message){.type = RAFT_APPEND_REQUEST,
-                                                   .from = 2,
-                                                   .to = 1,
-                                                   .term = 1,
-                                                   .append_request = {.entries_last = 1,
-                                                                      .entries = &entry,
-                                                                      .entries_count = 1,
-                                                                      .sequence = 1}});
+    say_entry(RAFT_ENTRY_CONFIG, config);
     cluster_persist(cluster, 1);
 }
 
@@ -205,7 +180,7 @@ END_TEST
 /* "Log entries are replicated to all servers in both configurations." */
 START_TEST(entries_go_to_both_halves)
 {
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose_config(cluster, 1, &joint), RK_OK);
     for (raft_node_id id = 2; id <= 5; id++) {
         ck_assert_ptr_nonnull(sent(RAFT_APPEND_REQUEST, id));
@@ -236,7 +211,7 @@ END_TEST
 START_TEST(requests_are_taken_throughout_a_change)
 {
     const struct raft_config after = {.voters = {1, 4, 5}, .voters_count = 3};
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose_config(cluster, 1, &joint), RK_OK);
     ck_assert_int_eq(cluster_propose(cluster, 1, 7), RK_OK);
     cluster_persist(cluster, 1);
@@ -255,7 +230,7 @@ END_TEST
 START_TEST(what_leaves_a_joint_configuration_commits_by_the_new_majority)
 {
     const struct raft_config after = {.voters = {1, 4, 5}, .voters_count = 3};
-    lead();
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose_config(cluster, 1, &joint), RK_OK);
     cluster_persist(cluster, 1);
     accept(2, 2);
@@ -301,7 +276,7 @@ END_TEST
 
 TEST_SUITE(raft_sentences)
 {
-    tcase_add_checked_fixture(tcase, set_up, puppet_stop);
+    tcase_add_checked_fixture(tcase, puppet_start_three, puppet_stop);
     tcase_add_test(tcase, every_request_gets_one_answer);
     tcase_add_test(tcase, a_candidate_whose_time_is_over_begins_another_election);
     tcase_add_test(tcase, an_idle_leader_repeats_its_heartbeats);

@@ -38,12 +38,7 @@ static void hear_from_2(void)
     (void)cluster_drop(cluster, RAFT_HEARTBEAT_REQUEST, 1, 0);
     cluster_await_deadline(cluster, 1);
     const struct raft_message asked = *sent(RAFT_HEARTBEAT_REQUEST, 2);
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_HEARTBEAT_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = asked.term,
-                                .heartbeat_response = {.round = asked.heartbeat_request.round}});
+    say_confirmed(2, asked.term, asked.heartbeat_request.round, 0);
 }
 
 /* The log is cut at 6 and node 2, which has nothing, was found to need what is gone. */
@@ -57,13 +52,11 @@ static void offer_to_2(void)
 /* Node 2 answers its probe after all. */
 static void acknowledge_from_2(raft_index match)
 {
-    cluster_inject(cluster,
-                   &(struct raft_message){
-                       .type = RAFT_APPEND_RESPONSE,
-                       .from = 2,
-                       .to = 1,
-                       .term = 1,
-                       .append_response = {.accepted = true, .match = match, .sequence = 1}});
+    say((struct raft_message){
+        .type = RAFT_APPEND_RESPONSE,
+        .from = 2,
+        .term = 1,
+        .append_response = {.accepted = true, .match = match, .sequence = 1}});
 }
 
 START_TEST(compaction_moves_base_and_nothing_else)
@@ -232,13 +225,10 @@ START_TEST(a_late_refusal_of_an_earlier_offer_is_ignored)
     clear_flight();
     hear_from_2();
     ck_assert_uint_eq(peer(2).snapshot_index, 8);
-    cluster_inject(
-        cluster,
-        &(struct raft_message){.type = RAFT_SNAPSHOT_RESPONSE,
-                               .from = 2,
-                               .to = 1,
-                               .term = 1,
-                               .snapshot_response = {.sequence = first.snapshot_request.sequence}});
+    say((struct raft_message){.type = RAFT_SNAPSHOT_RESPONSE,
+                              .from = 2,
+                              .term = 1,
+                              .snapshot_response = {.sequence = first.snapshot_request.sequence}});
     ck_assert_uint_eq(peer(2).snapshot_index, 8);
 }
 END_TEST
@@ -246,19 +236,16 @@ END_TEST
 START_TEST(an_answer_to_an_offer_never_made_is_ignored)
 {
     offer_to_2();
-    cluster_inject(cluster, &(struct raft_message){
-                                .type = RAFT_SNAPSHOT_RESPONSE,
-                                .from = 2,
-                                .to = 1,
-                                .term = 1,
-                                .snapshot_response = {
-                                    .accepted = true, .match = 8, .sequence = UINT64_C(1) << 40}});
+    say((struct raft_message){
+        .type = RAFT_SNAPSHOT_RESPONSE,
+        .from = 2,
+        .term = 1,
+        .snapshot_response = {.accepted = true, .match = 8, .sequence = UINT64_C(1) << 40}});
     ck_assert_uint_eq(peer(2).match_index, 0);
-    cluster_inject(cluster, &(struct raft_message){.type = RAFT_SNAPSHOT_RESPONSE,
-                                                   .from = 9,
-                                                   .to = 1,
-                                                   .term = 1,
-                                                   .snapshot_response = {.accepted = true}});
+    say((struct raft_message){.type = RAFT_SNAPSHOT_RESPONSE,
+                              .from = 9,
+                              .term = 1,
+                              .snapshot_response = {.accepted = true}});
     ck_assert_uint_eq(peer(2).match_index, 0);
 }
 END_TEST

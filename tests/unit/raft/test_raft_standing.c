@@ -40,8 +40,7 @@ START_TEST(pitfall_20_answers_of_an_old_term_do_not_keep_a_leader)
     puppet_lead();
     for (uint32_t i = 0; i < 10; i++) {
         await_deadline();
-        cluster_inject(cluster,
-                       &(struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE, .from = 2, .to = 1});
+        say((struct raft_message){.type = RAFT_HEARTBEAT_RESPONSE, .from = 2});
     }
     ck_assert_int_eq(view().role, RAFT_FOLLOWER);
 }
@@ -97,16 +96,7 @@ START_TEST(pitfall_18_a_learner_votes_when_it_is_asked)
 {
     const struct raft_config config = {
         .voters = {2, 3}, .voters_count = 2, .learners = {1}, .learners_count = 1};
-    const struct raft_entry entry = {
-        .id = {.term = 1, .index = 1}, .type = RAFT_ENTRY_CONFIG, .config = &config};
-    cluster_inject(cluster, &(struct raft_message){.type = RAFT_APPEND_REQUEST,
-                                                   .from = 2,
-                                                   .to = 1,
-                                                   .term = 1,
-                                                   .append_request = {.entries_last = 1,
-                                                                      .entries = &entry,
-                                                                      .entries_count = 1,
-                                                                      .sequence = 1}});
+    say_entry(RAFT_ENTRY_CONFIG, &config);
     ck_assert_uint_eq(view().config_index, 1);
     for (uint32_t i = 0; i < 5; i++) {
         await_deadline();
@@ -158,7 +148,7 @@ END_TEST
 
 TEST_SUITE(raft_standing)
 {
-    tcase_add_checked_fixture(tcase, election_start, puppet_stop);
+    tcase_add_checked_fixture(tcase, puppet_start_three, puppet_stop);
     tcase_add_test(tcase, a_leader_without_a_quorum_steps_down);
     tcase_add_test(tcase, a_leader_that_one_of_two_answers_stays);
     tcase_add_test(tcase, pitfall_20_answers_of_an_old_term_do_not_keep_a_leader);

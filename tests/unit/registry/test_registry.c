@@ -48,8 +48,7 @@ static raft_index put(const char *node, const char *id, const char *name)
 
 static bool drop(enum registry_kind kind, const char *node, const char *id)
 {
-    return registry_deregister(&registry, ++last_index, kind, registration_text(node),
-                               registration_text(id));
+    return registry_deregister(&registry, ++last_index, kind, bytes_of(node), bytes_of(id));
 }
 
 static bool has(enum registry_kind kind, const char *node, const char *id)
@@ -57,7 +56,7 @@ static bool has(enum registry_kind kind, const char *node, const char *id)
     const struct registry_root root = registry_view(&registry);
     struct registry_item item;
 
-    return registry_get(&root, kind, registration_text(node), registration_text(id), &item);
+    return registry_get(&root, kind, bytes_of(node), bytes_of(id), &item);
 }
 
 static raft_index index_of(const char *service)
@@ -65,7 +64,7 @@ static raft_index index_of(const char *service)
     const struct registry_root root = registry_view(&registry);
     bool is_absent = false;
 
-    return registry_service_index(&root, registration_text(service), &is_absent);
+    return registry_service_index(&root, bytes_of(service), &is_absent);
 }
 
 static bool is_absent(const char *service)
@@ -73,7 +72,7 @@ static bool is_absent(const char *service)
     const struct registry_root root = registry_view(&registry);
     bool absent = false;
 
-    (void)registry_service_index(&root, registration_text(service), &absent);
+    (void)registry_service_index(&root, bytes_of(service), &absent);
     return absent;
 }
 
@@ -97,7 +96,7 @@ static void expect_instances(const char *service, const char *expected)
     struct registry_walk walk;
     char text[256];
 
-    registry_walk_service(&walk, &root, registration_text(service));
+    registry_walk_service(&walk, &root, bytes_of(service));
     walk_text(&walk, text, sizeof(text));
     ck_assert_str_eq(text, expected);
 }
@@ -108,7 +107,7 @@ static void expect_checks(const char *node, const char *id, const char *expected
     struct registry_walk walk;
     char text[256];
 
-    registry_walk_checks(&walk, &root, registration_text(node), registration_text(id));
+    registry_walk_checks(&walk, &root, bytes_of(node), bytes_of(id));
     walk_text(&walk, text, sizeof(text));
     ck_assert_str_eq(text, expected);
 }
@@ -190,8 +189,7 @@ static uint64_t status_of(const char *node, const char *check)
     const struct registry_root root = registry_view(&registry);
     struct registry_item item;
 
-    ck_assert(registry_get(&root, REGISTRY_CHECK, registration_text(node), registration_text(check),
-                           &item));
+    ck_assert(registry_get(&root, REGISTRY_CHECK, bytes_of(node), bytes_of(check), &item));
     return registry_number(&item.record, REGISTRY_CHECK_STATUS);
 }
 
@@ -411,7 +409,7 @@ START_TEST(tags_of_a_service_are_listed_once)
         struct registry_writer writer = {.kind = REGISTRY_SERVICE, .buf = &parts.service};
         const char id[2] = {(char)('x' + i)};
         rk_buf_init(&list, 64);
-        rk_list_put(&list, registration_text(tags[i]));
+        rk_list_put(&list, bytes_of(tags[i]));
         registration_service(&parts, &it, id, "web", 80);
         ck_assert(registry_put_text(&writer, REGISTRY_SERVICE_TAGS, rk_buf_bytes(&list)));
         it.service_record = rk_buf_bytes(&parts.service);
@@ -422,7 +420,7 @@ START_TEST(tags_of_a_service_are_listed_once)
     root = &view;
     registry_tags_init(&all);
     rk_buf_init(&list, 64);
-    registry_tags_add_service(&all, root, registration_text("web"));
+    registry_tags_add_service(&all, root, bytes_of("web"));
     registry_tags_list(&all, &list);
     ck_assert_uint_eq(list.size, 6);
     ck_assert_int_eq(memcmp(list.data, "\1\0a\1\0b", 6), 0);

@@ -44,7 +44,7 @@ static void put(const char *node, const char *address, const char *own)
     struct registry_fault fault;
 
     registration_service(&parts, &it, "web", "web", 0);
-    quick_assert(registry_put_text(&writer, REGISTRY_SERVICE_ADDRESS, registration_text(own)));
+    quick_assert(registry_put_text(&writer, REGISTRY_SERVICE_ADDRESS, bytes_of(own)));
     it.service_record = rk_buf_bytes(&parts.service);
     quick_assert(registry_register(&registry, ++last_index, &it, &fault));
 }
@@ -117,8 +117,8 @@ START_TEST(moved_or_deleted_item_is_not_found)
     put("a", "10.0.0.1", "10.0.0.3");
     ck_assert_str_eq(find("10.0.0.2"), "none");
     ck_assert_str_eq(find("10.0.0.3"), "a/web");
-    ck_assert(registry_deregister(&registry, ++last_index, REGISTRY_NODE, registration_text("a"),
-                                  registration_text("")));
+    ck_assert(
+        registry_deregister(&registry, ++last_index, REGISTRY_NODE, bytes_of("a"), bytes_of("")));
     ck_assert_str_eq(find("10.0.0.1"), "none");
     ck_assert_str_eq(find("10.0.0.3"), "none");
 }

@@ -8,27 +8,7 @@
 #include "statemachine/sm.h"
 #include "support/quick.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
-
-static struct sm *sm;
-static raft_index last_index;
-
-static void setup(void)
-{
-    sm = sm_new();
-    last_index = 10;
-}
-
-static void teardown(void)
-{
-    sm_free(sm);
-}
-
-static struct sm_result put(const char *key, const char *value)
-{
-    return sm_do_put(sm, ++last_index,
-                     &(struct sm_command_put){.key = bytes_of(key), .value = bytes_of(value)});
-}
+#include "unit/statemachine/sm_fixture.h"
 
 static struct sm_result put_cas(const char *key, const char *value, uint64_t cas)
 {
@@ -38,27 +18,11 @@ static struct sm_result put_cas(const char *key, const char *value, uint64_t cas
             .key = bytes_of(key), .value = bytes_of(value), .has_cas = true, .cas = cas});
 }
 
-static struct sm_result delete_key(const char *key)
-{
-    return sm_do_delete(sm, ++last_index, &(struct sm_command_delete){.key = bytes_of(key)});
-}
-
 static struct sm_result delete_cas(const char *key, uint64_t cas)
 {
     return sm_do_delete(
         sm, ++last_index,
         &(struct sm_command_delete){.key = bytes_of(key), .has_cas = true, .cas = cas});
-}
-
-static struct sm_result delete_prefix(const char *prefix)
-{
-    return sm_do_delete_prefix(sm, ++last_index, bytes_of(prefix));
-}
-
-static bool get(const char *key, struct sm_kv_entry *ret)
-{
-    const struct sm_root root = sm_publish(sm);
-    return sm_kv_get(&root, bytes_of(key), ret);
 }
 
 static raft_index index_of_prefix(const char *prefix)
@@ -83,11 +47,11 @@ static void check_text(struct rk_bytes bytes, const char *expected)
 
 START_TEST(put_stores_value_and_indexes)
 {
-    const struct sm_result result = put("hello", "world");
+    const struct sm_result result = put_key("hello", "world");
     struct sm_kv_entry entry;
     ck_assert(result.accepted);
     ck_assert_uint_eq(result.modify_index, 11);
-    ck_assert(get("hello", &entry));
+    ck_assert(get_key("hello", &entry));
     check_text(entry.key, "hello");
     check_text(entry.value, "world");
     ck_assert_uint_eq(entry.create_index, 11);
@@ -99,9 +63,9 @@ END_TEST
 START_TEST(second_put_keeps_the_create_index)
 {
     struct sm_kv_entry entry;
-    (void)put("k", "1");
-    (void)put("k", "2");
-    ck_assert(get("k", &entry));
+    (void)put_key("k", "1");
+    (void)put_key("k", "2");
+    ck_assert(get_key("k", &entry));
     ck_assert_uint_eq(entry.create_index, 11);
     ck_assert_uint_eq(entry.modify_index, 12);
 }
@@ -110,9 +74,9 @@ END_TEST
 /* Case 21: what changes nothing moves no index and wakes nobody. */
 START_TEST(put_of_the_same_moves_no_index)
 {
-    (void)put("k", "v");
-    (void)put("other", "v");
-    const struct sm_result again = put("k", "v");
+    (void)put_key("k", "v");
+    (void)put_key("other", "v");
+    const struct sm_result again = put_key("k", "v");
     ck_assert(again.accepted);
     ck_assert_uint_eq(again.modify_index, 11);
     ck_assert_uint_eq(index_of_key("k"), 11);
@@ -126,10 +90,10 @@ START_TEST(flags_are_replaced_by_every_put)
     struct sm_kv_entry entry;
     (void)sm_do_put(sm, ++last_index,
                     &(struct sm_command_put){.key = bytes_of("k"), .flags = UINT64_MAX});
-    ck_assert(get("k", &entry));
+    ck_assert(get_key("k", &entry));
     ck_assert_uint_eq(entry.flags, UINT64_MAX);
-    (void)put("k", "");
-    ck_assert(get("k", &entry));
+    (void)put_key("k", "");
+    ck_assert(get_key("k", &entry));
     ck_assert_uint_eq(entry.flags, 0);
     ck_assert_uint_eq(entry.modify_index, 12);
 }
@@ -150,7 +114,7 @@ END_TEST
 /* Case 14. */
 START_TEST(cas_sets_only_at_the_modify_index)
 {
-    (void)put("foo", "1");
+    (void)put_key("foo", "1");
     ck_assert(!put_cas("foo", "2", 10).accepted);
     ck_assert(!put_cas("foo", "2", 12).accepted);
     const struct sm_result result = put_cas("foo", "2", 11);
@@ -165,7 +129,7 @@ END_TEST
 /* Case 16. */
 START_TEST(delete_of_a_missing_key_is_accepted_and_moves_nothing)
 {
-    (void)put("present", "x");
+    (void)put_key("present", "x");
     ck_assert(delete_key("absent").accepted);
     ck_assert(delete_cas("absent", 7).accepted);
     ck_assert(delete_cas("absent", 0).accepted);
@@ -177,11 +141,11 @@ END_TEST
 START_TEST(delete_with_cas_of_zero_never_deletes)
 {
     struct sm_kv_entry entry;
-    (void)put("present", "x");
+    (void)put_key("present", "x");
     const struct sm_result result = delete_cas("present", 0);
     ck_assert(!result.accepted);
     ck_assert_uint_eq(result.modify_index, 11);
-    ck_assert(get("present", &entry));
+    ck_assert(get_key("present", &entry));
 }
 END_TEST
 
@@ -189,13 +153,13 @@ END_TEST
 START_TEST(delete_with_cas_deletes_only_at_the_modify_index)
 {
     struct sm_kv_entry entry;
-    (void)put("foo", "x");
+    (void)put_key("foo", "x");
     ck_assert(!delete_cas("foo", 10).accepted);
     ck_assert_uint_eq(index_of_key("foo"), 11);
     const struct sm_result result = delete_cas("foo", 11);
     ck_assert(result.accepted);
     ck_assert_uint_eq(result.modify_index, 0);
-    ck_assert(!get("foo", &entry));
+    ck_assert(!get_key("foo", &entry));
     ck_assert_uint_eq(index_of_key("foo"), 13);
 }
 END_TEST
@@ -203,9 +167,9 @@ END_TEST
 /* Case 17. */
 START_TEST(prefix_delete_takes_what_begins_with_it)
 {
-    (void)put("foo1", "");
-    (void)put("foo2", "");
-    (void)put("fop", "");
+    (void)put_key("foo1", "");
+    (void)put_key("foo2", "");
+    (void)put_key("fop", "");
     ck_assert(delete_prefix("foo").accepted);
     const struct sm_root root = sm_publish(sm);
     ck_assert_uint_eq(sm_kv_count(&root, bytes_of("foo")), 0);
@@ -219,8 +183,8 @@ END_TEST
 /* DELETE kv/?recurse empties the store. */
 START_TEST(prefix_delete_of_nothing_in_particular_deletes_all)
 {
-    (void)put("a", "");
-    (void)put("b/c", "");
+    (void)put_key("a", "");
+    (void)put_key("b/c", "");
     (void)delete_prefix("");
     const struct sm_root root = sm_publish(sm);
     ck_assert_uint_eq(sm_kv_count(&root, bytes_of("")), 0);
@@ -241,8 +205,8 @@ END_TEST
 /* Case 26: the greatest index that is left is that of another key. */
 START_TEST(deleting_one_of_many_raises_the_prefix_index)
 {
-    (void)put("p/1", "");
-    (void)put("p/2", "");
+    (void)put_key("p/1", "");
+    (void)put_key("p/2", "");
     (void)delete_key("p/1");
     ck_assert_uint_eq(index_of_prefix("p/"), 13);
     ck_assert_uint_eq(index_of_key("p/2"), 12);
@@ -252,12 +216,12 @@ END_TEST
 /* Case 27. */
 START_TEST(writes_elsewhere_leave_a_prefix_index_alone)
 {
-    (void)put("a/1", "");
-    (void)put("a/2", "");
+    (void)put_key("a/1", "");
+    (void)put_key("a/2", "");
     (void)delete_key("a/1");
-    (void)put("b/1", "");
+    (void)put_key("b/1", "");
     (void)delete_key("b/1");
-    (void)put("b/1", "");
+    (void)put_key("b/1", "");
     (void)delete_prefix("b/");
     (void)delete_key("a");
     ck_assert_uint_eq(index_of_prefix("a/"), 13);
@@ -266,8 +230,8 @@ END_TEST
 
 START_TEST(prefix_delete_counts_above_and_below_it)
 {
-    (void)put("a/b/c", "");
-    (void)put("ab", "");
+    (void)put_key("a/b/c", "");
+    (void)put_key("ab", "");
     (void)delete_prefix("a/b");
     ck_assert_uint_eq(index_of_prefix(""), 13);
     ck_assert_uint_eq(index_of_prefix("a/"), 13);
@@ -281,9 +245,9 @@ END_TEST
  * the index of the prefix along. */
 START_TEST(key_tombstone_at_a_deleted_prefix_counts_for_the_key_only)
 {
-    (void)put("a/b", "");
+    (void)put_key("a/b", "");
     (void)delete_prefix("a");
-    (void)put("a", "");
+    (void)put_key("a", "");
     (void)delete_key("a");
     ck_assert_uint_eq(index_of_prefix("a"), 14);
     ck_assert_uint_eq(index_of_prefix("a/b"), 12);
@@ -293,9 +257,9 @@ END_TEST
 /* A key made anew and deleted again: its old tombstone may go, the index may not. */
 START_TEST(key_made_anew_keeps_the_prefix_index_rising)
 {
-    (void)put("k", "1");
+    (void)put_key("k", "1");
     (void)delete_key("k");
-    (void)put("k", "1");
+    (void)put_key("k", "1");
     ck_assert_uint_eq(index_of_prefix("k"), 13);
     (void)delete_key("k");
     ck_assert_uint_eq(index_of_prefix("k"), 14);
@@ -306,15 +270,15 @@ static void put_and_delete_number(uint32_t number)
 {
     char key[32];
     (void)snprintf(key, sizeof(key), "churn/%u", number);
-    (void)put(key, "");
+    (void)put_key(key, "");
     (void)delete_key(key);
 }
 
 /* Half of SM_TOMBSTONES_MAX later the tombstone is among the old ones, and still counts. */
 START_TEST(old_tombstone_keeps_the_index_where_it_was)
 {
-    (void)put("quiet/1", "");
-    (void)put("quiet/2", "");
+    (void)put_key("quiet/1", "");
+    (void)put_key("quiet/2", "");
     (void)delete_key("quiet/1");
     for (uint32_t i = 0; i < SM_TOMBSTONES_MAX / 2 + 8; i++) {
         put_and_delete_number(i);
@@ -331,8 +295,8 @@ START_TEST(tombstones_are_bounded_and_no_index_falls)
     raft_index gone = 0;
     uint32_t rises = 0;
     uint64_t memory_max = 0;
-    (void)put("quiet", "");
-    (void)put("gone", "");
+    (void)put_key("quiet", "");
+    (void)put_key("gone", "");
     (void)delete_key("gone");
     for (uint32_t i = 0; i < 3 * SM_TOMBSTONES_MAX; i++) {
         put_and_delete_number(i);
@@ -358,7 +322,7 @@ static void put_folder(void)
 {
     static const char *const keys[] = {"foo/bar2", "foo/", "fon", "foo/bar1", "fop", "foo/x/y"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-        (void)put(keys[i], "");
+        (void)put_key(keys[i], "");
     }
 }
 
@@ -408,7 +372,7 @@ START_TEST(version_rises_only_with_a_change)
     const struct sm_root first = sm_publish(sm);
     ck_assert_uint_eq(first.version, 1);
     ck_assert_uint_eq(sm_publish(sm).version, 1);
-    (void)put("k", "");
+    (void)put_key("k", "");
     const struct sm_root second = sm_publish(sm);
     ck_assert_uint_eq(second.version, 2);
     ck_assert_uint_eq(second.last_applied, 11);
@@ -422,23 +386,23 @@ END_TEST
  * nobody holds an old root: the last one is there to be taken. */
 START_TEST(reclaim_never_frees_under_the_last_published_root)
 {
-    (void)put("k", "1");
+    (void)put_key("k", "1");
     const struct sm_root root = sm_publish(sm);
-    (void)put("k", "2");
+    (void)put_key("k", "2");
     (void)delete_key("k");
     while (sm_reclaim(sm, UINT64_MAX, 1)) {
     }
     struct sm_kv_entry entry;
     ck_assert(sm_kv_get(&root, bytes_of("k"), &entry));
     check_text(entry.value, "1");
-    ck_assert(!get("k", &entry));
+    ck_assert(!get_key("k", &entry));
 }
 END_TEST
 
 START_TEST(digest_differs_when_contents_do)
 {
     struct sm *other = sm_new();
-    (void)put("k", "1");
+    (void)put_key("k", "1");
     (void)sm_do_put(other, 11,
                     &(struct sm_command_put){.key = bytes_of("k"), .value = bytes_of("1")});
     const struct sm_root one = sm_publish(sm);
@@ -457,7 +421,7 @@ START_TEST(unknown_command_is_corrupt_and_changes_nothing)
 {
     static const uint8_t unknown[] = {99, 1, 0, 0, 0, 0, 0, 0};
     struct sm_result result = {.index = 77};
-    (void)put("k", "1");
+    (void)put_key("k", "1");
     const struct sm_root before = sm_publish(sm);
     ck_assert_int_eq(sm_apply(sm, &(struct sm_place){.term = 1, .index = 12},
                               (struct rk_bytes){.data = unknown, .size = 8}, &result),
@@ -471,15 +435,15 @@ END_TEST
 /* The negative space: applying an entry twice is a bug in the caller. */
 START_TEST(applying_an_index_again_aborts)
 {
-    (void)put("k", "1");
+    (void)put_key("k", "1");
     last_index--;
-    (void)put("k", "2");
+    (void)put_key("k", "2");
 }
 END_TEST
 
 TEST_SUITE(sm)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_checked_fixture(tcase, state_open, state_close);
     tcase_add_test(tcase, put_stores_value_and_indexes);
     tcase_add_test(tcase, second_put_keeps_the_create_index);
     tcase_add_test(tcase, put_of_the_same_moves_no_index);

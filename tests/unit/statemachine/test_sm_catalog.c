@@ -4,21 +4,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "statemachine/sm.h"
 #include "statemachine/watch/watch.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
-static struct sm *sm;
 static struct rk_buf buf;
-static raft_index last_index;
 
 static void setup(void)
 {
-    sm = sm_new();
-    last_index = 10;
-    sm_now_ms = 1000;
+    state_open_timed();
     rk_buf_init(&buf, 4096);
 }
 
@@ -66,21 +63,7 @@ static enum sm_reason create(uint8_t session, const char *node, bool has_check)
 
 static struct sm_result acquire(const char *key, uint8_t session)
 {
-    return sm_do(sm, ++last_index,
-                 &(struct sm_command){.type = SM_COMMAND_KV_OP,
-                                      .op = {.verb = SM_KV_LOCK,
-                                             .key = bytes_of(key),
-                                             .has_session = true,
-                                             .session = {.bytes = {session}}}});
-}
-
-static bool session_exists(uint8_t session)
-{
-    const struct sm_root root = sm_publish(sm);
-    const struct rk_uuid id = {.bytes = {session}};
-    struct sm_session found;
-
-    return sm_session_get(&root, &id, &found);
+    return lock_do(SM_KV_LOCK, key, "", session);
 }
 
 static bool node_get(const char *name, struct sm_node *ret)
@@ -116,18 +99,7 @@ static struct sm_command node_command(int nth)
 static void check_golden(int nth, const char *expected)
 {
     const struct sm_command command = node_command(nth);
-    char hex[128] = "";
-
-    sm_command_encode(&command, &buf);
-    for (uint32_t i = 0; i < buf.size; i++) {
-        (void)snprintf(hex + 2 * (size_t)i, 3, "%02x", buf.data[i]);
-    }
-    ck_assert_str_eq(hex, expected);
-}
-
-static bool is_text(struct rk_bytes bytes, const char *text)
-{
-    return bytes.size == strlen(text) && memcmp(bytes.data, text, bytes.size) == 0;
+    ck_encoded(&command, expected, &buf);
 }
 
 START_TEST(node_set_is_encoded_as_in_version_1)
@@ -139,8 +111,8 @@ START_TEST(node_set_is_encoded_as_in_version_1)
     ck_assert_int_eq(command.node.status, SM_CHECK_CRITICAL);
     ck_assert_uint_eq(command.node.term, 7);
     ck_assert_uint_eq(command.node.id, 9);
-    ck_assert(is_text(command.node.name, "n1"));
-    ck_assert(is_text(command.node.address, "h:1"));
+    ck_assert(rk_bytes_equal_text(command.node.name, "n1"));
+    ck_assert(rk_bytes_equal_text(command.node.address, "h:1"));
 }
 END_TEST
 
@@ -151,7 +123,7 @@ START_TEST(node_clear_is_encoded_as_in_version_1)
     check_golden(1, "150100000102000007000000000000006e31");
     ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&buf), &command), RK_OK);
     ck_assert(command.node.is_gone);
-    ck_assert(is_text(command.node.name, "n1"));
+    ck_assert(rk_bytes_equal_text(command.node.name, "n1"));
 }
 END_TEST
 

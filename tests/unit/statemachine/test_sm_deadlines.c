@@ -6,26 +6,18 @@
 #include "statemachine/feature.h"
 #include "statemachine/sm_internal.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
 #define BYTES(text)                                               \
     {                                                             \
         .data = (const uint8_t *)(text), .size = sizeof(text) - 1 \
     }
 
-static struct sm *sm;
-static raft_index last_index;
-
 static void setup(void)
 {
     sm = sm_new();
     last_index = 0;
     sm_now_ms = 1000;
-}
-
-static void teardown(void)
-{
-    sm_free(sm);
 }
 
 /* Decodes a copy of the exact size, so that AddressSanitizer detects a read past its end. */
@@ -155,7 +147,7 @@ START_TEST(lock_delays_and_idempotency_keys_are_swept_one_second_late)
 }
 END_TEST
 
-static void put_key(const char *prefix, uint32_t number, uint64_t ttl_ms)
+static void put_numbered(const char *prefix, uint32_t number, uint64_t ttl_ms)
 {
     char key[64];
 
@@ -168,7 +160,7 @@ static void put_key(const char *prefix, uint32_t number, uint64_t ttl_ms)
 static void put_keys(const char *prefix, uint32_t count, uint64_t ttl_ms)
 {
     for (uint32_t i = 0; i < count; i++) {
-        put_key(prefix, i, ttl_ms);
+        put_numbered(prefix, i, ttl_ms);
     }
 }
 
@@ -193,12 +185,12 @@ static struct sm_command expire_now(void)
 START_TEST(each_command_removes_at_most_512_obsolete_deadlines_from_the_front)
 {
     put_keys("gone/", 2000, 100);
-    put_key("kept/", 0, 9000);
+    put_numbered("kept/", 0, 9000);
     (void)sm_do_delete_prefix(sm, ++last_index, bytes_of("gone/"));
     ck_assert_uint_eq(obsolete_count(), 2000 - 512);
     (void)sm_do_delete_prefix(sm, ++last_index, bytes_of("none/"));
     ck_assert_uint_eq(obsolete_count(), 2000 - 512);
-    put_key("kept/", 0, 0);
+    put_numbered("kept/", 0, 0);
     ck_assert_uint_eq(obsolete_count(), 2000 - 2 * 512);
     sm_now_ms += 100;
     ck_assert_uint_eq(expire_now().expire.count, 0);
@@ -208,19 +200,19 @@ END_TEST
 
 START_TEST(each_new_ttl_examines_eight_deadlines_in_a_cycle)
 {
-    put_key("first/", 0, 1);
+    put_numbered("first/", 0, 1);
     put_keys("gone/", 20, 100);
     (void)sm_do_delete_prefix(sm, ++last_index, bytes_of("gone/"));
-    put_key("last/", 0, 9000);
+    put_numbered("last/", 0, 9000);
     ck_assert_uint_eq(obsolete_count(), 20 - 7);
-    put_key("last/", 1, 9000);
+    put_numbered("last/", 1, 9000);
     ck_assert_uint_eq(obsolete_count(), 20 - 15);
-    put_key("last/", 2, 9000);
+    put_numbered("last/", 2, 9000);
     ck_assert_uint_eq(obsolete_count(), 0);
 
     put_keys("early/", 10, 50);
     (void)sm_do_delete_prefix(sm, ++last_index, bytes_of("early/"));
-    put_key("last/", 3, 9000); /* four to the end, one step to wrap around, and "first/" */
+    put_numbered("last/", 3, 9000); /* four to the end, one step to wrap around, and "first/" */
     ck_assert_uint_eq(obsolete_count(), 10 - 2);
 }
 END_TEST
@@ -286,7 +278,7 @@ START_TEST(session_expires_before_a_key_with_the_same_deadline)
         .session = {.id = {{1}},
                     .record = {.behavior = SESSION_RELEASE, .node = bytes_of("n"), .ttl_ms = 50}}};
 
-    put_key("key", 0, 100);
+    put_numbered("key", 0, 100);
     (void)sm_do(sm, ++last_index, &create);
     sm_now_ms += 100;
     ck_assert_int_eq(expire_now().type, SM_COMMAND_EXPIRE);
@@ -296,7 +288,7 @@ END_TEST
 
 TEST_SUITE(sm_deadlines)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_checked_fixture(tcase, setup, state_close);
     tcase_add_loop_test(tcase, command_has_exactly_these_bytes, 0,
                         sizeof(commands) / sizeof(commands[0]));
     tcase_add_test(tcase, counts_sizes_and_ttls_are_limited);

@@ -10,24 +10,11 @@
 #include "statemachine/image/image.h"
 #include "support/quick.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
-static struct sm *sm;
 static struct sm_root root;
-static raft_index last_index;
 static struct sm_event_cursor cursor;
 static struct sm_event event;
-
-static void setup(void)
-{
-    sm = sm_new();
-    last_index = 10;
-}
-
-static void teardown(void)
-{
-    sm_free(sm);
-}
 
 static void put(const char *key, const char *value)
 {
@@ -35,16 +22,6 @@ static void put(const char *key, const char *value)
     (void)sm_do_put(sm, last_index,
                     &(struct sm_command_put){
                         .key = bytes_of(key), .value = bytes_of(value), .flags = last_index});
-}
-
-static void delete_key(const char *key)
-{
-    (void)sm_do_delete(sm, ++last_index, &(struct sm_command_delete){.key = bytes_of(key)});
-}
-
-static void delete_prefix(const char *prefix)
-{
-    (void)sm_do_delete_prefix(sm, ++last_index, bytes_of(prefix));
 }
 
 static struct sm_event_place behind(raft_index index)
@@ -427,7 +404,7 @@ END_TEST
 
 TEST_SUITE(sm_history)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_checked_fixture(tcase, state_open, state_close);
     tcase_add_test(tcase, changes_come_one_by_one_in_the_order_of_the_log);
     tcase_add_test(tcase, place_is_gone_on_from_without_a_gap_or_a_duplicate);
     tcase_add_test(tcase, events_of_one_entry_are_counted_and_the_last_is_known);

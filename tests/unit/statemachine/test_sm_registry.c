@@ -12,17 +12,14 @@
 #include "statemachine/watch/watch.h"
 #include "support/registrations.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
-static struct sm *sm;
 static struct rk_buf buf;
 static struct registration_parts parts;
-static raft_index last_index;
 
 static void setup(void)
 {
-    sm = sm_new();
-    last_index = 10;
+    state_open();
     rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
     registration_parts_init(&parts);
 }
@@ -34,29 +31,9 @@ static void teardown(void)
     registration_parts_done(&parts);
 }
 
-static struct sm_command register_command(const char *node, const char *id, const char *name)
-{
-    struct sm_command command = {.type = SM_COMMAND_REGISTER};
-
-    command.registration = registration_begin(&parts, node, "h");
-    registration_service(&parts, &command.registration, id, name, 258);
-    registration_check(&parts, &command.registration, "c", id, REGISTRY_PASSING);
-    command.registration.keeps_status = true;
-    return command;
-}
-
-static struct sm_command deregister_command(const char *node, const char *id)
-{
-    return (struct sm_command){.type = SM_COMMAND_DEREGISTER,
-                               .deregister = {.kind = REGISTRY_SERVICE,
-                                              .must_exist = true,
-                                              .node = bytes_of(node),
-                                              .id = bytes_of(id)}};
-}
-
 static struct sm_result put(const char *node, const char *id, const char *name)
 {
-    const struct sm_command command = register_command(node, id, name);
+    const struct sm_command command = register_command(&parts, node, id, name);
 
     return sm_do(sm, ++last_index, &command);
 }
@@ -70,40 +47,30 @@ static struct sm_result drop(const char *node, const char *id)
 
 /* --- the commands, as bytes --- */
 
-static void check_golden(const struct sm_command *command, const char *expected)
-{
-    char hex[512] = "";
-
-    rk_buf_reset(&buf);
-    sm_command_encode(command, &buf);
-    for (uint32_t i = 0; i < buf.size; i++) {
-        (void)snprintf(hex + 2 * (size_t)i, 3, "%02x", buf.data[i]);
-    }
-    ck_assert_str_eq(hex, expected);
-}
-
 START_TEST(commands_are_encoded_as_in_version_1)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
 
-    check_golden(&command, "17010300"
-                           "020000006e31"               /* node */
-                           "04000000"                   /* its record: */
-                           "01010068"                   /*   address */
-                           "0100000061"                 /* instance */
-                           "0b000000"                   /* its record: */
-                           "0103007765620302000201"     /*   name, port */
-                           "0100000063"                 /* check */
-                           "0c000000"                   /* its record: */
-                           "010100630201000105010061"); /*   name, status, instance */
+    ck_encoded(&command,
+               "17010300"
+               "020000006e31"           /* node */
+               "04000000"               /* its record: */
+               "01010068"               /*   address */
+               "0100000061"             /* instance */
+               "0b000000"               /* its record: */
+               "0103007765620302000201" /*   name, port */
+               "0100000063"             /* check */
+               "0c000000"               /* its record: */
+               "010100630201000105010061",
+               &buf); /*   name, status, instance */
     command = deregister_command("n1", "a");
-    check_golden(&command, "1801010001000000020000006e31010000006100000000");
+    ck_encoded(&command, "1801010001000000020000006e31010000006100000000", &buf);
 }
 END_TEST
 
 START_TEST(commands_come_back_whole)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
     struct rk_bytes id;
     struct rk_bytes record;
 
@@ -128,7 +95,7 @@ END_TEST
 START_TEST(command_that_is_cut_is_corrupt)
 {
     struct sm_command command =
-        _i == 0 ? register_command("n1", "a", "web") : deregister_command("n1", "a");
+        _i == 0 ? register_command(&parts, "n1", "a", "web") : deregister_command("n1", "a");
     const size_t checks_size = command.type == SM_COMMAND_REGISTER ? parts.checks.size : 0;
 
     sm_command_encode(&command, &buf);
@@ -148,7 +115,7 @@ END_TEST
 
 START_TEST(commands_need_the_fourth_feature_level)
 {
-    const struct sm_command commands[] = {register_command("n1", "a", "web"),
+    const struct sm_command commands[] = {register_command(&parts, "n1", "a", "web"),
                                           deregister_command("n1", "a")};
 
     for (int i = 0; i < 2; i++) {
@@ -172,7 +139,7 @@ START_TEST(word_of_a_check_is_encoded_as_in_version_1)
 {
     struct sm_command command = check_command("c", REGISTRY_WARNING);
 
-    check_golden(&command, "1a01000002000000020000006e310100000063020000006f6b");
+    ck_encoded(&command, "1a01000002000000020000006e310100000063020000006f6b", &buf);
     for (uint32_t size = 0; size < buf.size; size++) {
         ck_assert_int_eq(
             sm_command_decode((struct rk_bytes){.data = buf.data, .size = size}, &command),
@@ -194,9 +161,11 @@ START_TEST(transaction_with_a_service_is_encoded_as_in_version_1)
                                  .txn = {.count = 1, .ops = {.data = ops, .size = sizeof(ops)}}};
     struct sm_kv_op op;
 
-    check_golden(&command, "1b01000001000000"
-                           "1002000003000000040000000000000000000000"
-                           "07000000000000006e6e3101010068");
+    ck_encoded(&command,
+               "1b01000001000000"
+               "1002000003000000040000000000000000000000"
+               "07000000000000006e6e3101010068",
+               &buf);
     ck_assert_int_eq(sm_command_decode(rk_buf_bytes(&buf), &command), RK_OK);
     struct rk_bytes rest = command.txn.ops;
     ck_assert(sm_kv_op_next(&rest, &op));
@@ -263,7 +232,7 @@ END_TEST
 
 static uint32_t said_of_address(const char *address, enum registry_status status)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
     struct registry_writer writer = {.kind = REGISTRY_SERVICE, .buf = &parts.service};
     struct sm_result result;
 
@@ -300,7 +269,7 @@ END_TEST
 
 START_TEST(members_need_no_registration_to_have_services)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
 
     command.registration.has_node = false;
     ck_assert_int_eq(sm_do(sm, ++last_index, &command).reason, SM_NODE_UNKNOWN);
@@ -505,7 +474,7 @@ START_TEST(restore_brings_services_back_and_no_index_falls)
     struct registry_item item;
     bool is_absent = false;
     raft_index index = 0;
-    const struct sm_command old = register_command("n9", "z", "old");
+    const struct sm_command old = register_command(&parts, "n9", "z", "old");
 
     (void)sm_do(to, 1, &old);
     (void)put("n1", "a", "web");
@@ -637,14 +606,16 @@ START_TEST(report_maintenance_and_tied_session_are_encoded_as_in_version_1)
     registry_report_put(&items, &(struct registry_report){REGISTRY_REPORT_STATUS, bytes_of("n"),
                                                           bytes_of("c"), 7, REGISTRY_WARNING,
                                                           bytes_of("o")});
-    check_golden(
+    ck_encoded(
         &(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)},
-        "1c01000001020700000000000000010000006e0100000063010000006f");
+        "1c01000001020700000000000000010000006e0100000063010000006f", &buf);
     rk_buf_done(&items);
-    check_golden(&maintenance, "1d010000030000007765620400000024010001");
-    check_golden(&session, "1e01010000000000000000000000000000000000"
-                           "0200000100000000000000000000000000000000"
-                           "0000000001006e010063010068000001000000");
+    ck_encoded(&maintenance, "1d010000030000007765620400000024010001", &buf);
+    ck_encoded(&session,
+               "1e01010000000000000000000000000000000000"
+               "0200000100000000000000000000000000000000"
+               "0000000001006e010063010068000001000000",
+               &buf);
 }
 END_TEST
 

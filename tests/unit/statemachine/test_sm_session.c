@@ -7,27 +7,7 @@
 #include "base/heap.h"
 #include "statemachine/sm.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
-
-static struct sm *sm;
-static raft_index last_index;
-
-static void setup(void)
-{
-    sm = sm_new();
-    last_index = 10;
-    sm_now_ms = 1000;
-}
-
-static void teardown(void)
-{
-    sm_free(sm);
-}
-
-static struct rk_uuid id_of(uint8_t first)
-{
-    return (struct rk_uuid){.bytes = {first}};
-}
+#include "unit/statemachine/sm_fixture.h"
 
 static struct sm_result session_do(enum sm_command_type type, uint8_t session)
 {
@@ -51,18 +31,6 @@ static void create(uint8_t session)
     ck_assert(result.accepted);
 }
 
-static struct sm_result lock_do(enum sm_kv_verb verb, const char *key, const char *value,
-                                uint8_t session)
-{
-    return sm_do(sm, ++last_index,
-                 &(struct sm_command){.type = SM_COMMAND_KV_OP,
-                                      .op = {.verb = verb,
-                                             .key = bytes_of(key),
-                                             .value = bytes_of(value),
-                                             .has_session = true,
-                                             .session = id_of(session)}});
-}
-
 static struct sm_result acquire(const char *key, uint8_t session)
 {
     return lock_do(SM_KV_LOCK, key, "v", session);
@@ -79,31 +47,6 @@ static struct sm_kv_entry entry_of(const char *key)
 static bool exists(const char *key)
 {
     return entry_of(key).lock_index != UINT64_MAX;
-}
-
-static bool session_exists(uint8_t session)
-{
-    const struct sm_root root = sm_publish(sm);
-    const struct rk_uuid id = id_of(session);
-    struct sm_session found;
-    return sm_session_get(&root, &id, &found);
-}
-
-/* Proposes what is over now and applies it, as the leader of term 1 does. */
-static uint32_t expire(void)
-{
-    const struct sm_place now = {.term = 1, .time_ms = sm_now_ms};
-    struct sm_command command;
-    struct rk_buf items;
-    uint32_t count = 0;
-
-    rk_buf_init(&items, RK_COMMAND_SIZE_MAX / 2);
-    if (sm_find_expired(sm, &now, &items, &command)) {
-        count = command.expire.count;
-        (void)sm_do(sm, ++last_index, &command);
-    }
-    rk_buf_done(&items);
-    return count;
 }
 
 /* --- taking and giving back --- */
@@ -485,7 +428,7 @@ static void add_ends(TCase *tcase)
 
 TEST_SUITE(sm_session)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_checked_fixture(tcase, state_open_timed, state_close);
     tcase_add_test(tcase, case_42_one_holder_and_a_lock_index_that_counts_them);
     tcase_add_test(tcase, case_41_unknown_session_takes_nothing);
     tcase_add_test(tcase, pitfall_127_ended_session_takes_nothing);

@@ -6,21 +6,17 @@
 #include "statemachine/growth.h"
 #include "support/registrations.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
 enum { MANY = 5000 };
 
 static const uint8_t zeros[RK_KEY_SIZE_MAX];
-static struct sm *sm;
-static raft_index last_index;
 static struct rk_buf inner;
 static struct registration_parts parts;
 
 static void setup(void)
 {
-    sm = sm_new();
-    last_index = 10;
-    sm_now_ms = 1000;
+    state_open_timed();
     rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
     registration_parts_init(&parts);
 }

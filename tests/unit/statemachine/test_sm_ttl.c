@@ -7,22 +7,7 @@
 #include "statemachine/image/image.h"
 #include "statemachine/sm.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
-
-static struct sm *sm;
-static raft_index last_index;
-
-static void setup(void)
-{
-    sm = sm_new();
-    last_index = 10;
-    sm_now_ms = 1000;
-}
-
-static void teardown(void)
-{
-    sm_free(sm);
-}
+#include "unit/statemachine/sm_fixture.h"
 
 static struct sm_result put_ttl(const char *key, const char *value, uint64_t ttl_ms)
 {
@@ -32,39 +17,10 @@ static struct sm_result put_ttl(const char *key, const char *value, uint64_t ttl
                      .put = {.key = bytes_of(key), .value = bytes_of(value), .ttl_ms = ttl_ms}});
 }
 
-/* False: the key is not there. */
-static bool entry_of(const char *key, struct sm_kv_entry *ret)
-{
-    const struct sm_root root = sm_publish(sm);
-    return sm_kv_get(&root, bytes_of(key), ret);
-}
-
 static bool exists(const char *key)
 {
     struct sm_kv_entry entry;
-    return entry_of(key, &entry);
-}
-
-/* Proposes what is over now and applies it as an entry of `term`, as the leader of term 1 does. */
-static uint32_t expire_in(raft_term term)
-{
-    const struct sm_place now = {.term = term, .time_ms = sm_now_ms};
-    struct sm_command command;
-    struct rk_buf items;
-    uint32_t count = 0;
-
-    rk_buf_init(&items, RK_COMMAND_SIZE_MAX / 2);
-    if (sm_find_expired(sm, &now, &items, &command)) {
-        count = command.expire.count;
-        (void)sm_do(sm, ++last_index, &command);
-    }
-    rk_buf_done(&items);
-    return count;
-}
-
-static uint32_t expire(void)
-{
-    return expire_in(1);
+    return get_key(key, &entry);
 }
 
 static void make_session(uint8_t id, uint64_t ttl_ms)
@@ -75,17 +31,6 @@ static void make_session(uint8_t id, uint64_t ttl_ms)
             .type = SM_COMMAND_SESSION_CREATE,
             .session = {.id = {.bytes = {id}},
                         .record = {.is_exact = true, .ttl_ms = ttl_ms, .node = bytes_of("n1")}}});
-}
-
-static struct sm_result lock_do(enum sm_kv_verb verb, const char *key, uint8_t session)
-{
-    return sm_do(sm, ++last_index,
-                 &(struct sm_command){.type = SM_COMMAND_KV_OP,
-                                      .op = {.verb = verb,
-                                             .key = bytes_of(key),
-                                             .value = bytes_of("v"),
-                                             .has_session = true,
-                                             .session = {.bytes = {session}}}});
 }
 
 /* --- when --- */
@@ -109,9 +54,9 @@ START_TEST(entry_says_its_time_to_live)
     struct sm_kv_entry entry;
     (void)put_ttl("k", "v", 500);
     (void)put_ttl("stays", "v", 0);
-    ck_assert(entry_of("k", &entry));
+    ck_assert(get_key("k", &entry));
     ck_assert_uint_eq(entry.ttl_ms, 500);
-    ck_assert(entry_of("stays", &entry));
+    ck_assert(get_key("stays", &entry));
     ck_assert_uint_eq(entry.ttl_ms, 0);
 }
 END_TEST
@@ -186,13 +131,13 @@ START_TEST(taking_the_lock_makes_it_stay)
 {
     make_session(1, 0);
     (void)put_ttl("k", "v", 500);
-    const raft_index index = lock_do(SM_KV_LOCK, "k", 1).modify_index;
+    const raft_index index = lock_do(SM_KV_LOCK, "k", "v", 1).modify_index;
     ck_assert_uint_eq(sm_next_deadline_ms(sm), UINT64_MAX);
     (void)put_ttl("k", "v", 500);
-    ck_assert_uint_gt(lock_do(SM_KV_LOCK, "k", 1).modify_index, index);
+    ck_assert_uint_gt(lock_do(SM_KV_LOCK, "k", "v", 1).modify_index, index);
     ck_assert_uint_eq(sm_next_deadline_ms(sm), UINT64_MAX);
     (void)put_ttl("k", "v", 500);
-    (void)lock_do(SM_KV_UNLOCK, "k", 1);
+    (void)lock_do(SM_KV_UNLOCK, "k", "v", 1);
     ck_assert_uint_eq(sm_next_deadline_ms(sm), UINT64_MAX);
 }
 END_TEST
@@ -201,13 +146,13 @@ END_TEST
 START_TEST(end_of_a_locked_key_frees_its_lock)
 {
     make_session(1, 0);
-    (void)lock_do(SM_KV_LOCK, "k", 1);
+    (void)lock_do(SM_KV_LOCK, "k", "v", 1);
     (void)put_ttl("k", "v", 500);
     sm_now_ms = 1500;
     ck_assert_uint_eq(expire(), 1);
     (void)put_ttl("k", "v", 0);
     struct sm_kv_entry entry;
-    ck_assert(entry_of("k", &entry));
+    ck_assert(get_key("k", &entry));
     ck_assert(!entry.is_locked);
 }
 END_TEST
@@ -215,7 +160,7 @@ END_TEST
 START_TEST(end_of_the_session_that_holds_it_leaves_its_time_to_live)
 {
     make_session(1, 100);
-    (void)lock_do(SM_KV_LOCK, "k", 1);
+    (void)lock_do(SM_KV_LOCK, "k", "v", 1);
     (void)put_ttl("k", "v", 500);
     sm_now_ms = 1100;
     ck_assert_uint_eq(expire(), 1);
@@ -243,7 +188,7 @@ START_TEST(transaction_sees_that_a_set_makes_the_key_stay)
                                        .txn = {.count = 2, .ops = rk_buf_bytes(&ops)}};
     ck_assert(sm_do(sm, ++last_index, &command).accepted);
     struct sm_kv_entry entry;
-    ck_assert(entry_of("k", &entry));
+    ck_assert(get_key("k", &entry));
     ck_assert_uint_eq(entry.modify_index, last_index);
     ck_assert_uint_eq(sm_next_deadline_ms(sm), UINT64_MAX);
     rk_buf_done(&ops);
@@ -467,7 +412,7 @@ static void add_ends(TCase *tcase)
 
 TEST_SUITE(sm_ttl)
 {
-    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_checked_fixture(tcase, state_open_timed, state_close);
     tcase_add_test(tcase, key_ends_when_its_time_has_come_and_not_before);
     tcase_add_test(tcase, entry_says_its_time_to_live);
     tcase_add_test(tcase, same_put_again_renews_and_moves_no_index);

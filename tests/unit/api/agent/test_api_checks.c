@@ -15,11 +15,6 @@ static void does(const char *target, const char *body)
     quick_assert(put(target, body)->status == 200);
 }
 
-static bool shows(const char *target, const char *text)
-{
-    return strstr(get(target)->body, text) != NULL;
-}
-
 static void call_from(const char *address)
 {
     ck_assert(rk_ip_parse(address, strlen(address), harness.peer));
@@ -57,7 +52,7 @@ START_TEST(host_has_a_serf_health_and_a_node_of_the_catalog_has_none)
 {
     call_from("192.0.2.1");
     does(REGISTER, "{\"Name\":\"s\"}");
-    ck_assert(shows("/v1/health/service/s?passing", "serfHealth"));
+    ck_assert(get_has("/v1/health/service/s?passing", "serfHealth"));
     expect("GET", "/v1/agent/checks?node=h", "", 200, "{}");
     ck_assert_uint_eq(put("/v1/agent/check/deregister/serfHealth?node=h", "")->status, 404);
     does("/v1/agent/service/deregister/s?node=h", "");
@@ -74,7 +69,7 @@ START_TEST(script_that_is_kept_is_critical_whatever_was_said)
     does(REGISTER, "{\"Name\":\"s\",\"Check\":{\"TTL\":\"1h\",\"Status\":\"passing\"}}");
     does(REGISTER,
          "{\"Name\":\"s\",\"Check\":{\"Args\":[\"true\"],\"Interval\":10,\"Status\":\"passing\"}}");
-    ck_assert(shows("/v1/health/state/critical", "Script and Docker checks are never run"));
+    ck_assert(get_has("/v1/health/state/critical", "Script and Docker checks are never run"));
 }
 END_TEST
 
@@ -88,7 +83,7 @@ START_TEST(default_check_goes_to_the_address_and_port_of_the_instance)
     does(REGISTER, "{\"Name\":\"s\",\"Port\":81,\"Address\":\"2001:db8::4\"}");
     field_is("service:s", REGISTRY_CHECK_TCP, "[2001:db8::4]:81");
     does(REGISTER, "{\"Name\":\"t\",\"Port\":80,\"Check\":{\"CheckID\":\"own\",\"TTL\":\"1s\"}}");
-    ck_assert(!shows("/v1/health/checks/t", "tcp"));
+    ck_assert(!get_has("/v1/health/checks/t", "tcp"));
 }
 END_TEST
 
@@ -137,7 +132,7 @@ START_TEST(caller_on_a_node_that_knows_no_members_yet_is_at_its_advertised_addre
                    "[2001:db8::1]:8300");
     does(REGISTER, "{\"Name\":\"s\",\"Check\":{\"TCP\":\"x:1\",\"Interval\":\"1s\"}}");
     field_is("service:s", REGISTRY_CHECK_ORIGIN, "2001:db8::1");
-    ck_assert(shows("/v1/catalog/node/h", "\"Address\":\"2001:db8::1\""));
+    ck_assert(get_has("/v1/catalog/node/h", "\"Address\":\"2001:db8::1\""));
 }
 END_TEST
 
@@ -206,7 +201,7 @@ END_TEST
 START_TEST(instance_on_a_member_that_is_not_in_the_catalog_yet_has_an_address)
 {
     does("/v1/agent/service/register", "{\"Name\":\"s\"}");
-    ck_assert(shows("/v1/catalog/service/s", "\"Address\":\"127.0.0.1\""));
+    ck_assert(get_has("/v1/catalog/service/s", "\"Address\":\"127.0.0.1\""));
 }
 END_TEST
 

@@ -24,11 +24,6 @@ static void refused(const char *target, const char *body, uint32_t status, const
     expect("GET", "/v1/agent/checks", "", 200, "{}");
 }
 
-static bool shows(const char *target, const char *text)
-{
-    return strstr(get(target)->body, text) != NULL;
-}
-
 static void call_from(uint8_t last)
 {
     static const uint8_t net[] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 1, 1};
@@ -56,26 +51,26 @@ START_TEST(case_72_73_members_in_other_spellings)
 {
     does(REGISTER, "{\"name\":\"foo\",\"enabletagoverride\":true,\"tagged_addresses\":{"
                    "\"lan\":{\"address\":\"1.1.1.1\",\"port\":1}}}");
-    ck_assert(shows("/v1/agent/services", "\"EnableTagOverride\":true"));
-    ck_assert(shows("/v1/agent/services",
-                    "\"TaggedAddresses\":{\"lan\":{\"Address\":\"1.1.1.1\",\"Port\":1}}"));
+    ck_assert(get_has("/v1/agent/services", "\"EnableTagOverride\":true"));
+    ck_assert(get_has("/v1/agent/services",
+                      "\"TaggedAddresses\":{\"lan\":{\"Address\":\"1.1.1.1\",\"Port\":1}}"));
 }
 END_TEST
 
 START_TEST(case_71_128_addresses_are_tagged_by_their_kind)
 {
     does(REGISTER, "{\"name\":\"a\",\"address\":\"10.10.10.1\",\"port\":80}");
-    ck_assert(shows("/v1/agent/services",
-                    "\"TaggedAddresses\":{\"lan_ipv4\":{\"Address\":\"10.10.10.1\",\"Port\":80},"
-                    "\"wan_ipv4\":{\"Address\":\"10.10.10.1\",\"Port\":80}}"));
+    ck_assert(get_has("/v1/agent/services",
+                      "\"TaggedAddresses\":{\"lan_ipv4\":{\"Address\":\"10.10.10.1\",\"Port\":80},"
+                      "\"wan_ipv4\":{\"Address\":\"10.10.10.1\",\"Port\":80}}"));
     does(REGISTER, "{\"name\":\"a\",\"address\":\"fd00::1\",\"taggedaddresses\":{"
                    "\"x\":{\"address\":\"h\"},\"lan_ipv6\":{\"address\":\"::2\",\"port\":7}}}");
-    ck_assert(shows("/v1/agent/services",
-                    "\"TaggedAddresses\":{\"lan_ipv6\":{\"Address\":\"::2\",\"Port\":7},"
-                    "\"wan_ipv6\":{\"Address\":\"fd00::1\",\"Port\":0},"
-                    "\"x\":{\"Address\":\"h\",\"Port\":0}}"));
+    ck_assert(get_has("/v1/agent/services",
+                      "\"TaggedAddresses\":{\"lan_ipv6\":{\"Address\":\"::2\",\"Port\":7},"
+                      "\"wan_ipv6\":{\"Address\":\"fd00::1\",\"Port\":0},"
+                      "\"x\":{\"Address\":\"h\",\"Port\":0}}"));
     does(REGISTER, "{\"name\":\"a\",\"address\":\"a.example.net\"}");
-    ck_assert(!shows("/v1/agent/services", "TaggedAddresses"));
+    ck_assert(!get_has("/v1/agent/services", "TaggedAddresses"));
     expect("PUT", REGISTER,
            "{\"name\":\"b\",\"taggedaddresses\":{\"lan_ipv4\":{\"address\":\"name\"}}}", 500,
            "Service tagged address \"lan_ipv4\" must be a valid ipv4 address");
@@ -111,7 +106,7 @@ START_TEST(case_79_checks_stay_until_they_are_replaced)
 {
     does(REGISTER, "{\"name\":\"foo\",\"check\":{\"ttl\":\"10s\"}}");
     does(REGISTER, "{\"name\":\"foo\"}");
-    ck_assert(shows("/v1/agent/checks", "\"service:foo\":{"));
+    ck_assert(get_has("/v1/agent/checks", "\"service:foo\":{"));
     does(REGISTER "?replace-existing-checks=true", "{\"name\":\"foo\"}");
     expect("GET", "/v1/agent/checks", "", 200, "{}");
 }
@@ -166,9 +161,9 @@ START_TEST(name_that_begins_with_a_slash_is_another)
         ck_assert_str_eq(get(empty[i])->body, "[]");
     }
     expect("GET", "/v1/catalog/node/db1", "", 200, "null");
-    ck_assert(shows("/v1/catalog/node//db1", "\"/web\""));
-    ck_assert(shows("/v1/health/node/%2Fdb1", "\"/c\""));
-    ck_assert(shows("/v1/health/service//web", "\"/web\""));
+    ck_assert(get_has("/v1/catalog/node//db1", "\"/web\""));
+    ck_assert(get_has("/v1/health/node/%2Fdb1", "\"/c\""));
+    ck_assert(get_has("/v1/health/service//web", "\"/web\""));
     ck_assert_uint_eq(get("/v1/agent/service/web?node=/db1")->status, 404);
     ck_assert_uint_eq(get("/v1/agent/service//web?node=/db1")->status, 200);
     ck_assert_uint_eq(put("/v1/agent/check/pass/c?node=/db1", "")->status, 404);
@@ -190,8 +185,8 @@ START_TEST(case_124_125_checks_are_numbered_where_there_are_several)
     does(REGISTER, "{\"name\":\"foo\",\"check\":{},\"checks\":null}");
     expect("GET", "/v1/agent/checks", "", 200, "{}");
     does(REGISTER, "{\"name\":\"foo\",\"check\":{\"ttl\":\"10s\"},\"checks\":[{\"ttl\":\"20s\"}]}");
-    ck_assert(shows("/v1/agent/checks", "\"service:foo:1\":{"));
-    ck_assert(shows("/v1/agent/checks", "\"service:foo:2\":{"));
+    ck_assert(get_has("/v1/agent/checks", "\"service:foo:1\":{"));
+    ck_assert(get_has("/v1/agent/checks", "\"service:foo:2\":{"));
 }
 END_TEST
 
@@ -207,20 +202,20 @@ START_TEST(case_83_84_132_maintenance_is_a_check_while_it_lasts)
     does(target, "");
     (void)snprintf(target, sizeof(target), "%s?enable=1&reason=b", service);
     does(target, "");
-    ck_assert(shows("/v1/agent/checks", "\"_service_maintenance:foo\""));
-    ck_assert(shows("/v1/agent/checks", "\"Notes\":\"a\""));
+    ck_assert(get_has("/v1/agent/checks", "\"_service_maintenance:foo\""));
+    ck_assert(get_has("/v1/agent/checks", "\"Notes\":\"a\""));
     ck_assert_uint_eq(get("/v1/agent/health/service/id/foo")->status, 503);
     ck_assert_str_eq(header("X-Consul-Reason"), "maintenance");
     (void)snprintf(target, sizeof(target), "%s?enable=false", service);
     does(target, "");
     expect("GET", "/v1/agent/checks", "", 200, "{}");
     does("/v1/agent/maintenance?enable=true", "");
-    ck_assert(
-        shows("/v1/agent/checks",
-              "\"Name\":\"Node Maintenance Mode\",\"Status\":\"critical\",\"Notes\":\"Maintenance "
-              "mode is enabled for this node, but no reason was provided. This is a default "
-              "message.\""));
-    ck_assert(shows("/v1/agent/checks", "\"Type\":\"maintenance\""));
+    ck_assert(get_has(
+        "/v1/agent/checks",
+        "\"Name\":\"Node Maintenance Mode\",\"Status\":\"critical\",\"Notes\":\"Maintenance "
+        "mode is enabled for this node, but no reason was provided. This is a default "
+        "message.\""));
+    ck_assert(get_has("/v1/agent/checks", "\"Type\":\"maintenance\""));
     does("/v1/agent/maintenance?enable=false", "");
 
     expect("PUT", "/v1/agent/service/maintenance/", "", 400, "Missing service ID");
@@ -254,15 +249,16 @@ START_TEST(case_56_85_check_is_as_it_is_told)
     char target[64];
 
     does(REGISTER_CHECK, "{\"name\":\"c\",\"ttl\":\"10s\"}");
-    ck_assert(shows("/v1/agent/checks", "\"Status\":\"critical\""));
-    ck_assert(shows("/v1/agent/checks", "\"Type\":\"ttl\""));
+    ck_assert(get_has("/v1/agent/checks", "\"Status\":\"critical\""));
+    ck_assert(get_has("/v1/agent/checks", "\"Type\":\"ttl\""));
     for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
         (void)snprintf(target, sizeof(target), "/v1/agent/check/%s", calls[i].call);
         does(target, calls[i].body);
-        ck_assert_msg(shows("/v1/agent/checks", calls[i].shown), "%s", harness.answer.body);
+        ck_assert_msg(get_has("/v1/agent/checks", calls[i].shown), "%s", harness.answer.body);
     }
     does(REGISTER_CHECK, "{\"name\":\"c\",\"ttl\":\"20s\"}"); /* keeps status and output */
-    ck_assert(shows("/v1/agent/checks", "\"Status\":\"passing\",\"Notes\":\"\",\"Output\":\"y\""));
+    ck_assert(
+        get_has("/v1/agent/checks", "\"Status\":\"passing\",\"Notes\":\"\",\"Output\":\"y\""));
     does("/v1/agent/check/deregister/c", "");
     expect("GET", "/v1/agent/checks", "", 200, "{}");
 }
@@ -301,14 +297,14 @@ START_TEST(case_96_136_137_health_is_that_of_the_worst_check)
 {
     does(REGISTER, "{\"name\":\"foo\",\"check\":{\"ttl\":\"10s\",\"status\":\"passing\"}}");
     ck_assert_uint_eq(get("/v1/agent/health/service/id/foo")->status, 200);
-    ck_assert(shows("/v1/agent/health/service/id/foo",
-                    "{\"AggregatedStatus\":\"passing\",\"Service\":{"));
+    ck_assert(get_has("/v1/agent/health/service/id/foo",
+                      "{\"AggregatedStatus\":\"passing\",\"Service\":{"));
     does("/v1/agent/check/warn/service:foo", "");
     ck_assert_uint_eq(get("/v1/agent/health/service/id/foo")->status, 429);
     does("/v1/agent/check/fail/service:foo", "");
     expect("GET", "/v1/agent/health/service/name/foo?format=text", "", 503, "critical");
     ck_assert_str_eq(header("X-Consul-Reason"), "critical");
-    ck_assert(shows("/v1/agent/health/service/name/foo", "[{\"AggregatedStatus\":\"critical\""));
+    ck_assert(get_has("/v1/agent/health/service/name/foo", "[{\"AggregatedStatus\":\"critical\""));
     expect("GET", "/v1/agent/health/service/name/x", "", 404, "[]");
     expect("GET", "/v1/agent/health/service/id/none", "", 404,
            "{\"AggregatedStatus\":\"critical\",\"Service\":null,\"Checks\":null}");
@@ -327,10 +323,10 @@ START_TEST(same_id_from_another_host_is_another_instance)
         "PUT", "/v1/agent/service/deregister/web", "", 404,
         "Unknown service ID \"web\". Ensure that the service ID is passed, not the service name.");
     does(REGISTER, "{\"name\":\"web\"}");
-    ck_assert(shows("/v1/catalog/service/web", "\"Node\":\"10.1.1.1\",\"Address\":\"10.1.1.1\""));
-    ck_assert(shows("/v1/catalog/service/web", "\"Node\":\"10.1.1.2\""));
+    ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"10.1.1.1\",\"Address\":\"10.1.1.1\""));
+    ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"10.1.1.2\""));
     does("/v1/agent/service/deregister/web", "");
-    ck_assert(!shows("/v1/catalog/nodes", "10.1.1.2")); /* removed with its last service */
+    ck_assert(!get_has("/v1/catalog/nodes", "10.1.1.2")); /* removed with its last service */
     does("/v1/agent/service/deregister/web?node=10.1.1.1", "");
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
 }
@@ -341,8 +337,8 @@ START_TEST(host_that_is_named_is_the_same_from_everywhere)
     call_from(1);
     does(REGISTER "?node=db1", "{\"name\":\"pg\"}");
     call_from(2);
-    ck_assert(shows("/v1/agent/services?node=db1", "\"pg\""));
-    ck_assert(shows("/v1/catalog/service/pg", "\"Node\":\"db1\",\"Address\":\"10.1.1.1\""));
+    ck_assert(get_has("/v1/agent/services?node=db1", "\"pg\""));
+    ck_assert(get_has("/v1/catalog/service/pg", "\"Node\":\"db1\",\"Address\":\"10.1.1.1\""));
     expect("PUT", REGISTER "?node=", "{\"name\":\"pg\"}", 400,
            "Invalid value for ?node: a name must have 1 to 255 bytes");
 }
@@ -357,7 +353,7 @@ START_TEST(ttl_update_reports_its_source_and_moves_no_host)
     call_from(2);
     does("/v1/agent/check/pass/service:pg?node=db1", "");
     ck_assert_str_eq(header("X-Raftkv-Source"), "10.1.1.2");
-    ck_assert(shows("/v1/catalog/service/pg", "\"Address\":\"10.1.1.1\""));
+    ck_assert(get_has("/v1/catalog/service/pg", "\"Address\":\"10.1.1.1\""));
 }
 END_TEST
 
@@ -379,11 +375,11 @@ START_TEST(host_stays_where_it_is_whoever_does_something_for_it)
     call_from(2);
     for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
         does(calls[i].target, calls[i].body);
-        ck_assert_msg(shows("/v1/catalog/service/pg", "\"Address\":\"10.1.1.1\""), "%s",
+        ck_assert_msg(get_has("/v1/catalog/service/pg", "\"Address\":\"10.1.1.1\""), "%s",
                       calls[i].target);
     }
     does(REGISTER "?node=db1", "{\"name\":\"pg\"}"); /* it has moved */
-    ck_assert(shows("/v1/catalog/service/pg", "\"Address\":\"10.1.1.2\""));
+    ck_assert(get_has("/v1/catalog/service/pg", "\"Address\":\"10.1.1.2\""));
 }
 END_TEST
 
@@ -413,7 +409,7 @@ START_TEST(caller_behind_a_trusted_proxy_is_whom_it_names)
             does(REGISTER, "{\"name\":\"web\"}");
             (void)snprintf(part, sizeof(part), "\"Node\":\"%s\"",
                            is_trusted ? cases[i].node : "10.1.1.1");
-            ck_assert_msg(shows("/v1/catalog/service/web", part), "%s", harness.answer.body);
+            ck_assert_msg(get_has("/v1/catalog/service/web", part), "%s", harness.answer.body);
             does("/v1/agent/service/deregister/web", "");
         }
     }
@@ -439,9 +435,9 @@ START_TEST(host_that_is_named_from_a_members_machine_is_where_the_member_is)
     harness.node.members[0] =
         (struct node_view_member){.id = 7, .name = "n1", .peer_address = "[fd00::7]:8300"};
     does(REGISTER "?node=vm", "{\"name\":\"web\"}");
-    ck_assert(shows("/v1/catalog/service/web", "\"Node\":\"vm\",\"Address\":\"fd00::7\""));
+    ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"vm\",\"Address\":\"fd00::7\""));
     does(REGISTER "?node=n1", "{\"name\":\"db\"}");
-    ck_assert(shows("/v1/agent/services", "\"db\""));
+    ck_assert(get_has("/v1/agent/services", "\"db\""));
 }
 END_TEST
 
@@ -451,10 +447,10 @@ START_TEST(caller_on_a_members_machine_is_its_first_member)
     member_add("a-node", "127.0.0.1:8301"); /* beside node1, 127.0.0.1:8300 */
     member_add("b-node", "10.1.1.3:8300");
     does(REGISTER, "{\"name\":\"web\"}");
-    ck_assert(shows("/v1/catalog/service/web", "\"Node\":\"a-node\""));
+    ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"a-node\""));
     call_from(3);
     does(REGISTER, "{\"name\":\"api\"}");
-    ck_assert(shows("/v1/catalog/service/api", "\"Node\":\"b-node\""));
+    ck_assert(get_has("/v1/catalog/service/api", "\"Node\":\"b-node\""));
 }
 END_TEST
 

@@ -6,12 +6,8 @@
 #include "api/answer_list.h"
 #include "statemachine/command.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 /* What a leader writes down. */
 static void set(const char *name, enum sm_check_status status, const char *address)
@@ -23,14 +19,8 @@ static void set(const char *name, enum sm_check_status status, const char *addre
                                                 .id = 7,
                                                 .address = bytes_of(address)}};
     const struct sm_place place = {.term = 1, .index = ++harness.index};
-    struct sm_result result;
-    struct rk_buf buf;
 
-    rk_buf_init(&buf, 4096);
-    sm_command_encode(&command, &buf);
-    ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&buf), &result), RK_OK);
-    sm_result_done(&result);
-    rk_buf_done(&buf);
+    (void)sm_do_at(harness.sm, &place, &command);
 }
 
 static void set_two(void)

@@ -12,16 +12,6 @@ static char text[8192];
 
 #define TEXT_OF(...) ((void)snprintf(text, sizeof(text), __VA_ARGS__), text)
 
-static uint32_t count_in(const char *target, const char *part)
-{
-    uint32_t count = 0;
-
-    for (const char *at = strstr(get(target)->body, part); at != NULL; at = strstr(at + 1, part)) {
-        count++;
-    }
-    return count;
-}
-
 /* --- events --- */
 
 START_TEST(last_256_events_are_kept_in_order)

@@ -6,6 +6,7 @@
 #include "statemachine/image/image.h"
 #include "statemachine/watch/watch.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/api/acl/secured_api.h"
 
 #define ID_1                "aaaaaaaa-0000-0000-0000-000000000001"
@@ -35,17 +36,10 @@ static void remove_instance(const char *node, const char *service)
 static void replay_as(enum sm_command_type type, const struct sm_command *command)
 {
     struct sm_command older = *command;
-    struct sm_result result;
-    struct rk_buf bytes;
 
     older.type = type;
-    rk_buf_init(&bytes, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&older, &bytes);
     const struct sm_place place = {.index = ++harness.index, .time_ms = harness.time_ms};
-    ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&bytes), &result), RK_OK);
-    ck_assert(result.accepted);
-    sm_result_done(&result);
-    rk_buf_done(&bytes);
+    ck_assert(sm_do_at(harness.sm, &place, &older).accepted);
 }
 
 static void replay_node_with_id_1(const char *name)

@@ -22,22 +22,6 @@ static void refused(const char *body, uint32_t status, const char *text)
     expect("GET", "/v1/catalog/nodes", "", 200, "[]");
 }
 
-/* True if the response to a GET contains `text`. */
-static bool shows(const char *target, const char *text)
-{
-    return strstr(get(target)->body, text) != NULL;
-}
-
-static uint32_t count_of(const char *target, const char *part)
-{
-    uint32_t count = 0;
-
-    for (const char *at = strstr(get(target)->body, part); at != NULL; at = strstr(at + 1, part)) {
-        count++;
-    }
-    return count;
-}
-
 START_TEST(case_60_what_is_registered_is_listed)
 {
     catalog("register",
@@ -49,16 +33,16 @@ START_TEST(case_60_what_is_registered_is_listed)
             "{\"Node\":\"n2\",\"Address\":\"10.1.10.12\",\"Service\":{\"service\":\"s1\","
             "\"tags\":[\"master\"]}}");
     expect("GET", "/v1/catalog/services", "", 200, "{\"s1\":[\"master\"],\"s2\":[]}");
-    ck_assert_uint_eq(count_of("/v1/catalog/service/s1", "\"ServiceID\""), 2);
-    ck_assert_uint_eq(count_of("/v1/catalog/service/s1?tag=master", "\"Node\":\"n2\""), 1);
-    ck_assert_uint_eq(count_of("/v1/catalog/service/s1?tag=master", "\"ServiceID\""), 1);
-    ck_assert(shows("/v1/catalog/node/n1", "\"Services\":{\"s1\":{\"ID\":\"s1\""));
-    ck_assert(shows("/v1/catalog/node/n1", ",\"s2\":{\"ID\":\"s2\""));
+    ck_assert_uint_eq(count_in("/v1/catalog/service/s1", "\"ServiceID\""), 2);
+    ck_assert_uint_eq(count_in("/v1/catalog/service/s1?tag=master", "\"Node\":\"n2\""), 1);
+    ck_assert_uint_eq(count_in("/v1/catalog/service/s1?tag=master", "\"ServiceID\""), 1);
+    ck_assert(get_has("/v1/catalog/node/n1", "\"Services\":{\"s1\":{\"ID\":\"s1\""));
+    ck_assert(get_has("/v1/catalog/node/n1", ",\"s2\":{\"ID\":\"s2\""));
     expect("GET", "/v1/catalog/node/n3", "", 200, "null");
     catalog("deregister", "{\"Node\":\"n2\",\"service_id\":\"s1\"}");
-    ck_assert_uint_eq(count_of("/v1/catalog/nodes", "\"Node\":\"n2\""), 1);
+    ck_assert_uint_eq(count_in("/v1/catalog/nodes", "\"Node\":\"n2\""), 1);
     catalog("deregister", "{\"Node\":\"n2\"}");
-    ck_assert_uint_eq(count_of("/v1/catalog/nodes", "\"Node\""), 1);
+    ck_assert_uint_eq(count_in("/v1/catalog/nodes", "\"Node\""), 1);
     catalog("deregister", "{\"Node\":\"n2\"}");
 }
 END_TEST
@@ -136,11 +120,11 @@ START_TEST(definition_is_stored_and_shown)
             "\"HTTP\":\"http://h/\",\"Interval\":\"90s\",\"Timeout\":1500000000,"
             "\"Header\":{\"A\":[\"1\",\"2\"]}}}]}");
     ck_assert(
-        shows("/v1/health/checks/web",
-              "\"Type\":\"http\",\"Interval\":\"1m30s\",\"Timeout\":\"1.5s\",\"ExposedPort\":0,"
-              "\"Definition\":{\"HTTP\":\"http://h/\",\"Interval\":\"1m30s\","
-              "\"Timeout\":\"1.5s\",\"Header\":{\"A\":[\"1\",\"2\"]}}"));
-    ck_assert(shows("/v1/health/checks/web", "\"ServiceName\":\"web\""));
+        get_has("/v1/health/checks/web",
+                "\"Type\":\"http\",\"Interval\":\"1m30s\",\"Timeout\":\"1.5s\",\"ExposedPort\":0,"
+                "\"Definition\":{\"HTTP\":\"http://h/\",\"Interval\":\"1m30s\","
+                "\"Timeout\":\"1.5s\",\"Header\":{\"A\":[\"1\",\"2\"]}}"));
+    ck_assert(get_has("/v1/health/checks/web", "\"ServiceName\":\"web\""));
 }
 END_TEST
 
@@ -170,7 +154,7 @@ START_TEST(definition_reads_back_as_written_in_every_view)
                    definitions[_i]);
     catalog("register", body);
     for (size_t i = 0; i < sizeof(views) / sizeof(views[0]); i++) {
-        ck_assert_msg(shows(views[i], definitions[_i]), "%s", harness.answer.body);
+        ck_assert_msg(get_has(views[i], definitions[_i]), "%s", harness.answer.body);
     }
     (void)snprintf(body, sizeof(body),
                    "[{\"Check\":{\"Verb\":\"set\",\"Check\":{\"Node\":\"n\",\"Name\":\"d\","
@@ -185,15 +169,15 @@ START_TEST(instance_passes_when_all_its_checks_do)
 {
     catalog("register", "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"web\"},"
                         "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"web\",\"Status\":\"passing\"}}");
-    ck_assert_uint_eq(count_of("/v1/health/service/web?passing", "\"CheckID\""), 1);
+    ck_assert_uint_eq(count_in("/v1/health/service/web?passing", "\"CheckID\""), 1);
     catalog(
         "register",
         "{\"Node\":\"n1\",\"Address\":\"h\",\"Check\":{\"Name\":\"disk\",\"Status\":\"warning\"}}");
     expect("GET", "/v1/health/service/web?passing", "", 200, "[]");
-    ck_assert_uint_eq(count_of("/v1/health/service/web", "\"CheckID\""), 2);
-    ck_assert_uint_eq(count_of("/v1/health/checks/web", "\"CheckID\""), 1);
+    ck_assert_uint_eq(count_in("/v1/health/service/web", "\"CheckID\""), 2);
+    ck_assert_uint_eq(count_in("/v1/health/checks/web", "\"CheckID\""), 1);
     catalog("deregister", "{\"Node\":\"n1\",\"CheckID\":\"disk\"}");
-    ck_assert_uint_eq(count_of("/v1/health/service/web?passing", "\"CheckID\""), 1);
+    ck_assert_uint_eq(count_in("/v1/health/service/web?passing", "\"CheckID\""), 1);
 }
 END_TEST
 
@@ -220,8 +204,8 @@ START_TEST(member_that_is_critical_fails_only_instances_without_a_check)
     catalog("register", "{\"Node\":\"m1\",\"SkipNodeUpdate\":true,\"Service\":{\"Service\":\"b\"},"
                         "\"Check\":{\"Name\":\"c\",\"ServiceID\":\"b\",\"Status\":\"passing\"}}");
     expect("GET", "/v1/health/service/a?passing", "", 200, "[]");
-    ck_assert_uint_eq(count_of("/v1/health/service/b?passing", "\"CheckID\""), 2);
-    ck_assert_uint_eq(count_of("/v1/catalog/service/a", "\"Address\":\"10.0.0.7\""), 1);
+    ck_assert_uint_eq(count_in("/v1/health/service/b?passing", "\"CheckID\""), 2);
+    ck_assert_uint_eq(count_in("/v1/catalog/service/a", "\"Address\":\"10.0.0.7\""), 1);
     expect("GET", "/v1/catalog/services", "", 200, "{\"consul\":[],\"a\":[],\"b\":[]}");
 }
 END_TEST
@@ -233,8 +217,8 @@ START_TEST(case_101_node_keeps_what_is_not_updated)
             "\"ID\":\"40e4a748-2192-161a-0510-9bf59fe950b5\"}");
     catalog("register",
             "{\"Node\":\"n1\",\"SkipNodeUpdate\":true,\"Service\":{\"Service\":\"web\"}}");
-    ck_assert(shows("/v1/catalog/nodes", "\"TaggedAddresses\":{\"wan\":\"1.2.3.4\"}"));
-    ck_assert(shows("/v1/catalog/nodes", "\"ID\":\"40e4a748-2192-161a-0510-9bf59fe950b5\""));
+    ck_assert(get_has("/v1/catalog/nodes", "\"TaggedAddresses\":{\"wan\":\"1.2.3.4\"}"));
+    ck_assert(get_has("/v1/catalog/nodes", "\"ID\":\"40e4a748-2192-161a-0510-9bf59fe950b5\""));
 }
 END_TEST
 
@@ -246,8 +230,8 @@ START_TEST(case_109_of_several_tags_an_instance_has_all)
     catalog("register",
             "{\"Node\":\"n1\",\"Address\":\"h\",\"Service\":{\"Service\":\"foo\",\"ID\":\"2\","
             "\"Tags\":[\"bar\"]}}");
-    ck_assert_uint_eq(count_of("/v1/health/service/foo?tag=bar", "\"Service\":{"), 2);
-    ck_assert_uint_eq(count_of("/v1/health/service/foo?tag=bar&tag=v2", "\"Service\":{"), 1);
+    ck_assert_uint_eq(count_in("/v1/health/service/foo?tag=bar", "\"Service\":{"), 2);
+    ck_assert_uint_eq(count_in("/v1/health/service/foo?tag=bar&tag=v2", "\"Service\":{"), 1);
 }
 END_TEST
 
@@ -259,7 +243,7 @@ START_TEST(case_140_nodes_are_chosen_by_their_metadata)
     expect("GET", "/v1/catalog/services?node-meta=os:linux", "", 200, "{\"web\":[]}");
     expect("GET", "/v1/catalog/services?node-meta=nope:nope", "", 200, "{}");
     ck_assert_uint_ge(header_u64("X-Consul-Index"), 1);
-    ck_assert_uint_eq(count_of("/v1/catalog/nodes?node-meta=os:linux", "\"Node\""), 1);
+    ck_assert_uint_eq(count_in("/v1/catalog/nodes?node-meta=os:linux", "\"Node\""), 1);
     expect("GET", "/v1/catalog/nodes?node-meta=os:linux&node-meta=a:b", "", 200, "[]");
 }
 END_TEST
@@ -303,7 +287,7 @@ START_TEST(nulls_and_members_that_nobody_knows_say_nothing)
             "\"Meta\":null,\"Script\":\"x\",\"Weights\":null},\"Check\":null,"
             "\"Checks\":null,\"WriteRequest\":{\"Token\":\"\"}}");
     expect("GET", "/v1/health/checks/web", "", 200, "[]");
-    ck_assert_uint_eq(count_of("/v1/health/service/web?passing", "\"Service\":{"), 1);
+    ck_assert_uint_eq(count_in("/v1/health/service/web?passing", "\"Service\":{"), 1);
 }
 END_TEST
 
@@ -318,7 +302,7 @@ START_TEST(long_list_is_streamed_whole)
                        i);
         ck_assert_uint_eq(put("/v1/catalog/register", body)->status, 200);
     }
-    ck_assert_uint_eq(count_of("/v1/health/service/web", "\"Service\":{"), 3000);
+    ck_assert_uint_eq(count_in("/v1/health/service/web", "\"Service\":{"), 3000);
     ck_assert(harness.answer.streamed);
     ck_assert_str_eq(harness.answer.body + harness.answer.body_size - 3, "]}]");
 }
@@ -440,7 +424,7 @@ START_TEST(zero_weights_mean_one)
 {
     catalog("register", "{\"Node\":\"n\",\"Address\":\"h\",\"Service\":{\"Service\":\"a\","
                         "\"Weights\":{\"Passing\":0,\"Warning\":0}}}");
-    ck_assert(shows("/v1/catalog/service/a", "\"ServiceWeights\":{\"Passing\":1,\"Warning\":1}"));
+    ck_assert(get_has("/v1/catalog/service/a", "\"ServiceWeights\":{\"Passing\":1,\"Warning\":1}"));
 }
 END_TEST
 
@@ -466,7 +450,7 @@ START_TEST(long_output_is_truncated_between_characters)
                    writes[_i].before, 1, 2, writes[_i].after);
     ck_assert_uint_eq(put(writes[_i].target, body)->status, 200);
     (void)snprintf(kept, sizeof(kept), "\"Output\":\"%04095d\",", 1);
-    ck_assert(shows("/v1/health/node/n", kept));
+    ck_assert(get_has("/v1/health/node/n", kept));
 }
 END_TEST
 
@@ -502,9 +486,9 @@ START_TEST(durations_may_have_the_names_of_the_go_client)
             "{\"Node\":\"n\",\"Address\":\"h\",\"Check\":{\"Name\":\"c\",\"Definition\":{"
             "\"TCP\":\"h:1\",\"IntervalDuration\":5000000000,\"TimeoutDuration\":\"2s\","
             "\"DeregisterCriticalServiceAfterDuration\":\"3s\"}}}");
-    ck_assert(
-        shows("/v1/health/node/n",
-              "\"Interval\":\"5s\",\"Timeout\":\"2s\",\"DeregisterCriticalServiceAfter\":\"3s\""));
+    ck_assert(get_has(
+        "/v1/health/node/n",
+        "\"Interval\":\"5s\",\"Timeout\":\"2s\",\"DeregisterCriticalServiceAfter\":\"3s\""));
 }
 END_TEST
 

@@ -10,15 +10,6 @@
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 
-static void put_all(const char *const *keys)
-{
-    char target[256];
-    for (; *keys != NULL; keys++) {
-        snprintf(target, sizeof(target), "/v1/kv/%s", *keys);
-        expect("PUT", target, "v", 200, "true");
-    }
-}
-
 START_TEST(case_08_an_empty_store)
 {
     expect("GET", "/v1/kv/?recurse", "", 404, "");

@@ -9,15 +9,6 @@
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 
-static void put_all(const char *const *keys)
-{
-    char target[256];
-    for (; *keys != NULL; keys++) {
-        (void)snprintf(target, sizeof(target), "/v1/kv/%s", *keys);
-        expect("PUT", target, "v", 200, "true");
-    }
-}
-
 static const char *const some[] = {"a", "b/1", "b/2", "b/3", "c", NULL};
 
 /* A page, and what it says of the next one; NULL: nothing. */

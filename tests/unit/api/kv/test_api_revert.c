@@ -4,6 +4,7 @@
 
 #include "statemachine/versions/revert.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
@@ -26,15 +27,9 @@ static void level_raise(void)
 {
     const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
                                        .feature_level.level = SM_REVERT_LEVEL};
-    struct sm_result result;
-    struct rk_buf encoded;
 
-    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&command, &encoded);
     const struct sm_place place = {.term = 1, .index = ++harness.index, .time_ms = harness.time_ms};
-    ck_assert_int_eq(sm_apply(harness.sm, &place, rk_buf_bytes(&encoded), &result), RK_OK);
-    sm_result_done(&result);
-    rk_buf_done(&encoded);
+    (void)sm_do_at(harness.sm, &place, &command);
 }
 
 static void expect_good_state(void)

@@ -25,17 +25,9 @@ static void setup(void)
     last_id[0] = '\0';
 }
 
-static void hang_up(void)
-{
-    if (call.events != NULL) {
-        api_end(&call);
-        call.events = NULL;
-    }
-}
-
 static void teardown(void)
 {
-    hang_up();
+    events_hang_up(&call);
     rk_buf_done(&text);
     harness_close();
 }
@@ -43,22 +35,8 @@ static void teardown(void)
 static void connect_with(const char *target, const char *last_event_id)
 {
     const struct http_field header = {.name = "last-event-id", .value = last_event_id};
-    const struct http_request request = {.method = HTTP_GET,
-                                         .method_name = "GET",
-                                         .target = target,
-                                         .headers = &header,
-                                         .headers_count = last_event_id == NULL ? 0 : 1};
-    const struct sm_root root = sm_publish(harness.sm);
-    struct http_response response;
-    bool streams = false;
 
-    hang_up();
-    ck_assert_int_eq(api_begin(&call, &harness.options, &request, &harness.node, &response),
-                     API_READ);
-    api_finish_read(&call, &root, &harness.node, &response, &streams);
-    ck_assert_ptr_nonnull(call.events);
-    ck_assert_uint_eq(response.status, 200);
-    http_response_done(&response);
+    events_connect(&call, target, &header, last_event_id == NULL ? 0 : 1);
 }
 
 /* One slice, behind what was sent before. */

@@ -22,17 +22,9 @@ static void setup(void)
     last_id[0] = '\0';
 }
 
-static void hang_up(void)
-{
-    if (call.events != NULL) {
-        api_end(&call);
-        call.events = NULL;
-    }
-}
-
 static void teardown(void)
 {
-    hang_up();
+    events_hang_up(&call);
     rk_buf_done(&story);
     json_decref(known);
     harness_close();
@@ -41,20 +33,8 @@ static void teardown(void)
 static void connect_to(const char *target)
 {
     const struct http_field id = {.name = "Last-Event-ID", .value = last_id};
-    const struct http_request request = {.method = HTTP_GET,
-                                         .method_name = "GET",
-                                         .target = target,
-                                         .headers = &id,
-                                         .headers_count = 1};
-    const struct sm_root root = sm_publish(harness.sm);
-    struct http_response response;
-    bool streams = false;
 
-    hang_up();
-    ck_assert_int_eq(api_begin(&call, &harness.options, &request, &harness.node, &response),
-                     API_READ);
-    api_finish_read(&call, &root, &harness.node, &response, &streams);
-    http_response_done(&response);
+    events_connect(&call, target, &id, 1);
 }
 
 static const char *name_of(const json_t *entry)
@@ -233,7 +213,7 @@ END_TEST
 START_TEST(node_that_lags_sends_nothing_older_than_the_reader_has)
 {
     two_are_listed("/v1/watch-service/web");
-    hang_up();
+    events_hang_up(&call);
     harness_close();
     harness_open();
     connect_to("/v1/watch-service/web");

@@ -1,13 +1,13 @@
 /* Reading cgroup quotas from a fake cgroup tree. */
 #include "base/os/cgroup.h"
 
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "support/run.h"
+#include "support/test_dir.h"
 
 static char directory[] = "cpu-quota-XXXXXX";
 
@@ -18,18 +18,10 @@ static void setup(void)
     ck_assert(mkdir("a", 0700) == 0 && mkdir("a/b", 0700) == 0 && mkdir("cpu", 0700) == 0);
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-    (void)status;
-    (void)type;
-    (void)walk;
-    return remove(path);
-}
-
 static void teardown(void)
 {
     ck_assert_int_eq(chdir(".."), 0);
-    ck_assert_int_eq(nftw(directory, remove_one, 4, FTW_DEPTH | FTW_PHYS), 0);
+    test_dir_remove(directory);
 }
 
 static uint32_t cores_with(const char *path, const char *text)

@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "base/text/json_read.h"
+#include "support/bytes.h"
 #include "support/run.h"
 
 static struct rk_buf buf;
@@ -16,11 +17,6 @@ static void setup(void)
 static void teardown(void)
 {
     rk_buf_done(&buf);
-}
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
 }
 
 static struct rk_json_value read_whole(const char *text)

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/text/parse.h"
+#include "support/bytes.h"
 #include "support/run.h"
 
 enum { UNTOUCHED = 4711 };
@@ -176,11 +177,6 @@ START_TEST(duration_is_printed_as_by_go)
     ck_assert_str_eq((const char *)buf.data, printed_cases[_i].text);
 }
 END_TEST
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 /* The buffer holds '>' and what was appended. */
 static void assert_appended(const char *expected, size_t size)

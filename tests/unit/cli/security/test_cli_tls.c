@@ -1,11 +1,11 @@
 /* raftkv tls: the files that it makes, as GnuTLS reads them. */
-#include <ftw.h>
 #include <gnutls/x509.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "support/test_dir.h"
 #include "unit/cli/cli_run.h"
 
 static char dir[64];
@@ -25,15 +25,9 @@ static void ca_make(void)
     ck_assert_int_eq(RUN("tls", "init", "--dir", dir, "--days", "10"), CLI_DONE);
 }
 
-static int entry_remove(const char *path, const struct stat *about, int kind, struct FTW *walk)
-{
-    (void)about, (void)kind, (void)walk;
-    return remove(path);
-}
-
 static void ca_remove(void)
 {
-    ck_assert_int_eq(nftw(dir, entry_remove, 4, FTW_DEPTH | FTW_PHYS), 0);
+    test_dir_remove(dir);
 }
 
 static gnutls_x509_crt_t load(const char *name)

@@ -33,13 +33,8 @@ static void lead(void)
 
 static void follow(void)
 {
-    struct http_exchange exchange;
-
     lead();
-    fixture_receive(&exchange, "n2",
-                    &(struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = 5});
-    fixture_persist();
-    fixture_exchange_done(&exchange);
+    fixture_follow("n2", 5);
     assert_round(false, false, 0);
 }
 
@@ -72,8 +67,7 @@ START_TEST(leader_contacts_only_the_members_it_waits_for)
     peers_update(&node->peers, &node->context);
     assert_round(true, false, 1000);
     fixture_peer("n3")->refusals_reported = 1;
-    fixture.now_ms += 1000; /* without running the Raft timers */
-    node->context.now_ms = fixture.now_ms;
+    fixture_advance(1000);
     assert_round(true, true, 1000);
 }
 END_TEST
@@ -135,13 +129,6 @@ START_TEST(truncated_configuration_restores_the_peers_and_starts_a_round)
 }
 END_TEST
 
-static void respond_as_new(const char *name)
-{
-    const struct wire_identity identity = fixture_new_identity(name);
-
-    fixture_identify(fixture_post_to("/raft/identity", name), &identity);
-}
-
 static void wait_and_turn(uint64_t ms)
 {
     fixture_wait(ms);
@@ -153,11 +140,11 @@ START_TEST(round_waits_for_a_distant_peer)
     fixture.options.election_timeout_ms = 1500;
     wait_and_turn(0);
     ck_assert_uint_eq(fixture_post_to("/raft/identity", "n2")->timeout_ms, 1500);
-    respond_as_new(_i == 0 ? "n2" : "n3");
+    fixture_answer_new(_i == 0 ? "n2" : "n3");
     wait_and_turn(600);
     ck_assert_uint_eq(fixture.posts_count, 2);
     ck_assert_uint_eq(handshake_deadline_ms(&fixture.node->bootstrap), UINT64_MAX);
-    respond_as_new(_i == 0 ? "n3" : "n2");
+    fixture_answer_new(_i == 0 ? "n3" : "n2");
     wait_and_turn(0);
     ck_assert_int_eq(fixture.node->context.standing, STANDING_FORMING);
 }
@@ -169,7 +156,7 @@ START_TEST(grace_period_does_not_grow_with_the_rounds)
     wait_and_turn(0);
     for (uint32_t round = 0; round < 3; round++) {
         ck_assert_int_eq(fixture.node->context.standing, STANDING_ASKING);
-        respond_as_new("n2");
+        fixture_answer_new("n2");
         wait_and_turn(FORMING_GRACE_MS / 2);
         fixture_lose(fixture_post_to("/raft/identity", "n3"), RK_NOT_FOUND);
         wait_and_turn(0);

@@ -49,12 +49,7 @@ static void append_puts(uint32_t count, uint32_t size)
 /* One follower's acknowledgment commits the entries. It does not apply them. */
 static void acknowledge(const char *name, raft_index index)
 {
-    fixture_reply("/raft/append", name,
-                  &(struct raft_message){
-                      .type = RAFT_APPEND_RESPONSE,
-                      .term = 1,
-                      .append_response = {.accepted = true, .match = index, .sequence = 1},
-                  });
+    fixture_accept(name, index, 1);
     ck_assert_uint_ge(node->context.view.commit_index, index);
 }
 

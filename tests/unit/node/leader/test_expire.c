@@ -8,7 +8,7 @@ static uint64_t turn_after(uint64_t ms)
 {
     const raft_index before = context->view.last.index;
 
-    advance_ms(ms);
+    fixture_advance(ms);
     expiry_turn(&fixture.node->expiry);
     return context->view.last.index - before;
 }
@@ -94,7 +94,7 @@ START_TEST(expiries_in_close_succession_share_an_entry)
 {
     for (int i = 0; i < 3; i++) {
         put_keys(1);
-        advance_ms(1);
+        fixture_advance(1);
     }
     ck_assert_uint_eq(turn_after(TTL_MS - 3), 1);
     commit();

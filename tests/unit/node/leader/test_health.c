@@ -10,7 +10,7 @@ static uint64_t turn_after(uint64_t ms)
 {
     const raft_index before = context->view.last.index;
 
-    advance_ms(ms);
+    fixture_advance(ms);
     health_turn(&fixture.node->health);
     return context->view.last.index - before;
 }

@@ -14,7 +14,7 @@ static uint64_t settle(void)
 
     for (uint32_t i = 0; i < 4; i++) {
         const raft_index last = context->view.last.index;
-        advance_ms(20);
+        fixture_advance(20);
         quota_turn(&proposals->quota, context, proposals->peers);
         history_upkeep_turn(&fixture.node->history_upkeep);
         if (context->view.last.index > last) {

@@ -73,8 +73,7 @@ static void fail_with_unknown_outcome(int how)
 
 static void turn_after(uint64_t ms)
 {
-    fixture.now_ms += ms;
-    fixture.node->context.now_ms = fixture.now_ms;
+    fixture_advance(ms);
     admin_turn();
 }
 

@@ -145,11 +145,9 @@ static raft_index assert_post(uint32_t number, raft_index previous, raft_index l
     static struct wire_message decoded;
     const struct raft_append_request *append = &decoded.message.append_request;
     const struct fixture_post *post = &fixture.posts[number];
-    const char *reason = NULL;
 
     ck_assert_uint_gt(fixture.posts_count, number);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), post->path, true, &decoded, &reason), RK_OK);
+    fixture_decode(post, &decoded);
     ck_assert_uint_eq(append->previous.index, previous);
     ck_assert_uint_eq(append->entries_last, last);
     ck_assert_uint_eq(append->entries_count, last - previous);

@@ -15,7 +15,7 @@ static void hear(const char *name, int64_t offset_ms, uint64_t round_trip_ms)
 {
     const uint64_t sent_ms = context->now_ms;
 
-    advance_ms(round_trip_ms);
+    fixture_advance(round_trip_ms);
     acknowledge(name);
     member_clocks_heard(&fixture.node->peers, context, fixture_peer(name), sent_ms,
                         (uint64_t)(NOW_MS + offset_ms) - (round_trip_ms / 2));
@@ -59,7 +59,7 @@ START_TEST(majority_overrules_the_clock_of_the_leader)
     ck_assert_int_eq(error_ms(), HOUR_MS);
     hear("n3", 0, 0);
     ck_assert_int_eq(error_ms(), 0);
-    advance_ms(context->options->election_timeout_ms);
+    fixture_advance(context->options->election_timeout_ms);
     ck_assert_int_eq(error_ms(), HOUR_MS);
 }
 END_TEST

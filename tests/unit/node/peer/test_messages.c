@@ -34,11 +34,9 @@ static void assert_sent(uint32_t count, uint64_t last_round)
 {
     static struct wire_message decoded;
     const struct fixture_post *post = &fixture.posts[fixture.posts_count - 1];
-    const char *reason = NULL;
 
     ck_assert_uint_eq(fixture.posts_count - posts_before, count);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), post->path, true, &decoded, &reason), RK_OK);
+    fixture_decode(post, &decoded);
     ck_assert_uint_eq(decoded.message.heartbeat_request.round, last_round);
 }
 

@@ -9,13 +9,6 @@
 static struct node_context *context;
 static struct proposals *proposals;
 
-/* Advances the clock without running the timers of the Raft core. */
-static inline void advance_ms(uint64_t ms)
-{
-    fixture.now_ms += ms;
-    context->now_ms = fixture.now_ms;
-}
-
 /* The follower acknowledges the whole log. */
 static inline void acknowledge(const char *name)
 {
@@ -63,13 +56,7 @@ static inline enum rk_status add_command(const struct sm_command *command)
 /* n2 is the leader of the next term. */
 static inline void step_down(void)
 {
-    struct http_exchange exchange;
-
-    fixture_receive(&exchange, "n2",
-                    &(struct raft_message){.type = RAFT_HEARTBEAT_REQUEST,
-                                           .term = context->view.hard_state.term + 1});
-    fixture_persist();
-    fixture_exchange_done(&exchange);
+    fixture_follow("n2", context->view.hard_state.term + 1);
     ck_assert(context_has_leader(context));
 }
 

@@ -77,11 +77,11 @@ END_TEST
 
 START_TEST(new_leader_waits_for_an_unreachable_member_and_then_names_it)
 {
-    advance_ms(context->led_since_ms + 2 * (uint64_t)fixture.options.election_timeout_ms - 1 -
-               context->now_ms);
+    fixture_advance(context->led_since_ms + 2 * (uint64_t)fixture.options.election_timeout_ms - 1 -
+                    context->now_ms);
     acknowledge("n2");
     ck_assert_int_eq(add_command(&needs_level_2), RK_NOT_LEADER);
-    advance_ms(1);
+    fixture_advance(1);
     expect_refusal("member \"n3\" has not confirmed that it supports feature level 2");
 }
 END_TEST

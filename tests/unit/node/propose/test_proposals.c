@@ -94,10 +94,10 @@ START_TEST(writes_wait_for_an_election_timeout_after_leadership_is_lost)
 {
     propose(1);
     step_down();
-    advance_ms(fixture.options.election_timeout_ms - 1);
+    fixture_advance(fixture.options.election_timeout_ms - 1);
     outcomes_expire(&proposals->outcomes);
     ck_assert_int_eq(requests[0].status, waiting);
-    advance_ms(1);
+    fixture_advance(1);
     outcomes_expire(&proposals->outcomes);
     ck_assert_int_eq(requests[0].status, RK_UNKNOWN);
 }

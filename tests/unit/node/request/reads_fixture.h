@@ -11,12 +11,7 @@ enum { FOLLOWED_TERM = 2, READ_INDEX_SIZE_MAX = 4096 };
 /* The leader of term 1 learns that n3 leads FOLLOWED_TERM. */
 static inline void follow_n3(void)
 {
-    struct http_exchange exchange;
-
-    fixture_receive(&exchange, "n3",
-                    &(struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = FOLLOWED_TERM});
-    fixture_persist();
-    fixture_exchange_done(&exchange);
+    fixture_follow("n3", FOLLOWED_TERM);
 }
 
 /* A valid request or response from the peer `name`. */

@@ -97,7 +97,7 @@ START_TEST(deposed_leader_answers_nothing)
     ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms);
     turn();
     ck_assert_int_eq(batch_status(forwarded), RK_NOT_LEADER);
-    advance(NODE_RETRY_MS);
+    fixture_advance(NODE_RETRY_MS);
     turn();
     ck_assert_int_eq(status_of(local), PENDING);
     ck_assert_ptr_nonnull(fixture_post_to("/raft/forward", "n2"));

@@ -180,7 +180,7 @@ START_TEST(write_that_was_not_appended_is_retried_first_after_a_delay)
     ck_assert_ptr_eq(writes->waiting.last, &requests[2]);
     turn();
     ck_assert_uint_eq(sent.count, 1);
-    advance(NODE_RETRY_MS);
+    fixture_advance(NODE_RETRY_MS);
     turn();
     ck_assert_uint_eq(sent.count, 2);
 }

@@ -66,16 +66,12 @@ START_TEST(leader_waits_for_a_follower_only_while_it_makes_progress)
 
     leave_n3_behind(LARGE_BYTES_MAX / HALF_MIB + 2);
     ck_assert(!large_is_due(large));
-    advance(timeout_ms - 1);
+    fixture_advance(timeout_ms - 1);
     ck_assert(!large_is_due(large));
-    fixture_reply(
-        "/raft/append", "n3",
-        &(struct raft_message){.type = RAFT_APPEND_RESPONSE,
-                               .term = 1,
-                               .append_response = {.accepted = true, .match = 2, .sequence = 2}});
-    advance(1);
+    fixture_accept("n3", 2, 2);
+    fixture_advance(1);
     ck_assert(!large_is_due(large));
-    advance(timeout_ms);
+    fixture_advance(timeout_ms);
     ck_assert(large_is_due(large));
 }
 END_TEST
@@ -111,7 +107,7 @@ START_TEST(batches_are_released_in_order_at_their_deadlines)
     struct http_exchange exchanges[2];
 
     ck_assert(large_hold(large, &exchanges[0]));
-    advance(1);
+    fixture_advance(1);
     ck_assert(large_hold(large, &exchanges[1]));
     ck_assert_ptr_null(large_release(large, deadline_ms - 1));
     ck_assert_ptr_eq(large_release(large, deadline_ms), &exchanges[0]);
@@ -140,9 +136,9 @@ START_TEST(local_and_forwarded_writes_are_taken_in_order_of_arrival)
     struct http_exchange exchange;
     struct client_request *early = put(1, LARGE_SIZE);
 
-    advance(1);
+    fixture_advance(1);
     ck_assert(large_hold(large, &exchange));
-    advance(1);
+    fixture_advance(1);
     struct client_request *late = put(1, LARGE_SIZE);
     ck_assert_ptr_eq(large_take(large).request, early);
     ck_assert_ptr_eq(large_take(large).exchange, &exchange);

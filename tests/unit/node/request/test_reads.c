@@ -40,21 +40,12 @@ static void turn(void)
 /* n2 acknowledges the latest heartbeat, which completes a quorum. */
 static void confirm_round(void)
 {
-    const struct fixture_post *post = fixture_post_to("/raft/append", "n2");
-    struct wire_message *sent = fixture.node->receiver.decoded;
-    const char *reason = NULL;
-
-    ck_assert_ptr_nonnull(post);
-    ck_assert_int_eq(
-        wire_decode_message(rk_buf_bytes(&post->body), post->path, true, sent, &reason), RK_OK);
-    ck_assert_int_eq(sent->message.type, RAFT_HEARTBEAT_REQUEST);
-    fixture_reply(
-        "/raft/append", "n2",
-        &(struct raft_message){
-            .type = RAFT_HEARTBEAT_RESPONSE,
-            .term = 1,
-            .heartbeat_response = {.round = sent->message.heartbeat_request.round, .last = 1},
-        });
+    fixture_reply("/raft/append", "n2",
+                  &(struct raft_message){
+                      .type = RAFT_HEARTBEAT_RESPONSE,
+                      .term = 1,
+                      .heartbeat_response = {.round = fixture_heartbeat_round("n2"), .last = 1},
+                  });
 }
 
 static struct fixture_post *request_to_leader(void)

@@ -46,7 +46,7 @@ static void setup(void)
     ck_assert(execute(passing())->result.accepted);
     rk_buf_done(&record);
     rk_buf_done(&checks);
-    advance(WRITES_TTL_GATHER_MS_MAX);
+    fixture_advance(WRITES_TTL_GATHER_MS_MAX);
 }
 
 /* When the TTL of the check was last restarted. */
@@ -76,10 +76,10 @@ START_TEST(larger_group_delays_the_next_one_longer)
 
     (void)submit(passing());
     ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms + delays_ms[_i]);
-    advance(delays_ms[_i] - 1);
+    fixture_advance(delays_ms[_i] - 1);
     turn();
     ck_assert_uint_eq(writes->ttl_updates.count, 1);
-    advance(1);
+    fixture_advance(1);
     turn();
     ck_assert_uint_eq(writes->ttl_updates.count, 0);
 }
@@ -124,7 +124,7 @@ START_TEST(ttl_restarts_on_arrival_and_again_on_acknowledgement)
     turn();
     const uint64_t arrival_ms = restarted_ms();
     ck_assert_uint_gt(arrival_ms, before_ms);
-    advance(1);
+    fixture_advance(1);
     confirm_leadership();
     ck_assert_uint_gt(restarted_ms(), arrival_ms);
 }

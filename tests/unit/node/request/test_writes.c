@@ -84,7 +84,7 @@ START_TEST(write_that_is_not_admitted_yet_is_retried_after_a_delay)
     turn();
     ck_assert_uint_eq(last_index(), 2);
     ck_assert_int_eq(status_of(request), PENDING);
-    advance(NODE_RETRY_MS);
+    fixture_advance(NODE_RETRY_MS);
     turn();
     replicate();
     ck_assert_int_eq(status_of(request), RK_OK);
@@ -108,10 +108,10 @@ START_TEST(write_without_a_leader_times_out)
     const struct client_request *request = put(1, SMALL);
 
     ck_assert_uint_eq(writes_deadline_ms(writes), request->give_up_ms);
-    advance(context_patience_ms(context) - 1);
+    fixture_advance(context_patience_ms(context) - 1);
     turn();
     ck_assert_int_eq(status_of(request), PENDING);
-    advance(1);
+    fixture_advance(1);
     turn();
     ck_assert_int_eq(status_of(request), RK_NO_LEADER);
     ck_assert_uint_eq(writes_deadline_ms(writes), UINT64_MAX);
@@ -124,7 +124,7 @@ START_TEST(large_write_times_out_as_busy_if_there_is_a_leader)
     const struct client_request *request = put(1, LARGE_SIZE);
     ck_assert(!writes_are_idle(writes));
     context->view.leader = _i == 1 ? fixture_peer("n2")->id : 0;
-    advance(context_patience_ms(context));
+    fixture_advance(context_patience_ms(context));
     turn();
     ck_assert_int_eq(status_of(request), _i == 1 ? RK_BUSY : RK_NO_LEADER);
 }
@@ -157,7 +157,7 @@ START_TEST(held_batch_times_out_without_an_entry)
     const raft_index last = last_index();
 
     ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms + context_patience_ms(context));
-    advance(context_patience_ms(context));
+    fixture_advance(context_patience_ms(context));
     turn();
     ck_assert_int_eq(batch_status(batch), RK_BUSY);
     ck_assert_uint_eq(last_index(), last);
@@ -225,7 +225,7 @@ START_TEST(small_batch_does_not_wait_for_a_slow_commit)
 {
     const raft_index last = delay_small_batch();
 
-    advance(WRITES_GATHER_MS);
+    fixture_advance(WRITES_GATHER_MS);
     ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms);
     turn();
     ck_assert_uint_eq(last_index(), last + 1);

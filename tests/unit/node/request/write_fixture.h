@@ -73,13 +73,6 @@ static inline raft_index last_index(void)
     return context->view.last.index;
 }
 
-/* Advances the clock without running the Raft timers. */
-static inline void advance(uint64_t ms)
-{
-    fixture.now_ms += ms;
-    context->now_ms = fixture.now_ms;
-}
-
 /* The parts of an iteration of the event loop that concern writes. */
 static inline void turn(void)
 {
@@ -100,13 +93,10 @@ static inline void turn(void)
 static inline void acknowledge(const char *name)
 {
     static struct wire_message sent;
-    const char *reason = NULL;
 
     for (const struct fixture_post *post = fixture_post_to("/raft/append", name); post != NULL;
          post = fixture_post_to("/raft/append", name)) {
-        ck_assert_int_eq(
-            wire_decode_message(rk_buf_bytes(&post->body), "/raft/append", true, &sent, &reason),
-            RK_OK);
+        fixture_decode(post, &sent);
         struct raft_message response = {.type = RAFT_APPEND_RESPONSE, .term = sent.message.term};
         if (sent.message.type == RAFT_HEARTBEAT_REQUEST) {
             response.type = RAFT_HEARTBEAT_RESPONSE;
@@ -140,12 +130,7 @@ static inline void lead(void)
 /* n2 becomes the leader of term 2. */
 static inline void depose(void)
 {
-    struct http_exchange exchange;
-
-    fixture_receive(&exchange, "n2",
-                    &(struct raft_message){.type = RAFT_HEARTBEAT_REQUEST, .term = 2});
-    fixture_persist();
-    fixture_exchange_done(&exchange);
+    fixture_follow("n2", 2);
     ck_assert(context_has_leader(context));
 }
 
@@ -214,7 +199,7 @@ static inline struct client_request *execute(struct rk_buf frame)
         ck_assert_uint_lt(i, ROUNDS_MAX);
         turn();
         replicate();
-        advance(NODE_RETRY_MS);
+        fixture_advance(NODE_RETRY_MS);
     }
     return request;
 }
@@ -238,18 +223,10 @@ static inline struct rk_bytes payload_of(const struct rk_buf *frame)
 /* Takes over the frames. */
 static inline struct batch *receive_batch(struct rk_buf *frames, uint32_t count)
 {
-    static struct wire_forward forward;
     ck_assert_uint_lt(clients.batches_count, BATCHES_MAX);
     struct batch *batch = &clients.batches[clients.batches_count++];
 
-    forward.envelope = fixture_envelope(fixture_peer("n2"));
-    forward.count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        forward.payloads[i] = payload_of(&frames[i]);
-    }
-    rk_buf_init(&batch->body, RK_PEER_BODY_SIZE_MAX);
-    wire_encode_forward(&forward, &batch->body);
-    fixture_request(&batch->exchange, "/raft/forward", &batch->body);
+    fixture_forward(&batch->exchange, frames, count, &batch->body);
     for (uint32_t i = 0; i < count; i++) {
         rk_buf_done(&frames[i]);
     }

@@ -36,13 +36,6 @@ static inline void turn(void)
     node_deliver_results(fixture.node);
 }
 
-/* Advances the clock without running the timers of the Raft core. */
-static inline void advance_clock(uint64_t ms)
-{
-    fixture.now_ms += ms;
-    context->now_ms = fixture.now_ms;
-}
-
 /* -- the snapshot thread -- */
 
 static inline uint32_t snap_jobs(enum snap_job_type type)

@@ -64,10 +64,10 @@ START_TEST(pause_is_twice_as_long_as_the_slice)
     begin();
     finish_slice(30, 10000);
     ck_assert_uint_eq(snapshots_deadline_ms(snaps), context->now_ms + 21);
-    advance_clock(20);
+    fixture_advance(20);
     turn();
     ck_assert_ptr_null(last_disk_job(DISK_COMPACT));
-    advance_clock(1);
+    fixture_advance(1);
     turn();
     ck_assert_ptr_nonnull(last_disk_job(DISK_COMPACT));
 }
@@ -78,7 +78,7 @@ static uint32_t size_after(uint32_t count, uint64_t took_us)
 {
     for (uint32_t i = 0; i < count; i++) {
         finish_slice(fixture.node->log.base.id.index + 1, took_us);
-        advance_clock(10);
+        fixture_advance(10);
         turn();
     }
     return expect_disk_job(DISK_COMPACT)->entries_max;
@@ -117,7 +117,7 @@ START_TEST(compaction_resumes_when_a_lagging_peer_has_caught_up)
     acknowledge_from_n3(LAST);
     turn();
     ck_assert_uint_eq(context->view.base.index, 1);
-    advance_clock(COMPACTION_NOTIFY_MS);
+    fixture_advance(COMPACTION_NOTIFY_MS);
     turn();
     ck_assert_uint_eq(expect_disk_job(DISK_COMPACT)->last, LAST - TRAILING);
 }

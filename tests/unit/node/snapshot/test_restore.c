@@ -2,6 +2,7 @@
 #include "base/frame.h"
 #include "base/le.h"
 #include "node/common/command_frame.h"
+#include "support/sm_commands.h"
 #include "unit/node/snapshot/snapshot_support.h"
 
 enum { RECORDS = 3, DIGEST = 77, INDEX = 40, ID = 7, IDLE_MS = 5000 };
@@ -19,14 +20,8 @@ static void apply_feature_level(uint32_t level)
 {
     const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
                                        .feature_level.level = level};
-    struct rk_buf frame = command_frame(&command);
-    struct sm_result result;
 
-    ck_assert_int_eq(sm_apply(context->sm, &(struct sm_place){.term = 1, .index = 2},
-                              rk_frame_body(rk_buf_bytes(&frame)), &result),
-                     RK_OK);
-    sm_result_done(&result);
-    rk_buf_done(&frame);
+    (void)sm_do(context->sm, 2, &command);
 }
 
 static void setup(void)
@@ -302,7 +297,7 @@ static uint64_t appended_after(uint64_t ms)
 {
     const raft_index before = context->view.last.index;
 
-    advance_clock(ms);
+    fixture_advance(ms);
     restore_turn(&snaps->restore);
     return context->view.last.index - before;
 }

@@ -139,7 +139,7 @@ START_TEST(chunks_are_rate_limited)
     report_progress(1000);
     ck_assert_uint_eq(snap_jobs(SNAP_PIECE), 0);
     ck_assert_uint_eq(sending_deadline_ms(&snaps->env), context->now_ms + 10);
-    advance_clock(10);
+    fixture_advance(10);
     turn();
     ck_assert_uint_eq(snap_job(SNAP_PIECE)->offset, 1000);
 }
@@ -150,7 +150,7 @@ START_TEST(peer_with_the_whole_file_is_polled_until_it_accepts)
     report_progress(FILE_SIZE);
     report_progress(FILE_SIZE);
     ck_assert_ptr_null(in_flight());
-    advance_clock(SENDING_POLL_MS);
+    fixture_advance(SENDING_POLL_MS);
     turn();
     report_final(true);
     ck_assert_uint_eq(core_view().match_index, 1);
@@ -165,7 +165,7 @@ START_TEST(progress_keeps_the_offer_alive)
     const uint64_t sequence = request().sequence;
 
     for (uint32_t i = 0; i < 40; i++) {
-        advance_clock(fixture.options.election_timeout_ms / 4);
+        fixture_advance(fixture.options.election_timeout_ms / 4);
         exchange_heartbeat();
         turn();
         report_progress(FILE_SIZE);
@@ -257,7 +257,7 @@ START_TEST(former_leader_stops_sending)
 {
     report_progress(FILE_SIZE);
     report_progress(FILE_SIZE);
-    advance_clock(SENDING_POLL_MS);
+    fixture_advance(SENDING_POLL_MS);
     context->view.role = RAFT_FOLLOWER;
     turn();
     ck_assert_ptr_null(in_flight());
@@ -276,7 +276,7 @@ START_TEST(backoff_doubles_while_the_peer_rejects_the_snapshot)
         turn();
         ck_assert_ptr_null(in_flight());
         ck_assert_uint_eq(sending_deadline_ms(&snaps->env), due_ms);
-        advance_clock(due_ms - context->now_ms);
+        fixture_advance(due_ms - context->now_ms);
         turn();
         report_progress(FILE_SIZE);
     }
@@ -297,7 +297,7 @@ START_TEST(slow_chunk_keeps_the_offer_alive)
         report_progress(1000);
     }
     for (uint32_t i = 0; i < 20; i++) {
-        advance_clock(fixture.options.election_timeout_ms / 4);
+        fixture_advance(fixture.options.election_timeout_ms / 4);
         exchange_heartbeat();
         turn();
     }

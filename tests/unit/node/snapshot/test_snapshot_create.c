@@ -154,9 +154,9 @@ START_TEST(snapshot_is_retried_after_the_disk_was_full)
     turn();
     finish_snap_job(SNAP_TAKE, RK_FULL);
     ck_assert_ptr_null(last_disk_job(DISK_SNAPSHOT));
-    advance_clock(SNAPSHOT_CREATE_RETRY_MS - 1);
+    fixture_advance(SNAPSHOT_CREATE_RETRY_MS - 1);
     ck_assert(!starts_snapshot());
-    advance_clock(1);
+    fixture_advance(1);
     ck_assert(starts_snapshot());
 }
 END_TEST

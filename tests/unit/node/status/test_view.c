@@ -24,8 +24,7 @@ uint64_t __wrap_disk_busy_since_ms(const struct disk_thread *disk)
 /* Runs the node thread after `ms`, in contact with its leader or quorum. */
 static void turn_after(uint64_t ms)
 {
-    fixture.now_ms += ms;
-    context->now_ms = fixture.now_ms;
+    fixture_advance(ms);
     context->view.leader_contact_ms = fixture.now_ms;
     context->is_status_stale = true;
     status_turn(status);

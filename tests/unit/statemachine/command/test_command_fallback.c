@@ -21,77 +21,51 @@ static void teardown(void)
     registration_parts_done(&parts);
 }
 
-static struct sm_command register_command(const char *node, const char *id, const char *name)
-{
-    struct sm_command command = {.type = SM_COMMAND_REGISTER};
-
-    command.registration = registration_begin(&parts, node, "h");
-    registration_service(&parts, &command.registration, id, name, 258);
-    registration_check(&parts, &command.registration, "c", id, REGISTRY_PASSING);
-    command.registration.keeps_status = true;
-    return command;
-}
-
-static struct sm_command deregister_command(const char *node, const char *id)
-{
-    return (struct sm_command){.type = SM_COMMAND_DEREGISTER,
-                               .deregister = {.kind = REGISTRY_SERVICE,
-                                              .must_exist = true,
-                                              .node = bytes_of(node),
-                                              .id = bytes_of(id)}};
-}
-
-static void check_golden(const struct sm_command *command, const char *expected)
-{
-    char hex[512] = "";
-
-    rk_buf_reset(&buf);
-    sm_command_encode(command, &buf);
-    for (uint32_t i = 0; i < buf.size; i++) {
-        (void)snprintf(hex + 2 * (size_t)i, 3, "%02x", buf.data[i]);
-    }
-    ck_assert_str_eq(hex, expected);
-}
-
 START_TEST(commands_of_level_5_are_encoded_as_in_version_1)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
 
     command.type = SM_COMMAND_REGISTER_DISPLACING;
-    check_golden(&command, "29010300020000006e31040000000101006801000000610b000000"
-                           "010300776562030200020101000000630c000000010100630201000105010061");
+    ck_encoded(&command,
+               "29010300020000006e31040000000101006801000000610b000000"
+               "010300776562030200020101000000630c000000010100630201000105010061",
+               &buf);
     ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
     command = deregister_command("n1", "a");
     command.type = SM_COMMAND_DEREGISTER_IF;
     command.deregister.notes = bytes_of("r");
-    check_golden(&command, "2a01010001000000020000006e310100000061000000000100000072");
+    ck_encoded(&command, "2a01010001000000020000006e310100000061000000000100000072", &buf);
     ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
     command =
         (struct sm_command){.type = SM_COMMAND_SESSION_CREATE_REMOTE,
                             .session.record = {.node = bytes_of("n1"), .host = bytes_of("h")}};
-    check_golden(&command, "2b01000000000000000000000000000000000000" /* head, ID */
-                           "0200000000000000000000000000000000000000" /* fixed part of the record */
-                           "0000000002006e31010068000000000000");
+    ck_encoded(&command,
+               "2b01000000000000000000000000000000000000" /* head, ID */
+               "0200000000000000000000000000000000000000" /* fixed part of the record */
+               "0000000002006e31010068000000000000",
+               &buf);
     ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 5);
 }
 END_TEST
 
 START_TEST(commands_of_level_6_are_encoded_like_their_fallbacks)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
 
     command.type = SM_COMMAND_CATALOG_REGISTER;
-    check_golden(&command, "3e010300020000006e31040000000101006801000000610b000000"
-                           "010300776562030200020101000000630c000000010100630201000105010061");
+    ck_encoded(&command,
+               "3e010300020000006e31040000000101006801000000610b000000"
+               "010300776562030200020101000000630c000000010100630201000105010061",
+               &buf);
     ck_assert_uint_eq(feature_level_of_command(rk_buf_bytes(&buf)), 6);
     ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
     ck_assert_uint_eq(buf.data[0], SM_COMMAND_REGISTER_DISPLACING);
     command = deregister_command("n1", "a");
     command.type = SM_COMMAND_CATALOG_DEREGISTER;
-    check_golden(&command, "3f01010001000000020000006e31010000006100000000");
+    ck_encoded(&command, "3f01010001000000020000006e31010000006100000000", &buf);
     ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
     ck_assert_uint_eq(buf.data[0], SM_COMMAND_DEREGISTER);
-    check_golden(&(struct sm_command){.type = SM_COMMAND_TXN_NODES}, "4001000000000000");
+    ck_encoded(&(struct sm_command){.type = SM_COMMAND_TXN_NODES}, "4001000000000000", &buf);
     ck_assert(feature_command_downgrade(buf.data, (uint32_t)buf.size, 5));
     ck_assert_uint_eq(buf.data[0], SM_COMMAND_TXN_REGISTRY);
 }
@@ -99,7 +73,7 @@ END_TEST
 
 START_TEST(wrapped_registration_is_downgraded_for_older_members)
 {
-    struct sm_command command = register_command("n1", "a", "web");
+    struct sm_command command = register_command(&parts, "n1", "a", "web");
     struct rk_buf inner;
 
     command.type = SM_COMMAND_REGISTER_DISPLACING;

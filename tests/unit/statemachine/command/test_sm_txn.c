@@ -9,19 +9,15 @@
 #include "statemachine/txn.h"
 #include "support/quick.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
-static struct sm *sm;
-static raft_index last_index;
 static struct rk_buf ops;
 static uint32_t ops_count;
 static struct sm_result result;
 
 static void setup(void)
 {
-    sm = sm_new();
-    last_index = 10;
-    sm_now_ms = 1000;
+    state_open_timed();
     ops_count = 0;
     rk_buf_init(&ops, RK_COMMAND_SIZE_MAX);
     sm_result_init(&result);
@@ -41,11 +37,6 @@ static void add(enum sm_kv_verb verb, const char *key, const char *value, uint64
             .verb = verb, .key = bytes_of(key), .value = bytes_of(value), .index = index},
         &ops);
     ops_count++;
-}
-
-static struct rk_uuid id_of(uint8_t first)
-{
-    return (struct rk_uuid){.bytes = {first}};
 }
 
 static void add_session(enum sm_kv_verb verb, const char *key, uint8_t session)
@@ -86,24 +77,12 @@ static enum sm_reason apply(void)
     return reason;
 }
 
-static void put(const char *key, const char *value)
-{
-    (void)sm_do_put(sm, ++last_index,
-                    &(struct sm_command_put){.key = bytes_of(key), .value = bytes_of(value)});
-}
-
 static void create(uint8_t session)
 {
     (void)sm_do(sm, ++last_index,
                 &(struct sm_command){
                     .type = SM_COMMAND_SESSION_CREATE,
                     .session = {.id = id_of(session), .record = {.node = bytes_of("n1")}}});
-}
-
-static bool get(const char *key, struct sm_kv_entry *ret)
-{
-    const struct sm_root root = sm_publish(sm);
-    return sm_kv_get(&root, bytes_of(key), ret);
 }
 
 /* The nth error of the last result; SM_DONE: there are fewer. */
@@ -141,9 +120,9 @@ START_TEST(all_operations_have_one_index)
     add(SM_KV_SET, "b", "2", 0);
     ck_assert_int_eq(apply(), SM_DONE);
     ck_assert_uint_eq(entries_count(), 2);
-    ck_assert(get("a", &entry));
+    ck_assert(get_key("a", &entry));
     ck_assert_uint_eq(entry.modify_index, last_index);
-    ck_assert(get("b", &entry));
+    ck_assert(get_key("b", &entry));
     ck_assert_uint_eq(entry.modify_index, last_index);
 }
 END_TEST
@@ -151,7 +130,7 @@ END_TEST
 START_TEST(case_50_one_failure_undoes_all)
 {
     struct sm_kv_entry entry;
-    put("k", "old");
+    put_key("k", "old");
     const struct sm_root before = sm_publish(sm);
     add(SM_KV_SET, "other", "1", 0);
     add(SM_KV_DELETE_TREE, "", "", 0);
@@ -159,8 +138,8 @@ START_TEST(case_50_one_failure_undoes_all)
     ck_assert_int_eq(apply(), SM_ROLLED_BACK);
     ck_assert_uint_eq(error_at(0).op, 2);
     ck_assert_int_eq(error_at(0).reason, SM_STALE_INDEX);
-    ck_assert(!get("other", &entry));
-    ck_assert(get("k", &entry));
+    ck_assert(!get_key("other", &entry));
+    ck_assert(get_key("k", &entry));
     const struct sm_root after = sm_publish(sm);
     ck_assert_uint_eq(after.kv_index, before.kv_index);
 }
@@ -168,7 +147,7 @@ END_TEST
 
 START_TEST(every_failure_is_told)
 {
-    put("k", "v");
+    put_key("k", "v");
     add(SM_KV_GET, "missing", "", 0);
     add(SM_KV_CAS, "k", "x", 3);
     add(SM_KV_SET, "fine", "x", 0);
@@ -202,7 +181,7 @@ END_TEST
 START_TEST(operation_sees_those_before_it)
 {
     struct sm_kv_entry entry;
-    put("old/1", "1");
+    put_key("old/1", "1");
     add(SM_KV_DELETE_TREE, "old/", "", 0);
     add(SM_KV_CHECK_NOT_EXISTS, "old/1", "", 0);
     add(SM_KV_CAS, "new", "a", 0);
@@ -212,9 +191,9 @@ START_TEST(operation_sees_those_before_it)
     add(SM_KV_DELETE, "new", "", 0);
     add(SM_KV_CAS, "new", "c", 0);
     ck_assert_int_eq(apply(), SM_DONE);
-    ck_assert(get("new", &entry));
+    ck_assert(get_key("new", &entry));
     ck_assert(memcmp(entry.value.data, "c", 1) == 0);
-    ck_assert(!get("old/1", &entry));
+    ck_assert(!get_key("old/1", &entry));
 }
 END_TEST
 
@@ -229,7 +208,7 @@ START_TEST(lock_and_unlock_see_each_other)
     add_session(SM_KV_CHECK_SESSION, "l", 0);
     add_session(SM_KV_LOCK, "l", 2);
     ck_assert_int_eq(apply(), SM_DONE);
-    ck_assert(get("l", &entry));
+    ck_assert(get_key("l", &entry));
     ck_assert(entry.is_locked && entry.session.bytes[0] == 2);
     ck_assert_uint_eq(entry.lock_index, 2);
     add_session(SM_KV_LOCK, "l", 1);
@@ -263,7 +242,7 @@ START_TEST(what_changes_nothing_keeps_its_index)
 {
     struct sm_kv_entry entry;
     bool has_value = true;
-    put("k", "v");
+    put_key("k", "v");
     add(SM_KV_SET, "k", "v", 0);
     ck_assert_int_eq(apply(), SM_DONE);
     struct rk_bytes rest = rk_buf_bytes(&result.body);
@@ -275,8 +254,8 @@ END_TEST
 
 START_TEST(tree_yields_each_key_with_its_value)
 {
-    put("t/1", "a");
-    put("t/2", "b");
+    put_key("t/1", "a");
+    put_key("t/2", "b");
     add(SM_KV_GET_TREE, "t/", "", 0);
     add(SM_KV_GET_OR_EMPTY, "none", "", 0);
     add(SM_KV_DELETE, "t/1", "", 0);
@@ -334,7 +313,7 @@ START_TEST(tree_that_was_just_filled_counts_in_the_answer)
     ck_assert_int_eq(apply(), SM_ROLLED_BACK);
     ck_assert_int_eq(error_at(0).reason, SM_RESULT_TOO_LARGE);
     ck_assert_uint_eq(error_at(0).op, 4);
-    ck_assert(!get("t/1", &(struct sm_kv_entry){.flags = 0}));
+    ck_assert(!get_key("t/1", &(struct sm_kv_entry){.flags = 0}));
     rk_heap_free(value);
 }
 END_TEST
@@ -369,7 +348,7 @@ START_TEST(request_with_a_token_leaves_nothing_behind_for_the_next)
 {
     char *value = text_of(SM_ONCE_COST_MAX / 2);
 
-    put("k", value);
+    put_key("k", value);
     for (int i = 0; i < 2; i++) { /* the second time it is the answer that was kept */
         add(SM_KV_GET, "k", "", 0);
         ck_assert_int_eq(apply_once("token"), SM_ROLLED_BACK);
@@ -397,7 +376,7 @@ END_TEST
 START_TEST(reading_at_a_root_is_what_applying_answers)
 {
     struct sm_result read;
-    put("k", "v");
+    put_key("k", "v");
     add(SM_KV_GET, "k", "", 0);
     add(SM_KV_GET_TREE, "", "", 0);
     const struct sm_root root = sm_publish(sm);

@@ -12,7 +12,7 @@
 #include "support/registrations.h"
 #include "support/registry_maker.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
 enum { RECORDS_MAX = 4096, KEY_MAX = 6, NUMBERS_LAST_APPLIED = 8 };
 
@@ -22,10 +22,8 @@ struct image {
     uint32_t count;
 };
 
-static struct sm *sm;
 static struct image *image;
 static struct rk_prng prng;
-static raft_index last_index;
 static struct rk_buf expired; /* parts of the last command, which only borrows them */
 static struct registry_maker registry_maker; /* the same */
 
@@ -118,17 +116,11 @@ static bool images_equal(const struct image *a, const struct image *b)
     return is_equal;
 }
 
-static void put(const char *key, const char *value)
-{
-    (void)sm_do_put(sm, ++last_index,
-                    &(struct sm_command_put){.key = bytes_of(key), .value = bytes_of(value)});
-}
-
 static void fill_a_little(void)
 {
-    put("a", "1");
-    put("b", "2");
-    put("gone", "");
+    put_key("a", "1");
+    put_key("b", "2");
+    put_key("gone", "");
     (void)sm_do_delete(sm, ++last_index, &(struct sm_command_delete){.key = bytes_of("gone")});
 }
 
@@ -499,8 +491,8 @@ START_TEST(writes_meanwhile_are_not_in_it)
     fill_a_little();
     const struct sm_root root = sm_publish(sm);
     image_of_root(&root, image);
-    put("a", "changed");
-    put("c", "new");
+    put_key("a", "changed");
+    put_key("c", "new");
     (void)sm_do_delete(sm, ++last_index, &(struct sm_command_delete){.key = bytes_of("b")});
     image_of_root(&root, again);
     ck_assert(images_equal(image, again));

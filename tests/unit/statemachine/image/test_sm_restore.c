@@ -46,16 +46,10 @@ static void settle(struct sm **of)
 static struct sm_result apply_in(struct sm **of, raft_term term, raft_index index,
                                  const struct sm_command *command)
 {
-    struct rk_buf buf;
-    struct sm_result result;
 
-    rk_buf_init(&buf, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(command, &buf);
-    quick_assert(sm_apply(*of,
-                          &(struct sm_place){.term = term, .index = index, .time_ms = sm_now_ms},
-                          rk_buf_bytes(&buf), &result) == RK_OK);
-    rk_buf_done(&buf);
-    sm_result_done(&result);
+    const struct sm_place place = {.term = term, .index = index, .time_ms = sm_now_ms};
+    const struct sm_result result = sm_do_at(*of, &place, command);
+
     settle(of);
     return result;
 }
@@ -188,6 +182,13 @@ static void apply_records(uint32_t from, uint32_t to)
     }
 }
 
+static void restore_backup(void)
+{
+    begin();
+    apply_records(0, records_count);
+    ck_assert(apply(&end_command).accepted);
+}
+
 static bool is_there(const char *key)
 {
     const struct sm_root root = sm_publish(sm);
@@ -236,9 +237,7 @@ START_TEST(all_that_is_restored_has_the_index_of_the_end)
     struct sm_kv_entry entry;
     struct sm_session found;
 
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const struct sm_root root = sm_publish(sm);
     ck_assert(sm_kv_get(&root, bytes_of("key/000700"), &entry));
     ck_assert_uint_eq(entry.modify_index, at);
@@ -256,9 +255,7 @@ START_TEST(fence_of_a_lock_is_greater_than_any_given_out_here)
     make_session(sm, 3, &other_session);
     const raft_index fence = lock(sm, 4, &other_session);
     at = 4;
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const raft_index end_index = at;
     at++;
     ck_assert_uint_eq(lock(sm, at, &session), end_index);
@@ -270,9 +267,7 @@ START_TEST(session_has_its_whole_time_to_live_anew)
 {
     struct sm_session found;
 
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const struct sm_root root = sm_publish(sm);
     ck_assert(sm_session_get(&root, &session, &found));
     ck_assert_uint_eq(found.ends_ms, 6000 + 10000);
@@ -285,9 +280,7 @@ START_TEST(key_keeps_what_was_left_of_its_time)
     struct sm_command expired;
     struct rk_buf items;
 
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     at++;
     sm_do(sm, at,
           &(struct sm_command){.type = SM_COMMAND_SESSION_DESTROY, .session = {.id = session}});
@@ -386,9 +379,7 @@ START_TEST(second_beginning_takes_the_place_of_the_first)
 {
     begin();
     apply_records(0, 2);
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     ck_assert(!is_there("old"));
 }
 END_TEST
@@ -422,9 +413,7 @@ START_TEST(replica_that_restarts_in_the_middle_comes_to_the_same)
     struct sm *snapshot = image_copy(sm);
     const struct sm_command begun = begin_command();
 
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const uint64_t expected = digest_now();
     for (raft_index crash = first; crash <= at; crash++) {
         struct sm *replica = image_copy(snapshot);
@@ -454,9 +443,7 @@ END_TEST
 
 START_TEST(what_is_restored_can_be_snapshotted_and_read_back)
 {
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     struct sm *copy = image_copy(sm);
     const struct sm_root root = sm_publish(copy);
     ck_assert_uint_eq(sm_digest(&root), digest_now());
@@ -474,9 +461,7 @@ START_TEST(watcher_of_what_never_was_there_wakes)
 
     sm_watch_advance(set, &before);
     ck_assert(sm_watch_add(set, &topic, before.kv_index, &watcher));
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const struct sm_root root = sm_publish(sm);
     sm_watch_advance(set, &root);
     ck_assert_ptr_eq(sm_watch_next(set, &budget), &watcher);
@@ -494,9 +479,7 @@ START_TEST(nodes_of_the_cluster_stay_what_they_are)
           &(struct sm_command){
               .type = SM_COMMAND_NODE_SET,
               .node = {.term = 1, .name = bytes_of("here"), .status = SM_CHECK_PASSING, .id = 5}});
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const struct sm_root root = sm_publish(sm);
     ck_assert(sm_node_get(&root, bytes_of("here"), &node));
     ck_assert(!sm_node_get(&root, bytes_of("there"), &node));
@@ -507,26 +490,12 @@ START_TEST(stream_of_changes_begins_anew)
 {
     struct sm_event_cursor cursor;
 
-    begin();
-    apply_records(0, records_count);
-    ck_assert(apply(&end_command).accepted);
+    restore_backup();
     const struct sm_root root = sm_publish(sm);
     ck_assert(!sm_events_seek(
         &cursor, &root, (struct sm_event_place){.index = 2, .sequence = SM_EVENT_SEQUENCE_LAST}));
 }
 END_TEST
-
-static void ck_encoded(const struct sm_command *command, const char *hex, struct rk_buf *buf)
-{
-    char text[512] = "";
-
-    rk_buf_reset(buf);
-    sm_command_encode(command, buf);
-    for (size_t i = 0; i < buf->size; i++) {
-        (void)snprintf(text + 2 * i, 3, "%02x", buf->data[i]);
-    }
-    ck_assert_str_eq(text, hex);
-}
 
 START_TEST(parts_are_encoded_as_in_version_1)
 {

@@ -1,6 +1,7 @@
 /* The key history: what is recorded, retained, reverted and forgotten. */
 #include <stdio.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "statemachine/feature.h"
 #include "statemachine/growth.h"
@@ -121,17 +122,12 @@ static uint64_t count_keys(const char *prefix)
     return sm_kv_count(&root, bytes_of(prefix));
 }
 
-static bool equals(struct rk_bytes bytes, const char *text)
-{
-    return omap_bytes_compare(bytes, bytes_of(text)) == 0;
-}
-
 static bool has_value(const char *key, const char *value)
 {
     const struct sm_root root = view_of(&replica);
     struct sm_kv_entry entry;
 
-    return sm_kv_get(&root, bytes_of(key), &entry) && equals(entry.value, value);
+    return sm_kv_get(&root, bytes_of(key), &entry) && rk_bytes_equal_text(entry.value, value);
 }
 
 /* -- recording -- */
@@ -146,11 +142,12 @@ START_TEST(log_has_value_author_time_and_cause)
     ck_assert_uint_eq(list("k"), 3);
     ck_assert(versions[0].is_deleted && versions[0].cause == SM_CAUSE_DELETE_PREFIX);
     ck_assert(!versions[0].author.has_accessor && versions[0].wall_ms == first_ms + 20);
-    ck_assert(equals(versions[1].value, "two") && equals(versions[2].value, "one"));
+    ck_assert(rk_bytes_equal_text(versions[1].value, "two") &&
+              rk_bytes_equal_text(versions[2].value, "one"));
     ck_assert(versions[2].index == first && versions[2].wall_ms == first_ms);
-    ck_assert(equals(versions[2].author.description, "alice"));
-    ck_assert(equals(versions[2].author.address, "192.0.2.1"));
-    ck_assert(equals(versions[2].author.message, "why") &&
+    ck_assert(rk_bytes_equal_text(versions[2].author.description, "alice"));
+    ck_assert(rk_bytes_equal_text(versions[2].author.address, "192.0.2.1"));
+    ck_assert(rk_bytes_equal_text(versions[2].author.message, "why") &&
               versions[2].author.accessor.bytes[0] == 7);
 }
 END_TEST
@@ -165,7 +162,7 @@ START_TEST(value_from_before_the_history_is_kept)
     (void)put("app/k", "new");
 
     ck_assert_uint_eq(list("app/k"), 2);
-    ck_assert(equals(versions[1].value, "old") && versions[1].cause == SM_CAUSE_NONE);
+    ck_assert(rk_bytes_equal_text(versions[1].value, "old") && versions[1].cause == SM_CAUSE_NONE);
     ck_assert_int_eq(check("app/k", before), SM_VERSIONS_AVAILABLE);
     ck_assert_int_eq(check("app/", before), SM_VERSIONS_GONE);
     ck_assert_uint_eq(oldest.index, enabled);
@@ -351,7 +348,7 @@ START_TEST(trim_removes_versions_that_are_too_old)
         ck_assert_uint_le(++trims, 2);
     }
     ck_assert_uint_eq(usage().count, 1);
-    ck_assert(list("k") == 2 && equals(versions[1].value, "old"));
+    ck_assert(list("k") == 2 && rk_bytes_equal_text(versions[1].value, "old"));
     ck_assert_int_eq(check("", last_old - 1), SM_VERSIONS_GONE);
     ck_assert_int_eq(check("", last_old), SM_VERSIONS_AVAILABLE);
 }
@@ -384,7 +381,7 @@ START_TEST(revert_undoes_a_large_recursive_delete)
     memset(message, 'm', SM_AUTHOR_MESSAGE_SIZE_MAX);
     delete_prefix("app/", message);
     ck_assert_uint_lt(usage().size - size, MANY * 200);
-    ck_assert(list("app/9999") == 2 && equals(versions[0].author.message, message));
+    ck_assert(list("app/9999") == 2 && rk_bytes_equal_text(versions[0].author.message, message));
 
     (void)put("app/new", "x");
     const struct sm_command command = {
@@ -421,8 +418,9 @@ START_TEST(too_large_delete_leaves_a_gap_and_revert_needs_batches)
     (void)put("app/a", "v");
     (void)put("app/b", "v");
     delete_prefix("app/", "oops");
-    ck_assert(list("app/") > 0 && versions[0].is_prefix && equals(versions[0].key, "app/"));
-    ck_assert(equals(versions[0].author.message, "oops") && !versions[1].has_value);
+    ck_assert(list("app/") > 0 && versions[0].is_prefix &&
+              rk_bytes_equal_text(versions[0].key, "app/"));
+    ck_assert(rk_bytes_equal_text(versions[0].author.message, "oops") && !versions[1].has_value);
     ck_assert_int_eq(check("other/", start), SM_VERSIONS_AVAILABLE);
     command.to = replica.index - 1;
     ck_assert_int_eq(revert(command), SM_HISTORY_GONE);
@@ -468,8 +466,8 @@ START_TEST(forget_removes_old_values_and_their_events)
         &(struct sm_command){.type = SM_COMMAND_KV_FORGET, .forget.key = bytes_of("db/password")},
         NULL);
     replica_reload(&replica);
-    ck_assert(list("db/password") == 1 && equals(versions[0].value, "rotated"));
-    ck_assert(list("db/") == 1 && equals(versions[0].key, "db/password2"));
+    ck_assert(list("db/password") == 1 && rk_bytes_equal_text(versions[0].value, "rotated"));
+    ck_assert(list("db/") == 1 && rk_bytes_equal_text(versions[0].key, "db/password2"));
     ck_assert_int_eq(check("db/password", secret), SM_VERSIONS_GONE);
     ck_assert_int_eq(check("db/password2", secret), SM_VERSIONS_AVAILABLE);
 
@@ -496,8 +494,9 @@ START_TEST(restore_keeps_the_versions_but_not_their_indexes)
 
     ck_assert_uint_eq(list("k"), 3);
     ck_assert(versions[0].index == restored + 1 && versions[1].index == 0);
-    ck_assert(equals(versions[1].value, "two") && equals(versions[2].value, "one"));
-    ck_assert(equals(versions[2].author.description, "alice"));
+    ck_assert(rk_bytes_equal_text(versions[1].value, "two") &&
+              rk_bytes_equal_text(versions[2].value, "one"));
+    ck_assert(rk_bytes_equal_text(versions[2].author.description, "alice"));
     ck_assert_int_eq(check("k", restored - 1), SM_VERSIONS_GONE);
     ck_assert_uint_eq(oldest.index, restored);
     ck_assert_int_eq(revert((struct sm_command_revert){.to = restored}), SM_DONE);

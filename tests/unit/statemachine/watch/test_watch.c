@@ -9,12 +9,10 @@
 #include "base/prng.h"
 #include "support/quick.h"
 #include "support/run.h"
-#include "support/sm_commands.h"
+#include "unit/statemachine/sm_fixture.h"
 
-static struct sm *sm;
 static struct sm_watch_set *set;
 static struct sm_root root;
-static raft_index last_index;
 
 static void publish(void)
 {
@@ -38,19 +36,7 @@ static void teardown(void)
 
 static raft_index put(const char *key, const char *value)
 {
-    return sm_do_put(sm, ++last_index,
-                     &(struct sm_command_put){.key = bytes_of(key), .value = bytes_of(value)})
-        .modify_index;
-}
-
-static void delete_key(const char *key)
-{
-    (void)sm_do_delete(sm, ++last_index, &(struct sm_command_delete){.key = bytes_of(key)});
-}
-
-static void delete_prefix(const char *prefix)
-{
-    (void)sm_do_delete_prefix(sm, ++last_index, bytes_of(prefix));
+    return put_key(key, value).modify_index;
 }
 
 static struct sm_topic key_topic(const char *key)
