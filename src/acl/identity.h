@@ -11,7 +11,7 @@
 #include "base/buf.h"
 
 enum {
-    ACL_IDENTITIES_MAX = 32, /* of one token or role */
+    ACL_IDENTITIES_MAX = 32, /* per token or role */
     ACL_IDENTITY_NAME_SIZE_MAX = 256,
     ACL_DATACENTERS_SIZE_MAX = 1024,
 };

@@ -158,8 +158,8 @@ void api_refresh_before_reading(struct api_call *call);
 void api_authorize_late(struct api_call *call, struct api_access *access,
                         const struct node_view *node);
 
-/* Authorizes a read again, using the token's permissions at `root`. If it returns false, api_finish_read()
- * reports the denial. */
+/* Authorizes a read again, using the token's permissions at `root`. Also returns false if the state is
+ * too stale for the read. api_finish_read() then reports the error. */
 bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
                           const struct node_view *node);
 
@@ -208,7 +208,7 @@ void api_finish_admin(struct api_call *call, const struct admin_outcome *outcome
                       const struct node_view *node, struct http_response *response);
 
 /* Builds the response to API_RESTORE. On success, `index` is that of the restore's log entry. `why` is a
- * static description of what is wrong with the backup, or NULL. */
+ * description of what is wrong with the backup, or NULL. */
 void api_finish_restore(struct api_call *call, enum rk_status status, const char *why,
                         raft_index index, struct http_response *response);
 

@@ -7,7 +7,7 @@
 static const char header[] = "X-Raftkv-Readable";
 static const struct rk_bytes every_name = {.data = NULL, .size = 0};
 
-/* Of the policies and not of the token: callers with the same policies share responses. */
+/* Hashes the policies instead of the token, so that callers with the same policies share responses. */
 static uint64_t rules_digest(const struct api_access *access)
 {
     const struct acl_rights *rights = &access->token.rights;

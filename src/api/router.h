@@ -31,12 +31,12 @@ struct api_route {
     const char *rest_missing; /* if set, the text of the 400 for an empty suffix */
     bool rest_is_key;         /* decode the suffix into call->key, without leading slashes */
     bool rest_is_name;        /* the same, but keep leading slashes */
-    enum sm_topic_kind topic; /* what a blocking query watches, unless that is a key */
-    enum api_data data;       /* what a cached response depends on */
+    enum sm_topic_kind topic; /* the data that a blocking query watches, unless it is a key */
+    enum api_data data;       /* the data on which a cached response depends */
     parameter_set parameters; /* the supported parameters; validated before `begin` */
     parameter_set
         ignored; /* those of `parameters` that are validated but have no effect: api/warning.h */
-    const char *filter; /* what ?filter= may ask of the items: one of api/catalog/filter_shapes.h */
+    const char *filter; /* the fields that ?filter= may use (api/catalog/filter_shapes.h) */
     /* Returns the action that the request needs. If NULL, the action is API_READ. */
     enum api_action (*begin)(struct api_call *call, const struct node_view *node,
                              struct http_response *response);

@@ -19,7 +19,7 @@
 #include "api/api.h"
 #include "base/text/json_usage.h"
 
-enum { WARNINGS_SIZE_MAX = 500 }; /* of the header value */
+enum { WARNINGS_SIZE_MAX = 500 }; /* size of the header value */
 
 /* Adds a warning, unless the call already has it. `text` is printable ASCII without ';', and contains no value from
  * the request. If the header is full, it ends with a note that warnings were omitted. */

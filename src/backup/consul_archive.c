@@ -14,7 +14,7 @@ enum member { META, STATE, SUMS, MEMBERS_COUNT };
 enum {
     DIGEST_SIZE = 32,
     SUM_LINE_SIZE = 2 * DIGEST_SIZE + 16,
-    SMALL_FILE_SIZE_MAX = 256 * 1024, /* of every file except state.bin */
+    SMALL_FILE_SIZE_MAX = 256 * 1024, /* size of every file except state.bin */
     TRAILER_BLOCKS_MAX = 2048,        /* tar programs pad an archive to their record size */
     META_SIZE_MAX = 256,
 };
@@ -58,7 +58,7 @@ struct consul_archive_reader {
     struct gzip_reader *file;
     gnutls_hash_hd_t hash;
     bool has[MEMBERS_COUNT];
-    char lines[SUMS][SUM_LINE_SIZE]; /* what SHA256SUMS must contain */
+    char lines[SUMS][SUM_LINE_SIZE]; /* the expected lines of SHA256SUMS */
     char *sums;
     uint64_t version;
     uint64_t state_size;

@@ -27,7 +27,7 @@ enum form {
 struct rule {
     const char *name;
     enum form form;
-    const struct rule *members; /* of this object, or of the objects in this list */
+    const struct rule *members; /* rules for this object, or for the objects in this list */
 };
 
 /* clang-format off */

@@ -70,7 +70,7 @@ struct consul_snapshot_visitor {
 };
 
 struct consul_snapshot_summary {
-    uint64_t index; /* of the last Raft log entry in the snapshot */
+    uint64_t index; /* index of the last Raft log entry in the snapshot */
     uint64_t keys_count;
     uint64_t objects_counts[CONSUL_OBJECT_KINDS_COUNT];
     uint64_t others_count;

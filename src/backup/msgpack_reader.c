@@ -6,7 +6,7 @@
 
 enum { READ_SIZE = 64 * 1024, FIRST_TAG = 0xc0, UNUSED_TAG = 0xc1, NEGATIVE_FIXINT = 0xe0 };
 
-/* What follows the first byte of a value. */
+/* The layout of a value after its first byte. */
 struct layout {
     uint8_t count_size; /* bytes of a big-endian count */
     uint8_t fixed_size; /* further bytes that are always present */

@@ -25,7 +25,7 @@ enum {
 
     RK_NODE_NAME_SIZE_MAX = 64, /* node-id, without the terminating NUL */
     RK_ADDRESS_SIZE_MAX = 261,  /* host:port; a DNS name is at most 253 bytes */
-    RK_PROTOCOL_VERSION = 1,    /* of the peer messages */
+    RK_PROTOCOL_VERSION = 1,    /* version of the peer messages */
     RK_FEATURE_LEVEL_FIRST = 1, /* initial level; see statemachine/feature.h */
     RK_FEATURE_LEVEL_MAX = 9,   /* highest level that this version supports */
 };

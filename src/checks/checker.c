@@ -30,7 +30,7 @@ struct checker {
 
     int wake; /* eventfd that signals a change of the next two fields */
     _Atomic bool is_stopping;
-    _Atomic enum outcome outcome; /* of the report in flight */
+    _Atomic enum outcome outcome; /* outcome of the report in flight */
 };
 
 static enum rk_status probe(void *context, const struct probe_request *request)

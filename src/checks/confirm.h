@@ -22,7 +22,7 @@ enum { CONFIRM_TIMEOUT_MS = 3500 };
 
 /* A pass over all recorded doubts, which may take several turns. */
 struct confirm_scan {
-    uint64_t due_ms; /* of the next pass */
+    uint64_t due_ms; /* time of the next pass */
     uint32_t rows_count;
     uint32_t refuted_count; /* own doubts about checks that keep passing */
     bool was_refuted;       /* the previous pass found some */

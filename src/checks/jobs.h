@@ -17,7 +17,7 @@ enum { JOBS_BUCKETS = 1 << 14 };
 /* Scheduling class of a job, based on the duration of its last probe. */
 enum job_lane { JOB_PROMPT, JOB_UNTRIED, JOB_SLOW, JOB_LANES_COUNT };
 
-/* What a job reports: a status with its output, or that it could not connect (confirm.h). */
+/* A job reports either a status with its output, or that it could not connect (confirm.h). */
 enum job_news { JOB_NEWS_STATUS, JOB_NEWS_DOUBT };
 
 struct job {
@@ -39,7 +39,7 @@ struct job {
     /* State of the current and previous runs. */
     enum job_lane lane;
     uint64_t started_ms;
-    raft_index modify_index; /* of the catalog row when the run started */
+    raft_index modify_index; /* index of the catalog row when the run started */
     bool is_hurried;         /* the row changed during the run, so run again early */
     struct check_streak streak;
     uint32_t host_misses;
@@ -56,7 +56,7 @@ struct job {
     bool is_unreached;  /* enough probes in a row could not connect */
     bool is_confirming; /* the next result is the first since the owner's doubt */
     uint64_t unreached_since_ms;
-    raft_index confirmed_index; /* of the owner's doubt that this member last acted on */
+    raft_index confirmed_index; /* index of the owner's doubt that this member last acted on */
 
     uint8_t names[];
 };

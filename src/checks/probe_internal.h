@@ -25,7 +25,7 @@ struct probe {
     bool is_host_origin; /* `host` and the origin are the same string */
     struct target_address origin;
     char host[TARGET_NAME_SIZE];       /* host to connect to */
-    struct target_addresses addresses; /* of `host`; empty until resolved */
+    struct target_addresses addresses; /* addresses of `host`; empty until resolved */
     uint32_t tried_count;              /* addresses that have failed */
     struct probe_transfer *transfer;
     uint64_t deadline_ms; /* 0 until the probe starts */

@@ -13,7 +13,7 @@
 
 struct roster {
     uint64_t self;   /* hash of this member's name */
-    uint64_t digest; /* of the fields below; equal digests mean equal assignments */
+    uint64_t digest; /* hash of the fields below; equal digests mean equal assignments */
     uint32_t count;
     uint64_t members[RAFT_MEMBERS_MAX]; /* hashes of their names */
 };

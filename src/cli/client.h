@@ -26,7 +26,7 @@ enum {
     CLIENT_STATUS_TIMEOUT_MS = 1000,     /* two intercontinental round trips */
     CLIENT_FETCHES_MAX = 32 + NODES_MAX, /* every member, and every node of --addr */
     CLIENT_INTERRUPTS_MAX = 2,
-    CLIENT_TOKEN_SIZE = 64, /* of an Idempotency-Key, with its NUL */
+    CLIENT_TOKEN_SIZE = 64, /* size of an Idempotency-Key, with its NUL */
     CLIENT_CLUSTER_ID_SIZE = 33,
 };
 
@@ -45,7 +45,7 @@ void client_pool_free(struct client_pool *pool);
 struct client_request {
     const char *method;   /* GET, PUT, POST, PATCH, DELETE */
     const char *url;      /* path and query, or a full URL to address one node */
-    struct rk_bytes body; /* of a PUT, POST or PATCH */
+    struct rk_bytes body; /* body of a PUT, POST or PATCH */
     uint32_t timeout_ms;  /* for each node that is tried */
     const char *token;    /* an Idempotency-Key; NULL: none */
     bool is_repeatable;   /* the write is idempotent */
@@ -64,8 +64,8 @@ struct client_readable {
         CLIENT_READS_SOME,
         CLIENT_READS_NONE,
     } extent;
-    char resource[16]; /* of SOME and NONE: on which read permission is missing */
-    char rules[24];    /* of SOME: a digest of the token's rules */
+    char resource[16]; /* with SOME and NONE: the resource that lacks read permission */
+    char rules[24];    /* with SOME: a digest of the token's rules */
 };
 
 struct client_response {

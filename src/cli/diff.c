@@ -10,7 +10,7 @@
 enum {
     CONTEXT_LINES = 3,
     EDITS_MAX = 2000,           /* the search needs 2 * EDITS_MAX^2 bytes */
-    COMPARISONS_MAX = 10000000, /* of lines */
+    COMPARISONS_MAX = 10000000, /* line comparisons */
 };
 
 struct line {

@@ -13,7 +13,7 @@
 enum {
     OUTPUT_COLUMNS_MAX = 12,
     OUTPUT_DURATION_SIZE = 32,
-    OUTPUT_ESCAPE_SIZE = 4, /* of \xNN */
+    OUTPUT_ESCAPE_SIZE = 4, /* length of \xNN */
 };
 
 /* Appends a table with two spaces between columns and no trailing padding. Widths are counted in bytes, so

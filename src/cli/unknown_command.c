@@ -42,7 +42,7 @@ static void suggestions_append(struct rk_buf *buf, const char *const *words, uin
             if (command_shared(&commands[i], words) < known || !command_introduces(i, depth)) {
                 continue;
             }
-            /* Of two equally similar words, the one at the higher level wins. */
+            /* If two words are equally similar, the one at the higher level wins. */
             const uint32_t distance =
                 word_distance(words[known], commands[i].words[depth]) * COMMAND_WORDS_MAX + depth;
             if (distance < best) {

@@ -31,7 +31,7 @@ struct dns_endpoints {
 };
 
 struct dns_cache_key {
-    struct rk_bytes name;    /* of the service or the prepared query */
+    struct rk_bytes name;    /* name of the service or the prepared query */
     struct rk_bytes variant; /* the tag of a service; the client, if a query depends on it */
     uint64_t service_index;
     uint64_t definition_index; /* 0 for a service */

@@ -4,8 +4,7 @@
 
 enum {
     NAME_SERVERS_MAX = 3,
-    TEXT_SIZE_MAX =
-        2048, /* of a TXT record's data; the largest metadata fits, with all its escapes */
+    TEXT_SIZE_MAX = 2048, /* TXT record data; the largest metadata fits, with all escapes */
 };
 
 /* ---- metadata ---- */

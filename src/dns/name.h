@@ -18,9 +18,10 @@ enum dns_name_kind {
 
 struct dns_name {
     enum dns_name_kind kind;
-    bool is_in_zone;                  /* under .consul */
-    char name[DNS_NAME_SIZE_MAX + 1]; /* of the service, query or node, or the address as a text */
-    char tag[DNS_NAME_SIZE_MAX + 1];  /* "" matches any tag */
+    bool is_in_zone; /* under .consul */
+    /* Name of the service, query or node, or the address as a text. */
+    char name[DNS_NAME_SIZE_MAX + 1];
+    char tag[DNS_NAME_SIZE_MAX + 1]; /* "" matches any tag */
 };
 
 /* Name and tag come out in lower case. The datacenter DC may also be written DC.dc. */

@@ -16,7 +16,7 @@ enum {
     READS_MAX = 8, /* before other sockets are served */
     LOG_INTERVAL_MS = 60000,
     EDNS_ROOM = 16,
-    V4_OFFSET = 12, /* of an IPv4 address in its mapped form */
+    V4_OFFSET = 12, /* offset of an IPv4 address in its mapped form */
 };
 
 struct recursion {

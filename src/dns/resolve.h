@@ -29,7 +29,7 @@ struct dns_resolver {
     uint32_t ttl_s;
     bool is_ready; /* if false, local names get SERVFAIL so that clients try another server */
     uint8_t client[RK_IP_SIZE];       /* the sender of the next query */
-    struct dns_unresolved unresolved; /* of the last dns_resolve() */
+    struct dns_unresolved unresolved; /* set by the last dns_resolve() */
     struct dns_recursor
         *recursor; /* for the transports, which complete such responses; may be NULL */
     struct dns_cache cache;

@@ -13,7 +13,7 @@ struct dns_server;
 struct dns_server_options {
     const char *address; /* host:port; port 0: any */
     const struct dns_catalog *catalog;
-    uint32_t ttl_s;               /* of all records, unless a prepared query has its own */
+    uint32_t ttl_s;               /* TTL of all records, unless a prepared query has its own */
     struct rk_ip_ports recursors; /* for host names in the catalog; may be empty */
 };
 

@@ -8,7 +8,7 @@
 #include "dns/message.h"
 
 enum {
-    DNS_UPSTREAM_SIZE_MAX = 1232, /* of a response; this size avoids IP fragmentation */
+    DNS_UPSTREAM_SIZE_MAX = 1232, /* size of a response; this size avoids IP fragmentation */
     /* These fit into 512 bytes. A truncated response makes glibc retry over TCP, and dnsmasq 2.90 closes that
      * connection if it has cached the CNAME record but not the addresses of both families. */
     DNS_UPSTREAM_ADDRESSES_MAX = 8,

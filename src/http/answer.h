@@ -18,7 +18,7 @@ struct http_answer {
     bool is_pooled;     /* belongs to answer_pool.h, and is kept until it is sent */
     bool is_stream;
     struct rk_bytes body;               /* valid as long as `mhd`; empty for a stream */
-    struct http_body_owner *body_owner; /* of a shared body, or NULL */
+    struct http_body_owner *body_owner; /* owner of a shared body, or NULL */
 };
 
 /* Moves the body or stream out of *response and releases *response. The caller owns the result. A header

@@ -77,7 +77,7 @@ static bool has_ambiguous_fold(const char *value)
  * line to a copy of the field's name; either can hide a Content-Length. The request was parsed faithfully
  * only if the strings that the library reports are adjacent in its buffer. */
 struct layout {
-    uintptr_t end; /* of the previous string; 0 if there is none */
+    uintptr_t end; /* end address of the previous string; 0 if there is none */
     bool has_gap;
 };
 

@@ -14,7 +14,7 @@
 /* Initialize with zeros. The easy handle keeps pointers into this struct. */
 struct link_tls {
     struct tls_credentials *credentials; /* held for link_tls_widen_trust() */
-    uint32_t generation;                 /* of those */
+    uint32_t generation;                 /* generation of `credentials` */
     bool is_on;
     bool has_all_cas; /* false: only own_ca of the credentials */
     char error[CURL_ERROR_SIZE];

@@ -169,9 +169,9 @@ struct wire_snapshot {
     struct raft_entry_id last; /* last entry included in the snapshot */
     raft_index config_index;
     uint64_t sequence;
-    uint64_t size;   /* of the file, in bytes */
-    uint64_t digest; /* of the file */
-    uint64_t offset; /* of the piece; offset + piece.size <= size */
+    uint64_t size;   /* size of the file, in bytes */
+    uint64_t digest; /* digest of the file */
+    uint64_t offset; /* offset of the piece; offset + piece.size <= size */
     struct rk_bytes config;
     struct rk_bytes piece;
 };

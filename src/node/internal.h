@@ -76,7 +76,7 @@ struct node {
     struct node_members members;
 
     /* The event loop. */
-    struct rk_queue *mailbox; /* of struct client_request *, from other threads */
+    struct rk_queue *mailbox; /* struct client_request * items from other threads */
     struct node_sockets sockets;
     int epoll;
     pthread_t thread;

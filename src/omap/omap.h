@@ -115,7 +115,7 @@ int omap_bytes_compare(struct rk_bytes a, struct rk_bytes b);
 const struct omap_item *omap_find(const struct omap_node *root, struct rk_bytes key);
 /* Whether the item still matches its digest, which detects memory corruption. */
 bool omap_item_is_whole(const struct omap_item *item);
-/* What an item with this entry adds to omap_total.digest. */
+/* Returns the entry's contribution to omap_total.digest. */
 uint64_t omap_entry_hash(const struct omap_entry *entry);
 struct rk_bytes omap_item_key(const struct omap_item *item);
 void omap_item_read(const struct omap_item *item, struct omap_entry *ret);
@@ -134,7 +134,7 @@ struct omap_cut {
     enum omap_cut_side side;
 };
 
-/* Of the items between two cuts, of which `low` is not after `high`. */
+/* Returns the totals of the items between two cuts. `low` must not be after `high`. */
 struct omap_total omap_range_total(const struct omap_node *root, struct omap_cut low,
                                    struct omap_cut high);
 

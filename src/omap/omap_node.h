@@ -38,7 +38,7 @@ struct omap_item {
     uint32_t value_size;
     uint16_t key_size;
     uint8_t extras;     /* set of enum omap_extra */
-    uint8_t key_offset; /* of the key in bytes[]: 8 for each extra */
+    uint8_t key_offset; /* offset of the key in bytes[]: 8 for each extra */
     uint8_t bytes[];    /* extras, key, value */
 };
 

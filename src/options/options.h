@@ -32,7 +32,7 @@ enum {
     OPTIONS_LIST_SIZE = 2048,                       /* origins or hosts, with the NUL */
     OPTIONS_CLUSTER_MAX = 9,                        /* nodes in initial-cluster */
     OPTIONS_FILE_SIZE_MAX = 1 << 20,                /* a configuration file */
-    OPTIONS_LINE_SIZE_MAX = 8192,                   /* of a line, and of a value anywhere */
+    OPTIONS_LINE_SIZE_MAX = 8192,                   /* length of a line, and of a value anywhere */
     OPTIONS_MESSAGE_SIZE = 1024,                    /* large enough for any error message */
 };
 

@@ -38,7 +38,7 @@ struct raft_install {
 struct raft_loss_hint {
     uint64_t until_ms;     /* it expires then */
     uint64_t campaign_ms;  /* time of the next early campaign; 0: none */
-    uint32_t doublings;    /* of the delay between early campaigns */
+    uint32_t doublings;    /* doublings of the delay between early campaigns */
     bool is_rival_refused; /* before the hint: the only rival has already had its turn */
 };
 
@@ -152,8 +152,8 @@ void raft_loss_hint_withdraw(struct raft *raft);
 bool raft_loss_hint_is_active(const struct raft *raft);
 void raft_loss_hint_postpone(struct raft *raft); /* gives an election in progress time to finish */
 void raft_loss_hint_skip_turn(struct raft *raft, raft_node_id candidate); /* its log is behind */
-void raft_loss_hint_note_refusal(struct raft *raft);                      /* of a pre-vote */
-void raft_loss_hint_deadline(struct raft *raft); /* campaigns if it is this node's turn */
+void raft_loss_hint_note_refusal(struct raft *raft); /* a pre-vote was rejected */
+void raft_loss_hint_deadline(struct raft *raft);     /* campaigns if it is this node's turn */
 
 /* append.c */
 /* Returns false for a message from an earlier term, or from a second leader in this term. */

@@ -124,7 +124,7 @@ struct raft_event {
 enum { RAFT_OUT_MESSAGES_MAX = 128, RAFT_OUT_READS_MAX = 64 };
 enum { RAFT_READS_MAX = 1024 }; /* unconfirmed reads; further ones get RK_BUSY */
 
-/* What the node must now do, in field order. Valid until the next raft_step() on this core. */
+/* The actions that the node must perform, in field order. Valid until the next raft_step() on this core. */
 struct raft_outputs {
     /* The core creates a new leader's no-op entry with the frame {NULL, 0}. The node must build that frame
      * before it writes or sends the entry. */

@@ -33,7 +33,7 @@ struct outage_name {
 
 struct outage_service {
     bool is_second_pass;
-    struct outage_name node; /* of the last instance visited in this pass */
+    struct outage_name node; /* node of the last instance visited in this pass */
     struct outage_name id;
     struct registry_tally tally;
     raft_index newest_silent;  /* the highest create index among the silent instances */
@@ -52,7 +52,7 @@ struct outage_survey {
     struct registry_tally tally;
     struct registry_tally ordered_tally;
     struct registry_tally unordered_tally;
-    struct outage_name name; /* of the service in progress */
+    struct outage_name name; /* name of the service in progress */
     struct outage_service service;
 };
 

@@ -13,7 +13,7 @@ struct checking {
     struct checking_options with;
     struct checker *checker;
     struct node_view view;
-    uint64_t ports_hash; /* of the ports last given to the prober */
+    uint64_t ports_hash; /* hash of the ports last given to the prober */
 };
 
 _Static_assert(offsetof(struct checking, request) == 0, "a request's address is its owner's");

@@ -26,7 +26,7 @@ struct dns_addresses {
     bool was_complete;
     raft_index indexed;    /* all changes up to this index are in the map */
     raft_index pass_index; /* the value of `indexed` after the current pass */
-    struct key last_row;   /* of the current pass; empty: no pass is in progress */
+    struct key last_row;   /* cursor of the current pass; empty: no pass is in progress */
     struct key last_swept;
 };
 

@@ -42,7 +42,7 @@ struct dns_source {
     bool has_query;
     struct dns_addresses *addresses; /* owned */
     const struct options *options;
-    char secret[OPTIONS_SECRET_SIZE]; /* of the DNS token; "": anonymous */
+    char secret[OPTIONS_SECRET_SIZE]; /* secret of the DNS token; "": anonymous */
     uint32_t secret_generation;
     uint64_t next_log_ms;
 };

@@ -26,12 +26,12 @@ struct gateway_turns {
 
 /* The progress of a read that may be served. */
 struct call_read {
-    uint64_t ready_version;   /* of the root at the first attempt; UINT64_MAX before that */
+    uint64_t ready_version;   /* version of the root at the first attempt; UINT64_MAX before that */
     bool must_stream;         /* the response does not fit in the cache */
     bool is_waiting;          /* the next completion is for gateway_read_continue() */
-    struct call_queue *queue; /* that it waits in, or NULL */
+    struct call_queue *queue; /* the queue in which the read waits, or NULL */
     TAILQ_ENTRY(call) in_queue;
-    struct gateway_turns *turn;    /* of which it has one, or NULL */
+    struct gateway_turns *turn;    /* the pool from which the read holds a turn, or NULL */
     struct cached_response *entry; /* a reference to its response, or NULL */
     struct http_stream *source;    /* owned; not NULL while this call renders `entry` */
     uint32_t slot;                 /* holds the root of `source`, or of the response's stream */
@@ -83,7 +83,7 @@ struct gateway_loop {
     struct gateway_turns renderings;
     struct gateway_turns streams;
     const struct api_route
-        *queued_route; /* of the last read that was rendered without a turn, in vain */
+        *queued_route; /* route of the last read that was rendered but had to queue */
     parameter_set queued_parameters;
     uint64_t render_us;    /* spent on new renderings in this iteration */
     uint64_t gzip_paid_us; /* the time at which past compression no longer counts */

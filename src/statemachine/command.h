@@ -360,7 +360,7 @@ enum {
 };
 #define SM_WALL_MS_MAX UINT64_C(253402300799999) /* the end of the year 9999 */
 
-/* Who made a write, and why. Any part may be empty. The strings are arbitrary bytes. */
+/* The author of a write, and its message. Any part may be empty. The strings are arbitrary bytes. */
 struct sm_author {
     bool has_accessor;
     struct rk_uuid accessor;

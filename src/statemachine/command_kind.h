@@ -15,7 +15,8 @@ struct sm_authorizer;
 struct sm_growth;
 struct sm_value_visitor;
 
-/* What a client's command does to keys. The history records the author of a command that deletes or stores them. */
+/* The effect of a client's command on keys. The history records the author of a command that deletes or
+ * stores them. */
 enum sm_key_effect { SM_KEYS_UNTOUCHED = 1, SM_KEYS_DELETED, SM_KEYS_STORED };
 
 /* A released command must not change, because every member applies it again at each startup. */

@@ -37,7 +37,8 @@ struct sm_balance sm_size_balance(const struct sm_root *root, struct rk_bytes co
 
 struct sm_growth {
     const struct sm_root *root;
-    uint32_t encoded_size; /* of the command, as an estimate for a record that is built from it */
+    /* Size of the command, as an estimate for a record that is built from it. */
+    uint32_t encoded_size;
     uint64_t added;
     uint64_t read;            /* by a transaction */
     struct sm_ledger *ledger; /* NULL: removals are ignored */

@@ -38,7 +38,7 @@ struct rk_bytes sm_lookup_renamed(const struct sm_root *root, struct rk_bytes na
 bool sm_lookup_name_is_reserved(struct rk_bytes stored_id, struct rk_bytes serf_health,
                                 bool is_id_taken);
 
-/* What a registration command does to nodes in a given state. */
+/* The effect of a registration command on the nodes in a given state. */
 struct sm_node_claim {
     struct registry_registration registration; /* has_node is set if a missing node is created */
     struct rk_bytes renamed;                   /* the previous name of the node, or empty */

@@ -122,7 +122,7 @@ raft_index sm_kv_index_of_prefix(const struct sm_root *root, struct rk_bytes pre
 /* Whether the result of a write is recorded under this idempotency key (SM_COMMAND_ONCE). */
 bool sm_once_is_recorded(const struct sm_root *root, struct rk_bytes token);
 
-/* What a blocking read watches. */
+/* The kinds of data that a blocking query can watch. */
 enum sm_topic_kind {
     SM_TOPIC_NONE,
     SM_TOPIC_KEY,
@@ -220,7 +220,7 @@ enum sm_event_type {
 
 struct sm_event {
     enum sm_event_type type;
-    uint8_t cause;     /* what made the change: enum sm_cause, in command.h */
+    uint8_t cause;     /* enum sm_cause, in command.h */
     raft_index index;  /* log index */
     uint32_t sequence; /* among the entry's events, from 1 */
     bool is_last;      /* the entry's last event */

@@ -34,7 +34,8 @@ bool sm_schema_next(const struct sm_root *root, struct rk_bytes after, struct sm
 struct sm_schema_value {
     struct rk_bytes key;
     struct rk_bytes value;
-    /* Of a value that a revert brings back: when it was written. Schemas that are older have accepted it already. */
+    /* The index at which a reverted value was first written. Older schemas have already accepted the
+     * value. */
     raft_index written_index;
 };
 

@@ -26,7 +26,7 @@ enum {
     SESSION_RECORD_SIZE_MAX = 4096,
 };
 
-/* What happens to a session's locked keys when it ends. The values are stored on disk. */
+/* Selects what happens to a session's locked keys when it ends. The values are stored on disk. */
 enum session_behavior { SESSION_RELEASE = 0, SESSION_DELETE = 1 };
 
 struct session_record {

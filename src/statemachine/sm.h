@@ -61,7 +61,7 @@ void sm_prefetch(const struct sm *sm, const struct rk_bytes *commands, uint32_t 
 /* Notes that entries without a command (no-op, configuration) up to `place` are applied. */
 void sm_skip(struct sm *sm, const struct sm_place *place);
 
-/* Returns the cluster time of the next expiry (session, maintenance, lock delay, idempotency key), or
+/* Returns the cluster time of the next expiry (session, key, maintenance, lock delay, idempotency key), or
  * UINT64_MAX. Cleanup that clients cannot observe may be deferred by a second. */
 uint64_t sm_next_deadline_ms(const struct sm *sm);
 

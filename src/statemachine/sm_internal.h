@@ -71,7 +71,7 @@ enum { SM_MAPS_COUNT = 18 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */
-/* Looks up a key. If it is missing, zeroes *ret and returns false. */
+/* Looks up a key. If it is missing, returns false and zeroes all of *ret except its key. */
 bool sm_kv_find(const struct sm *sm, struct rk_bytes key, struct omap_entry *ret);
 /* Stores the entry: `changed` holds key, value, flags and lock_index, `old` what was there. The caller has
  * passed `old` to sm_versions_record(). */

@@ -72,7 +72,8 @@ int log_db_mark_packed(sqlite3 *db);
 RK_MUST_USE enum rk_status log_db_query(const struct complaint *complaint, sqlite3 *db,
                                         const char *sql, char *ret, size_t ret_size);
 
-/* Reads and verifies a value of the meta table. `key` contains no quotes. Errors: RK_IO, RK_CORRUPT. */
+/* Reads and verifies a value of the meta table. `key` contains no quotes. Errors: RK_CORRUPT, also
+ * if the value cannot be read. */
 RK_MUST_USE enum rk_status log_db_get_meta(const struct complaint *complaint, sqlite3 *db,
                                            const char *key, char *ret, size_t ret_size);
 

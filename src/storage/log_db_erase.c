@@ -7,7 +7,7 @@
 
 enum {
     SLICE_US = 10000,
-    SLICE_STEPS_MAX = 32,     /* of 64 pages each */
+    SLICE_STEPS_MAX = 32,     /* each step handles 64 pages */
     REWRITE_PAGES_MAX = 1024, /* no write becomes durable during a rewrite, so it must be short */
 };
 

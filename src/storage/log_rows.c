@@ -120,7 +120,7 @@ struct row_reader {
     raft_index key;
     struct rk_bytes rest;
     struct rk_bytes frame; /* the current one */
-    raft_index index;      /* of the current frame */
+    raft_index index;      /* index of the current frame */
 };
 
 static struct row_reader row_reader_of(sqlite3_stmt *select)

@@ -31,8 +31,8 @@ struct log_snapshot {
     uint64_t chain;          /* hash chain value at that entry */
     raft_index config_index; /* index of the entry with `config`; <= id.index */
     struct rk_bytes config;  /* encoded configuration as of `id`; opaque, never empty */
-    uint64_t size;           /* of the file, in bytes */
-    uint64_t digest;         /* of the file */
+    uint64_t size;           /* size of the file, in bytes */
+    uint64_t digest;         /* digest of the file */
 };
 
 enum {

@@ -9,7 +9,7 @@
 #include "storage/log_store.h"
 
 struct log_store_sqlite_options {
-    const char *path; /* of raft.db; created 0600 when absent */
+    const char *path; /* path of raft.db; created 0600 when absent */
     /* Stored in a new database, and must match in an existing one. NULL accepts any name, but the database
      * must then exist. */
     const char *node_name;

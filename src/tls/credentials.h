@@ -15,8 +15,8 @@ struct tls_credentials {
     /* For outgoing connections; empty where the settings do not need them. */
     struct tls_identity peer;
     struct tls_bundle ca;
-    /* Of a large `ca`, only the issuers of this node's chain; otherwise empty. libcurl needs 30 ms to parse 150
-     * CAs, on the Raft thread, so it gets the others only once a peer turns out to need them. */
+    /* If `ca` is large, the issuers of this node's chain; otherwise empty. libcurl needs 30 ms to parse
+     * 150 CAs, on the Raft thread, so it gets the others only once a peer turns out to need them. */
     struct tls_bundle own_ca;
     _Atomic bool needs_all_cas;
     struct tls_identity check;

@@ -22,9 +22,9 @@ struct tls_settings {
     char cert[TLS_PATH_SIZE];  /* paths; read only where the modes need them */
     char key[TLS_PATH_SIZE];
     char ca[TLS_PATH_SIZE];
-    char client_cert[TLS_PATH_SIZE]; /* of the client port; empty: `cert` and `key` */
+    char client_cert[TLS_PATH_SIZE]; /* for the client port; empty: `cert` and `key` */
     char client_key[TLS_PATH_SIZE];
-    char check_cert[TLS_PATH_SIZE]; /* of health checks; empty: they present none */
+    char check_cert[TLS_PATH_SIZE]; /* for health checks; empty: they present none */
     char check_key[TLS_PATH_SIZE];
     char check_ca[TLS_PATH_SIZE];  /* empty: `system_ca` */
     char system_ca[TLS_PATH_SIZE]; /* SSL_CERT_FILE; empty or unusable: libcurl's default */

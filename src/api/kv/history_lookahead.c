@@ -6,7 +6,7 @@
 enum {
     LOOKAHEADS_COUNT = 8,
     SEARCHES_PER_HISTORY = 64, /* fewer searches would each block the loop for longer */
-    KEYS_SIZE_MAX = 4 << 20,   /* of one lookahead; the history has at most 64 times as much */
+    KEYS_SIZE_MAX = 4 << 20,   /* per lookahead; the history has at most 64 times as much */
     IDENTITY_SIZE_MAX = 2 * RK_TARGET_SIZE_MAX,
 };
 
@@ -18,7 +18,7 @@ struct place {
 
 /* New writes have higher positions than any cursor, so the places remain complete while the state changes. */
 struct lookahead {
-    struct rk_buf identity; /* of the listing; empty: the lookahead is unused */
+    struct rk_buf identity; /* identifies the listing; empty: the lookahead is unused */
     struct rk_buf keys;
     struct place *places; /* a cursor, and the versions that follow it; they point into `keys` */
     uint32_t count;

@@ -203,7 +203,8 @@ bool service_cursor_next(struct service_cursor *cursor)
 {
     struct service_diff *diff = cursor->diff;
 
-    (void)omap_heap_reclaim(&diff->heap, UINT64_MAX, UINT32_MAX); /* what the last step replaced */
+    /* Frees the last step's garbage. */
+    (void)omap_heap_reclaim(&diff->heap, UINT64_MAX, UINT32_MAX);
     if (cursor->exists) {
         instance_advance(cursor);
     }

@@ -19,12 +19,12 @@ enum {
 struct name_entry {
     char name[TARGET_NAME_SIZE];
     char addresses[NAME_ADDRESSES_SIZE]; /* "10.0.0.1,[fd00::1]"; empty if never resolved */
-    uint32_t checksum;                   /* of the addresses, regardless of their order */
+    uint32_t checksum;                   /* checksum of the addresses, regardless of their order */
     bool needs_zone;                     /* all are link-local IPv6, and their zone is not stored */
     bool has_failed;                     /* the last finished lookup */
     bool has_changed;                    /* the last lookup's outcome differs from the one before */
     bool is_pending;                     /* a lookup is in progress */
-    uint64_t started_ms;                 /* of the last lookup */
+    uint64_t started_ms;                 /* start of the last lookup */
     uint64_t used_ms;
 };
 

@@ -42,7 +42,7 @@ static uint64_t group_memory(const char *path, bool is_v2)
 
 struct controller {
     const char *name; /* in version 1, also its directory below the mount point */
-    uint64_t (*read_limit)(const char *path, bool is_v2); /* of one group; UINT64_MAX: none */
+    uint64_t (*read_limit)(const char *path, bool is_v2); /* limit of one group; UINT64_MAX: none */
 };
 
 static bool is_listed(char *controllers, const char *name)

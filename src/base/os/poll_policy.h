@@ -23,7 +23,7 @@ enum { RK_POLL_SLICE_US = 10 * 1000 };
 enum rk_poll_phase {
     RK_POLL_OFF,
     RK_POLL_ON,
-    RK_POLL_FIRST_HALF, /* of a trial */
+    RK_POLL_FIRST_HALF, /* first half of a trial */
     RK_POLL_SECOND_HALF,
 };
 

@@ -52,7 +52,7 @@ struct survey_row {
     uint64_t state_size;
     uint64_t max_state_size; /* 0: the node does not report one */
     char max_state_size_member[RK_NODE_NAME_SIZE_MAX + 1];
-    double clock_offset_ms; /* of the next member, as measured by the leader; 0: all agree */
+    double clock_offset_ms; /* the leader's measurement for the member below; 0: all agree */
     char clock_offset_member[RK_NODE_NAME_SIZE_MAX + 1];
     enum survey_acl acl;
     struct survey_tls tls;

@@ -28,7 +28,7 @@ struct comparison {
     json_t *
         erased; /* an object from the keys and prefixes whose history was erased to "key" or "prefix" */
     bool as_json;
-    uint64_t count; /* of the differences printed */
+    uint64_t count; /* differences printed so far */
 };
 
 static void erased_take(struct comparison *comparison, const json_t *change)

@@ -22,7 +22,7 @@ struct revert {
     struct revert_progress progress; /* `to` is resolved to an index by the first response */
     json_t *changes;
     uint64_t counts[ACTIONS_COUNT];
-    uint64_t erased_count; /* of the skipped keys and prefixes */
+    uint64_t erased_count; /* keys and prefixes skipped because their history was erased */
     bool has_pages;        /* the plan is too large for one atomic revert */
 };
 

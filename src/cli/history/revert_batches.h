@@ -20,7 +20,7 @@ struct revert_progress {
     uint64_t guard;
     uint64_t planned; /* keys to write */
     uint64_t changed;
-    uint64_t index; /* of the last write */
+    uint64_t index; /* index of the last write */
 };
 
 /* Returns whether it reached the end of the plan. Keys that were written in the meantime are skipped, named on

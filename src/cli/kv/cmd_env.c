@@ -15,7 +15,7 @@ struct env {
     char prefix[RK_KEY_SIZE_MAX + 1];
     struct child child;
     struct listing_watch keys;
-    struct variables latest;   /* of the last listing, valid or not */
+    struct variables latest;   /* from the last listing, valid or not */
     struct variables accepted; /* with which the command is started */
     struct env_cache cache;    /* path is NULL without --cache */
 };

@@ -17,8 +17,8 @@ struct env_cache {
     const char *prefix;
     /* The cluster from which the keys were read. "": unknown, as in the files of older versions. */
     char cluster[CLIENT_CLUSTER_ID_SIZE];
-    const char *failure; /* of env_cache_load() */
-    uint64_t age_s;      /* of the file that it loaded */
+    const char *failure; /* why env_cache_load() failed */
+    uint64_t age_s;      /* age of the file that it loaded */
 };
 
 /* Atomically replaces the file, with mode 0600. `listing` is the JSON array of a recursive read. A non-empty file

@@ -17,7 +17,7 @@ struct kv_batch {
     struct rk_buf body;
     uint32_t ops_max; /* at most KV_BATCH_OPS_MAX; may be changed while the batch is empty */
     uint32_t ops_count;
-    uint32_t size; /* of the keys, the values and the overhead of each operation */
+    uint32_t size; /* total size of the keys, the values and the overhead of each operation */
 };
 
 void kv_batch_init(struct kv_batch *batch, uint32_t ops_max);

@@ -32,7 +32,7 @@ struct kv_file {
     struct rk_bytes document;
     struct rk_json_walk walk;
     struct rk_json_usage *usage; /* may be set after kv_file_begin(): tracks the current entry */
-    uint64_t number;             /* of the current entry, starting at 1 */
+    uint64_t number;             /* position of the current entry, starting at 1 */
     char reason[KV_FILE_REASON_SIZE]; /* error message: "line 3, entry 2: ..." */
     struct rk_buf text;
     struct rk_buf value;

@@ -16,7 +16,7 @@
 
 struct listing_source {
     const char *name;  /* a key prefix or a service, at most RK_KEY_SIZE_MAX bytes */
-    const char *query; /* of a service: "" or "?..." with the filters, percent-encoded */
+    const char *query; /* for a service: "" or "?..." with the filters, percent-encoded */
     bool is_of_service;
 };
 
@@ -27,7 +27,7 @@ struct listing_watch {
     uint64_t timeout_ms;                  /* for the first listing */
     struct rk_buf listing;                /* the latest listing, as a raw JSON array */
     json_t *entries;                      /* the same, parsed */
-    uint64_t index;                       /* of that listing */
+    uint64_t index;                       /* index of that listing */
     struct client_readable readable;      /* likewise */
     char cluster[CLIENT_CLUSTER_ID_SIZE]; /* likewise; "": unknown */
     uint32_t changes;                     /* changes seen but not yet reported */

@@ -22,7 +22,7 @@ enum {
 
 struct handler {
     struct listing_watch *watch;
-    uint64_t timeout_ms; /* of one run; 0: none */
+    uint64_t timeout_ms; /* timeout of one run; 0: none */
     json_t *handled;     /* the essence of the instances of the last run */
     uint64_t backoff_ms; /* 0: the last run succeeded */
     uint64_t retry_ms;   /* when a failed run is repeated; UINT64_MAX: never */

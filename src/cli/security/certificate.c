@@ -237,7 +237,7 @@ static bool is_pair(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key)
            memcmp(ids[0], ids[1], KEY_ID_SIZE) == 0;
 }
 
-/* Of several versions of the CA, the one that expires last. */
+/* Finds the CA certificate that matches the key. If several do, chooses the one that expires last. */
 static void pair_find(struct certificate_ca *ca)
 {
     for (unsigned int i = 0; i < ca->file.count; i++) {

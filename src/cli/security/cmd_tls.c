@@ -6,7 +6,12 @@
 
 #include "cli/security/certificate_files.h"
 
-enum { CA_DAYS = 3650, CERT_DAYS = 730, DATE_SIZE = 32, NAME_SIZE_MAX = 64 /* of a common name */ };
+enum {
+    CA_DAYS = 3650,
+    CERT_DAYS = 730,
+    DATE_SIZE = 32,
+    NAME_SIZE_MAX = 64 /* X.509 common name */
+};
 
 /* A parsed NAME[=HOST,...] operand. */
 struct order {

@@ -16,7 +16,7 @@ struct loader {
     const struct cli *cli;
     const char *what;
     struct definitions *definitions;
-    size_t size; /* of all files so far */
+    size_t size; /* total size of all files so far */
 };
 
 static bool fail(const struct loader *loader, const char *subject, const char *reason)

@@ -10,7 +10,7 @@ enum { NUMBER_SIZE_MAX = 64 };
 struct parser {
     const uint8_t *at;
     const uint8_t *end;
-    uint32_t line; /* of `at` */
+    uint32_t line; /* line number of `at` */
     bool is_json;  /* strings follow the rules of JSON */
     struct rk_buf string;
     struct hcl_error *error;

@@ -17,7 +17,7 @@ struct registration {
     const char *what;         /* the command, for messages */
     const char *id;           /* NULL: the service's name */
     const char *heartbeat_id; /* ID of the TTL check, or NULL */
-    const char *notes;        /* of that check */
+    const char *notes;        /* notes of that check */
     uint64_t ttl_ms;
 };
 

@@ -12,7 +12,7 @@
 
 enum {
     SOURCE_ADDRESS_STREAK = 3,    /* consecutive updates from one new address */
-    SOURCE_ADDRESS_DOUBLINGS = 5, /* of that number, at most */
+    SOURCE_ADDRESS_DOUBLINGS = 5, /* how often the required streak may double */
 };
 
 /* Zeroed: no address is known. Addresses are strings; "" stands for a server that reports none. */

@@ -28,7 +28,7 @@ struct bootstrap {
 
     uint64_t formation;             /* the fingerprint of initial-cluster */
     struct raft_restored *restored; /* the state at startup; NULL if it was a member */
-    uint64_t due_ms;                /* of the next round of handshakes */
+    uint64_t due_ms;                /* time of the next round of handshakes */
     uint64_t first_round_ms;
     struct forming_round round;
 };

@@ -39,7 +39,7 @@ struct client_admin {
 struct client_restore {
     struct spool *spool; /* the node takes ownership and sets this to NULL */
     char why[160];       /* why the backup was rejected; if empty, see the status */
-    raft_index index;    /* of the restore */
+    raft_index index;    /* log index of the restore */
     bool keeps_tokens;   /* the cluster's ACL objects replace those of the backup */
 };
 

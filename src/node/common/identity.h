@@ -13,7 +13,7 @@
 struct node_identity {
     struct membership before; /* the previous configuration */
     raft_index before_index;
-    struct cluster_id seen_cluster;        /* of the cluster that this node is joining */
+    struct cluster_id seen_cluster;        /* ID of the cluster that this node is joining */
     struct cluster_id drawn_cluster;       /* used if this node writes the first entry */
     char refused_reason[NODE_REASON_SIZE]; /* for STANDING_REFUSED */
 };

@@ -61,7 +61,7 @@ struct consensus {
     struct rk_prng *prng;
 
     struct raft *raft;
-    struct raft_outputs *outputs;    /* of the latest step */
+    struct raft_outputs *outputs;    /* outputs of the latest step */
     struct raft_entry_id recover_to; /* the log has lost its entries up to this one; {0, 0}: none */
     uint64_t durable_write;          /* all writes up to this number are durable */
     struct outbox outbox;            /* messages that wait for a write to become durable */

@@ -10,7 +10,7 @@
 
 /* Starts zeroed. */
 struct announcement_state {
-    raft_index index;        /* of the latest change */
+    raft_index index;        /* log index of the latest change */
     uint32_t notified_count; /* the followers that had this entry at the latest round */
 };
 

@@ -47,7 +47,7 @@ struct check_silence {
 
     struct silence_term terms[CHECK_SILENCE_TERMS_MAX]; /* a ring */
     uint64_t terms_count;                               /* ever added */
-    uint64_t outage_ms;                                 /* of the latest SM_COMMAND_REMOVAL_CLOCK */
+    uint64_t outage_ms; /* from the latest SM_COMMAND_REMOVAL_CLOCK */
 };
 
 void check_silence_open(struct check_silence *silence); /* must be zeroed */

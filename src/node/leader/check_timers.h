@@ -26,7 +26,7 @@ struct check_timer {
     bool is_reported; /* its expiry or removal is in the log */
     bool is_awaited;  /* its TTL runs, and `term` has no entry for it yet (check_silence.h) */
     bool is_carried;  /* it has been failing since before `term`, and will cause a removal */
-    bool is_revived;  /* of a critical serfHealth: a TTL update of its host has arrived */
+    bool is_revived;  /* for a critical serfHealth: a TTL update of its host has arrived */
 
     uint64_t restarted_ms;      /* when the TTL last restarted */
     uint64_t inherited_ms;      /* how much of that TTL had passed under earlier leaders */

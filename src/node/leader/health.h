@@ -19,7 +19,7 @@
 enum {
     HEALTH_SCAN_MS = 200,   /* the interval between scans of the members */
     HEALTH_STALL_MS = 1000, /* an iteration that is later than this means that this node stalled */
-    HEALTH_HANDOVER_MS = 750, /* of failed requests to a member, until its checks are handed over */
+    HEALTH_HANDOVER_MS = 750, /* a member's checks move after requests to it fail this long */
 };
 
 struct node_health {

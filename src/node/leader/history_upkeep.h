@@ -22,7 +22,7 @@ struct history_upkeep {
     const char *marker_path; /* borrowed; NULL: the flag is not persisted */
     bool has_marker;
     struct raft_entry_id proposed;
-    uint64_t due_ms; /* of the next check; UINT64_MAX: none until the state changes */
+    uint64_t due_ms; /* time of the next check; UINT64_MAX: none until the state changes */
     uint64_t pause_until_ms;
 };
 

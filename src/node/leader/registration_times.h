@@ -15,7 +15,7 @@ enum { REGISTRATION_PERIOD_MS = 10 * 60 * 1000, REGISTRATION_PERIODS_MAX = 512 }
 
 struct registration_period {
     uint64_t number;        /* cluster time divided by REGISTRATION_PERIOD_MS */
-    raft_index first_index; /* of its first registration; 0: the slot is unused */
+    raft_index first_index; /* index of its first registration; 0: the slot is unused */
 };
 
 /* Zeroed: no registration is known. */

@@ -18,7 +18,7 @@ struct token_purge {
     bool is_scanning;
     struct rk_uuid cursor;        /* the last token that the current scan has seen */
     raft_index scanned_index;     /* the ACL index when the last scan began; 0: scan again */
-    uint64_t next_expiry_wall_ms; /* of the tokens that this scan has seen */
+    uint64_t next_expiry_wall_ms; /* earliest expiry among the tokens that this scan has seen */
 };
 
 void token_purge_turn(struct token_purge *purge);

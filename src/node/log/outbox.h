@@ -14,7 +14,7 @@
 #include "raft/message.h"
 
 struct outbox {
-    struct rk_ring messages; /* of struct raft_message */
+    struct rk_ring messages; /* holds struct raft_message */
 };
 
 void outbox_init(struct outbox *outbox);

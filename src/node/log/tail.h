@@ -40,7 +40,7 @@ struct tail {
     struct tail_entry *slots;
     uint64_t slots_count; /* a power of two; entry i is slots[i & (slots_count - 1)] */
     uint64_t bytes;       /* the memory used by the entries and their blocks */
-    uint64_t end;         /* of the last entry */
+    uint64_t end;         /* `end` of the last entry */
 };
 
 /* Creates an empty cache that continues after the entry `last`, whose chain hash is `chain`. */

@@ -12,7 +12,7 @@ struct admin_serve {
     struct proposals *proposals; /* borrowed */
 
     struct admin_job *change; /* NULL: none */
-    raft_index change_index;  /* of the proposed configuration */
+    raft_index change_index;  /* log index of the proposed configuration */
     raft_term change_term;
 
     struct admin_job *transfer;   /* NULL: none */

@@ -18,7 +18,7 @@ enum {
     READ_PAUSE_MS_MAX = 50, /* the disk may have stalled for other reasons */
 
     SMALL_BYTES = 128 << 10,
-    BYTES_MAX = RK_APPEND_BYTES_TARGET + RK_FRAME_SIZE_MAX, /* of entries in an append */
+    BYTES_MAX = RK_APPEND_BYTES_TARGET + RK_FRAME_SIZE_MAX, /* total size of entries in an append */
 };
 
 void appends_add(struct appends *appends, const struct raft_message *message)

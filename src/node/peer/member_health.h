@@ -38,7 +38,7 @@ uint32_t member_failure_tolerance(const struct node_context *context,
                                   const struct node_peers *peers);
 
 struct member_votes {
-    uint32_t voters; /* of a joint configuration: the new voters */
+    uint32_t voters; /* in a joint configuration, only the new voters */
     uint32_t able;   /* the voters that could vote now */
 };
 

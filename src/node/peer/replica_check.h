@@ -23,7 +23,7 @@ struct peer;
 enum { NODE_REPAIR_MS = 200 };
 
 struct node_check {
-    char *note_path; /* of the `differs` file; NULL with a memory store */
+    char *note_path; /* path of the `differs` file; NULL with a memory store */
     struct digests digests;
     raft_index differs;       /* index at which this node was found diverged; 0: none */
     uint64_t repair_since_ms; /* when the leader first requested a repair; 0: never */

@@ -33,7 +33,7 @@ struct outgoing {
     enum raft_message_type message_type; /* OUTGOING_MESSAGE */
     raft_term term;
     uint64_t bytes;           /* size of the body of an append */
-    uint64_t sent_us;         /* of an append */
+    uint64_t sent_us;         /* send time of an append */
     uint64_t posted_ms;       /* the start of the iteration in which the request was made */
     uint32_t round;           /* OUTGOING_IDENTITY: the handshake round */
     uint64_t sequence;        /* OUTGOING_SNAPSHOT: the sequence number of the offer */

@@ -36,7 +36,7 @@ struct pending_item {
 
 /* A FIFO by index. */
 struct pending {
-    struct rk_ring items; /* of struct pending_item */
+    struct rk_ring items; /* holds struct pending_item */
 };
 
 void pending_init(struct pending *pending);

@@ -19,7 +19,7 @@ struct blocking_queries {
     struct sm_watch_set *set;
     struct deadlines deadlines;  /* all queries, by timeout */
     struct deadlines authorized; /* those with an ACL token, by the acl_index of their last check */
-    const struct omap_node *acl_rows; /* of the published root, like the next */
+    const struct omap_node *acl_rows; /* this and the next field come from the published root */
     raft_index acl_index;
     struct client_request *consistent; /* list of the queries that need a leader */
     uint64_t leaderless_since_ms;      /* UINT64_MAX: a leader is known */

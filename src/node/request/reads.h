@@ -22,8 +22,8 @@ struct node_reads {
     struct client_list waiting;  /* reads for which no read index has been requested yet */
     struct remote_read *remotes; /* followers' requests that are not in a batch yet */
     struct read_batches batches;
-    uint64_t number;      /* of the latest batch that was passed to the core */
-    uint64_t number_over; /* of the latest batch whose read index is confirmed and applied */
+    uint64_t number;      /* number of the latest batch that was passed to the core */
+    uint64_t number_over; /* number of the latest batch whose read index is confirmed and applied */
     uint64_t expire_ms;   /* when the batches are next searched for timed-out reads */
     uint32_t in_flight;   /* read-index requests to the leader */
     bool wants_round;     /* start a heartbeat round even if no read waits */

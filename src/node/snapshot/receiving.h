@@ -34,7 +34,7 @@ struct node_receiving {
     const struct snapshot_env *env;
     enum receiving_state state;
     struct snap_ref ref;
-    raft_index config_index; /* of the offered configuration, like the next */
+    raft_index config_index; /* log index of the offered configuration */
     uint32_t config_checksum;
     uint64_t offset; /* bytes received */
     bool is_busy;    /* the snapshot thread is writing a chunk */

@@ -21,9 +21,9 @@ struct restore_progress {
     uint64_t records_count;
     uint64_t sent_count;
     uint32_t parts_pending; /* submitted writes that have not completed */
-    enum rk_status status;  /* of the first write that failed */
+    enum rk_status status;  /* status of the first write that failed */
     bool is_ending;         /* the final write has been submitted */
-    raft_index end_index;   /* of the last write that was applied */
+    raft_index end_index;   /* index of the last write that was applied */
 };
 
 struct node_restore {

@@ -28,7 +28,7 @@ struct node_numbers {
     _Atomic bool is_listed;           /* this node was in the catalog, or the wait has timed out */
     _Atomic bool has_caught_up;       /* since startup; false if diverged or removed */
     _Atomic bool has_applied_committed;
-    _Atomic uint64_t version; /* of the view */
+    _Atomic uint64_t version; /* version of the view */
 };
 
 /* The apply lag: how long a read would have to wait for committed entries. */

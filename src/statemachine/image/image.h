@@ -74,7 +74,7 @@ struct sm_image_summary {
     raft_index last_applied;
     uint64_t time_ms;
     uint64_t digest;                              /* the state digest */
-    uint64_t size;                                /* of the state after a restore (size.h) */
+    uint64_t size;                                /* size of the state after a restore (size.h) */
     uint64_t counts[SM_IMAGE_TABLE_TYPE_MAX + 1]; /* entries, by type */
     uint32_t feature_level;
     uint64_t services_count; /* registered instances */

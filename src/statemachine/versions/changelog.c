@@ -161,7 +161,7 @@ struct candidate {
     const struct omap_item *item;
 };
 
-/* A binary heap of the best records so far. Its root is the one that would be listed last. */
+/* A binary heap of the newest matching records so far. Its root is the one that would be listed last. */
 struct search {
     struct omap_newest walk;
     const struct sm_versions_query *query;
@@ -231,13 +231,13 @@ static void visit(void *context, const struct omap_item *item)
     }
 }
 
-/* Returns the cut among the records up to which the keys of the scope are as readable as `key`. */
+/* Returns the end of the range of records whose keys have the same read permission as `key`. */
 static struct omap_cut range_end(const struct sm_versions_query *query, struct rk_bytes key,
                                  struct row_key *row)
 {
     const struct omap_cut end = acl_key_range_end(query->reader, key);
 
-    /* A rule's name with a NUL would cut among the records of one key. */
+    /* A rule name that contains a NUL would split the records of one key. */
     if (end.side == OMAP_AFTER || (end.key.size > 0 && memchr(end.key.data, 0, end.key.size))) {
         return (struct omap_cut){.key = undo_row_key(row, key, UINT64_MAX), .side = OMAP_AFTER};
     }
@@ -246,7 +246,7 @@ static struct omap_cut range_end(const struct sm_versions_query *query, struct r
                : (struct omap_cut){.key = query->scope.key, .side = OMAP_AFTER_PREFIX};
 }
 
-/* Takes a step for each of the reader's rules, instead of one for each hidden record. */
+/* Visits the readable records. Skipping hidden ones takes one step per ACL rule, not one per record. */
 static void visit_readable(const struct omap_node *records, struct search *search)
 {
     const struct sm_versions_query *query = search->query;

@@ -5,7 +5,7 @@
 /* These affect the replicated state and must not change. */
 enum {
     MARKS_MAX = 1024,
-    MARKS_SHARE_DIVISOR = 16, /* of the history's size limit */
+    MARKS_SHARE_DIVISOR = 16, /* marks may use 1/16 of the history's size limit */
 };
 
 struct erasure {

@@ -5,9 +5,9 @@
 
 /* Like every constant here, these affect the replicated state and must not change. */
 enum {
-    SLACK_DIVISOR = 128,    /* eviction frees this part of the limit in addition to the excess */
+    SLACK_DIVISOR = 128,    /* eviction frees 1/128 of the limit in addition to the excess */
     SLACK_DIVISOR_7 = 512,  /* the same at feature level 7 */
-    BATCH_DIVISOR = 8,      /* a key at max_versions loses this part of its records at once */
+    BATCH_DIVISOR = 8,      /* a key at max_versions loses 1/8 of its records at once */
     ENTRY_WORK_MAX = 32768, /* records that the size limit may examine in one log entry */
     ROUND_WORK = 128,       /* the cost of choosing a victim, in records */
     GAP_WORK = 16,          /* the cost of an additional gap */

@@ -7,7 +7,7 @@
 
 enum {
     GAPS_MAX = 1024,
-    GAPS_SHARE_DIVISOR = 16, /* of the history's size limit */
+    GAPS_SHARE_DIVISOR = 16, /* gaps may use 1/16 of the history's size limit */
     COMMON_SIZE_MAX = 255,
 };
 
@@ -153,7 +153,7 @@ static uint32_t common_size(struct rk_bytes a, struct rk_bytes b)
     return size;
 }
 
-/* Returns the greatest size of a common prefix that at least a quarter of the neighbours have. */
+/* Returns the longest common prefix length that at least a quarter of the adjacent gaps reach. */
 static uint32_t merge_threshold(const struct gap *gaps, uint32_t count)
 {
     uint32_t histogram[COMMON_SIZE_MAX + 1] = {0};

@@ -101,7 +101,7 @@ static void release_authors(struct sm_versions *versions, struct rk_bytes rows_p
     rk_heap_free(deleted.slots);
 }
 
-/* Gets the same result from the records that remain. A deleted row stays readable until the next sm_reclaim(). */
+/* Like release_authors(), but counts the remaining records. A deleted row is valid until sm_reclaim(). */
 static void recount_authors(struct sm_versions *versions)
 {
     const struct references kept = references_count(versions, (struct rk_bytes){.size = 0});

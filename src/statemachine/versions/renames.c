@@ -7,7 +7,7 @@
 /* The records of the keys that were renamed away, in a hash table by position. */
 struct search {
     const struct sm_root *root;
-    struct rk_bytes rows_prefix; /* of the scope */
+    struct rk_bytes rows_prefix; /* row key prefix of the scope */
     struct source {
         uint64_t position;            /* 0: the slot is empty */
         const struct omap_item *item; /* NULL once it has been visited */
@@ -70,7 +70,7 @@ static void follow(const struct search *search, uint64_t position)
         undo_read(source->item, &record);
         source->item = NULL;
         search->visit(search->context, record.key);
-        /* The oldest record of this life of the key knows most about its creation. */
+        /* Go back to the oldest record since the key was last created. */
         for (struct undo_record older;
              (record.bits & UNDO_HAS_BEFORE) != 0 &&
              undo_find_before(versions->records, record.key, record.position, &older) &&

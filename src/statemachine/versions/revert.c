@@ -21,7 +21,7 @@ enum sm_versions_status sm_revert_plan_init(struct sm_revert_plan *plan, const s
     return sm_versions_check(root, scope, revert->to, &point);
 }
 
-/* One key that the plan has looked at. */
+/* The result of examining one key. */
 struct finding {
     struct sm_revert_change change;
     bool differs;

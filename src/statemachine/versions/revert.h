@@ -10,10 +10,10 @@
 
 #include "statemachine/versions/versions.h"
 
-/* The limits of one revert. They are part of the command's effect. */
+/* The limits of one revert. They affect the replicated state and must not change. */
 enum {
     SM_REVERT_CHANGES_MAX = 16384,
-    SM_REVERT_KEYS_MAX = 65536,     /* keys that were written since, even if they need no change */
+    SM_REVERT_KEYS_MAX = 65536,     /* keys written after the target index, even if unchanged */
     SM_REVERT_BYTES_MAX = 32 << 20, /* total size of the keys and values to write */
     /* A batch is applied in one event-loop iteration. Its limit includes the values that it copies to the history. */
     SM_REVERT_BATCH_BYTES_MAX = 8 << 20,
@@ -34,7 +34,7 @@ struct sm_revert_change {
     struct rk_bytes key;
     struct rk_bytes value; /* the new value, for SM_REVERT_CREATE and SM_REVERT_UPDATE */
     uint64_t flags;
-    raft_index index;       /* at which that value was written; 0 if unknown */
+    raft_index index;       /* index at which that value was written; 0 if unknown */
     uint32_t replaced_size; /* size of the current value; set by a plan */
     bool is_erased;         /* the reason for SM_REVERT_SKIP */
     bool is_prefix;         /* `key` is an erased prefix */
@@ -71,7 +71,7 @@ int64_t sm_revert_change_growth(const struct sm_root *root, const struct sm_reve
 
 enum {
     SM_REVERT_CHANGE_FIXED_SIZE = 16,
-    SM_REVERT_BATCH_SIZE_MAX = 768 << 10, /* of the encoded changes */
+    SM_REVERT_BATCH_SIZE_MAX = 768 << 10, /* size of the encoded changes */
 };
 /* Appends a change that is not SM_REVERT_SKIP. */
 void sm_revert_change_encode(const struct sm_revert_change *change, struct rk_buf *buf);
@@ -87,7 +87,7 @@ struct sm_revert_outcome {
     uint32_t changes_count;
     uint32_t skipped_count;
     struct rk_bytes continue_after; /* empty: the revert is complete */
-    struct rk_bytes skipped_keys;   /* of a batch: the first ones, each after a NUL */
+    struct rk_bytes skipped_keys;   /* the first keys that a batch skipped, each after a NUL */
 };
 /* *ret points into `body`. Errors: RK_CORRUPT. */
 RK_MUST_USE enum rk_status sm_revert_outcome_decode(struct rk_bytes body,

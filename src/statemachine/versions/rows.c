@@ -8,7 +8,7 @@ enum {
     UNDO_FIXED_SIZE = 16,
     BEFORE_SIZE = 24,
     LEASE_SIZE = 32,
-    /* Bits that only the encoding has. */
+    /* These bits occur only in the encoding, not in enum undo_bit. */
     HAS_LEASE = 64, /* lock_index, ttl_ms and session follow */
     IS_LOCKED = 128,
     /* Eviction leaves the tree's nodes emptier than OMAP_ITEM_OVERHEAD assumes. */
@@ -201,7 +201,7 @@ const struct omap_item *undo_next_changed(const struct omap_node *records, struc
     return item != NULL && rk_bytes_has_prefix(undo_key_of(item), prefix) ? item : NULL;
 }
 
-/* A restore gives every key its own index, so the indexes cannot be compared across it. */
+/* A restore sets the indexes of all keys to that of the restore, so earlier indexes are not comparable. */
 bool undo_wrote(const struct sm_versions_state *state, const struct undo_record *record,
                 const struct sm_kv_entry *live)
 {

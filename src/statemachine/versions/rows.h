@@ -34,7 +34,7 @@ struct undo_record {
     struct sm_kv_entry before; /* with UNDO_HAS_BEFORE */
 };
 
-/* The most by which a row's key and value exceed the limits of a key and value. */
+/* A row's key and value may exceed the size limits of a key and value by this many bytes. */
 enum { UNDO_KEY_EXTRA = 9, UNDO_VALUE_EXTRA = 2048 };
 
 /* Storage for the key of a row in either map. The functions that fill it return its bytes. */
@@ -64,7 +64,8 @@ const struct omap_item *undo_next_changed(const struct omap_node *records, struc
 bool undo_wrote(const struct sm_versions_state *state, const struct undo_record *record,
                 const struct sm_kv_entry *live);
 
-/* -- the notes map: one of these bytes, then a name. `flags` holds a time or a count. -- */
+/* -- the notes map: the key is one of these bytes and a name. `flags` holds a time or a count. The
+ * comments have the form "name: contents". -- */
 
 enum note_kind {
     NOTE_AUTHOR = 'a',   /* a position: an author, and how many records share it */
@@ -76,7 +77,7 @@ enum note_kind {
     NOTE_TERM = 'u',     /* no name: the term in which the clock was last set */
     NOTE_EXCLUDES = 'x', /* no name: the excluded prefixes */
 };
-enum { NOTE_STEP_SIZE = 9, NOTE_TERM_SIZE = 8 }; /* of the values */
+enum { NOTE_STEP_SIZE = 9, NOTE_TERM_SIZE = 8 }; /* value sizes of these notes */
 struct rk_bytes note_row_key(struct row_key *row, enum note_kind kind, struct rk_bytes name);
 struct rk_bytes note_position_key(struct row_key *row, enum note_kind kind, uint64_t position);
 static inline struct rk_bytes note_author_key(struct row_key *row, uint64_t position)

@@ -36,7 +36,7 @@ static bool has_timeline(const struct sm_versions *versions)
     return versions->state.is_enabled && versions->entry.feature_level >= SM_TIMELINE_LEVEL;
 }
 
-/* Dates the current entry. This never sets the clock back. */
+/* Sets the time of the current entry. This never sets the clock back. */
 static void set_time(struct sm_versions *versions, uint64_t wall_ms)
 {
     struct sm_versions_state *state = &versions->state;
@@ -49,7 +49,7 @@ static void set_time(struct sm_versions *versions, uint64_t wall_ms)
     }
 }
 
-/* Dates the current entry with a reading of the leader's clock. */
+/* Sets the time of the current entry from a reading of the leader's clock. */
 static void follow_clock(struct sm_versions *versions, uint64_t wall_ms)
 {
     if (has_timeline(versions)) {

@@ -22,11 +22,11 @@ struct sm_versions {
         uint32_t feature_level;
         bool has_time; /* state.wall_ms is the time of this entry */
         uint32_t records_count;
-        uint32_t shared_count;  /* of the records that refer to a shared author */
-        uint32_t deleted_count; /* of the keys that recursive deletes have examined */
-        uint64_t bytes;         /* of the records */
+        uint32_t shared_count;  /* records that refer to a shared author */
+        uint32_t deleted_count; /* keys that recursive deletes have examined */
+        uint64_t bytes;         /* total size of the records */
     } entry;
-    struct rk_buf author; /* of the entry, encoded; empty: none */
+    struct rk_buf author; /* author of the entry, encoded; empty: none */
     struct rk_buf value;  /* scratch space for a record */
 };
 
@@ -34,13 +34,13 @@ struct sm_versions {
 void sm_versions_init(struct sm_versions *versions);
 void sm_versions_done(struct sm_versions *versions);
 
-/* These two enclose every command. The end enforces the size limit. */
+/* Call these before and after every command. The second enforces the size limit. */
 void sm_versions_begin_entry(struct sm_versions *versions, const struct sm_place *place,
                              uint32_t feature_level);
 void sm_versions_end_entry(struct sm_versions *versions);
 void sm_versions_annotate(struct sm_versions *versions, const struct sm_command_annotated *wrapper);
 
-/* What a write leaves behind. A lock operation can be combined with SM_WRITE_TTL. */
+/* The state in which a write leaves the key. SM_WRITE_LOCK can be combined with SM_WRITE_TTL. */
 enum sm_write_kind { SM_WRITE_PLAIN = 0, SM_WRITE_TTL = 1, SM_WRITE_LOCK = 2, SM_WRITE_DELETE = 4 };
 
 /* Call these before changing the key, its lock or its TTL. `old` is from sm_kv_find(). `kind` is a set of

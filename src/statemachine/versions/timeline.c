@@ -190,7 +190,7 @@ static void add_if_contained(struct search *search, uint32_t i, uint64_t wall_ms
     }
 }
 
-/* Whether step i + 1 takes step i back, which shows that only the clock between them was wrong. */
+/* Whether step i + 1 reverses step i, which shows that only the clock between them was wrong. */
 static bool is_undone(const struct timeline *timeline, uint32_t i)
 {
     const struct timeline_step *step = &timeline->steps[i];
@@ -253,6 +253,6 @@ uint32_t timeline_cuts(const struct sm_versions_root *versions, uint64_t wall_ms
     for (uint32_t i = 0; i < search.timeline.count; i++) {
         search_segment(&search, i, wall_ms, was_shown);
     }
-    RK_ASSERT(search.count > 0); /* the clock passed or skipped every time */
+    RK_ASSERT(search.count > 0); /* every time lies in a segment or in a step */
     return search.count;
 }

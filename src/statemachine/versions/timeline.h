@@ -20,7 +20,7 @@ enum {
 };
 
 struct timeline_step {
-    uint64_t position; /* the first one that is dated by the new clock */
+    uint64_t position; /* the first position whose time comes from the new clock */
     uint64_t from_ms;  /* SM_WALL_MS_MAX: the times before this step are in no known order */
     uint64_t to_ms;
     bool is_jump; /* false: the step may be a period in which the cluster was down */
@@ -44,7 +44,7 @@ uint64_t timeline_present_ms(const struct timeline *timeline, uint64_t position,
 
 /* Divides the history into the writes up to a time and the later ones. */
 struct timeline_cut {
-    uint64_t start; /* the positions of the segment that contains the time */
+    uint64_t start; /* first position of the segment that contains the time */
     uint64_t end;   /* exclusive */
     uint64_t wall_ms;
     /* A write of the segment that is dated later than this may have been made at any time. */

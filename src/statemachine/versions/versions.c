@@ -250,7 +250,7 @@ void sm_versions_cursor_init(struct sm_versions_cursor *cursor, const struct sm_
 enum sm_versions_step sm_versions_cursor_next(struct sm_versions_cursor *cursor,
                                               struct sm_kv_entry *ret)
 {
-    int order = cursor->has_live ? -1 : 1; /* of the live key, relative to the changed key */
+    int order = cursor->has_live ? -1 : 1; /* order of the live key, relative to the changed key */
     bool exists = true;
 
     if (cursor->next_record == NULL && !cursor->has_live) {

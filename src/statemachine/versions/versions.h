@@ -64,7 +64,7 @@ struct sm_versions_point {
 enum sm_versions_status {
     SM_VERSIONS_AVAILABLE,
     SM_VERSIONS_DISABLED,
-    SM_VERSIONS_GONE, /* the point precedes the oldest one */
+    SM_VERSIONS_GONE, /* the point precedes the oldest retained one */
     SM_VERSIONS_EXCLUDED, /* the scope is under an excluded prefix, or the key was a lock or had a TTL */
     SM_VERSIONS_FUTURE,    /* the index has not been applied */
     SM_VERSIONS_AMBIGUOUS, /* the clock jumped, and the time fits several states of the scope */
@@ -138,8 +138,8 @@ struct sm_versions_query {
     const struct acl_rights *reader; /* omits the keys that it may not read; NULL: none */
     raft_index since_index;          /* only versions after this index; 0: all */
     uint64_t since_wall_ms;          /* only versions after this time; 0: all */
-    uint64_t after_position;         /* of the last version of the previous page; 0: first page */
-    struct rk_bytes after_key;       /* of the same version */
+    uint64_t after_position; /* position of the last version of the previous page; 0: first page */
+    struct rk_bytes after_key; /* key of the same version */
 };
 
 /* Stores up to `capacity` versions, newest first and by key within one index, and returns their number. Request one

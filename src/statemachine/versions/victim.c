@@ -4,7 +4,7 @@
 
 enum {
     SAMPLES_COUNT = 16,
-    BUSY_RECORDS = 8,  /* a key with so many records is busy */
+    BUSY_RECORDS = 8,  /* a key with at least this many records is busy */
     WRITES_MIN = 3,    /* a key that was only created and deleted does not count as often written */
     LARGE_SIZE = 2048, /* a key with several records of this total size is large */
 };
@@ -13,7 +13,7 @@ struct sample {
     struct rk_bytes key;
     uint64_t position;
     struct omap_total held; /* all records of the key */
-    uint32_t writes_count;  /* of the key, including evicted ones */
+    uint32_t writes_count;  /* writes to the key, including evicted ones */
 };
 
 /* The samples that are still candidates, in key order. */

@@ -7,7 +7,7 @@
  *   4. There, the most often written busy keys lose their oldest versions. If there are few, large keys do. If there
  *      are few of those too, the oldest records go. Rarely written and small keys keep theirs if enough others remain.
  *
- * Feature level 7 has no step 2. In step 4 it judges a key by its retained records instead of its writes, and does
+ * Feature level 7 has no step 2. In step 4 it ranks a key by its retained records instead of its writes, and does
  * not spare rarely written or small keys.
  *
  * Thread: any, on a held root.
@@ -21,8 +21,8 @@ struct victim {
     struct rk_bytes first;  /* the key at which eviction starts */
     struct rk_bytes prefix; /* eviction stops at the first key outside it */
     bool is_flat;           /* or at the first key with a separator after the prefix */
-    uint64_t size_to_keep;  /* of each key; 0: evict by position instead */
-    uint64_t count_min;     /* keys with fewer records keep all, except for the first key */
+    uint64_t size_to_keep;  /* bytes to keep per key; 0: evict by position instead */
+    uint64_t count_min;     /* keys with fewer records are spared, except for the first key */
     uint32_t writes_min;    /* keys with fewer writes keep all their records */
     uint64_t position;      /* records up to this position are evicted */
     uint64_t size_min;      /* unless all records of their key together are smaller than this */
