@@ -158,7 +158,7 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
                                       extra_bytes(node->node_name), needs->level)) {
         return true;
     }
-    if (needs->scope == API_SCOPE_WHOLE) {
+    if (needs->scope == API_SCOPE_UNNAMED) {
         return demand(call->access, needs->resource,
                       extra_bytes(needs->resource == ACL_AGENT ? node->node_name : NULL),
                       needs->level);

@@ -15,7 +15,7 @@ struct rk_bytes extra_bytes(const char *text)
                              .size = text == NULL ? 0 : (uint32_t)strlen(text)};
 }
 
-struct rk_bytes extra_id_draw(char text[RK_UUID_TEXT_SIZE])
+struct rk_bytes extra_id_generate(char text[RK_UUID_TEXT_SIZE])
 {
     const uint64_t halves[2] = {rk_random_u64(), rk_random_u64()};
     struct rk_uuid id;

@@ -10,7 +10,7 @@
 #include "statemachine/command.h"
 
 /* Writes a random UUID into `text` and returns it without the NUL. */
-struct rk_bytes extra_id_draw(char text[RK_UUID_TEXT_SIZE]);
+struct rk_bytes extra_id_generate(char text[RK_UUID_TEXT_SIZE]);
 
 /* Wraps a C string as rk_bytes. NULL yields empty bytes. */
 struct rk_bytes extra_bytes(const char *text);

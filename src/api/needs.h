@@ -11,7 +11,7 @@ struct api_needs {
         API_SCOPE_UNSET,
         API_SCOPE_OPEN,    /* the token is ignored */
         API_SCOPE_TOKEN,   /* any valid token, or none */
-        API_SCOPE_WHOLE,   /* an unnamed resource; for `agent`, this node */
+        API_SCOPE_UNNAMED, /* an unnamed resource; for `agent`, this node */
         API_SCOPE_REST,    /* the item named in the path; in a key listing, each key */
         API_SCOPE_EACH,    /* the handler authorizes each item that it returns (access.h) */
         API_SCOPE_COMMAND, /* all that the command touches (statemachine/access/authorize.h) */
@@ -19,14 +19,14 @@ struct api_needs {
     enum acl_resource resource; /* for EACH and COMMAND, the main resource; verified by tests */
     enum acl_level level;
     uint32_t filters; /* a bit for each resource by which items are left out of the response */
-    bool or_agent; /* with API_SCOPE_WHOLE: the same level of `agent` on this node suffices too */
+    bool or_agent; /* with API_SCOPE_UNNAMED: the same level of `agent` on this node suffices too */
 };
 
 /* clang-format off */
 #define NEEDS_NOTHING            {API_SCOPE_OPEN, ACL_ACL, ACL_NO_RULE, 0, false}
 #define NEEDS_ANY_TOKEN          {API_SCOPE_TOKEN, ACL_ACL, ACL_NO_RULE, 0, false}
-#define NEEDS(resource, level)   {API_SCOPE_WHOLE, ACL_##resource, ACL_##level, 0, false}
-#define NEEDS_OR_AGENT(resource, level) {API_SCOPE_WHOLE, ACL_##resource, ACL_##level, 0, true}
+#define NEEDS(resource, level)   {API_SCOPE_UNNAMED, ACL_##resource, ACL_##level, 0, false}
+#define NEEDS_OR_AGENT(resource, level) {API_SCOPE_UNNAMED, ACL_##resource, ACL_##level, 0, true}
 #define NEEDS_TO_READ(resource)  {API_SCOPE_REST, ACL_##resource, ACL_READ, 0, false}
 #define NEEDS_FOR_EACH(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource, false}
 #define NEEDS_FOR_EACH_AND(resource, other) \

@@ -5,8 +5,8 @@
 #include "api/request.h"
 #include "base/text/parse.h"
 
-static void max_stale_say(const struct api_call *call, const char *value,
-                          struct http_response *response)
+static void respond_bad_max_stale(const struct api_call *call, const char *value,
+                                  struct http_response *response)
 {
     (void)call;
     answer_text_begin(response, 400);
@@ -14,8 +14,8 @@ static void max_stale_say(const struct api_call *call, const char *value,
     answer_append_quoted(&response->body, value);
 }
 
-static void consistent_say(const struct api_call *call, const char *value,
-                           struct http_response *response)
+static void respond_bad_consistent(const struct api_call *call, const char *value,
+                                   struct http_response *response)
 {
     const struct api_parameters *given = &call->parameters;
 
@@ -26,8 +26,8 @@ static void consistent_say(const struct api_call *call, const char *value,
                     : "Cannot specify ?cached with ?consistent, conflicting semantics.");
 }
 
-static void conflict_say(const struct api_call *call, const char *value,
-                         struct http_response *response)
+static void respond_conflict(const struct api_call *call, const char *value,
+                             struct http_response *response)
 {
     (void)value;
     answer_text_begin(response, 400);
@@ -36,8 +36,8 @@ static void conflict_say(const struct api_call *call, const char *value,
     rk_buf_append_byte(&response->body, '\n');
 }
 
-static void number_say(const struct api_call *call, const char *value,
-                       struct http_response *response)
+static void respond_bad_number(const struct api_call *call, const char *value,
+                               struct http_response *response)
 {
     uint64_t number = 0;
     const bool is_number = rk_parse_u64(value, &number) != RK_INVALID;
@@ -50,8 +50,8 @@ static void number_say(const struct api_call *call, const char *value,
 }
 
 /* `Invalid NAME "VALUE", must be between [LEAST=MOST]` */
-static void legal_say(enum api_parameter parameter, const char *value,
-                      struct http_response *response)
+static void respond_out_of_range(enum api_parameter parameter, const char *value,
+                                 struct http_response *response)
 {
     answer_text_begin(response, 400);
     rk_buf_append_text(&response->body, "Invalid ");
@@ -73,8 +73,8 @@ static const struct fault {
     const char *text; /* a fixed message; if NULL, `say` builds the response */
     void (*say)(const struct api_call *call, const char *value, struct http_response *response);
 } faults[API_PARAMETERS_COUNT] = {
-    [API_PARAMETER_max_stale_ns] = {.say = max_stale_say},
-    [API_PARAMETER_consistent] = {.say = consistent_say},
+    [API_PARAMETER_max_stale_ns] = {.say = respond_bad_max_stale},
+    [API_PARAMETER_consistent] = {.say = respond_bad_consistent},
     [API_PARAMETER_wait_ns] = {.status = 400, .text = "Invalid wait time"},
     [API_PARAMETER_index] = {.status = 400, .text = "Invalid index"},
     [API_PARAMETER_dc] = {.status = 500, .text = "No path to datacenter"},
@@ -82,11 +82,11 @@ static const struct fault {
     [API_PARAMETER_partition] = NO_OTHER("partition"),
     [API_PARAMETER_peer] = NO_OTHER("peer"),
     [API_PARAMETER_sameness_group] = NO_OTHER("sameness-group"),
-    [API_PARAMETER_acquire] = {.say = conflict_say},
-    [API_PARAMETER_release] = {.say = conflict_say},
-    [API_PARAMETER_recurse] = {.say = conflict_say},
-    [API_PARAMETER_flags] = {.say = number_say},
-    [API_PARAMETER_cas] = {.say = number_say},
+    [API_PARAMETER_acquire] = {.say = respond_conflict},
+    [API_PARAMETER_release] = {.say = respond_conflict},
+    [API_PARAMETER_recurse] = {.say = respond_conflict},
+    [API_PARAMETER_flags] = {.say = respond_bad_number},
+    [API_PARAMETER_cas] = {.say = respond_bad_number},
     [API_PARAMETER_members_cas] = {.status = 400,
                                    .text = "cas must be the index of the configuration"},
     [API_PARAMETER_revert_cas] = {.status = 400, .text = "cas must be the Index of the plan"},
@@ -110,7 +110,7 @@ bool parameters_check(const struct api_call *call, parameter_set which,
     } else if (faults[first].say != NULL) {
         faults[first].say(call, value, response);
     } else {
-        legal_say(first, value, response);
+        respond_out_of_range(first, value, response);
     }
     return false;
 }

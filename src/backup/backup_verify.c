@@ -123,8 +123,8 @@ static void note_restored(struct backup_summary *ret, uint8_t type, struct rk_by
     }
 }
 
-static enum rk_status look_through(struct backup_reader *reader, struct sm_image_reader *checker,
-                                   struct backup_summary *ret, const char **ret_why)
+static enum rk_status verify_records(struct backup_reader *reader, struct sm_image_reader *checker,
+                                     struct backup_summary *ret, const char **ret_why)
 {
     struct sm_image_summary image;
     enum rk_status status = RK_OK;
@@ -156,7 +156,7 @@ static enum rk_status verify(const struct source *source, struct backup_reader *
                              struct backup_summary *ret, const char **ret_why)
 {
     struct sm_image_reader *checker = sm_image_checker_new();
-    enum rk_status status = look_through(reader, checker, ret, ret_why);
+    enum rk_status status = verify_records(reader, checker, ret, ret_why);
 
     if (status == RK_OK && ret->locks_count > 0) {
         status = check_keys_of(source, SM_IMAGE_LOCKS, checker, ret_why);

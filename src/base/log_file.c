@@ -47,7 +47,7 @@ static size_t line_make(const struct rk_log_file *file, char *line, const char *
     return size - skip;
 }
 
-static void say_failed(const struct rk_log_file *file, const char *event)
+static void log_failure(const struct rk_log_file *file, const char *event)
 {
     char cause[128];
 
@@ -67,7 +67,7 @@ static uint64_t lines_write(struct rk_log_file *file, const char *text, size_t s
         file->is_in_line = text[-1] != '\n';
     }
     if (text < end && !file->is_failing) {
-        say_failed(file, "write_failed");
+        log_failure(file, "write_failed");
     }
     file->is_failing = size > 0 ? text < end : file->is_failing;
     for (; text < end; text++) {
@@ -93,7 +93,7 @@ static void reopen(struct rk_log_file *file)
     const int fd = path_open(file->path);
 
     if (fd < 0) {
-        say_failed(file, "reopen_failed");
+        log_failure(file, "reopen_failed");
         return;
     }
     (void)close(file->fd);

@@ -109,7 +109,7 @@ static void say(struct rk_buf *output, const char *words, struct rk_bytes text)
     rk_buf_append(output, text.data, rk_utf8_prefix_size(text.data, text.size, room));
 }
 
-static void say_missing(const struct aliased *aliased, struct rk_buf *output)
+static void respond_missing(const struct aliased *aliased, struct rk_buf *output)
 {
     if (aliased->service.size > 0) {
         say(output, "Service ", aliased->service);
@@ -120,7 +120,7 @@ static void say_missing(const struct aliased *aliased, struct rk_buf *output)
     }
 }
 
-static void say_worst(const struct aliased *aliased, struct rk_buf *output)
+static void describe_worst(const struct aliased *aliased, struct rk_buf *output)
 {
     if (aliased->status == REGISTRY_PASSING) {
         rk_buf_append_text(output,
@@ -148,8 +148,8 @@ static bool is_of_sidecar_without_port(const struct sm_root *root,
            registry_number(&sidecar.record, REGISTRY_SERVICE_PORT) == 0;
 }
 
-enum registry_status alias_judge(const struct sm_root *root, const struct registry_item *alias,
-                                 struct rk_buf *output)
+enum registry_status alias_evaluate(const struct sm_root *root, const struct registry_item *alias,
+                                    struct rk_buf *output)
 {
     const struct rk_bytes node = registry_text(&alias->record, REGISTRY_CHECK_ALIAS_NODE);
     struct aliased aliased = {
@@ -161,7 +161,7 @@ enum registry_status alias_judge(const struct sm_root *root, const struct regist
     };
 
     if (!exists(&aliased)) {
-        say_missing(&aliased, output);
+        respond_missing(&aliased, output);
         return REGISTRY_CRITICAL;
     }
     if (is_of_sidecar_without_port(root, alias)) {
@@ -170,6 +170,6 @@ enum registry_status alias_judge(const struct sm_root *root, const struct regist
         return REGISTRY_CRITICAL;
     }
     all_add(&aliased);
-    say_worst(&aliased, output);
+    describe_worst(&aliased, output);
     return aliased.status;
 }

@@ -8,7 +8,7 @@
 
 /* Returns the status, critical if the target does not exist. Appends as much output as fits, in whole
  * characters. */
-enum registry_status alias_judge(const struct sm_root *root, const struct registry_item *alias,
-                                 struct rk_buf *output);
+enum registry_status alias_evaluate(const struct sm_root *root, const struct registry_item *alias,
+                                    struct rk_buf *output);
 
 #endif

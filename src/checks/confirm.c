@@ -103,7 +103,7 @@ void confirm_await(struct runner *runner, struct job *job)
 {
     const bool is_listed = job->is_listed;
 
-    runner_rest(runner, job); /* frees a job that is not listed */
+    runner_schedule_next(runner, job); /* frees a job that is not listed */
     if (is_listed && !has_waited(runner, job)) {
         jobs_hurry(&runner->jobs, job, wait_end_ms(runner, job));
     }
@@ -115,7 +115,7 @@ void confirm_request(struct runner *runner, struct job *job)
         confirm_await(runner, job);
     } else {
         job->unreached_since_ms = runner->now_ms;
-        reports_add(runner, job, JOB_NEWS_DOUBT);
+        reports_add(runner, job, JOB_REPORT_DOUBT);
     }
 }
 

@@ -57,13 +57,13 @@ bool connector_permits(const struct target_address *address)
     return is_loopback || !rk_is_loopback_only();
 }
 
-int connector_open(const struct sockaddr *to, const struct target_address *judged, uint16_t port)
+int connector_open(const struct sockaddr *to, const struct target_address *validated, uint16_t port)
 {
     const bool is_ip = to->sa_family == AF_INET || to->sa_family == AF_INET6;
     struct target_address address;
 
     if (!is_ip || address_read(to, &address) != port ||
-        memcmp(address.bytes, judged->bytes, RK_IP_SIZE) != 0 || !connector_permits(&address)) {
+        memcmp(address.bytes, validated->bytes, RK_IP_SIZE) != 0 || !connector_permits(&address)) {
         errno = EPERM;
         return -1;
     }

@@ -15,9 +15,10 @@
 bool connector_permits(const struct target_address *address);
 
 /* Returns an unconnected TCP socket for `to`, which the caller owns. On error, returns -1 and sets errno
- * as socket(2) does, or to EPERM if `to` is not permitted or differs from the validated `judged` and
+ * as socket(2) does, or to EPERM if `to` is not permitted or differs from `validated` and
  * `port`. */
-int connector_open(const struct sockaddr *to, const struct target_address *judged, uint16_t port);
+int connector_open(const struct sockaddr *to, const struct target_address *validated,
+                   uint16_t port);
 bool connector_is_connected(int socket);
 
 /* Whether `address` is a wildcard or belongs to this machine; true if unknown. Sends no packets. */

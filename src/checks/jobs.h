@@ -18,7 +18,7 @@ enum { JOBS_BUCKETS = 1 << 14 };
 enum job_lane { JOB_PROMPT, JOB_UNTRIED, JOB_SLOW, JOB_LANES_COUNT };
 
 /* A job reports either a status with its output, or that it could not connect (confirm.h). */
-enum job_news { JOB_NEWS_STATUS, JOB_NEWS_DOUBT };
+enum job_report_kind { JOB_REPORT_STATUS, JOB_REPORT_DOUBT };
 
 struct job {
     struct deadline due;
@@ -48,7 +48,7 @@ struct job {
     /* The latest result. */
     enum registry_status status;
     struct rk_buf output; /* kept until it is reported */
-    enum job_news news;
+    enum job_report_kind news;
     bool is_output_only;
     uint64_t output_due_ms; /* earliest time to report a change of only the output */
 

@@ -11,7 +11,7 @@ enum {
     DUE_TURN_MAX = 128,
     STARTS_TURN_MAX = 16,
     SLOW_MS = 500,
-    IDLE_LOOK_MS = 60000, /* an idle job only looks whether its check still exists */
+    IDLE_POLL_MS = 60000, /* an idle job only looks whether its check still exists */
     NS_PER_MS = 1000000,
 };
 
@@ -152,9 +152,10 @@ static void due_take(struct runner *runner, struct job *job)
     } else if (!run_begin(runner, job, &check)) {
         job_free(job);
     } else if (job->kind == CHECK_ALIAS) {
-        results_take(runner, job, &check, alias_judge(runner->root, &check, &job->output), false);
+        results_take(runner, job, &check, alias_evaluate(runner->root, &check, &job->output),
+                     false);
     } else {
-        jobs_wait(&runner->jobs, job, runner->now_ms + IDLE_LOOK_MS);
+        jobs_wait(&runner->jobs, job, runner->now_ms + IDLE_POLL_MS);
     }
 }
 

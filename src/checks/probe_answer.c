@@ -88,7 +88,7 @@ void probe_output_append(struct rk_buf *output, const char *text)
     append_bytes(output, (struct rk_bytes){(const uint8_t *)text, (uint32_t)strlen(text)});
 }
 
-static enum registry_status http_judge(const struct probe_answer *answer, struct rk_buf *output)
+static enum registry_status http_evaluate(const struct probe_answer *answer, struct rk_buf *output)
 {
     probe_output_append(output, answer->status_text);
     probe_output_append(output, REGISTRY_RESPONSE_TEXT);
@@ -106,7 +106,7 @@ static enum registry_status critical(struct rk_buf *output, const char *label, c
     return REGISTRY_CRITICAL;
 }
 
-static enum registry_status grpc_judge(const struct probe_answer *answer, struct rk_buf *output)
+static enum registry_status grpc_evaluate(const struct probe_answer *answer, struct rk_buf *output)
 {
     uint64_t code = 0;
     uint64_t serving = 0;
@@ -128,12 +128,12 @@ static enum registry_status grpc_judge(const struct probe_answer *answer, struct
     return REGISTRY_PASSING;
 }
 
-enum registry_status probe_answer_judge(const struct probe_answer *answer, enum probe_kind kind,
-                                        struct rk_buf *output)
+enum registry_status probe_answer_evaluate(const struct probe_answer *answer, enum probe_kind kind,
+                                           struct rk_buf *output)
 {
     if (kind == PROBE_KIND_TCP) {
         probe_output_append(output, "Success");
         return REGISTRY_PASSING;
     }
-    return kind == PROBE_KIND_HTTP ? http_judge(answer, output) : grpc_judge(answer, output);
+    return kind == PROBE_KIND_HTTP ? http_evaluate(answer, output) : grpc_evaluate(answer, output);
 }

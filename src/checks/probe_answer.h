@@ -26,8 +26,8 @@ size_t probe_answer_on_header(char *data, size_t size, size_t count, void *conte
 size_t probe_answer_on_body(char *data, size_t size, size_t count, void *context);
 
 /* Returns the check's status, and appends the part of the output that follows probe_plan.title. */
-enum registry_status probe_answer_judge(const struct probe_answer *answer, enum probe_kind kind,
-                                        struct rk_buf *output);
+enum registry_status probe_answer_evaluate(const struct probe_answer *answer, enum probe_kind kind,
+                                           struct rk_buf *output);
 
 /* Appends as many whole characters as fit, replacing invalid UTF-8 and NUL with '?'. */
 void probe_output_append(struct rk_buf *output, const char *text);

@@ -58,7 +58,7 @@ bool probe_rules_refresh(const struct probe_rules *rules, uint16_t port, struct 
     for (uint32_t i = 0; i < rules->listeners_count; i++) {
         const struct probe_listener *listener = &rules->listeners[i];
         if (listener->port == port && listener->stale_at_ms <= rk_monotonic_ms()) {
-            is_asked |= resolver_ask(resolver, listener->host);
+            is_asked |= resolver_start_lookup(resolver, listener->host);
         }
     }
     return is_asked;
@@ -93,7 +93,7 @@ static uint32_t own_ports_of(const struct probe_listener *listener, struct targe
     return count > 0 ? count : 1;
 }
 
-enum target_verdict probe_rules_judge(const struct probe_rules *rules, struct target target)
+enum target_verdict probe_rules_validate(const struct probe_rules *rules, struct target target)
 {
     struct target_own_port own[PROBE_OWN_PORTS_MAX * TARGET_ADDRESSES_MAX];
     struct target_rules known = {.allowed = rules->allowed, .own = own};
@@ -104,5 +104,5 @@ enum target_verdict probe_rules_judge(const struct probe_rules *rules, struct ta
         }
     }
     target.is_local = known.own_count > 0 && connector_is_local(&target.address);
-    return target_judge(&known, &target);
+    return target_validate(&known, &target);
 }

@@ -1,4 +1,4 @@
-/* probe_rules.h -- tracks the addresses of the cluster's own ports, for target_judge().
+/* probe_rules.h -- tracks the addresses of the cluster's own ports, for target_validate().
  *
  * A member's host name is resolved only when a check targets that member's port number. If the lookup
  * fails, the last known addresses stay in use.
@@ -31,7 +31,7 @@ void probe_rules_set(struct probe_rules *rules, const struct rk_networks *allowe
 bool probe_rules_refresh(const struct probe_rules *rules, uint16_t port, struct resolver *resolver);
 void probe_rules_learn(struct probe_rules *rules, const struct resolver_answer *answer);
 
-/* Fills in target.is_local and calls target_judge(). */
-enum target_verdict probe_rules_judge(const struct probe_rules *rules, struct target target);
+/* Fills in target.is_local and calls target_validate(). */
+enum target_verdict probe_rules_validate(const struct probe_rules *rules, struct target target);
 
 #endif

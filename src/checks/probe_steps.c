@@ -56,16 +56,16 @@ static void end(struct probe *probe, enum probe_connection connection, const cha
  * becomes the result. Returns whether this failure did. */
 static bool address_failed(struct probe *probe, enum probe_connection connection, const char *text)
 {
-    const bool stands = probe->tried_count == 0 || connection < probe->connection;
+    const bool should_report = probe->tried_count == 0 || connection < probe->connection;
 
-    if (stands) {
+    if (should_report) {
         report(probe, connection, text);
     }
     probe->tried_count++;
     const bool is_over =
         connection == PROBE_ANSWERED || probe->tried_count == probe->addresses.count;
     enter(probe, is_over ? PROBE_ENDED : PROBE_READY);
-    return stands;
+    return should_report;
 }
 
 static void forbid(struct probe *probe, const struct target_address *address, const char *reason)
@@ -162,7 +162,7 @@ static void address_try(struct probe *probe)
         .origin = probe->is_host_origin ? address : origin,
         .is_health_request = probe_plan_is_health_request(&probe->plan),
     };
-    const enum target_verdict verdict = probe_rules_judge(&probe->prober->rules, target);
+    const enum target_verdict verdict = probe_rules_validate(&probe->prober->rules, target);
 
     if (verdict != TARGET_ALLOWED) {
         forbid(probe, &target.address, target_verdict_text(verdict));
@@ -182,7 +182,7 @@ void probe_advance(struct probe *probe)
     if (probe->deadline_ms == 0) {
         probe->deadline_ms = rk_monotonic_ms() + probe->plan.timeout_ms;
     }
-    if (!is_resolved && !resolver_ask(prober->resolver, probe->host)) {
+    if (!is_resolved && !resolver_start_lookup(prober->resolver, probe->host)) {
         end(probe, PROBE_NOT_TRIED, "too many name lookups are under way");
     } else if (!is_resolved ||
                probe_rules_refresh(&prober->rules, probe->plan.url.port, prober->resolver)) {
@@ -228,7 +228,8 @@ static void redirect(struct probe *probe, const char *location)
 static void conclude(struct probe *probe)
 {
     report(probe, PROBE_ANSWERED, "");
-    probe->status = probe_answer_judge(&probe->transfer->answer, probe->plan.kind, &probe->output);
+    probe->status =
+        probe_answer_evaluate(&probe->transfer->answer, probe->plan.kind, &probe->output);
     enter(probe, PROBE_ENDED);
 }
 

@@ -4,7 +4,7 @@
 #include "registry/report.h"
 
 enum {
-    GATHER_MS = 20, /* pause between batches, unless more jobs are queued */
+    BATCH_PAUSE_MS = 20, /* pause between batches, unless more jobs are queued */
     BACKOFF_MS = 250,
     OUTPUT_EVERY_MS = 5 * 60 * 1000,
     JOB_ITEMS_MAX = 2, /* a doubt and a status */
@@ -12,7 +12,7 @@ enum {
     JOBS_BATCH_MAX = REGISTRY_REPORT_ITEMS_MAX - 16,
 };
 
-void reports_add(struct runner *runner, struct job *job, enum job_news news)
+void reports_add(struct runner *runner, struct job *job, enum job_report_kind news)
 {
     job->news = news;
     job_list_push(&runner->reports.queued, job);
@@ -43,7 +43,7 @@ static uint32_t job_put(struct runner *runner, struct job *job, struct rk_buf *i
         return 0;
     }
     uint32_t count = confirm_put(runner, job, items);
-    if (job->news == JOB_NEWS_STATUS) {
+    if (job->news == JOB_REPORT_STATUS) {
         registry_report_put(items, &report);
         count++;
     } else if (count == 0) {
@@ -75,8 +75,8 @@ static void batch_send(struct runner *runner)
     rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
     batch_fill(runner, &items);
     if (items.size > 0) {
-        reports->is_under_way = true;
-        reports->due_ms = runner->now_ms + (TAILQ_EMPTY(&reports->queued) ? GATHER_MS : 0);
+        reports->is_in_flight = true;
+        reports->due_ms = runner->now_ms + (TAILQ_EMPTY(&reports->queued) ? BATCH_PAUSE_MS : 0);
         if (runner->options.report(runner->options.context, rk_buf_bytes(&items)) != RK_OK) {
             runner_reported(runner, false);
         }
@@ -88,10 +88,10 @@ void reports_turn(struct runner *runner)
 {
     const struct reports *reports = &runner->reports;
 
-    if (!reports->is_under_way && runner->now_ms >= reports->due_ms) {
+    if (!reports->is_in_flight && runner->now_ms >= reports->due_ms) {
         batch_send(runner);
     }
-    if (!reports->is_under_way &&
+    if (!reports->is_in_flight &&
         (!TAILQ_EMPTY(&reports->queued) || runner->now_ms < reports->due_ms)) {
         runner_wake_by(runner, reports->due_ms);
     }
@@ -99,21 +99,21 @@ void reports_turn(struct runner *runner)
 
 static void job_committed(struct runner *runner, struct job *job)
 {
-    if (job->news == JOB_NEWS_DOUBT) {
+    if (job->news == JOB_REPORT_DOUBT) {
         confirm_await(runner, job);
         return;
     }
     if (job->is_output_only) {
         job->output_due_ms = runner->now_ms + OUTPUT_EVERY_MS;
     }
-    runner_rest(runner, job);
+    runner_schedule_next(runner, job);
 }
 
 void runner_reported(struct runner *runner, bool is_committed)
 {
     struct reports *reports = &runner->reports;
 
-    reports->is_under_way = false;
+    reports->is_in_flight = false;
     if (!is_committed) {
         reports->due_ms = runner->now_ms + BACKOFF_MS;
     }

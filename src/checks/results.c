@@ -49,9 +49,9 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
         confirm_request(runner, job);
     } else if (counts && is_news(runner, job, check)) {
-        reports_add(runner, job, JOB_NEWS_STATUS);
+        reports_add(runner, job, JOB_REPORT_STATUS);
     } else {
-        runner_rest(runner, job);
+        runner_schedule_next(runner, job);
     }
 }
 
@@ -64,7 +64,7 @@ static void unknown_host_take(struct runner *runner, struct job *job,
     if (job->duty == ROSTER_OWNS && job->is_unreached && runner->share.roster.count > 1) {
         confirm_request(runner, job);
     } else {
-        runner_rest(runner, job);
+        runner_schedule_next(runner, job);
     }
 }
 
@@ -77,7 +77,7 @@ static void host_take(struct runner *runner, struct job *job, const struct regis
 
     job->host_misses = is_alive ? 0 : job->host_misses + 1;
     if (!is_alive && connection != PROBE_SILENT) {
-        runner_rest(runner, job);
+        runner_schedule_next(runner, job);
     } else if (port == 0) {
         unknown_host_take(runner, job, check);
     } else {

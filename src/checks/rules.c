@@ -95,8 +95,8 @@ uint64_t check_failures_needed(const struct registry_item *check)
     return needed > 0 ? needed : 1;
 }
 
-static bool failures_judge(uint64_t failures, const struct registry_item *check,
-                           enum registry_status *status)
+static bool failures_evaluate(uint64_t failures, const struct registry_item *check,
+                              enum registry_status *status)
 {
     const uint64_t warning =
         registry_number(&check->record, REGISTRY_CHECK_FAILURES_BEFORE_WARNING);
@@ -115,7 +115,7 @@ bool check_streak_add(struct check_streak *streak, const struct registry_item *c
 {
     if (*status == REGISTRY_CRITICAL) {
         *streak = (struct check_streak){.failures = streak->failures + 1};
-        return check_is_new(check) || failures_judge(streak->failures, check, status);
+        return check_is_new(check) || failures_evaluate(streak->failures, check, status);
     }
     *streak = (struct check_streak){.successes = streak->successes + 1};
     return check_is_new(check) ||

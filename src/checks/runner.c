@@ -47,13 +47,13 @@ void runner_free(struct runner *runner)
 void runner_turn_begin(struct runner *runner, const struct sm_root *root, bool is_ready,
                        uint64_t now_ms)
 {
-    if (!is_ready || !runner->is_ready || now_ms > runner->now_ms + RUNNER_LOOK_MS + STALL_MS) {
+    if (!is_ready || !runner->is_ready || now_ms > runner->now_ms + RUNNER_POLL_MS + STALL_MS) {
         runner->steady_since_ms = now_ms;
     }
     runner->root = root;
     runner->is_ready = is_ready;
     runner->now_ms = now_ms;
-    runner->next_turn_ms = now_ms + RUNNER_LOOK_MS;
+    runner->next_turn_ms = now_ms + RUNNER_POLL_MS;
     if (is_ready) {
         share_turn(runner);
     }
@@ -78,7 +78,7 @@ void runner_wake_by(struct runner *runner, uint64_t at_ms)
 }
 
 /* If a probe took longer than the interval, the target gets a full interval to recover. */
-void runner_rest(struct runner *runner, struct job *job)
+void runner_schedule_next(struct runner *runner, struct job *job)
 {
     const uint64_t on_time_ms = job->started_ms + job->interval_ms;
 

@@ -12,7 +12,7 @@
 #include "statemachine/query.h"
 
 enum {
-    RUNNER_LOOK_MS = 250, /* longest time between iterations, which poll for state changes */
+    RUNNER_POLL_MS = 250, /* longest time between iterations, which poll for state changes */
     RUNNER_PROBES_MIN = 4,
 };
 

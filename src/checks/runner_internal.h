@@ -30,7 +30,7 @@ struct launch {
 struct reports {
     struct job_list queued;
     struct job_list sent;
-    bool is_under_way;
+    bool is_in_flight;
     uint64_t due_ms; /* earliest time for the next batch */
 };
 
@@ -56,7 +56,7 @@ struct runner {
 /* runner.c */
 void runner_wake_by(struct runner *runner, uint64_t at_ms);
 /* Schedules the next run after the check's normal interval. */
-void runner_rest(struct runner *runner, struct job *job);
+void runner_schedule_next(struct runner *runner, struct job *job);
 /* Schedules another run within seconds, regardless of the interval, after a run without a usable result. */
 void runner_retry(struct runner *runner, struct job *job);
 
@@ -75,7 +75,7 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
                   enum registry_status status, bool is_unreached);
 
 /* reports.c: queues the job's result for replication. */
-void reports_add(struct runner *runner, struct job *job, enum job_news news);
+void reports_add(struct runner *runner, struct job *job, enum job_report_kind news);
 void reports_turn(struct runner *runner);
 
 #endif

@@ -5,7 +5,7 @@
 
 enum {
     ROWS_TURN_MAX = 512,
-    FIRST_RUN_MS = 500 - RUNNER_LOOK_MS, /* a new check runs within 500 ms in total */
+    FIRST_RUN_MS = 500 - RUNNER_POLL_MS, /* a new check runs within 500 ms in total */
     LOGGED_SIZE = 256,
 };
 

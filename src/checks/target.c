@@ -65,8 +65,8 @@ static bool is_origin(const struct target *target)
             (is_localhost(target->origin) && is_localhost(&target->address)));
 }
 
-static enum target_verdict judge_port(const struct target_own_port *own,
-                                      const struct target *target)
+static enum target_verdict validate_port(const struct target_own_port *own,
+                                         const struct target *target)
 {
     if (own->port != target->port || (own->is_client && target->is_health_request)) {
         return TARGET_ALLOWED;
@@ -79,13 +79,13 @@ static enum target_verdict judge_port(const struct target_own_port *own,
     return is_there ? TARGET_OWN_PORT : TARGET_ALLOWED;
 }
 
-enum target_verdict target_judge(const struct target_rules *rules, const struct target *target)
+enum target_verdict target_validate(const struct target_rules *rules, const struct target *target)
 {
     if (is_reserved(target->address)) {
         return TARGET_RESERVED;
     }
     for (uint32_t i = 0; i < rules->own_count; i++) {
-        const enum target_verdict verdict = judge_port(&rules->own[i], target);
+        const enum target_verdict verdict = validate_port(&rules->own[i], target);
         if (verdict != TARGET_ALLOWED) {
             return verdict;
         }

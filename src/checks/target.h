@@ -43,7 +43,7 @@ enum target_verdict {
 };
 
 /* 127.0.0.1 and ::1 are equivalent when the target is compared with the origin. */
-enum target_verdict target_judge(const struct target_rules *rules, const struct target *target);
+enum target_verdict target_validate(const struct target_rules *rules, const struct target *target);
 /* Returns a static reason to follow "10.0.0.1:80 is forbidden: ". It mentions check-targets. */
 const char *target_verdict_text(enum target_verdict verdict);
 

@@ -75,7 +75,7 @@ static uint8_t *body_find(const struct client_response *response, size_t from, c
                              : NULL;
 }
 
-static bool says(const struct client_response *response, const char *words)
+static bool body_contains(const struct client_response *response, const char *words)
 {
     return body_find(response, 0, words) != NULL;
 }
@@ -83,15 +83,15 @@ static bool says(const struct client_response *response, const char *words)
 static const char *forbidden_advice(const struct client_response *response,
                                     const struct credentials *credentials)
 {
-    if (says(response, "reset index")) {
+    if (body_contains(response, "reset index")) {
         return "use the token of the first bootstrap; if that is lost, write the reset index into "
                "acl-bootstrap-reset in the leader's data directory and bootstrap again";
     }
-    if (says(response, "ACL not found") && credentials_token_names_file(credentials)) {
+    if (body_contains(response, "ACL not found") && credentials_token_names_file(credentials)) {
         return "the token value is a file name: pass the file with --token-file or "
                "RAFTKV_TOKEN_FILE";
     }
-    if (says(response, "ACL not found")) {
+    if (body_contains(response, "ACL not found")) {
         return "the token is unknown, deleted or expired: --token, --token-file, RAFTKV_TOKEN and "
                "RAFTKV_TOKEN_FILE take a SecretID, not an AccessorID";
     }
@@ -111,13 +111,14 @@ void advice_missing_right(struct client_response *response, const struct credent
 
 static void refusal_advise(struct client_response *response, const struct credentials *credentials)
 {
-    if (response->status == STATUS_FORBIDDEN && says(response, "lacks permission")) {
+    if (response->status == STATUS_FORBIDDEN && body_contains(response, "lacks permission")) {
         advice_missing_right(response, credentials);
     } else if (response->status == STATUS_FORBIDDEN) {
         response->advice = forbidden_advice(response, credentials);
-    } else if (response->status == STATUS_UNAUTHORIZED && says(response, "ACL support disabled")) {
+    } else if (response->status == STATUS_UNAUTHORIZED &&
+               body_contains(response, "ACL support disabled")) {
         response->advice = "ACLs are disabled: start every node with acl = on";
-    } else if (response->status == STATUS_BAD_REQUEST && says(response, "HTTPS server")) {
+    } else if (response->status == STATUS_BAD_REQUEST && body_contains(response, "HTTPS server")) {
         response->advice =
             "the node requires TLS: give --ca or RAFTKV_CA, and an address without http://";
     }

@@ -26,7 +26,7 @@ enum {
     CLIENT_STATUS_TIMEOUT_MS = 1000,     /* two intercontinental round trips */
     CLIENT_FETCHES_MAX = 32 + NODES_MAX, /* every member, and every node of --addr */
     CLIENT_INTERRUPTS_MAX = 2,
-    CLIENT_TOKEN_SIZE = 64, /* size of an Idempotency-Key, with its NUL */
+    CLIENT_IDEMPOTENCY_KEY_SIZE = 64, /* size of an Idempotency-Key, with its NUL */
     CLIENT_CLUSTER_ID_SIZE = 33,
 };
 

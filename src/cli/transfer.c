@@ -20,8 +20,8 @@ enum {
     CONNECT_OTHERS_MS = 2000, /* connect timeout if there are other nodes to try */
     SILENCE_S = 5,            /* response timeout in that case */
     PORT_WAIT_MS = 1000,      /* time for a starting node to open its port */
-    PORT_LOOK_MS = 50,
-    PROGRESS_LOOK_MS = 50,
+    PORT_POLL_MS = 50,
+    PROGRESS_POLL_MS = 50,
     POLL_MS = 1000,
     STATUS_NO_ANSWER = 0,
     STATUS_OK = 200,
@@ -247,7 +247,7 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     transfer->headers =
         curl_slist_append(transfer->headers, "Content-Type: application/octet-stream");
     if (request->token != NULL) {
-        char token[CLIENT_TOKEN_SIZE + 32];
+        char token[CLIENT_IDEMPOTENCY_KEY_SIZE + 32];
         (void)snprintf(token, sizeof(token), "Idempotency-Key: %s", request->token);
         transfer->headers = curl_slist_append(transfer->headers, token);
     }
@@ -311,7 +311,7 @@ static bool is_repeatable(const struct transfer *transfer)
 }
 
 /* Sets the timeouts, which are shorter if there is another node to try. */
-static void patience_set(struct transfer *transfer, uint32_t asked)
+static void timeouts_set(struct transfer *transfer, uint32_t asked)
 {
     const bool has_others = *transfer->request->url == '/' && nodes->count > 1;
     const uint32_t untried = nodes->count - (asked % nodes->count);
@@ -470,7 +470,7 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
     if (!transfer->is_refused || rk_monotonic_ms() >= until_ms) {
         return false;
     }
-    client_pause(PORT_LOOK_MS);
+    client_pause(PORT_POLL_MS);
     return true;
 }
 
@@ -502,7 +502,7 @@ static bool run_in_time(const struct transfer *transfer)
     curl_off_t heard_size = 0;
 
     while (requests_deadline_ms != UINT64_MAX) {
-        if (transfers_run(transfer->multi, interrupts, rk_monotonic_ms() + PROGRESS_LOOK_MS)) {
+        if (transfers_run(transfer->multi, interrupts, rk_monotonic_ms() + PROGRESS_POLL_MS)) {
             return true;
         }
         curl_off_t size = 0;
@@ -550,7 +550,7 @@ static void outcome_take(struct client_response *response, bool *is_open)
 }
 
 /* Extends the last node's error message to say that the other nodes failed too. */
-static void others_tell(struct client_response *response, uint32_t asked)
+static void other_failures_append(struct client_response *response, uint32_t asked)
 {
     char last[sizeof(response->error)];
 
@@ -560,40 +560,41 @@ static void others_tell(struct client_response *response, uint32_t asked)
 }
 
 /* A summary of the failed attempts so far. */
-struct heard {
+struct attempts {
     const char *node;   /* a node that responded but could not serve, or NULL */
     char text[256];     /* its error message */
     const char *advice; /* from any attempt */
     bool may_pass;      /* at least one failure was temporary */
 };
 
-static void heard_note(struct heard *heard, const struct client_response *response)
+static void attempts_record(struct attempts *attempts, const struct client_response *response)
 {
-    heard->advice = response->advice != NULL ? response->advice : heard->advice;
-    heard->may_pass = heard->may_pass || !response->is_denied;
+    attempts->advice = response->advice != NULL ? response->advice : attempts->advice;
+    attempts->may_pass = attempts->may_pass || !response->is_denied;
     if (client_is_turned_away(response)) {
-        heard->node = response->node;
-        (void)snprintf(heard->text, sizeof(heard->text), "%.*s", (int)response->body.size,
+        attempts->node = response->node;
+        (void)snprintf(attempts->text, sizeof(attempts->text), "%.*s", (int)response->body.size,
                        (const char *)response->body.data);
     }
 }
 
 /* If the last node was unreachable, adds the more useful information from earlier attempts. */
-static void heard_tell(const struct heard *heard, const struct transfer *transfer, uint32_t asked)
+static void attempts_report(const struct attempts *attempts, const struct transfer *transfer,
+                            uint32_t asked)
 {
     struct client_response *response = transfer->response;
 
-    if (response->status == STATUS_NO_ANSWER && transfer->is_unsent && heard->node != NULL) {
+    if (response->status == STATUS_NO_ANSWER && transfer->is_unsent && attempts->node != NULL) {
         response->status = STATUS_FAILED;
         response->advice = NULL;
         response->is_denied = false;
-        response->node = heard->node;
+        response->node = attempts->node;
         response->error[0] = '\0';
-        rk_buf_append_text(&response->body, heard->text);
+        rk_buf_append_text(&response->body, attempts->text);
     } else if (response->status == STATUS_NO_ANSWER && asked > 1 && nodes->count > 1) {
-        response->advice = heard->advice;
-        response->is_denied = !heard->may_pass;
-        others_tell(response, asked);
+        response->advice = attempts->advice;
+        response->is_denied = !attempts->may_pass;
+        other_failures_append(response, asked);
     }
 }
 
@@ -615,8 +616,8 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
 {
     /* A last try without time would hide that the connection was refused. */
     const uint64_t until_ms =
-        rk_min_u64(rk_monotonic_ms() + PORT_WAIT_MS, requests_deadline_ms - (4 * PORT_LOOK_MS));
-    struct heard heard = {.node = NULL};
+        rk_min_u64(rk_monotonic_ms() + PORT_WAIT_MS, requests_deadline_ms - (4 * PORT_POLL_MS));
+    struct attempts attempts = {.node = NULL};
     struct transfer transfer;
     uint32_t asked = 0;
     bool is_open = false;
@@ -630,18 +631,18 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         transfer_begin(&transfer, request, response);
         transfer.is_read_once = kind->is_read_once;
         transfer.is_stream = kind->is_stream;
-        patience_set(&transfer, asked);
+        timeouts_set(&transfer, asked);
         if (kind->prepare != NULL) {
             kind->prepare(&transfer, kind->context);
         }
         run(&transfer);
         outcome_take(response, &is_open);
-        heard_note(&heard, response);
+        attempts_record(&attempts, response);
         is_rotated = !is_rotated && has_token_rotated(&transfer);
         asked += is_rotated ? 0 : 1;
     } while (is_rotated || goes_on(&transfer, asked, until_ms));
     if (has_stream_ended(&transfer)) { /* its node may hang or lack a leader: resume at the next */
         client_skip_node();
     }
-    heard_tell(&heard, &transfer, asked);
+    attempts_report(&attempts, &transfer, asked);
 }

@@ -17,7 +17,7 @@ enum {
 #define SIZE_MAX_LINGERED (UINT64_C(256) << 20)
 
 /* Discards pending input. Returns true if the connection should keep lingering. */
-static bool throw_away(int socket, uint64_t *progress)
+static bool discard_input(int socket, uint64_t *progress)
 {
     char bytes[READ_SIZE];
 
@@ -45,7 +45,7 @@ bool http_linger_begin(struct http_connection *connection)
     struct http_server *server = connection->server;
     uint64_t progress = 0;
 
-    if (!may_have_more(connection) || !throw_away(connection->watch.socket, &progress) ||
+    if (!may_have_more(connection) || !discard_input(connection->watch.socket, &progress) ||
         server->is_draining) {
         return false;
     }
@@ -75,7 +75,7 @@ void http_linger_end(struct http_connection *connection)
 void http_linger_go_on(struct http_connection *connection)
 {
     connection->watch.stalls_count = 0;
-    if (!throw_away(connection->watch.socket, &connection->watch.progress)) {
+    if (!discard_input(connection->watch.socket, &connection->watch.progress)) {
         http_linger_end(connection);
     }
 }

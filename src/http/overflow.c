@@ -232,7 +232,7 @@ static bool skip_proxy_header(struct guest *guest)
 }
 
 /* Returns false if more input is needed. */
-static bool tell_tls_from_plain(const struct http_overflow *overflow, struct guest *guest)
+static bool detect_tls(const struct http_overflow *overflow, struct guest *guest)
 {
     if (guest->tls != NULL || guest->is_answered ||
         !tls_is_accepted(overflow->tls, TLS_CLIENT_PORT)) {
@@ -248,8 +248,7 @@ static bool tell_tls_from_plain(const struct http_overflow *overflow, struct gue
 /* A client that has just been sent its response gets another second to read it. */
 static void attend(struct http_overflow *overflow, uint32_t at, uint64_t now_ms)
 {
-    if (!skip_proxy_header(&overflow->guests[at]) ||
-        !tell_tls_from_plain(overflow, &overflow->guests[at])) {
+    if (!skip_proxy_header(&overflow->guests[at]) || !detect_tls(overflow, &overflow->guests[at])) {
         return;
     }
     struct guest guest = overflow->guests[at];

@@ -204,7 +204,7 @@ void registry_extra_remove(struct registry *registry, raft_index index,
 
     orders_set(registry, extra, false);
     (void)omap_delete(&registry->rows, row_key(&key, extra->record.kind, extra->name));
-    registry_note_gone(registry, index, key.bytes[0]);
+    registry_record_deletion(registry, index, key.bytes[0]);
 }
 
 /* --- events; their numbers are big-endian, so that the keys sort numerically --- */

@@ -85,6 +85,6 @@ void registry_service_changed(struct registry *registry, raft_index index, struc
 void registry_instance_left(struct registry *registry, raft_index index,
                             const struct registry_item *instance);
 /* Records the index of a deletion from the table `row` (see key.h). */
-void registry_note_gone(struct registry *registry, raft_index index, uint8_t row);
+void registry_record_deletion(struct registry *registry, raft_index index, uint8_t row);
 
 #endif

@@ -15,7 +15,7 @@ static void item_remove(struct registry *registry, raft_index index,
     registry_tally_add(registry, item, -1);
     registry_end_remove(registry, registry_key_bytes(&key));
     (void)omap_delete(&registry->rows, registry_key_bytes(&key));
-    registry_note_gone(registry, index, key.bytes[0]);
+    registry_record_deletion(registry, index, key.bytes[0]);
     if (kind == REGISTRY_SERVICE) {
         registry_instance_left(registry, index, item);
     } else if (kind == REGISTRY_CHECK) {

@@ -11,7 +11,7 @@ static bool is_host(const struct registry_record *node)
 
 /* Only a service without its own address implies that the host is at the caller's address. Other services,
  * checks and maintenance may be registered on the host's behalf from anywhere. */
-static bool says_where(const struct registry_registration *registration)
+static bool implies_host_address(const struct registry_registration *registration)
 {
     struct registry_record service;
 
@@ -28,7 +28,7 @@ static bool stays(const struct registry_registration *registration,
         return true;
     }
     return is_host(node) && registry_text(old, REGISTRY_NODE_ADDRESS).size > 0 &&
-           !says_where(registration);
+           !implies_host_address(registration);
 }
 
 static void record_put(struct registry *registry, raft_index index, struct rk_bytes name,

@@ -37,7 +37,7 @@ static void touch_service(struct registry *registry, raft_index index, struct rk
     }
 }
 
-void registry_note_gone(struct registry *registry, raft_index index, uint8_t row)
+void registry_record_deletion(struct registry *registry, raft_index index, uint8_t row)
 {
     struct registry_key key;
 
@@ -288,7 +288,7 @@ void registry_service_changed(struct registry *registry, raft_index index, struc
     service_key(&key, service);
     (void)omap_delete(&registry->rows, registry_key_bytes(&key));
     registry_names_set_service(registry, service, false);
-    registry_note_gone(registry, index, REGISTRY_ROW_INDEX);
+    registry_record_deletion(registry, index, REGISTRY_ROW_INDEX);
 }
 
 /* --- rebuilding after a snapshot is loaded --- */

@@ -124,7 +124,7 @@ static bool field_is_legal(const struct registry_field *field, struct rk_bytes b
     return false;
 }
 
-static bool record_is_whole(const struct registry_record *record)
+static bool record_has_required_fields(const struct registry_record *record)
 {
     if (record->kind == REGISTRY_SERVICE) {
         return record->fields[REGISTRY_SERVICE_NAME].size > 0;
@@ -154,7 +154,7 @@ bool registry_record_read(enum registry_kind kind, struct rk_bytes bytes,
         bytes.data += HEAD_SIZE + value.size;
         bytes.size -= HEAD_SIZE + value.size;
     }
-    return record_is_whole(ret);
+    return record_has_required_fields(ret);
 }
 
 /* --- writing --- */

@@ -143,6 +143,6 @@ void registry_touch_all(struct registry *registry, raft_index index)
                                    REGISTRY_ROW_SERVICE, REGISTRY_ROW_EVENT, REGISTRY_ROW_QUERY};
 
     for (uint32_t i = 0; i < sizeof(rows); i++) {
-        registry_note_gone(registry, index, rows[i]);
+        registry_record_deletion(registry, index, rows[i]);
     }
 }

@@ -55,13 +55,13 @@ static void read_raft(const struct node_view *view, uint64_t *values)
 
 static void read_peer(const struct node_view_member *member, struct metrics_peer *peer)
 {
-    const bool is_heard = member->has_progress;
+    const bool has_responded = member->has_progress;
 
     peer->name = member->name;
     peer->values[METRIC_PEER_UP] = member->is_alive;
-    peer->values[METRIC_PEER_CONTACT_MS] = is_heard ? member->contact_age_ms : METRIC_ABSENT;
-    peer->values[METRIC_PEER_MATCH_INDEX] = is_heard ? member->match_index : METRIC_ABSENT;
-    peer->values[METRIC_PEER_APPLIED_INDEX] = is_heard ? member->last_applied : METRIC_ABSENT;
+    peer->values[METRIC_PEER_CONTACT_MS] = has_responded ? member->contact_age_ms : METRIC_ABSENT;
+    peer->values[METRIC_PEER_MATCH_INDEX] = has_responded ? member->match_index : METRIC_ABSENT;
+    peer->values[METRIC_PEER_APPLIED_INDEX] = has_responded ? member->last_applied : METRIC_ABSENT;
     peer->values[METRIC_PEER_SNAPSHOT_BYTES] = member->snapshot_size - member->snapshot_sent;
 }
 

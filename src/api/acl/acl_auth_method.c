@@ -54,7 +54,7 @@ static bool name_take(struct acl_form *form)
     }
     if (!acl_find(form->call->access->root->registry.rows, ACL_METHODS, rk_buf_bytes(name),
                   &form->item)) {
-        form->item = (struct acl_item){.table = ACL_METHODS, .id = acl_id_draw()};
+        form->item = (struct acl_item){.table = ACL_METHODS, .id = acl_id_generate()};
     }
     return true;
 }

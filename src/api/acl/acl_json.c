@@ -96,12 +96,12 @@ bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret)
     return rk_uuid_parse(whole, ret) == RK_OK;
 }
 
-struct rk_uuid acl_id_draw(void)
+struct rk_uuid acl_id_generate(void)
 {
     char text[RK_UUID_TEXT_SIZE];
     struct rk_uuid id;
 
-    (void)acl_id_parse(extra_id_draw(text), &id);
+    (void)acl_id_parse(extra_id_generate(text), &id);
     return id;
 }
 
@@ -119,7 +119,7 @@ bool acl_form_uuid(struct acl_form *form, const char *member, struct rk_uuid *id
 bool acl_form_common(struct acl_form *form, const char *id_member)
 {
     const bool is_new = form->item.create_index == 0;
-    struct rk_uuid id = is_new ? acl_id_draw() : form->item.id;
+    struct rk_uuid id = is_new ? acl_id_generate() : form->item.id;
 
     if (!acl_form_uuid(form, id_member, &id)) {
         return false;

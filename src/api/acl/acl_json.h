@@ -68,7 +68,7 @@ const char *acl_word_of(const struct rk_json_value *value, char word[ACL_WORD_SI
 bool acl_value_is_empty(const struct rk_json_value *value);
 /* Accepts both cases. */
 bool acl_id_parse(struct rk_bytes text, struct rk_uuid *ret);
-struct rk_uuid acl_id_draw(void);
+struct rk_uuid acl_id_generate(void);
 
 /* Render all fields except the indexes into an open JSON object. */
 void acl_token_render(struct rk_json *json, const struct api_guard *guard,

@@ -73,7 +73,7 @@ void acl_form_issue(struct acl_form *form, const char *secret, uint64_t created_
                     uint64_t expires_ms)
 {
     if (secret == NULL) {
-        (void)extra_id_draw(form->secret);
+        (void)extra_id_generate(form->secret);
     } else {
         (void)snprintf(form->secret, sizeof(form->secret), "%s", secret);
     }
@@ -209,7 +209,7 @@ bool acl_form_token(struct acl_form *form)
 
 bool acl_form_first_token(struct acl_form *form)
 {
-    form->item.id = acl_id_draw();
+    form->item.id = acl_id_generate();
     rk_buf_append_text(&form->fields[ACL_DESCRIPTION], "Bootstrap Token (Global Management)");
     rk_buf_append(&form->fields[ACL_POLICY_LINKS], acl_management_id.bytes, RK_UUID_SIZE);
     return secret_take(form, "BootstrapSecret", rk_wall_ms(), 0);
@@ -232,7 +232,7 @@ bool acl_form_clone(struct acl_form *form, const struct acl_item *original)
     for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++) {
         field_copy(form, original, copied[i]);
     }
-    form->item.id = acl_id_draw();
+    form->item.id = acl_id_generate();
     acl_form_issue(form, NULL, rk_wall_ms(), acl_token_ms(original, ACL_TOKEN_EXPIRES));
     return acl_form_rights_check(form);
 }

@@ -125,7 +125,7 @@ static void login_fill(struct acl_form *form, const struct acl_login *login)
     if (catalog_bytes_compare(method->fields[ACL_METHOD_LOCALITY], extra_bytes("global")) != 0) {
         rk_buf_append_byte(&form->fields[ACL_TOKEN_LOCAL], 1);
     }
-    form->item.id = acl_id_draw();
+    form->item.id = acl_id_generate();
     acl_form_compile_identities(form);
     acl_form_issue(form, NULL, now_ms, ttl_ms > 0 ? now_ms + ttl_ms : 0);
 }
@@ -170,7 +170,7 @@ static bool clone_fill(struct acl_form *form, struct rk_bytes accessor)
     if (!acl_id_parse(accessor, &original.id) ||
         !acl_get(rows, ACL_TOKENS, original.id, &original) ||
         !acl_token_is_valid(rows, &original, rk_wall_ms())) {
-        acl_say_missing(form->call, form->response);
+        acl_respond_missing(form->call, form->response);
         return false;
     }
     return acl_form_body(form) && acl_form_clone(form, &original);
@@ -275,7 +275,7 @@ void acl_initial_bootstrap_encode(struct api_guard *guard, const char *secret, s
     management_write(&call, &management);
     sm_command_encode(&(struct sm_command){.type = SM_COMMAND_ACL_BOOTSTRAP,
                                            .acl = {.table = ACL_TOKENS,
-                                                   .id = acl_id_draw(),
+                                                   .id = acl_id_generate(),
                                                    .record = rk_buf_bytes(&record),
                                                    .management = rk_buf_bytes(&management)}},
                       buf);
@@ -284,8 +284,8 @@ void acl_initial_bootstrap_encode(struct api_guard *guard, const char *secret, s
     rk_buf_done(&management);
 }
 
-static void say_refused(const struct api_call *call, const struct sm_result *result,
-                        struct http_response *response)
+static void respond_refused(const struct api_call *call, const struct sm_result *result,
+                            struct http_response *response)
 {
     const struct prepared *prepared = call->access->prepared;
 
@@ -298,7 +298,7 @@ static void say_refused(const struct api_call *call, const struct sm_result *res
     } else if (result->reason == SM_KEY_MISSING && prepared->create_index == 0) {
         answer_text(response, 404, "Requested auth method does not exist: " ACL_NOT_FOUND);
     } else if (result->reason == SM_KEY_MISSING) {
-        acl_say_missing(call, response);
+        acl_respond_missing(call, response);
     } else if (result->reason == SM_KEY_EXISTS) {
         answer_text(response, 500, conflict_text(call));
     } else {
@@ -314,7 +314,7 @@ void acl_put_finish(struct api_call *call, const struct sm_result *result,
     struct prepared *prepared = call->access->prepared;
 
     if (!result->accepted) {
-        say_refused(call, result, response);
+        respond_refused(call, result, response);
         return;
     }
     http_response_header_static(response, "Content-Type", "application/json");

@@ -10,7 +10,7 @@ enum acl_table acl_table_of(const struct api_call *call);
  * missing, responds with 404 and returns false. */
 bool acl_named_get(const struct api_call *call, const struct sm_root *root,
                    struct http_response *response, struct acl_item *ret);
-void acl_say_missing(const struct api_call *call, struct http_response *response);
+void acl_respond_missing(const struct api_call *call, struct http_response *response);
 /* Renders the members of an open object, except the indexes. Lists are not detailed: they omit the rules of a
  * policy and the configuration of an auth method. `secret` is used only for a token. */
 void acl_members_render(struct rk_json *json, const struct api_guard *guard,

@@ -29,7 +29,7 @@ enum acl_table acl_table_of(const struct api_call *call)
     return ACL_TOKENS;
 }
 
-void acl_say_missing(const struct api_call *call, struct http_response *response)
+void acl_respond_missing(const struct api_call *call, struct http_response *response)
 {
     answer_text_begin(response, 404);
     rk_buf_append_text(&response->body, "Requested ");
@@ -54,7 +54,7 @@ bool acl_named_get(const struct api_call *call, const struct sm_root *root,
                                    acl_get(rows, table, id, ret) && is_alive(rows, ret)) {
         return true;
     }
-    acl_say_missing(call, response);
+    acl_respond_missing(call, response);
     return false;
 }
 
@@ -181,7 +181,7 @@ static void by_name_finish(struct api_call *call, const struct sm_root *root,
     if (acl_find(root->registry.rows, acl_table_of(call), request_key(call), &item)) {
         item_answer(call, root, node, &item, response);
     } else {
-        acl_say_missing(call, response);
+        acl_respond_missing(call, response);
     }
 }
 

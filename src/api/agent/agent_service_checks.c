@@ -8,7 +8,7 @@
 #define DEFAULT_INTERVAL_NS UINT64_C(10000000000)
 
 /* `{}` and `null` do not define a check. */
-static bool says_something(const struct rk_json_value *check)
+static bool defines_check(const struct rk_json_value *check)
 {
     struct rk_json_walk walk;
     struct rk_json_value member;
@@ -90,7 +90,7 @@ static bool checks_take(struct registration *registration, const struct rk_json_
     struct rk_json_walk walk;
     struct rk_json_value check;
 
-    if (says_something(one) && !check_take(registration, one, numbering)) {
+    if (defines_check(one) && !check_take(registration, one, numbering)) {
         return false;
     }
     if (many->kind == RK_JSON_NULL) {
@@ -98,7 +98,7 @@ static bool checks_take(struct registration *registration, const struct rk_json_
     }
     rk_json_walk_begin(&walk, many);
     while (rk_json_walk_element(&walk, &check)) {
-        if (says_something(&check) && !check_take(registration, &check, numbering)) {
+        if (defines_check(&check) && !check_take(registration, &check, numbering)) {
             return false;
         }
     }
@@ -160,7 +160,7 @@ bool agent_service_checks_take(struct registration *registration, const struct r
     enum { TEXT_SIZE_MAX = 1024 };
     const struct rk_json_value one = record_pick(body, "Check", NULL);
     const struct rk_json_value many = record_pick(body, "Checks", NULL);
-    struct numbering numbering = {.count = says_something(&one)};
+    struct numbering numbering = {.count = defines_check(&one)};
     struct rk_json_walk walk;
     struct rk_json_value check;
 
@@ -170,7 +170,7 @@ bool agent_service_checks_take(struct registration *registration, const struct r
     if (many.kind == RK_JSON_ARRAY) {
         rk_json_walk_begin(&walk, &many);
         while (rk_json_walk_element(&walk, &check)) {
-            numbering.count += says_something(&check);
+            numbering.count += defines_check(&check);
         }
     }
     rk_buf_init(&numbering.id, TEXT_SIZE_MAX);

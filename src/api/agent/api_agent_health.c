@@ -22,8 +22,8 @@ static uint32_t http_status_of(uint64_t state)
     return state == REGISTRY_PASSING ? 200 : state == REGISTRY_WARNING ? 429 : 503;
 }
 
-static void check_judge(struct registry_item *check, const struct registry_item *service,
-                        struct rk_json *json, uint64_t *worst)
+static void check_aggregate(struct registry_item *check, const struct registry_item *service,
+                            struct rk_json *json, uint64_t *worst)
 {
     const uint64_t state =
         registry_check_is_maintenance(check) ? IN_MAINTENANCE : catalog_check_status(check);
@@ -38,8 +38,9 @@ static void check_judge(struct registry_item *check, const struct registry_item 
 
 /* Returns the worst status among the checks of the instance and its node. Renders them unless `json` is
  * NULL. */
-static uint64_t checks_judge(const struct registry_root *root, const struct registry_item *service,
-                             struct api_access *access, struct rk_json *json)
+static uint64_t checks_aggregate(const struct registry_root *root,
+                                 const struct registry_item *service, struct api_access *access,
+                                 struct rk_json *json)
 {
     const struct rk_bytes of[] = {{.data = NULL, .size = 0}, service->id};
     uint64_t worst = REGISTRY_PASSING;
@@ -50,35 +51,35 @@ static uint64_t checks_judge(const struct registry_root *root, const struct regi
         registry_walk_checks(&walk, root, service->node, of[i]);
         while (registry_walk_next(&walk, &check)) {
             if (!registry_check_is_of_host(&check)) {
-                check_judge(&check, i == 0 ? NULL : service,
-                            i > 0 || access_shows(access, ACL_NODE, check.node) ? json : NULL,
-                            &worst);
+                check_aggregate(&check, i == 0 ? NULL : service,
+                                i > 0 || access_shows(access, ACL_NODE, check.node) ? json : NULL,
+                                &worst);
             }
         }
     }
     if (registry_maintenance_of(root, service, &check)) {
-        check_judge(&check, service, json, &worst);
+        check_aggregate(&check, service, json, &worst);
     }
     return worst;
 }
 
-static void judged_render(struct api_access *access, const char *datacenter,
-                          const struct sm_root *root, const struct registry_item *service,
-                          struct rk_json *json)
+static void aggregated_render(struct api_access *access, const char *datacenter,
+                              const struct sm_root *root, const struct registry_item *service,
+                              struct rk_json *json)
 {
     rk_json_object_begin(json);
     rk_json_member_text(json, "AggregatedStatus",
-                        word_of(checks_judge(&root->registry, service, NULL, NULL)));
+                        word_of(checks_aggregate(&root->registry, service, NULL, NULL)));
     rk_json_name(json, "Service");
     agent_service_render(json, datacenter, service, false);
     rk_json_name(json, "Checks");
     rk_json_array_begin(json);
-    (void)checks_judge(&root->registry, service, access, json);
+    (void)checks_aggregate(&root->registry, service, access, json);
     rk_json_array_end(json);
     rk_json_object_end(json);
 }
 
-static bool judged_step(struct answer_list *base)
+static bool aggregated_step(struct answer_list *base)
 {
     struct catalog_list *list = (struct catalog_list *)base;
     struct registry_item service;
@@ -87,7 +88,7 @@ static bool judged_step(struct answer_list *base)
         rk_json_array_end(&base->json);
         return false;
     }
-    judged_render(list->wants.access, list->datacenter, &list->root, &service, &base->json);
+    aggregated_render(list->wants.access, list->datacenter, &list->root, &service, &base->json);
     return true;
 }
 
@@ -131,10 +132,10 @@ static void health_id_finish(struct api_call *call, const struct sm_root *root,
     if (registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
                      &service) &&
         access_shows_service(call->access, &service)) {
-        const uint64_t state = checks_judge(&root->registry, &service, NULL, NULL);
+        const uint64_t state = checks_aggregate(&root->registry, &service, NULL, NULL);
         if (!word_say(call, state, http_status_of(state), response)) {
             answer_json_begin(call, response, &json);
-            judged_render(call->access, call->options->datacenter, root, &service, &json);
+            aggregated_render(call->access, call->options->datacenter, root, &service, &json);
         }
         return;
     }
@@ -155,7 +156,7 @@ static void health_name_finish(struct api_call *call, const struct sm_root *root
                                const struct node_view *node, struct http_response *response,
                                bool *ret_streams)
 {
-    struct catalog_list *list = catalog_list_new(call, root, response, judged_step);
+    struct catalog_list *list = catalog_list_new(call, root, response, aggregated_step);
     struct registry_walk walk;
     struct registry_item service;
     struct host host;
@@ -167,7 +168,7 @@ static void health_name_finish(struct api_call *call, const struct sm_root *root
     registry_walk_on_node(&walk, &root->registry, request_key(call), host_name(&host));
     list->walk = walk;
     while (registry_walk_next(&walk, &service)) {
-        const uint64_t state = checks_judge(&root->registry, &service, NULL, NULL);
+        const uint64_t state = checks_aggregate(&root->registry, &service, NULL, NULL);
         worst = state > worst ? state : worst;
     }
     const bool is_known = worst > 0;

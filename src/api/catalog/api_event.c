@@ -97,7 +97,7 @@ static enum api_action fire_begin(struct api_call *call, const struct node_view 
     if (!fire_check(call, response)) {
         return API_RESPOND;
     }
-    const struct rk_bytes id = extra_id_draw(text);
+    const struct rk_bytes id = extra_id_generate(text);
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     event_write(call, id, &record);
     const enum api_action action =

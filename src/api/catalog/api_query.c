@@ -94,7 +94,7 @@ static enum api_action create_begin(struct api_call *call, const struct node_vie
     struct rk_json_value body;
 
     (void)node;
-    (void)extra_id_draw(id);
+    (void)extra_id_generate(id);
     if (!extra_body_take(call, response, &body) ||
         (call->parameters.keep_id && !id_take(&body, id, response))) {
         return API_RESPOND;
@@ -102,7 +102,7 @@ static enum api_action create_begin(struct api_call *call, const struct node_vie
     return definition_propose(call, &body, extra_bytes(id), response);
 }
 
-static void say_missing(struct rk_bytes id, struct http_response *response)
+static void respond_missing(struct rk_bytes id, struct http_response *response)
 {
     answer_text_begin(response, 500);
     rk_buf_append_text(&response->body, "Cannot modify non-existent prepared query: '");
@@ -117,7 +117,7 @@ static enum api_action change_begin(struct api_call *call, const struct node_vie
 
     (void)node;
     if (!registry_name_is_legal(request_key(call))) {
-        say_missing(request_key(call), response);
+        respond_missing(request_key(call), response);
         return API_RESPOND;
     }
     if (call->request->method == HTTP_DELETE) {
@@ -134,7 +134,7 @@ static void change_finish(struct api_call *call, const struct sm_result *result,
                           struct http_response *response)
 {
     if (result->reason == SM_KEY_MISSING) {
-        say_missing(request_key(call), response);
+        respond_missing(request_key(call), response);
     } else if (result->reason == SM_KEY_EXISTS) {
         answer_text(response, 500, "Invalid prepared query: its name aliases an existing query");
     } else if (result->reason == SM_SESSION_UNKNOWN) {

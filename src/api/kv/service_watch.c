@@ -151,7 +151,7 @@ static uint32_t shown_digest(struct service_version version)
 }
 
 /* Queues the event for a change. If now.is_shown, the caller has already rendered the `put`. */
-static void change_tell(struct slice *slice, struct service_version now)
+static void change_enqueue(struct slice *slice, struct service_version now)
 {
     if (!now.is_shown) {
         delete_render(slice);
@@ -178,7 +178,7 @@ static bool compare_step(struct slice *slice)
         }
     }
     if (now.is_shown || cursor->was.is_shown) {
-        change_tell(slice, now);
+        change_enqueue(slice, now);
     }
     return true;
 }

@@ -89,7 +89,7 @@ const struct name_entry *name_cache_get(struct name_cache *cache, const char *na
     }
     if (is_new || (!entry->is_pending && now_ms - entry->started_ms >= age_max_ms)) {
         entry->started_ms = now_ms;
-        entry->is_pending = resolver_ask(cache->resolver, name);
+        entry->is_pending = resolver_start_lookup(cache->resolver, name);
     }
     entry->used_ms = now_ms;
     return entry;

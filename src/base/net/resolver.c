@@ -168,7 +168,7 @@ static bool add_lookup(struct resolver *resolver, const char *name)
     return true;
 }
 
-bool resolver_ask(struct resolver *resolver, const char *name)
+bool resolver_start_lookup(struct resolver *resolver, const char *name)
 {
     (void)pthread_mutex_lock(&resolver->mutex);
     const struct lookup *same = TAILQ_FIRST(&resolver->lookups);

@@ -43,7 +43,7 @@ struct resolver *resolver_new(resolver_function resolve, uint32_t lookups_max);
 void resolver_free(struct resolver *resolver);
 
 /* Starts a lookup. Returns false if lookups_max are pending or no thread can be created. */
-bool resolver_ask(struct resolver *resolver, const char *name);
+bool resolver_start_lookup(struct resolver *resolver, const char *name);
 /* Readable as long as resolver_take() has an answer. */
 int resolver_fd(const struct resolver *resolver);
 bool resolver_take(struct resolver *resolver, struct resolver_answer *ret);

@@ -76,16 +76,16 @@ static bool poll_until(bool (*look)(void *context), void *context, uint32_t *tim
     return has_found;
 }
 
-struct epoll_look {
+struct epoll_attempt {
     int epoll;
     struct epoll_event *events;
     int max;
     int count;
 };
 
-static bool look_at_epoll(void *context)
+static bool poll_epoll(void *context)
 {
-    struct epoll_look *look = context;
+    struct epoll_attempt *look = context;
 
     look->count = epoll_wait(look->epoll, look->events, look->max, 0);
     return look->count != 0;
@@ -93,23 +93,23 @@ static bool look_at_epoll(void *context)
 
 int rk_busy_poll_epoll(int epoll, struct epoll_event *events, int max, int timeout_ms)
 {
-    struct epoll_look look = {.epoll = epoll, .events = events, .max = max};
+    struct epoll_attempt look = {.epoll = epoll, .events = events, .max = max};
     uint32_t left_ms = (uint32_t)timeout_ms;
 
-    if (shall_poll() && left_ms > 0 && poll_until(look_at_epoll, &look, &left_ms)) {
+    if (shall_poll() && left_ms > 0 && poll_until(poll_epoll, &look, &left_ms)) {
         return look.count;
     }
     return epoll_wait(epoll, events, max, (int)left_ms);
 }
 
-static bool look_at_queue(void *queue)
+static bool poll_queue(void *queue)
 {
     return rk_queue_count(queue) > 0;
 }
 
 uint32_t rk_busy_poll_queue(struct rk_queue *queue, void *items, uint32_t max, uint32_t timeout_ms)
 {
-    if (shall_poll() && timeout_ms > 0 && poll_until(look_at_queue, queue, &timeout_ms)) {
+    if (shall_poll() && timeout_ms > 0 && poll_until(poll_queue, queue, &timeout_ms)) {
         return rk_queue_pop(queue, items, max);
     }
     return rk_queue_pop_wait(queue, items, max, timeout_ms);

@@ -41,8 +41,8 @@ static void overview_take(struct top *top, const struct survey *survey, const in
                                    : responses[2].omission;
         top->before = top->survey;
         top->survey = *survey;
-        overview_judge(survey, &(struct overview_answers){read[0], read[1], read[2], omission},
-                       (uint64_t)time(NULL), &top->overview);
+        overview_assess(survey, &(struct overview_answers){read[0], read[1], read[2], omission},
+                        (uint64_t)time(NULL), &top->overview);
     }
     for (uint32_t i = 0; i < COUNT; i++) {
         json_decref(read[i]);

@@ -47,7 +47,7 @@ static void blame(const struct subject *subject, enum overview_tone tone, const 
     }
 }
 
-static void contact_judge(const struct subject *subject)
+static void contact_assess(const struct subject *subject)
 {
     const json_t *age = json_object_get(subject->listed, "contact_age_ms");
     char time[OUTPUT_DURATION_SIZE];
@@ -63,7 +63,7 @@ static void contact_judge(const struct subject *subject)
     }
 }
 
-static void lag_judge(const struct subject *subject)
+static void lag_assess(const struct subject *subject)
 {
     const uint64_t last = reply_take_number(subject->listed, "last_index");
     const uint64_t match = reply_take_number(subject->listed, "match_index");
@@ -79,7 +79,7 @@ static void lag_judge(const struct subject *subject)
     }
 }
 
-static void condition_judge(const struct subject *subject)
+static void condition_assess(const struct subject *subject)
 {
     const struct survey_row *row = subject->row;
 
@@ -97,7 +97,7 @@ static void condition_judge(const struct subject *subject)
     }
 }
 
-static void expiry_judge(const struct subject *subject, uint64_t now_s)
+static void expiry_assess(const struct subject *subject, uint64_t now_s)
 {
     const uint64_t expires_s = subject->row->tls.expires_s;
     char time[OUTPUT_DURATION_SIZE];
@@ -111,7 +111,7 @@ static void expiry_judge(const struct subject *subject, uint64_t now_s)
 }
 
 /* A member that only this host cannot reach still serves the cluster, so it gets just a warning. */
-static void member_judge(const struct subject *subject, uint64_t now_s)
+static void member_assess(const struct subject *subject, uint64_t now_s)
 {
     const struct survey_row *row = subject->row;
     const bool has_answered = row->why[0] == '\0';
@@ -124,19 +124,19 @@ static void member_judge(const struct subject *subject, uint64_t now_s)
               "has diverged from the other members: see `raftkv member repair`", "");
     }
     if (subject->listed != NULL && strcmp(row->name, subject->overview->leader) != 0) {
-        contact_judge(subject);
-        lag_judge(subject);
+        contact_assess(subject);
+        lag_assess(subject);
     }
     if (has_answered) {
-        condition_judge(subject);
-        expiry_judge(subject, now_s);
+        condition_assess(subject);
+        expiry_assess(subject, now_s);
     } else if (!subject->member->is_down) {
         blame(subject, subject->listed != NULL ? OVERVIEW_WARNING : OVERVIEW_BAD, "no answer",
               "cannot be queried from this host: ", row->why);
     }
 }
 
-static void exposure_judge(const struct subject *subject, const struct survey *survey)
+static void exposure_assess(const struct subject *subject, const struct survey *survey)
 {
     const char *found[EXPOSURES_MAX];
     const uint32_t count = exposure_find(survey, subject->row, found);
@@ -156,7 +156,7 @@ static const json_t *listed_find(const json_t *members, uint64_t id)
     return NULL;
 }
 
-static void quorum_judge(const struct survey *survey, struct overview *overview)
+static void quorum_assess(const struct survey *survey, struct overview *overview)
 {
     int voters = 0;
     int down = 0;
@@ -181,7 +181,7 @@ static bool is_failing(const json_t *check)
            strstr(id, "_service_maintenance") != id;
 }
 
-static void checks_judge(const json_t *critical, struct overview *overview)
+static void checks_aggregate(const json_t *critical, struct overview *overview)
 {
     char example[256] = "";
     uint32_t count = 0;
@@ -197,8 +197,8 @@ static void checks_judge(const json_t *critical, struct overview *overview)
     }
 }
 
-static void cluster_judge(const struct survey *survey, const struct overview_answers *answers,
-                          struct overview *overview)
+static void cluster_assess(const struct survey *survey, const struct overview_answers *answers,
+                           struct overview *overview)
 {
     if (answers->status == NULL) {
         problem_add(overview, OVERVIEW_BAD, "The cluster does not answer.");
@@ -218,14 +218,14 @@ static void cluster_judge(const struct survey *survey, const struct overview_ans
     }
 }
 
-void overview_judge(const struct survey *survey, const struct overview_answers *answers,
-                    uint64_t now_s, struct overview *ret)
+void overview_assess(const struct survey *survey, const struct overview_answers *answers,
+                     uint64_t now_s, struct overview *ret)
 {
     *ret = (struct overview){.term = reply_take_number(answers->status, "term"),
                              .commit_index = reply_take_number(answers->status, "commit_index"),
                              .spare_voters = -1};
     reply_take_text(answers->status, "leader", ret->leader, sizeof(ret->leader));
-    cluster_judge(survey, answers, ret);
+    cluster_assess(survey, answers, ret);
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const struct survey_row *row = &survey->rows[i];
         const struct subject subject = {.overview = ret,
@@ -234,11 +234,11 @@ void overview_judge(const struct survey *survey, const struct overview_answers *
                                         .member = &ret->members[i],
                                         .name =
                                             row->name[0] != '\0' ? row->name : row->client_address};
-        member_judge(&subject, now_s);
-        exposure_judge(&subject, survey);
+        member_assess(&subject, now_s);
+        exposure_assess(&subject, survey);
     }
     if (answers->members != NULL) {
-        quorum_judge(survey, ret);
+        quorum_assess(survey, ret);
     }
-    checks_judge(answers->critical, ret);
+    checks_aggregate(answers->critical, ret);
 }

@@ -45,7 +45,7 @@ struct overview_answers {
 };
 
 /* `now_s` is Unix time. */
-void overview_judge(const struct survey *survey, const struct overview_answers *answers,
-                    uint64_t now_s, struct overview *ret);
+void overview_assess(const struct survey *survey, const struct overview_answers *answers,
+                     uint64_t now_s, struct overview *ret);
 
 #endif

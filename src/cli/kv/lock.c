@@ -229,7 +229,7 @@ enum lock_answer lock_take(struct lock *lock)
     return answer;
 }
 
-static enum lock_answer look_read(struct lock *lock)
+static enum lock_answer holder_read(struct lock *lock)
 {
     char holder[LOCK_ID_SIZE];
     const json_t *entries = call_json(&lock->call);
@@ -258,7 +258,7 @@ enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
         lock->is_free = true;
         return LOCK_NO;
     }
-    return look_read(lock);
+    return holder_read(lock);
 }
 
 bool lock_rest(const struct lock *lock, uint64_t rest_ms)

@@ -26,7 +26,7 @@ struct lock {
     const char *name; /* at most RK_KEY_SIZE_MAX bytes */
     uint64_t ttl_ms;
     int interrupts[CLIENT_INTERRUPTS_MAX]; /* as in client_request */
-    char token[CLIENT_TOKEN_SIZE];
+    char token[CLIENT_IDEMPOTENCY_KEY_SIZE];
     char session[LOCK_ID_SIZE];
     uint64_t fence;
     uint64_t renewed_ms; /* when the last successful renewal was sent */

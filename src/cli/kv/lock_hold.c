@@ -36,7 +36,7 @@ static void tell(const struct holding *holding, int signal, bool is_typed)
 {
     const struct guard_order order = order_make(holding, signal, is_typed);
 
-    guard_tell(&holding->guard, &order);
+    guard_send(&holding->guard, &order);
 }
 
 /* Forwards pending signals. Only SIGTERM sets a deadline for the command to exit. */
@@ -59,7 +59,7 @@ static void lose(struct holding *holding)
     const uint64_t now_ms = rk_boottime_ms();
 
     holding->is_lost = true;
-    guard_tell(&holding->guard,
+    guard_send(&holding->guard,
                &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + GONE_KILL_MS});
 }
 

@@ -7,7 +7,7 @@
 
 enum { KILL_TIMEOUT_DEFAULT_MS = 30 * 1000, BY_SIGNAL = 128 };
 
-static void failure_say(const struct child *child, const char *why)
+static void failure_print(const struct child *child, const char *why)
 {
     fprintf(child->cli->err, "raftkv: %s: cannot supervise the command: %s\n", child->command.what,
             why);
@@ -20,7 +20,7 @@ bool child_open(struct child *child, struct cli *cli, const struct args *args,
     child->kill_timeout_ms =
         args->kill_timeout_ms != 0 ? args->kill_timeout_ms : KILL_TIMEOUT_DEFAULT_MS;
     if (signals_take_with_user(&child->signals) != RK_OK) {
-        failure_say(child, strerror(errno));
+        failure_print(child, strerror(errno));
         return false;
     }
     child->interrupts[0] = child->signals.fd;
@@ -44,7 +44,7 @@ bool child_start(struct child *child)
     const struct guard_order order = {.term_ms = UINT64_MAX, .kill_ms = UINT64_MAX};
 
     if (guard_start(&child->guard, &child->command, &child->signals.before, &order) != RK_OK) {
-        failure_say(child, strerror(errno));
+        failure_print(child, strerror(errno));
         return false;
     }
     child->kill_ms = UINT64_MAX;
@@ -81,7 +81,7 @@ int child_wait(struct child *child)
     (void)child_wait_until(child, UINT64_MAX);
     child->interrupts[1] = 0;
     if (guard_end(&child->guard, &report) != RK_OK) {
-        failure_say(child, "the supervisor process was killed");
+        failure_print(child, "the supervisor process was killed");
         return CLI_REFUSED;
     }
     return report.status;
@@ -98,7 +98,7 @@ static void tell(struct child *child, int signal, bool is_typed)
     if (signal == SIGTERM && child->kill_ms == UINT64_MAX) {
         child->kill_ms = rk_boottime_ms() + child->kill_timeout_ms;
     }
-    guard_tell(&child->guard, &(struct guard_order){.signal = signal,
+    guard_send(&child->guard, &(struct guard_order){.signal = signal,
                                                     .is_typed = is_typed,
                                                     .is_for_command = !is_stop(signal),
                                                     .term_ms = UINT64_MAX,

@@ -17,7 +17,7 @@
 
 enum {
     WAIT_MS = 1000,     /* longest sleep, because timers stop during system suspend */
-    LOOK_MIN_MS = 10,   /* first interval between scans for descendants; it doubles */
+    SCAN_MIN_MS = 10,   /* first interval between scans for descendants; it doubles */
     ORPHAN_MS = 5000,   /* from SIGTERM to SIGKILL when this program was killed */
     LEFTOVER_MS = 1000, /* for a filter to write the last output, or a daemon to detach */
     NOT_EXECUTABLE = 126,
@@ -32,9 +32,9 @@ struct watch {
     struct guard_order order;
     struct guard_report report;
     struct descendants descendants;
-    uint64_t look_ms;
-    bool has_ended; /* the command has exited; descendants may remain */
-    bool has_said;  /* the message about waiting for them was printed */
+    uint64_t scan_ms;
+    bool has_ended;   /* the command has exited; descendants may remain */
+    bool has_printed; /* the message about waiting for them was printed */
     const struct guard_command *command;
 };
 
@@ -65,7 +65,7 @@ static void ended_take(struct watch *watch)
     struct signalfd_siginfo info;
     int status = 0;
 
-    watch->look_ms = 0;
+    watch->scan_ms = 0;
     (void)!read(watch->ends, &info, sizeof(info));
     for (pid_t pid = waitpid(-1, &status, WNOHANG); pid > 0; pid = waitpid(-1, &status, WNOHANG)) {
         if (pid == watch->descendants.first) {
@@ -75,7 +75,7 @@ static void ended_take(struct watch *watch)
     }
 }
 
-static void tell_all(struct watch *watch, int signal)
+static void signal_all(struct watch *watch, int signal)
 {
     if (signal == SIGTERM && !watch->descendants.is_closed) {
         descendants_close(&watch->descendants);
@@ -89,11 +89,11 @@ static void tell_all(struct watch *watch, int signal)
 static void order_take(struct watch *watch, const struct guard_order *order)
 {
     if (order->signal != 0 && watch->has_ended) {
-        tell_all(watch, SIGTERM); /* background processes may ignore other signals */
+        signal_all(watch, SIGTERM); /* background processes may ignore other signals */
     } else if (order->signal != 0 && !order->is_typed && order->is_for_command) {
         (void)kill(watch->descendants.first, order->signal);
     } else if (order->signal != 0 && !order->is_typed) {
-        tell_all(watch, order->signal);
+        signal_all(watch, order->signal);
     }
     if (!watch->report.was_cut) {
         watch->order = *order;
@@ -136,7 +136,7 @@ static void deadlines_keep(struct watch *watch)
         (void)descendants_signal(&watch->descendants, SIGKILL);
     } else if (is_late && !watch->report.was_cut) {
         watch->report.was_cut = true;
-        tell_all(watch, SIGTERM);
+        signal_all(watch, SIGTERM);
     }
 }
 
@@ -153,16 +153,16 @@ static uint64_t due_ms(struct watch *watch)
     if (!watch->has_ended && !is_killing) {
         return due_ms;
     }
-    watch->look_ms = rk_min_u64(watch->look_ms == 0 ? LOOK_MIN_MS : 2 * watch->look_ms, WAIT_MS);
-    return is_killing ? now_ms + watch->look_ms : rk_min_u64(due_ms, now_ms + watch->look_ms);
+    watch->scan_ms = rk_min_u64(watch->scan_ms == 0 ? SCAN_MIN_MS : 2 * watch->scan_ms, WAIT_MS);
+    return is_killing ? now_ms + watch->scan_ms : rk_min_u64(due_ms, now_ms + watch->scan_ms);
 }
 
 /* Tells the user why raftkv keeps running after the command has exited. */
-static void rest_say(struct watch *watch)
+static void wait_notice_print(struct watch *watch)
 {
-    if (watch->command->leftovers == GUARD_AWAIT && watch->has_ended && !watch->has_said &&
-        watch->look_ms == WAIT_MS) {
-        watch->has_said = true;
+    if (watch->command->leftovers == GUARD_AWAIT && watch->has_ended && !watch->has_printed &&
+        watch->scan_ms == WAIT_MS) {
+        watch->has_printed = true;
         (void)fprintf(stderr,
                       "raftkv: lock: %s has exited; the lock is held until its remaining child "
                       "processes exit\n",
@@ -170,7 +170,7 @@ static void rest_say(struct watch *watch)
     }
 }
 
-static void news_await(struct watch *watch)
+static void events_await(struct watch *watch)
 {
     const uint64_t now_ms = rk_boottime_ms();
     const uint64_t until_ms = due_ms(watch);
@@ -210,8 +210,8 @@ static _Noreturn void guard_run(struct watch *watch)
     while (!watch->has_ended || awaits_leftovers(watch)) {
         leftovers_limit(watch);
         deadlines_keep(watch);
-        news_await(watch);
-        rest_say(watch);
+        events_await(watch);
+        wait_notice_print(watch);
     }
     (void)send(watch->line, &watch->report, sizeof(watch->report), MSG_NOSIGNAL);
     _exit(0);
@@ -272,7 +272,7 @@ enum rk_status guard_start(struct guard *guard, const struct guard_command *comm
     return RK_OK;
 }
 
-void guard_tell(const struct guard *guard, const struct guard_order *order)
+void guard_send(const struct guard *guard, const struct guard_order *order)
 {
     (void)send(guard->line, order, sizeof(*order), MSG_NOSIGNAL | MSG_DONTWAIT);
 }

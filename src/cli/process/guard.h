@@ -52,7 +52,7 @@ struct guard_report {
 RK_MUST_USE enum rk_status guard_start(struct guard *guard, const struct guard_command *command,
                                        const sigset_t *mask, const struct guard_order *order);
 
-void guard_tell(const struct guard *guard, const struct guard_order *order);
+void guard_send(const struct guard *guard, const struct guard_order *order);
 
 /* Whether guard_end() would return at once. */
 bool guard_has_ended(const struct guard *guard);

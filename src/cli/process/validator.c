@@ -46,7 +46,7 @@ static void validator_await(const struct guard *guard, struct child *child)
         }
         if (child->stop_signal != 0 && !is_stopping) {
             const uint64_t now_ms = rk_boottime_ms();
-            guard_tell(guard,
+            guard_send(guard,
                        &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + KILL_DELAY_MS});
             is_stopping = true;
         }

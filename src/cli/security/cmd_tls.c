@@ -29,8 +29,8 @@ static const char *expiry_text(const struct certificate *made, char ret[DATE_SIZ
     return ret;
 }
 
-static void made_tell(const struct cli *cli, const struct order *order,
-                      const struct certificate *made)
+static void created_print(const struct cli *cli, const struct order *order,
+                          const struct certificate *made)
 {
     static const char *const kinds[] = {[CERTIFICATE_CA] = "a CA",
                                         [CERTIFICATE_NODE] = "a node",
@@ -49,7 +49,7 @@ static enum cli_exit issue(const struct cli *cli, const struct order *order,
     const bool is_written = fault == NULL && certificate_files_write(cli, &order->files, &made, ca);
 
     if (is_written) {
-        made_tell(cli, order, &made);
+        created_print(cli, order, &made);
     } else if (fault != NULL) {
         fprintf(cli->err, "raftkv: tls: %s: %s\n", order->files.crt, fault);
     }

@@ -23,7 +23,7 @@ struct running {
     bool is_denied;       /* its cause was a rejected token or certificate */
 };
 
-static void failure_say(struct running *running, const char *what)
+static void failure_print(struct running *running, const char *what)
 {
     running->instance.call.response.outcome =
         CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */
@@ -32,7 +32,7 @@ static void failure_say(struct running *running, const char *what)
     running->is_denied = running->instance.call.response.is_denied;
 }
 
-static void loss_say(struct running *running)
+static void loss_print(struct running *running)
 {
     if (running->instance.was_lost && running->instance.is_registered) {
         fprintf(running->child.cli->err,
@@ -92,7 +92,7 @@ static void heartbeat(struct running *running)
 
     running->due_ms = is_taken ? sent_ms + running->instance.ttl_ms / HEARTBEATS_IN_TTL
                                : rk_boottime_ms() + RETRY_MS;
-    loss_say(running);
+    loss_print(running);
     if (running->instance.is_replaced != was_replaced) {
         replacement_report(running);
     }
@@ -104,7 +104,7 @@ static void heartbeat(struct running *running)
                 running->instance.id);
         running->is_failing = false;
     } else if (!is_taken && is_news && client_rest(running->child.interrupts, 0)) {
-        failure_say(running, "service run: a TTL update failed, retrying");
+        failure_print(running, "service run: a TTL update failed, retrying");
     }
     if (is_taken && !running->instance.is_replaced) {
         address_follow(running);
@@ -152,11 +152,11 @@ static int register_and_run(struct running *running)
         return child_signal_status(&running->child);
     }
     if (!is_registered && !client_may_pass(&running->instance.call.response)) {
-        failure_say(running, "service run");
+        failure_print(running, "service run");
         return CLI_REFUSED;
     }
     if (!is_registered) {
-        failure_say(running, "service run: not registered yet, retrying");
+        failure_print(running, "service run: not registered yet, retrying");
     }
     return command_run(running);
 }
@@ -185,7 +185,7 @@ static enum cli_exit service_run(struct running *running)
                                                              : register_and_run(running);
 
     if (!instance_deregister(&running->instance)) {
-        failure_say(running, "service run: could not deregister the instance; it will expire");
+        failure_print(running, "service run: could not deregister the instance; it will expire");
     }
     return child_close(&running->child, status);
 }

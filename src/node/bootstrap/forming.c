@@ -29,11 +29,11 @@ bool forming_add_response(struct forming_round *round, const struct node_context
     const bool is_asking = context->standing == STANDING_ASKING;
 
     round->new_nodes += response->is_forming;
-    if (peer->heard_incarnation == 0 || is_asking) {
-        peer->heard_incarnation = response->envelope.from_incarnation;
+    if (peer->reported_incarnation == 0 || is_asking) {
+        peer->reported_incarnation = response->envelope.from_incarnation;
     }
-    memcpy(peer->heard_client_address, response->client_address,
-           sizeof(peer->heard_client_address));
+    memcpy(peer->reported_client_address, response->client_address,
+           sizeof(peer->reported_client_address));
     return is_asking && response->is_forming &&
            round->new_nodes + 1 == context->options->initial_cluster_count;
 }

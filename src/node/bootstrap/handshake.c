@@ -55,7 +55,8 @@ static bool member_needs_handshakes(const struct bootstrap *bootstrap)
 {
     const struct node_context *context = bootstrap->context;
 
-    for (uint32_t i = 0; context_leads_firmly(context) && i < bootstrap->peers->count; i++) {
+    for (uint32_t i = 0; context_leads_with_cluster_id(context) && i < bootstrap->peers->count;
+         i++) {
         if (is_awaited(&bootstrap->peers->items[i])) {
             return true;
         }
@@ -101,7 +102,7 @@ static void send_round(struct bootstrap *bootstrap)
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
         struct peer *peer = &bootstrap->peers->items[i];
         peer->is_foreign = false;
-        if (!context_leads_firmly(bootstrap->context) || is_awaited(peer)) {
+        if (!context_leads_with_cluster_id(bootstrap->context) || is_awaited(peer)) {
             send_request(bootstrap, peer);
         }
     }
@@ -112,7 +113,7 @@ static void begin_forming(struct bootstrap *bootstrap)
     struct raft_restored restored = {.hard_state = bootstrap->context->view.hard_state};
 
     formation_config(bootstrap->context->options, &restored.config);
-    identity_set_standing(bootstrap->identity, bootstrap->context, STANDING_FORMING, "forming");
+    identity_set_state(bootstrap->identity, bootstrap->context, STANDING_FORMING, "forming");
     bootstrap->context->is_new_cluster = true;
     consensus_start(bootstrap->consensus, &restored);
     const struct raft_event event = {.type = RAFT_EVENT_DEADLINE};
@@ -223,7 +224,7 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
     }
     response->cluster_level = sm_feature_level(bootstrap->context->sm);
     response->is_new_cluster = bootstrap->context->is_new_cluster;
-    peers_tell(bootstrap->peers, bootstrap->context, response->leader_address);
+    peers_copy_leader_address(bootstrap->peers, bootstrap->context, response->leader_address);
 }
 
 void handshake_request(struct bootstrap *bootstrap, struct http_exchange *exchange,

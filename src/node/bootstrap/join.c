@@ -111,8 +111,8 @@ static raft_node_id initial_id(const struct node_context *context, const struct 
 
 /* Until its incarnation is recorded, a node cannot trust the ID in its log: it may have been removed and added
  * again under another ID. */
-static enum standing standing_with_log(const struct node_context *context,
-                                       const struct membership *previous, const struct member *self)
+static enum standing state_with_log(const struct node_context *context,
+                                    const struct membership *previous, const struct member *self)
 {
     if (self == NULL || self->incarnation != context->incarnation) {
         return STANDING_ASKING;
@@ -121,7 +121,7 @@ static enum standing standing_with_log(const struct node_context *context,
 }
 
 /* A node that has a term but no entry stopped while it was bootstrapping. */
-static enum standing standing_without_log(const struct node_context *context, bool lacks_entries)
+static enum standing state_without_log(const struct node_context *context, bool lacks_entries)
 {
     return context->view.hard_state.term > 0 && !context_is_joining(context) && !lacks_entries
                ? STANDING_FORMING
@@ -139,10 +139,10 @@ struct join_start join_at_start(const struct node_context *context,
     };
 
     if (context->membership.members_count == 0) {
-        start.standing = standing_without_log(context, lacks_entries);
+        start.standing = state_without_log(context, lacks_entries);
     } else {
         start.error = check_directory(context, self, lacks_entries);
-        start.standing = is_moved ? STANDING_REFUSED : standing_with_log(context, previous, self);
+        start.standing = is_moved ? STANDING_REFUSED : state_with_log(context, previous, self);
     }
     return start;
 }
@@ -284,8 +284,8 @@ bool join_suspects_removal(const struct node_context *context)
 }
 
 /* A new member may have been removed before it received the entry that added it. */
-static enum standing standing_before_removal(const struct node_context *context,
-                                             const struct membership *previous)
+static enum standing state_before_removal(const struct node_context *context,
+                                          const struct membership *previous)
 {
     const bool is_in_log = membership_by_id(&context->membership, context->id) != NULL ||
                            membership_by_id(previous, context->id) != NULL;
@@ -306,7 +306,7 @@ enum standing join_check_removal(const struct node_context *context,
         return context->standing;
     }
     if (is_listed) {
-        return standing_before_removal(context, previous);
+        return state_before_removal(context, previous);
     }
     return is_from_leader ? STANDING_REMOVED : context->standing;
 }

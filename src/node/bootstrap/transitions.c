@@ -79,7 +79,7 @@ static void begin_joining(struct bootstrap *bootstrap, const struct wire_identit
     bootstrap->identity->seen_cluster = join_cluster_of(response);
     bootstrap->context->is_new_cluster = response->is_new_cluster;
     bootstrap_end_round(bootstrap); /* the leader must see the new ID */
-    identity_set_standing(bootstrap->identity, bootstrap->context, STANDING_CLAIMING, "claiming");
+    identity_set_state(bootstrap->identity, bootstrap->context, STANDING_CLAIMING, "claiming");
     if (cluster_id_equal(join_cluster_of(response), bootstrap->context->membership.cluster)) {
         identity_follow_configuration(bootstrap->context);
     }
@@ -144,8 +144,8 @@ static void handle_cluster_member(struct bootstrap *bootstrap, struct peer *peer
     if (forming_must_abandon(bootstrap->context, bootstrap->restored, response)) {
         /* That configuration came from initial-cluster, not from this cluster. */
         bootstrap->restored->config = (struct raft_config){0};
-        identity_set_standing(bootstrap->identity, bootstrap->context, STANDING_ASKING,
-                              "forming_given_up");
+        identity_set_state(bootstrap->identity, bootstrap->context, STANDING_ASKING,
+                           "forming_given_up");
     }
     if (bootstrap->context->standing == STANDING_MEMBER && bootstrap->context->is_firm) {
         check_cluster_id(bootstrap, peer, response);
@@ -170,7 +170,7 @@ static void handle_while_leaderless(struct bootstrap *bootstrap, const struct pe
                                     const struct wire_identity *response)
 {
     check_removal(bootstrap, response);
-    if (peers_is_news(bootstrap->peers, peer, response)) {
+    if (peers_should_update_leader(bootstrap->peers, peer, response)) {
         transitions_leader_seen(bootstrap, response->leader_address);
     }
 }
@@ -180,14 +180,14 @@ void transitions_follow(struct bootstrap *bootstrap, struct peer *peer,
 {
     bootstrap->round.responses++;
     if (peers_is_leader(response)) {
-        bootstrap->peers->told_by = peer->id;
+        bootstrap->peers->claimed_leader = peer->id;
     }
     if (response->envelope.election_timeout_ms !=
         bootstrap->context->options->election_timeout_ms) {
         report_once(peer, "election_timeout_differs");
     } else if (join_suspects_removal(bootstrap->context)) {
         handle_while_leaderless(bootstrap, peer, response);
-    } else if (context_leads_firmly(bootstrap->context)) {
+    } else if (context_leads_with_cluster_id(bootstrap->context)) {
         record_member_from_handshake(bootstrap->proposals, response);
     } else if (cluster_id_is_set(join_cluster_of(response))) {
         handle_cluster_member(bootstrap, peer, response);

@@ -1,8 +1,8 @@
 #include "node/common/context.h"
 
-uint64_t context_patience_ms(const struct node_context *context)
+uint64_t context_leader_wait_ms(const struct node_context *context)
 {
-    return (uint64_t)CONTEXT_PATIENCE_TIMEOUTS * context->options->election_timeout_ms;
+    return (uint64_t)CONTEXT_LEADER_WAIT_TIMEOUTS * context->options->election_timeout_ms;
 }
 
 bool context_is_leader(const struct node_context *context)
@@ -15,7 +15,7 @@ bool context_has_leader(const struct node_context *context)
     return context->view.leader != 0 && context->view.leader != context->id;
 }
 
-bool context_leads_firmly(const struct node_context *context)
+bool context_leads_with_cluster_id(const struct node_context *context)
 {
     return context_is_leader(context) && context->is_firm;
 }
@@ -35,7 +35,7 @@ bool context_has_applied_earlier_terms(const struct node_context *context)
     return context->applied_term == context->view.hard_state.term;
 }
 
-bool context_is_under_way(const struct node_context *context, struct raft_entry_id proposed)
+bool context_is_in_flight(const struct node_context *context, struct raft_entry_id proposed)
 {
     return proposed.index > context->last_applied && proposed.term == context->view.hard_state.term;
 }
@@ -43,7 +43,7 @@ bool context_is_under_way(const struct node_context *context, struct raft_entry_
 bool context_may_propose(const struct node_context *context, struct raft_entry_id before)
 {
     return context_is_leader(context) && context->view.is_term_committed &&
-           !context->is_handing_over && !context_is_under_way(context, before);
+           !context->is_handing_over && !context_is_in_flight(context, before);
 }
 
 void context_note_leader_commit(struct node_context *context, raft_index commit_index)

@@ -25,8 +25,8 @@ enum standing {
 #define NODE_TERM_MAX (UINT64_C(1) << 52) /* half of what the wire format can hold */
 
 enum {
-    CONTEXT_PATIENCE_TIMEOUTS = 6,  /* election timeouts for which a request waits for a leader */
-    NODE_RETRY_MS = 5,              /* see context_retry_later() */
+    CONTEXT_LEADER_WAIT_TIMEOUTS = 6, /* election timeouts for which a request waits for a leader */
+    NODE_RETRY_MS = 5,                /* see context_retry_later() */
     NODE_FORWARD_TIMEOUT_MS = 5000, /* the shortest timeout of a request forwarded to the leader */
 };
 
@@ -79,11 +79,11 @@ struct node_context {
 };
 
 /* How long a request waits for a leader. */
-uint64_t context_patience_ms(const struct node_context *context);
+uint64_t context_leader_wait_ms(const struct node_context *context);
 
 bool context_is_leader(const struct node_context *context);
-bool context_has_leader(const struct node_context *context);   /* another node is the leader */
-bool context_leads_firmly(const struct node_context *context); /* leader, and is_firm */
+bool context_has_leader(const struct node_context *context); /* another node is the leader */
+bool context_leads_with_cluster_id(const struct node_context *context); /* leader, and is_firm */
 bool context_leads_in(const struct node_context *context, raft_term term);
 
 /* Whether this node was configured to join an existing cluster. */
@@ -93,7 +93,7 @@ bool context_is_joining(const struct node_context *context);
 bool context_has_applied_earlier_terms(const struct node_context *context);
 
 /* Whether `proposed` is of the current term and not applied yet. */
-bool context_is_under_way(const struct node_context *context, struct raft_entry_id proposed);
+bool context_is_in_flight(const struct node_context *context, struct raft_entry_id proposed);
 
 /* Whether this node is a leader that may propose an entry of its own after the entry `before`. */
 bool context_may_propose(const struct node_context *context, struct raft_entry_id before);

@@ -28,8 +28,8 @@ const struct member *identity_find_self(const struct membership *membership,
 
 /* -- membership state -- */
 
-void identity_set_standing(const struct node_identity *identity, struct node_context *context,
-                           enum standing standing, const char *event)
+void identity_set_state(const struct node_identity *identity, struct node_context *context,
+                        enum standing standing, const char *event)
 {
     context->standing = standing;
     context->is_status_stale = true;
@@ -45,7 +45,7 @@ void identity_refuse(struct node_identity *identity, struct node_context *contex
     }
     RK_ASSERT(strlen(reason) < sizeof(identity->refused_reason));
     memcpy(identity->refused_reason, reason, strlen(reason) + 1);
-    identity_set_standing(identity, context, STANDING_REFUSED, "refused");
+    identity_set_state(identity, context, STANDING_REFUSED, "refused");
 }
 
 void identity_follow_configuration(struct node_context *context)
@@ -95,10 +95,10 @@ bool identity_truncate(struct node_identity *identity, struct node_context *cont
     context->membership = identity->before;
     context->membership_index = identity->before_index;
     if (context->membership.members_count == 0) {
-        identity_set_standing(identity, context, STANDING_FORMING, "first_configuration_truncated");
+        identity_set_state(identity, context, STANDING_FORMING, "first_configuration_truncated");
     } else if (identity_find_self(&context->membership, context) == NULL) {
         identity->seen_cluster = context->membership.cluster;
-        identity_set_standing(identity, context, STANDING_CLAIMING, "claim_truncated");
+        identity_set_state(identity, context, STANDING_CLAIMING, "claim_truncated");
     }
     return true;
 }

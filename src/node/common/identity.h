@@ -28,8 +28,8 @@ const struct member *identity_find_self(const struct membership *membership,
                                         const struct node_context *context);
 
 /* Changes the membership state and logs `event`. */
-void identity_set_standing(const struct node_identity *identity, struct node_context *context,
-                           enum standing standing, const char *event);
+void identity_set_state(const struct node_identity *identity, struct node_context *context,
+                        enum standing standing, const char *event);
 
 /* Enters STANDING_REFUSED. Each new reason is logged once. */
 void identity_refuse(struct node_identity *identity, struct node_context *context,

@@ -102,7 +102,7 @@ static void replace_log(struct consensus *consensus, const struct snap_info *inf
 static void truncate_log(struct consensus *consensus, raft_index from,
                          const struct wire_message *append)
 {
-    chain_cut(&consensus->log->tail, from, append);
+    chain_truncate(&consensus->log->tail, from, append);
     report_truncation(&consensus->results, from);
     if (identity_truncate(consensus->transport->identity, consensus->context, from)) {
         consensus->results.is_configuration_truncated = true;

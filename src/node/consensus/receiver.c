@@ -85,7 +85,7 @@ static void step_request(struct receiver *receiver, struct http_exchange *exchan
         context_note_leader_commit(context, message->append_request.leader_commit);
     } else if (message->type == RAFT_HEARTBEAT_REQUEST) {
         learn_quota(transport->peers, &envelope->quota);
-        replica_check_question(transport->check, context, envelope);
+        replica_check_on_request(transport->check, context, envelope);
     } else if (message->type == RAFT_TIMEOUT_NOW) { /* the core makes no response to this */
         struct rk_buf empty;
         rk_buf_init(&empty, 0);
@@ -208,12 +208,12 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
     peer_answered(peer, context->now_ms);
     transport_note_sender(transport, &decoded->envelope);
     if (decoded->message.type == RAFT_HEARTBEAT_RESPONSE) {
-        replica_check_heard(peer, &decoded->envelope.check, context);
+        replica_check_on_response(peer, &decoded->envelope.check, context);
         peer->max_state_size = decoded->envelope.quota.limit;
-        member_clocks_heard(transport->peers, context, peer, outgoing->posted_ms,
-                            decoded->envelope.wall_ms);
+        member_clocks_on_response(transport->peers, context, peer, outgoing->posted_ms,
+                                  decoded->envelope.wall_ms);
     }
-    standby_heard(&peer->standby, &decoded->message);
+    standby_on_response(&peer->standby, &decoded->message);
     standby_choose(transport->peers, context);
     decoded->message.request = 0;
     consensus_receive(receiver->consensus, decoded, NULL);

@@ -65,7 +65,7 @@ static struct raft_entry_id matching_entry(const struct wire_message *decoded, r
 
 /* Uncommitted entries from before a restart are only on disk. If the truncation starts among them,
  * the tail restarts after the last matching entry. */
-void chain_cut(struct tail *tail, raft_index from, const struct wire_message *append)
+void chain_truncate(struct tail *tail, raft_index from, const struct wire_message *append)
 {
     if (from >= tail->first) {
         tail_truncate(tail, from);

@@ -18,6 +18,6 @@ RK_MUST_USE bool chain_follows(const struct tail *tail, struct cluster_time *tim
                                const struct raft_entry *entry, uint64_t *ret_chain);
 
 /* Truncates the tail from index `from` on, to make room for the entries of `append`. */
-void chain_cut(struct tail *tail, raft_index from, const struct wire_message *append);
+void chain_truncate(struct tail *tail, raft_index from, const struct wire_message *append);
 
 #endif

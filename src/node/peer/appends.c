@@ -225,7 +225,7 @@ static bool send_next(struct transport *transport, struct peer *peer)
     if (tail_has_next(tail, first_request(peer), &chain)) {
         append_queue_join(&peer->appends.queue);
         if (is_small(peer, tail) &&
-            !standby_lets_pass(&peer->standby, STANDBY_APPENDS, context->now_ms)) {
+            !standby_may_send(&peer->standby, STANDBY_APPENDS, context->now_ms)) {
             return false;
         }
         send_from_tail(transport, peer, chain);

@@ -70,8 +70,8 @@ static void report_offset(struct node_context *context, struct peer *peer, int64
     context->is_status_stale |= differs || differed;
 }
 
-void member_clocks_heard(struct node_peers *peers, struct node_context *context, struct peer *peer,
-                         uint64_t sent_ms, uint64_t wall_ms)
+void member_clocks_on_response(struct node_peers *peers, struct node_context *context,
+                               struct peer *peer, uint64_t sent_ms, uint64_t wall_ms)
 {
     const uint64_t taken_ms = peer->clock.reading.taken_ms;
 

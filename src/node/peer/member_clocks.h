@@ -25,8 +25,8 @@ struct member_clock {
 
 /* Takes the time in the response to a heartbeat that was sent at `sent_ms`. Older members report 0. Logs when the
  * member's clock begins or ceases to differ from this node's. */
-void member_clocks_heard(struct node_peers *peers, struct node_context *context, struct peer *peer,
-                         uint64_t sent_ms, uint64_t wall_ms);
+void member_clocks_on_response(struct node_peers *peers, struct node_context *context,
+                               struct peer *peer, uint64_t sent_ms, uint64_t wall_ms);
 
 /* Returns the Unix time with which the leader dates writes. This is the time of its own clock, unless a majority of
  * the voters agree on a different one. */

@@ -47,7 +47,7 @@ static void send_heartbeat(struct transport *transport, struct peer *peer,
     struct heartbeats *heartbeats = &peer->heartbeats;
 
     heartbeats->is_waiting =
-        !standby_lets_pass(&peer->standby, STANDBY_HEARTBEATS, context->now_ms) ||
+        !standby_may_send(&peer->standby, STANDBY_HEARTBEATS, context->now_ms) ||
         heartbeats->in_flight >= HEARTBEATS_IN_FLIGHT_MAX;
     if (heartbeats->is_waiting) {
         heartbeats->waiting = *message;

@@ -63,8 +63,8 @@ static const char *incarnation_refusal(const struct node_context *context,
     if (context->standing == STANDING_MEMBER && !may_be_unrecorded) {
         return "the sender's incarnation is not written down yet";
     }
-    if (context->standing == STANDING_FORMING && sender->heard_incarnation != 0 &&
-        sender->heard_incarnation != envelope->from_incarnation) {
+    if (context->standing == STANDING_FORMING && sender->reported_incarnation != 0 &&
+        sender->reported_incarnation != envelope->from_incarnation) {
         return "the sender's incarnation changed during bootstrap";
     }
     return NULL;

@@ -12,10 +12,10 @@
 #include "raft/message.h"
 
 struct peer_trust {
-    bool is_known;              /* the sender is in the table of peers */
-    uint64_t incarnation;       /* from the configuration; 0: not recorded */
-    uint64_t heard_incarnation; /* reported by the sender during bootstrap; 0: none */
-    struct cluster_id expected; /* the cluster that this node is joining */
+    bool is_known;                 /* the sender is in the table of peers */
+    uint64_t incarnation;          /* from the configuration; 0: not recorded */
+    uint64_t reported_incarnation; /* reported by the sender during bootstrap; 0: none */
+    struct cluster_id expected;    /* the cluster that this node is joining */
 };
 
 /* Returns the reason to reject the message, or NULL. `may_be_unrecorded` is the result of one of the two

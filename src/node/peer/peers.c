@@ -138,8 +138,8 @@ bool peers_is_leader(const struct wire_identity *identity)
 
 /* A node without a leader reports the last leader that it knew. That does not replace a known address,
  * unless the report comes from that address. */
-bool peers_is_news(struct node_peers *peers, const struct peer *peer,
-                   const struct wire_identity *identity)
+bool peers_should_update_leader(struct node_peers *peers, const struct peer *peer,
+                                const struct wire_identity *identity)
 {
     return identity->leader != 0 || peer->id == NODE_CONTACT_LEADER ||
            peers_find(peers, NODE_CONTACT_LEADER) == NULL;
@@ -147,11 +147,11 @@ bool peers_is_news(struct node_peers *peers, const struct peer *peer,
 
 /* A node that was removed or waits to be added names the leader that told it so, because the requester
  * may know no other node. */
-void peers_tell(struct node_peers *peers, const struct node_context *context,
-                char ret[RK_ADDRESS_SIZE_MAX + 1])
+void peers_copy_leader_address(struct node_peers *peers, const struct node_context *context,
+                               char ret[RK_ADDRESS_SIZE_MAX + 1])
 {
     const struct member *leader = membership_by_id(&context->membership, context->view.leader);
-    const struct peer *informant = peers_find(peers, peers->told_by);
+    const struct peer *informant = peers_find(peers, peers->claimed_leader);
 
     if (leader != NULL) {
         memcpy(ret, leader->peer_address, sizeof(leader->peer_address));
@@ -176,8 +176,8 @@ void peers_first_configuration(const struct node_peers *peers, const struct node
         const struct peer *peer = peers_find(peers, member->id);
         if (member->id == context->id) {
             record_member(member, context->incarnation, context->options->client_advertise);
-        } else if (peer != NULL && peer->heard_incarnation != 0) {
-            record_member(member, peer->heard_incarnation, peer->heard_client_address);
+        } else if (peer != NULL && peer->reported_incarnation != 0) {
+            record_member(member, peer->reported_incarnation, peer->reported_client_address);
         }
     }
 }

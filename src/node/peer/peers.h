@@ -70,8 +70,8 @@ struct peer {
     uint64_t snapshot_retry_ms; /* earliest time of the next snapshot */
     raft_index waited_match; /* its match index, unchanged since the time below (large_writes.h) */
     uint64_t waited_since_ms;
-    uint64_t heard_incarnation; /* reported by the peer during bootstrap; 0: none */
-    char heard_client_address[RK_ADDRESS_SIZE_MAX + 1];
+    uint64_t reported_incarnation; /* reported by the peer during bootstrap; 0: none */
+    char reported_client_address[RK_ADDRESS_SIZE_MAX + 1];
 
     struct member_clock clock; /* on the leader */
     struct catch_up catch_up;  /* on the leader */
@@ -83,7 +83,7 @@ struct node_peers {
     struct peer
         items[RAFT_MEMBERS_MAX + 1]; /* the members, plus a leader outside the configuration */
     uint32_t count;
-    raft_node_id told_by;                /* the peer that last claimed to be the leader; 0: none */
+    raft_node_id claimed_leader;         /* the peer that last claimed to be the leader; 0: none */
     struct clock_reading majority_clock; /* the time on which a majority of the voters agree */
 };
 
@@ -104,12 +104,12 @@ void peers_add_leader(struct node_peers *peers, const struct node_context *conte
 bool peers_is_leader(const struct wire_identity *identity);
 
 /* Whether the leader address from `peer` should replace the known one. */
-bool peers_is_news(struct node_peers *peers, const struct peer *peer,
-                   const struct wire_identity *identity);
+bool peers_should_update_leader(struct node_peers *peers, const struct peer *peer,
+                                const struct wire_identity *identity);
 
 /* Copies the leader's address to `ret`, which stays unchanged if the address is unknown. */
-void peers_tell(struct node_peers *peers, const struct node_context *context,
-                char ret[RK_ADDRESS_SIZE_MAX + 1]);
+void peers_copy_leader_address(struct node_peers *peers, const struct node_context *context,
+                               char ret[RK_ADDRESS_SIZE_MAX + 1]);
 
 /* The first configuration of a new cluster: initial-cluster, with the incarnations that were heard. */
 void peers_first_configuration(const struct node_peers *peers, const struct node_context *context,

@@ -86,8 +86,8 @@ static void repair_when_due(struct node_check *check, struct node_context *conte
     }
 }
 
-void replica_check_question(struct node_check *check, struct node_context *context,
-                            const struct wire_envelope *envelope)
+void replica_check_on_request(struct node_check *check, struct node_context *context,
+                              const struct wire_envelope *envelope)
 {
     const struct wire_check *request = &envelope->check;
 
@@ -154,8 +154,8 @@ void replica_check_request(const struct node_check *check, const struct peer *pe
     };
 }
 
-void replica_check_heard(struct peer *peer, const struct wire_check *response,
-                         struct node_context *context)
+void replica_check_on_response(struct peer *peer, const struct wire_check *response,
+                               struct node_context *context)
 {
     peer->check = (struct check_mark){.index = response->index, .digest = response->digest};
     if (peer->differs != response->differs) {

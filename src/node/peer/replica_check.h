@@ -56,12 +56,12 @@ _Noreturn void replica_check_damaged(const struct node_check *check, struct node
 /* Leader: fills in a heartbeat, and takes its response. */
 void replica_check_request(const struct node_check *check, const struct peer *peer,
                            struct wire_check *ret);
-void replica_check_heard(struct peer *peer, const struct wire_check *response,
-                         struct node_context *context);
+void replica_check_on_response(struct peer *peer, const struct wire_check *response,
+                               struct node_context *context);
 
 /* Follower: takes a heartbeat after the core has processed it, and fills in the response. */
-void replica_check_question(struct node_check *check, struct node_context *context,
-                            const struct wire_envelope *envelope);
+void replica_check_on_request(struct node_check *check, struct node_context *context,
+                              const struct wire_envelope *envelope);
 void replica_check_answer(const struct node_check *check, raft_index index, struct wire_check *ret);
 
 #endif

@@ -13,7 +13,7 @@ static void acknowledge(struct standby *standby, enum standby_lane lane, uint64_
     standby->acknowledged[lane] = larger(standby->acknowledged[lane], number);
 }
 
-void standby_heard(struct standby *standby, const struct raft_message *response)
+void standby_on_response(struct standby *standby, const struct raft_message *response)
 {
     if (response->term != standby->term) {
         standby->term = response->term;
@@ -27,7 +27,7 @@ void standby_heard(struct standby *standby, const struct raft_message *response)
     }
 }
 
-void standby_serves(struct standby *standby, uint64_t now_ms)
+void standby_on_read(struct standby *standby, uint64_t now_ms)
 {
     standby->serves_until_ms = now_ms + STANDBY_SERVING_MS;
     standby->is_on[STANDBY_APPENDS] = false;
@@ -100,7 +100,7 @@ static uint64_t next_due_ms(uint64_t was_due_ms, uint64_t now_ms)
     return larger(rk_min_u64(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
 }
 
-bool standby_lets_pass(struct standby *standby, enum standby_lane lane, uint64_t now_ms)
+bool standby_may_send(struct standby *standby, enum standby_lane lane, uint64_t now_ms)
 {
     standby->holds[lane] = now_ms < due_ms(standby, lane);
     if (!standby->holds[lane]) {

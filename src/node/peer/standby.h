@@ -35,15 +35,14 @@ struct standby {
 };
 
 /* Records a response from the peer. */
-void standby_heard(struct standby *standby, const struct raft_message *response);
+void standby_on_response(struct standby *standby, const struct raft_message *response);
 /* Takes the peer off standby because its clients' reads wait for messages from the leader. */
-void standby_serves(struct standby *standby, uint64_t now_ms);
+void standby_on_read(struct standby *standby, uint64_t now_ms);
 /* Decides which peers are on standby. */
 void standby_choose(struct node_peers *peers, const struct node_context *context);
 
 /* Returns true if a message may be sent now. Otherwise the caller holds it until standby_release(). */
-RK_MUST_USE bool standby_lets_pass(struct standby *standby, enum standby_lane lane,
-                                   uint64_t now_ms);
+RK_MUST_USE bool standby_may_send(struct standby *standby, enum standby_lane lane, uint64_t now_ms);
 /* Returns true, once, when the held message should be offered again. */
 RK_MUST_USE bool standby_release(struct standby *standby, enum standby_lane lane, uint64_t now_ms);
 /* The time of the next release; UINT64_MAX if no message is held. */

@@ -202,7 +202,7 @@ static const char *refusal(struct transport *transport, const struct wire_envelo
     const struct peer_trust sender = {
         .is_known = peer != NULL,
         .incarnation = peer != NULL ? peer->incarnation : 0,
-        .heard_incarnation = peer != NULL ? peer->heard_incarnation : 0,
+        .reported_incarnation = peer != NULL ? peer->reported_incarnation : 0,
         .expected = identity_cluster(transport->identity, context),
     };
     const char *reason = peer_trust_refusal(context, &sender, envelope, may_be_unrecorded);
@@ -251,6 +251,6 @@ void transport_note_sender(struct transport *transport, const struct wire_envelo
     struct peer *peer = peers_find(transport->peers, envelope->from);
 
     if (transport->context->standing == STANDING_FORMING && peer != NULL) {
-        peer->heard_incarnation = envelope->from_incarnation;
+        peer->reported_incarnation = envelope->from_incarnation;
     }
 }

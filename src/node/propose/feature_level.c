@@ -146,7 +146,7 @@ enum rk_status feature_admit(struct node_feature *feature, const struct node_con
     if (level <= sm_feature_level(context->sm)) {
         return RK_OK;
     }
-    if (context_is_under_way(context, feature->proposed)) {
+    if (context_is_in_flight(context, feature->proposed)) {
         return RK_NOT_LEADER;
     }
     const struct member *behind = find_behind(context, peers, level, &member_level);

@@ -136,7 +136,7 @@ static enum rk_status admit_when_full(const struct node_quota *quota,
     const uint64_t used = context->data_size + pending_growth -
                           sm_size_weight(SM_IMAGE_TOKENS) * omap_total(root.tokens).size;
     /* A pending exchange may have spent the rows that this command expects to replace. Half of the reserve covers that risk. */
-    const bool must_wait = pending_growth > 0 && context_is_under_way(context, quota->exchange) &&
+    const bool must_wait = pending_growth > 0 && context_is_in_flight(context, quota->exchange) &&
                            used + charge->growth > context->state_limit + lock_reserve(context) / 2;
 
     if (charge->growth == 0 && !must_wait) {

@@ -54,7 +54,7 @@ uint64_t restore_gate_deadline_ms(const struct restore_gate *gate,
                                   const struct node_context *context)
 {
     /* The node that sends the parts allows each of them the request timeout. */
-    const uint64_t patience_ms = context_patience_ms(context);
+    const uint64_t patience_ms = context_leader_wait_ms(context);
     const uint64_t idle_ms = patience_ms > IDLE_MS_MIN ? patience_ms : IDLE_MS_MIN;
 
     return restore_gate_is_closed(gate, context) ? gate->heard_ms + idle_ms : UINT64_MAX;

@@ -177,7 +177,7 @@ static uint64_t leader_deadline_ms(const struct blocking_queries *queries)
 {
     return queries->consistent == NULL || queries->leaderless_since_ms == UINT64_MAX
                ? UINT64_MAX
-               : queries->leaderless_since_ms + context_patience_ms(queries->context);
+               : queries->leaderless_since_ms + context_leader_wait_ms(queries->context);
 }
 
 static void fail_without_leader(struct blocking_queries *queries, uint32_t *budget)

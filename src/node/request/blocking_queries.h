@@ -3,7 +3,7 @@
  *
  * A query obtains a read index before it starts to wait, like any other read. Every state that the node
  * applies afterwards existed between the request and the response, so the query stays linearizable and
- * survives a change of leader. It fails only if there is no leader for context_patience_ms(), so that a
+ * survives a change of leader. It fails only if there is no leader for context_leader_wait_ms(), so that a
  * client that watches a lock learns of the outage.
  *
  * Thread: the node thread. */

@@ -52,7 +52,7 @@ static bool send_batch(struct forwards *forwards, bool is_large)
     const struct node_context *context = forwards->proposals->context;
     struct transport *transport = forwards->proposals->consensus->transport;
     /* The leader may hold large writes for the request timeout. */
-    const uint32_t held_ms = is_large ? (uint32_t)context_patience_ms(context) : 0;
+    const uint32_t held_ms = is_large ? (uint32_t)context_leader_wait_ms(context) : 0;
     struct outgoing request = {
         .type = OUTGOING_FORWARD, .peer = context->view.leader, .is_large = is_large};
     struct wire_forward *batch = rk_heap_zalloc(1, sizeof(*batch));

@@ -45,7 +45,7 @@ static bool has_room(const struct large_writes *large)
 
 /* -- writes of local clients -- */
 
-bool large_is(const struct client_request *request)
+bool write_is_large(const struct client_request *request)
 {
     return request->frame.size >= LARGE_SIZE && !request->is_restore_part;
 }
@@ -75,7 +75,7 @@ bool large_hold(struct large_writes *large, struct http_exchange *exchange)
     }
     large->held[large->held_count] = (struct large_held){
         .exchange = exchange,
-        .give_up_ms = large->context->now_ms + context_patience_ms(large->context),
+        .give_up_ms = large->context->now_ms + context_leader_wait_ms(large->context),
     };
     large->held_count++;
     return true;

@@ -42,7 +42,7 @@ struct large_next {
 };
 
 /* The parts of a restore never count as large, because a restore submits them one at a time. */
-bool large_is(const struct client_request *request);
+bool write_is_large(const struct client_request *request);
 
 /* Whether `own` has reached LARGE_WAITING_MAX. */
 bool large_is_full(const struct large_writes *large);

@@ -61,7 +61,7 @@ struct remote_read *read_index_accept(struct transport *transport, struct http_e
     }
     struct peer *peer = peers_find(transport->peers, request.envelope.from);
     if (peer != NULL) {
-        standby_serves(&peer->standby, transport->context->now_ms);
+        standby_on_read(&peer->standby, transport->context->now_ms);
     }
     struct remote_read *remote = rk_heap_zalloc(1, sizeof(*remote));
     remote->exchange = exchange;

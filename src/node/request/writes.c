@@ -31,7 +31,7 @@ void writes_open(struct node_writes *writes, struct proposals *proposals, struct
 
 void writes_wait(struct node_writes *writes, struct client_request *request)
 {
-    client_list_push(large_is(request) ? &writes->large.own : &writes->waiting, request);
+    client_list_push(write_is_large(request) ? &writes->large.own : &writes->waiting, request);
 }
 
 void writes_take(struct node_writes *writes, struct client_request *request)
@@ -42,7 +42,7 @@ void writes_take(struct node_writes *writes, struct client_request *request)
     if (command_frame_type(&request->frame) == SM_COMMAND_CHECK_SET) {
         client_list_push(&writes->ttl_updates, request);
     } else if (count >= writes->context->options->max_pending_writes ||
-               (large_is(request) && large_is_full(&writes->large))) {
+               (write_is_large(request) && large_is_full(&writes->large))) {
         completions_add(writes->context->completions, request, RK_BUSY);
     } else {
         writes_wait(writes, request);
@@ -63,8 +63,8 @@ static void release_ttl_updates(struct node_writes *writes)
     const uint64_t count = writes->ttl_updates.count;
     const uint64_t now_ms = writes->context->now_ms;
 
-    if (count > 0 && now_ms >= writes->ttl_gather_until_ms) {
-        writes->ttl_gather_until_ms = now_ms + rk_min_u64(4 * count - 2, WRITES_TTL_GATHER_MS_MAX);
+    if (count > 0 && now_ms >= writes->ttl_batch_until_ms) {
+        writes->ttl_batch_until_ms = now_ms + rk_min_u64(4 * count - 2, WRITES_TTL_WAIT_MS_MAX);
         requeue(writes, &writes->ttl_updates);
     }
 }
@@ -80,15 +80,15 @@ static void submit(struct node_writes *writes, struct client_request *request)
 /* Each batch costs every member an fsync. A batch that is small compared with the uncommitted entries
  * would mostly wait for the disk anyway, so it waits here and grows. The wait is short because commits can
  * be slow for other reasons, and is skipped while large writes are queued, which would overtake it. */
-static bool should_gather(struct node_writes *writes)
+static bool should_delay_batch(struct node_writes *writes)
 {
     const struct node_context *context = writes->context;
     const uint64_t uncommitted = context->view.last.index - context->view.commit_index;
 
-    if (writes->gather_until_ms == 0) {
-        writes->gather_until_ms = context->now_ms + WRITES_GATHER_MS;
+    if (writes->batch_until_ms == 0) {
+        writes->batch_until_ms = context->now_ms + WRITES_BATCH_WAIT_MS;
     }
-    return context->now_ms < writes->gather_until_ms && uncommitted >= WRITES_GATHER_BEHIND &&
+    return context->now_ms < writes->batch_until_ms && uncommitted >= WRITES_BATCH_BACKLOG_MIN &&
            writes->large.own.count + writes->large.held_count == 0 &&
            (uint64_t)writes->waiting.count * 3 < uncommitted * 2;
 }
@@ -99,10 +99,10 @@ static void propose_small(struct node_writes *writes)
     const bool may_propose =
         writes->waiting.count > 0 && context->view.is_term_committed && context_may_retry(context);
 
-    if (may_propose && should_gather(writes)) {
+    if (may_propose && should_delay_batch(writes)) {
         return;
     }
-    writes->gather_until_ms = 0;
+    writes->batch_until_ms = 0;
     while (may_propose && writes->waiting.count > 0 && context_is_leader(context)) {
         submit(writes, client_list_pop(&writes->waiting));
     }
@@ -176,7 +176,7 @@ void writes_turn(struct node_writes *writes)
         requeue(writes, &writes->proposals->returned);
         return;
     }
-    writes->gather_until_ms = 0;
+    writes->batch_until_ms = 0;
     fail_held(writes, UINT64_MAX, RK_NOT_LEADER); /* their senders retry them */
     if (context_has_leader(writes->context)) {
         forwards_turn(&writes->forwards);
@@ -201,11 +201,11 @@ uint64_t writes_deadline_ms(const struct node_writes *writes)
     if (small != NULL || large != NULL) {
         deadline_ms = rk_min_u64(deadline_ms, context_retry_deadline_ms(writes->context));
     }
-    if (writes->gather_until_ms != 0) {
-        deadline_ms = rk_min_u64(deadline_ms, writes->gather_until_ms);
+    if (writes->batch_until_ms != 0) {
+        deadline_ms = rk_min_u64(deadline_ms, writes->batch_until_ms);
     }
     if (writes->ttl_updates.count > 0) {
-        deadline_ms = rk_min_u64(deadline_ms, writes->ttl_gather_until_ms);
+        deadline_ms = rk_min_u64(deadline_ms, writes->ttl_batch_until_ms);
     }
     if (writes->large.held_count > 0) {
         deadline_ms = rk_min_u64(deadline_ms, writes->large.held[0].give_up_ms);

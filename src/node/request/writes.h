@@ -13,9 +13,9 @@
 #include "node/request/write_router.h"
 
 enum {
-    WRITES_GATHER_MS = 2,          /* the longest that a small batch waits to grow */
-    WRITES_GATHER_BEHIND = 9,      /* with fewer uncommitted entries, no batch waits */
-    WRITES_TTL_GATHER_MS_MAX = 10, /* the longest that TTL updates wait for each other */
+    WRITES_BATCH_WAIT_MS = 2,     /* the longest that a small batch waits to grow */
+    WRITES_BATCH_BACKLOG_MIN = 9, /* with fewer uncommitted entries, no batch waits */
+    WRITES_TTL_WAIT_MS_MAX = 10,  /* the longest that TTL updates wait for each other */
 };
 
 struct node_writes {
@@ -23,9 +23,9 @@ struct node_writes {
     struct proposals *proposals;
 
     struct client_list waiting;
-    uint64_t gather_until_ms;       /* 0: no batch is waiting to grow */
+    uint64_t batch_until_ms;        /* 0: no batch is waiting to grow */
     struct client_list ttl_updates; /* they join `waiting` in groups */
-    uint64_t ttl_gather_until_ms;
+    uint64_t ttl_batch_until_ms;
     struct large_writes large;
 
     struct write_router router; /* on the leader */

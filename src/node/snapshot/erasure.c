@@ -58,7 +58,7 @@ static void begin_round(struct erasure *erasure)
     erasure->is_requested = false;
     erasure->next_round_ms = context->now_ms + ERASURE_INTERVAL_MS;
     erasure->phase = ERASURE_PREPARING;
-    erasure->patient_until_ms = erasure->requested_ms + ERASURE_PATIENCE_MS;
+    erasure->peer_wait_until_ms = erasure->requested_ms + ERASURE_PEER_WAIT_MS;
     if (erasure->index < context->last_applied) {
         erasure->index = context->last_applied;
     }
@@ -118,7 +118,7 @@ static bool is_sending_snapshot(const struct node_peers *peers)
 }
 
 /* The new snapshot ends the transfers of older ones, so they get some time to finish. */
-static void snapshot_turn(struct erasure *erasure, bool is_patient)
+static void snapshot_turn(struct erasure *erasure, bool waits_for_peers)
 {
     const struct snapshot_env *env = erasure->env;
 
@@ -126,19 +126,20 @@ static void snapshot_turn(struct erasure *erasure, bool is_patient)
         erasure->phase = ERASURE_COMPACTING;
     } else if (env->context->last_applied >= erasure->index && !erasure->create->is_busy &&
                !env->list->is_recording &&
-               !(is_patient && is_sending_snapshot(env->transport->peers))) {
+               !(waits_for_peers && is_sending_snapshot(env->transport->peers))) {
         snapshot_create_request(erasure->create);
     }
 }
 
-static void compaction_phase_turn(struct erasure *erasure, bool is_patient)
+static void compaction_phase_turn(struct erasure *erasure, bool waits_for_peers)
 {
     if (erasure->env->log->base.id.index >= erasure->index) {
         compaction_set_urgency(erasure->compaction, COMPACTION_ROUTINE, 0);
         erasure->phase = ERASURE_FINISHING;
     } else {
         compaction_set_urgency(erasure->compaction,
-                               is_patient ? COMPACTION_URGENT : COMPACTION_OVERDUE, erasure->index);
+                               waits_for_peers ? COMPACTION_URGENT : COMPACTION_OVERDUE,
+                               erasure->index);
     }
 }
 
@@ -157,12 +158,12 @@ void erasure_turn(struct erasure *erasure)
     }
     /* A new leader may have truncated the log. */
     erasure->index = rk_min_u64(erasure->index, context->view.last.index);
-    const bool is_patient = context->now_ms < erasure->patient_until_ms;
+    const bool waits_for_peers = context->now_ms < erasure->peer_wait_until_ms;
     if (erasure->phase == ERASURE_SNAPSHOTTING) {
-        snapshot_turn(erasure, is_patient);
+        snapshot_turn(erasure, waits_for_peers);
     }
     if (erasure->phase == ERASURE_COMPACTING) {
-        compaction_phase_turn(erasure, is_patient);
+        compaction_phase_turn(erasure, waits_for_peers);
     }
     if (is_scrub_wanted(erasure) && context->now_ms >= erasure->scrub_due_ms) {
         erasure->is_busy = true;

@@ -15,7 +15,7 @@
 enum {
     /* Between the starts of two rounds. The requests in between share one round. */
     ERASURE_INTERVAL_MS = 5000,
-    ERASURE_PATIENCE_MS = 20000, /* how long a request waits for peers that are catching up */
+    ERASURE_PEER_WAIT_MS = 20000, /* how long a request waits for peers that are catching up */
 };
 
 enum erasure_phase {
@@ -36,9 +36,9 @@ struct erasure {
     uint64_t next_round_ms; /* the earliest start of that round */
 
     enum erasure_phase phase;
-    raft_index index;          /* the round removes the entries up to this one */
-    uint64_t patient_until_ms; /* see ERASURE_PATIENCE_MS */
-    bool is_busy;              /* the disk thread is scrubbing */
+    raft_index index;            /* the round removes the entries up to this one */
+    uint64_t peer_wait_until_ms; /* see ERASURE_PEER_WAIT_MS */
+    bool is_busy;                /* the disk thread is scrubbing */
     uint64_t scrub_due_ms;
 };
 

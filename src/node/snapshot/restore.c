@@ -43,7 +43,7 @@ static void send_part(struct node_restore *restore, const struct sm_command *com
     part->request.kind = CLIENT_WRITE;
     part->request.completed = part_completed;
     part->request.is_restore_part = true;
-    part->request.give_up_ms = context->now_ms + context_patience_ms(context);
+    part->request.give_up_ms = context->now_ms + context_leader_wait_ms(context);
     part->request.frame = command_frame(command);
     sm_result_init(&part->request.result);
     restore->progress.parts_pending++;

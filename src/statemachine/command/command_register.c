@@ -144,8 +144,8 @@ static bool passes(const struct sm_root *root, const struct registry_item *servi
 
 /* Reports that a passing instance is changing its address, which may mean that two machines appear as one
  * host. */
-static void say_replaced(const struct sm_root *root, const struct registry_registration *it,
-                         struct rk_buf *ret)
+static void report_replaced(const struct sm_root *root, const struct registry_registration *it,
+                            struct rk_buf *ret)
 {
     struct registry_record record;
     struct registry_item before;
@@ -180,7 +180,7 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
     if (it.is_node_known) {
         it.member_address = sm_node_registry_address(&member);
     }
-    say_replaced(&root, &it, &ret->body);
+    report_replaced(&root, &it, &ret->body);
     const bool is_registered =
         it.sidecar.id.size == 0
             ? registry_register(&sm->registry, place->index, &it, &fault)

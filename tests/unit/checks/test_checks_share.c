@@ -141,11 +141,11 @@ START_TEST(ttl_checks_are_read_once_in_slices_and_then_cost_no_turn)
         REGISTER(i, .tag = REGISTRY_CHECK_TTL, .text = REGISTRY_BYTES("\1"));
     }
     world.members[0].turns = 0;
-    world_run(RUNNER_LOOK_MS);
+    world_run(RUNNER_POLL_MS);
     ck_assert_uint_ge(world.members[0].turns, 4);
     world.members[0].turns = 0;
     world_run(MINUTE);
-    ck_assert_uint_eq(world.members[0].turns, MINUTE / RUNNER_LOOK_MS);
+    ck_assert_uint_eq(world.members[0].turns, MINUTE / RUNNER_POLL_MS);
 }
 END_TEST
 

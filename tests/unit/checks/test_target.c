@@ -25,7 +25,7 @@ static enum target_verdict judge(const char *address, const char *origin, const 
     struct target_rules rules = {.own_count = 0};
 
     ck_assert(rk_networks_parse(allowed, &rules.allowed));
-    return target_judge(&rules, &target);
+    return target_validate(&rules, &target);
 }
 
 START_TEST(origin_is_allowed)
@@ -74,7 +74,7 @@ START_TEST(reserved_address_is_forbidden_even_as_a_listed_origin)
 }
 END_TEST
 
-static enum target_verdict judge_port(const char *address, struct target target)
+static enum target_verdict validate_port(const char *address, struct target target)
 {
     const struct target_own_port own[] = {
         {.address = address_of("10.0.0.1"), .port = 8500, .is_client = true},
@@ -85,7 +85,7 @@ static enum target_verdict judge_port(const char *address, struct target target)
 
     target.address = address_of(address);
     target.origin = &target.address;
-    return target_judge(&(struct target_rules){.own = own, .own_count = COUNT(own)}, &target);
+    return target_validate(&(struct target_rules){.own = own, .own_count = COUNT(own)}, &target);
 }
 
 START_TEST(own_port_is_forbidden_where_a_member_may_listen)
@@ -106,7 +106,8 @@ START_TEST(own_port_is_forbidden_where_a_member_may_listen)
     };
 
     for (int i = 0; i < COUNT(rows); i++) {
-        ck_assert_msg(judge_port(rows[i].address, rows[i].target) == rows[i].verdict, "row %d", i);
+        ck_assert_msg(validate_port(rows[i].address, rows[i].target) == rows[i].verdict, "row %d",
+                      i);
     }
 }
 END_TEST

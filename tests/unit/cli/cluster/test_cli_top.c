@@ -30,10 +30,10 @@ START_TEST(follower_is_judged_by_what_the_leader_says)
     (void)snprintf(text, sizeof(text), "[{\"leader\":\"n1\"},[{\"id\":2,%s}],[]]",
                    followers[_i].listed);
     json_t *all = json_loads(text, 0, NULL);
-    overview_judge(&survey,
-                   &(struct overview_answers){json_array_get(all, 0), json_array_get(all, 1),
-                                              json_array_get(all, 2), NULL},
-                   0, &overview);
+    overview_assess(&survey,
+                    &(struct overview_answers){json_array_get(all, 0), json_array_get(all, 1),
+                                               json_array_get(all, 2), NULL},
+                    0, &overview);
     ck_assert_str_eq(overview.problems[0].text, followers[_i].problem);
     ck_assert_int_eq(overview.spare_voters, followers[_i].spare_voters);
     json_decref(all);

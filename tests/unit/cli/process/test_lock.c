@@ -327,9 +327,9 @@ START_TEST(time_to_end_is_not_prolonged)
     (void)pid_await();
     const uint64_t now_ms = rk_boottime_ms();
     order = (struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + 100};
-    guard_tell(&guard, &order);
+    guard_send(&guard, &order);
     order = (struct guard_order){.term_ms = now_ms + DEADLINE_MS, .kill_ms = now_ms + DEADLINE_MS};
-    guard_tell(&guard, &order);
+    guard_send(&guard, &order);
     ck_assert_int_eq(guard_end(&guard, &report), RK_OK);
     ck_assert(report.was_cut);
     ck_assert_uint_lt(rk_boottime_ms(), now_ms + DEADLINE_MS);

@@ -105,10 +105,10 @@ START_TEST(incarnation_is_fixed_once_bootstrap_begins)
 
     (void)forming_add_response(&forming, &context, peer, &first);
     (void)forming_add_response(&forming, &context, peer, &second);
-    ck_assert_uint_eq(peer->heard_incarnation, 73);
+    ck_assert_uint_eq(peer->reported_incarnation, 73);
     context.standing = STANDING_FORMING;
     (void)forming_add_response(&forming, &context, peer, &third);
-    ck_assert_uint_eq(peer->heard_incarnation, 73);
+    ck_assert_uint_eq(peer->reported_incarnation, 73);
 }
 END_TEST
 

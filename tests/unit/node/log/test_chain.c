@@ -146,7 +146,7 @@ START_TEST(entries_in_memory_are_truncated)
     receive();
     ck_assert(follow(&received.entries[0]));
     ck_assert(follow(&received.entries[1]));
-    chain_cut(&follower, BASE + 1, &received);
+    chain_truncate(&follower, BASE + 1, &received);
     assert_end(BASE, BASE_CHAIN);
 }
 END_TEST
@@ -160,14 +160,14 @@ START_TEST(truncation_before_the_tail_restarts_it)
     receive();
     tail_done(&follower);
     tail_init(&follower, last, 1);
-    chain_cut(&follower, BASE + 3, &received);
+    chain_truncate(&follower, BASE + 3, &received);
     ck_assert(tail_chain(&leader, BASE + 2, &chain));
     assert_end(BASE + 2, chain);
     ck_assert(follow(&received.entries[2]));
 
     tail_done(&follower);
     tail_init(&follower, last, 1);
-    chain_cut(&follower, BASE + 1, &received);
+    chain_truncate(&follower, BASE + 1, &received);
     assert_end(BASE, BASE_CHAIN);
 }
 END_TEST

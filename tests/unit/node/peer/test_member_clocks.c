@@ -17,8 +17,8 @@ static void hear(const char *name, int64_t offset_ms, uint64_t round_trip_ms)
 
     fixture_advance(round_trip_ms);
     acknowledge(name);
-    member_clocks_heard(&fixture.node->peers, context, fixture_peer(name), sent_ms,
-                        (uint64_t)(NOW_MS + offset_ms) - (round_trip_ms / 2));
+    member_clocks_on_response(&fixture.node->peers, context, fixture_peer(name), sent_ms,
+                              (uint64_t)(NOW_MS + offset_ms) - (round_trip_ms / 2));
 }
 
 static int64_t error_ms(void)
@@ -46,7 +46,8 @@ END_TEST
 START_TEST(late_response_and_older_member_say_nothing_about_the_clock)
 {
     hear("n2", -5000, 5000);
-    member_clocks_heard(&fixture.node->peers, context, fixture_peer("n3"), context->now_ms, 0);
+    member_clocks_on_response(&fixture.node->peers, context, fixture_peer("n3"), context->now_ms,
+                              0);
     ck_assert_int_eq(fixture_peer("n2")->clock.offset_ms, 0);
     ck_assert_int_eq(fixture_peer("n3")->clock.offset_ms, 0);
 }

@@ -130,7 +130,7 @@ END_TEST
 START_TEST(reported_incarnation_counts_only_during_bootstrap)
 {
     sender.incarnation = 0;
-    sender.heard_incarnation = DIRECTORY + 1;
+    sender.reported_incarnation = DIRECTORY + 1;
     ck_assert_str_eq(refusal(true), "");
     context.standing = STANDING_FORMING;
     ck_assert_str_eq(refusal(true), "the sender's incarnation changed during bootstrap");

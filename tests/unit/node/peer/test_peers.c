@@ -126,11 +126,11 @@ START_TEST(leaderless_peer_does_not_replace_a_known_leader)
 
     set_three_members();
     const struct peer *peer = peers_find(&peers, 13);
-    ck_assert(peers_is_news(&peers, peer, &lost));
+    ck_assert(peers_should_update_leader(&peers, peer, &lost));
     peers_add_leader(&peers, &context, "10.0.0.9:8301");
-    ck_assert(!peers_is_news(&peers, peer, &lost));
-    ck_assert(peers_is_news(&peers, peer, &follower));
-    ck_assert(peers_is_news(&peers, peers_find(&peers, NODE_CONTACT_LEADER), &lost));
+    ck_assert(!peers_should_update_leader(&peers, peer, &lost));
+    ck_assert(peers_should_update_leader(&peers, peer, &follower));
+    ck_assert(peers_should_update_leader(&peers, peers_find(&peers, NODE_CONTACT_LEADER), &lost));
 }
 END_TEST
 
@@ -139,14 +139,14 @@ START_TEST(leader_address_comes_from_the_configuration_or_the_informant)
     char address[RK_ADDRESS_SIZE_MAX + 1] = "";
 
     set_three_members();
-    peers.told_by = 13;
-    peers_tell(&peers, &context, address);
+    peers.claimed_leader = 13;
+    peers_copy_leader_address(&peers, &context, address);
     ck_assert_str_eq(address, ""); /* only non-members name their informant */
     context.standing = STANDING_REMOVED;
-    peers_tell(&peers, &context, address);
+    peers_copy_leader_address(&peers, &context, address);
     ck_assert_str_eq(address, "10.0.1.13:8301");
     context.view.leader = 12;
-    peers_tell(&peers, &context, address);
+    peers_copy_leader_address(&peers, &context, address);
     ck_assert_str_eq(address, "10.0.1.12:8301");
 }
 END_TEST
@@ -163,8 +163,8 @@ START_TEST(first_configuration_has_the_reported_incarnations)
     context.incarnation = 71;
     peers_update(&peers, &context);
     struct peer *heard = peers_find(&peers, formation_id(formation_of(&options), "n2"));
-    heard->heard_incarnation = 72;
-    memcpy(heard->heard_client_address, "c2", 3);
+    heard->reported_incarnation = 72;
+    memcpy(heard->reported_client_address, "c2", 3);
     peers_first_configuration(&peers, &context, cluster, &first);
     ck_assert_uint_eq(first.members_count, 3);
     ck_assert(cluster_id_equal(first.cluster, cluster));

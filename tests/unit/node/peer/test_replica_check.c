@@ -80,7 +80,8 @@ static void turn(void)
 /* The peer's response to a heartbeat, with its digest at INDEX. */
 static void respond(uint32_t i, uint64_t digest)
 {
-    replica_check_heard(&peers[i], &(struct wire_check){.index = INDEX, .digest = digest}, context);
+    replica_check_on_response(&peers[i], &(struct wire_check){.index = INDEX, .digest = digest},
+                              context);
 }
 
 /* The contents of the next heartbeat to the peer. */
@@ -135,7 +136,7 @@ START_TEST(diverged_member_is_notified_until_it_confirms)
     turn();
     ck_assert_uint_eq(request_to(0).differs, 0);
     ck_assert_uint_eq(request_to(1).differs, INDEX);
-    replica_check_heard(&peers[1], &(struct wire_check){.differs = INDEX}, context);
+    replica_check_on_response(&peers[1], &(struct wire_check){.differs = INDEX}, context);
     ck_assert_uint_eq(request_to(1).differs, 0);
 }
 END_TEST
@@ -168,7 +169,7 @@ START_TEST(repair_is_requested_until_the_state_is_replaced)
     peers[0].differs = INDEX;
     peers[0].is_repair_wanted = true;
     ck_assert(request_to(0).is_repair);
-    replica_check_heard(&peers[0], &(struct wire_check){.differs = 0}, context);
+    replica_check_on_response(&peers[0], &(struct wire_check){.differs = 0}, context);
     ck_assert(!request_to(0).is_repair);
 }
 END_TEST
@@ -182,7 +183,7 @@ static void receive(raft_node_id from, raft_index differs, bool is_repair)
 
     context->view.role = RAFT_FOLLOWER;
     context->view.leader = peers[0].id;
-    replica_check_question(check, context, &envelope);
+    replica_check_on_request(check, context, &envelope);
 }
 
 START_TEST(follower_restarts_when_the_leader_reports_divergence)

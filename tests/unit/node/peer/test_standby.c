@@ -29,7 +29,7 @@ static void setup(void)
 
 static void receive(uint32_t peer, struct raft_message response)
 {
-    standby_heard(&peers.items[peer].standby, &response);
+    standby_on_response(&peers.items[peer].standby, &response);
     standby_choose(&peers, &context);
 }
 
@@ -64,7 +64,7 @@ static uint32_t passing_of_100(void)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < 100; i++) {
-        count += standby_lets_pass(second, STANDBY_APPENDS, context.now_ms);
+        count += standby_may_send(second, STANDBY_APPENDS, context.now_ms);
     }
     return count;
 }
@@ -160,7 +160,7 @@ START_TEST(follower_that_serves_reads_is_not_delayed)
 {
     accept_in(1, 0, 5);
     (void)passing_of_100();
-    standby_serves(second, context.now_ms);
+    standby_on_read(second, context.now_ms);
     ck_assert(standby_release(second, STANDBY_APPENDS, context.now_ms));
     accept_in(1, 0, 6);
     ck_assert_str_eq(standby_map(), "--");

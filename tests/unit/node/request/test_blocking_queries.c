@@ -141,7 +141,7 @@ START_TEST(wait_outlives_a_change_of_the_leader)
     turn();
     context.view.leader = OTHER;
     turn();
-    context.now_ms += context_patience_ms(&context);
+    context.now_ms += context_leader_wait_ms(&context);
     turn();
     ck_assert_uint_eq(responses[0], 0);
     put("k", "2");
@@ -156,7 +156,7 @@ START_TEST(query_without_a_leader_fails_at_the_request_timeout)
 
     context.view.leader = 0;
     turn();
-    context.now_ms += context_patience_ms(&context) - 1;
+    context.now_ms += context_leader_wait_ms(&context) - 1;
     turn();
     ck_assert_uint_eq(responses[0], 0);
     context.now_ms++;
@@ -172,7 +172,7 @@ START_TEST(stale_wait_needs_no_leader)
     (void)wait_begin(0, "k", 100000, true);
     context.view.leader = 0;
     turn();
-    context.now_ms += context_patience_ms(&context);
+    context.now_ms += context_leader_wait_ms(&context);
     turn();
     ck_assert_uint_eq(responses[0], 0);
 }

@@ -66,7 +66,7 @@ START_TEST(large_writes_have_their_own_batch_with_a_longer_timeout)
     (void)put(1, SMALL);
     turn();
     ck_assert_uint_eq(sent.count, 2);
-    ck_assert_uint_eq(sent.timeout_ms, NODE_FORWARD_TIMEOUT_MS + context_patience_ms(context));
+    ck_assert_uint_eq(sent.timeout_ms, NODE_FORWARD_TIMEOUT_MS + context_leader_wait_ms(context));
 }
 END_TEST
 

@@ -14,10 +14,10 @@ static void setup(void)
 
 START_TEST(write_is_large_by_its_size_unless_it_is_part_of_a_restore)
 {
-    ck_assert(!large_is(&(struct client_request){.frame.size = LARGE_SIZE - 1}));
-    ck_assert(large_is(&(struct client_request){.frame.size = LARGE_SIZE}));
-    ck_assert(
-        !large_is(&(struct client_request){.frame.size = LARGE_SIZE, .is_restore_part = true}));
+    ck_assert(!write_is_large(&(struct client_request){.frame.size = LARGE_SIZE - 1}));
+    ck_assert(write_is_large(&(struct client_request){.frame.size = LARGE_SIZE}));
+    ck_assert(!write_is_large(
+        &(struct client_request){.frame.size = LARGE_SIZE, .is_restore_part = true}));
 }
 END_TEST
 
@@ -103,7 +103,7 @@ END_TEST
 
 START_TEST(batches_are_released_in_order_at_their_deadlines)
 {
-    const uint64_t deadline_ms = context->now_ms + context_patience_ms(context);
+    const uint64_t deadline_ms = context->now_ms + context_leader_wait_ms(context);
     struct http_exchange exchanges[2];
 
     ck_assert(large_hold(large, &exchanges[0]));

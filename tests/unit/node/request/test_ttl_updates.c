@@ -46,7 +46,7 @@ static void setup(void)
     ck_assert(execute(passing())->result.accepted);
     rk_buf_done(&record);
     rk_buf_done(&checks);
-    fixture_advance(WRITES_TTL_GATHER_MS_MAX);
+    fixture_advance(WRITES_TTL_WAIT_MS_MAX);
 }
 
 /* When the TTL of the check was last restarted. */

@@ -108,7 +108,7 @@ START_TEST(write_without_a_leader_times_out)
     const struct client_request *request = put(1, SMALL);
 
     ck_assert_uint_eq(writes_deadline_ms(writes), request->give_up_ms);
-    fixture_advance(context_patience_ms(context) - 1);
+    fixture_advance(context_leader_wait_ms(context) - 1);
     turn();
     ck_assert_int_eq(status_of(request), PENDING);
     fixture_advance(1);
@@ -124,7 +124,7 @@ START_TEST(large_write_times_out_as_busy_if_there_is_a_leader)
     const struct client_request *request = put(1, LARGE_SIZE);
     ck_assert(!writes_are_idle(writes));
     context->view.leader = _i == 1 ? fixture_peer("n2")->id : 0;
-    fixture_advance(context_patience_ms(context));
+    fixture_advance(context_leader_wait_ms(context));
     turn();
     ck_assert_int_eq(status_of(request), _i == 1 ? RK_BUSY : RK_NO_LEADER);
 }
@@ -156,8 +156,9 @@ START_TEST(held_batch_times_out_without_an_entry)
     const struct batch *batch = hold_batch();
     const raft_index last = last_index();
 
-    ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms + context_patience_ms(context));
-    fixture_advance(context_patience_ms(context));
+    ck_assert_uint_eq(writes_deadline_ms(writes),
+                      context->now_ms + context_leader_wait_ms(context));
+    fixture_advance(context_leader_wait_ms(context));
     turn();
     ck_assert_int_eq(batch_status(batch), RK_BUSY);
     ck_assert_uint_eq(last_index(), last);
@@ -193,11 +194,11 @@ END_TEST
 static raft_index delay_small_batch(void)
 {
     lead();
-    (void)put(WRITES_GATHER_BEHIND, SMALL);
+    (void)put(WRITES_BATCH_BACKLOG_MIN, SMALL);
     turn();
     (void)put(1, SMALL);
     turn();
-    ck_assert_uint_eq(last_index(), 1 + WRITES_GATHER_BEHIND);
+    ck_assert_uint_eq(last_index(), 1 + WRITES_BATCH_BACKLOG_MIN);
     return last_index();
 }
 
@@ -225,7 +226,7 @@ START_TEST(small_batch_does_not_wait_for_a_slow_commit)
 {
     const raft_index last = delay_small_batch();
 
-    fixture_advance(WRITES_GATHER_MS);
+    fixture_advance(WRITES_BATCH_WAIT_MS);
     ck_assert_uint_eq(writes_deadline_ms(writes), context->now_ms);
     turn();
     ck_assert_uint_eq(last_index(), last + 1);
@@ -238,7 +239,7 @@ START_TEST(deposed_leader_cancels_the_batching_delay)
     (void)delay_small_batch();
     depose();
     turn();
-    ck_assert_uint_gt(writes_deadline_ms(writes), context->now_ms + WRITES_GATHER_MS);
+    ck_assert_uint_gt(writes_deadline_ms(writes), context->now_ms + WRITES_BATCH_WAIT_MS);
 }
 END_TEST
 

@@ -167,7 +167,7 @@ static inline struct client_request *submit(struct rk_buf frame)
         (struct client_request){.kind = CLIENT_WRITE,
                                 .exchange = &clients.exchanges[clients.count++],
                                 .frame = frame,
-                                .give_up_ms = context->now_ms + context_patience_ms(context)};
+                                .give_up_ms = context->now_ms + context_leader_wait_ms(context)};
     sm_result_init(&request->result);
     writes_take(writes, request);
     return request;

@@ -156,7 +156,7 @@ START_TEST(lagging_peer_delays_the_compaction_only_for_a_while)
     finish_scrub(LOG_SCRUB_REWRITTEN);
     take_snapshot();
     finish_compaction(1);
-    fixture_advance(ERASURE_PATIENCE_MS);
+    fixture_advance(ERASURE_PEER_WAIT_MS);
     finish_compaction(LAST);
 }
 END_TEST
@@ -169,7 +169,7 @@ START_TEST(transfer_of_an_old_snapshot_delays_the_new_one_only_for_a_while)
     finish_scrub(LOG_SCRUB_REWRITTEN);
     turn();
     ck_assert_uint_eq(snap_jobs(SNAP_TAKE), 0);
-    fixture_advance(ERASURE_PATIENCE_MS);
+    fixture_advance(ERASURE_PEER_WAIT_MS);
     take_snapshot();
 }
 END_TEST
