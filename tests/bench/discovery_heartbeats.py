@@ -23,8 +23,10 @@ class Fleet:
         self.rate = self.instances / PERIOD_S
 
     def registrations(self, port, check):
+        """Each instance has its own address. A registration examines all instances that share one."""
         return [request("PUT", f"agent/service/register?node=host-{i % self.hosts}",
                         {"Name": f"service-{i % SERVICES}", "ID": f"instance-{i}", "Port": port,
+                         "Address": f"127.{1 + (i >> 16)}.{i >> 8 & 255}.{i & 255}",
                          "Tags": ["v1"], "Check": check}) for i in range(self.instances)]
 
     def heartbeats(self):
