@@ -46,9 +46,9 @@ RK_MUST_USE enum rk_status http_loops_start(struct http_loops *loops);
 void http_loops_drain(struct http_loops *loops);
 
 /* Stops gracefully. Drains, then closes the listener once requests pause, at the latest after half of
- * `timeout_ms` or 0.8 s. Then closes idle connections, waits for the rest and joins the threads. Requests
- * still suspended at the timeout are aborted (on_end runs), so no thread may complete them after that.
- * Errors: RK_BUSY (requests were aborted). */
+ * `timeout_ms` or 0.8 s, whichever is shorter. Then closes idle connections, waits for the rest and joins the
+ * threads. Requests still suspended at the timeout are aborted (on_end runs), so no thread may complete them
+ * after that. Errors: RK_BUSY (requests were aborted). */
 RK_MUST_USE enum rk_status http_loops_stop(struct http_loops *loops, uint32_t timeout_ms);
 
 void http_loops_free(struct http_loops *loops); /* must not be running; NULL is allowed */

@@ -26,7 +26,8 @@ enum { WIRE_LINE_SIZE_MAX = 8192 };
 /* Parsers that store numbers as doubles would round larger values. */
 #define WIRE_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
 
-/* To write a line, call begin, put each field, and call end. Numbers must not exceed WIRE_NUMBER_MAX. */
+/* To write a line, call begin, put each field, and call end. Numbers must not exceed WIRE_NUMBER_MAX
+ * (asserted). */
 void wire_line_begin(struct rk_json *json, struct rk_buf *buf, const char *type);
 void wire_put_envelope(struct rk_json *json, const struct wire_envelope *envelope);
 void wire_put_number(struct rk_json *json, const char *name, uint64_t value);

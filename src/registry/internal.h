@@ -16,7 +16,7 @@ void registry_set_status(const struct registry_record *check, enum registry_stat
 void registry_item_put(struct registry *registry, raft_index index, const struct registry_key *key,
                        struct rk_bytes record, uint64_t end_ms);
 
-/* node.c: creates or updates the row of the registration's node. */
+/* node.c: creates the row of the registration's node, or updates it if the registration overrides it. */
 void registry_node_put(struct registry *registry, raft_index index,
                        const struct registry_registration *registration);
 

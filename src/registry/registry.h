@@ -105,7 +105,7 @@ void registry_check_set(struct registry *registry, raft_index index,
 bool registry_deregister(struct registry *registry, raft_index index, enum registry_kind kind,
                          struct rk_bytes node, struct rk_bytes id);
 
-/* Copies a member's address (empty if unknown) to its node row, if there is one, so that its services keep
+/* Copies a member's address, unless it is empty, to its node row, if there is one, so that its services keep
  * the address after the member leaves the cluster. */
 void registry_node_move(struct registry *registry, raft_index index, struct rk_bytes name,
                         struct rk_bytes address);

@@ -78,7 +78,8 @@ struct snap_work {
     struct snap_sum sum;
 };
 
-/* Runs the job. Returns false if it is a SNAP_TAKE that needs snap_work_slice(); only one may (asserted). */
+/* Runs the job. Returns false if it is a SNAP_TAKE that needs snap_work_slice(). Only one snapshot may be
+ * taken at a time (asserted). */
 RK_MUST_USE bool snap_work_run(struct snap_work *work, struct snap_job *job);
 
 /* Writes the next slice of work->taking, which must be set. Returns the job once it has finished. */

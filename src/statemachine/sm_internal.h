@@ -206,7 +206,7 @@ void sm_session_put(struct sm *sm, const struct omap_entry *entry, uint64_t befo
 /* Gives the session a deadline in the past that no renewal or restore moves, so that the leader expires it. */
 enum { SM_SESSION_OVERDUE = 1 };
 void sm_session_set_overdue(struct sm *sm, const struct rk_uuid *id);
-/* Ends the session, if it exists, and releases its locks. */
+/* Ends the session, if it exists, and releases or deletes its locked keys, according to its behavior. */
 void sm_session_end(struct sm *sm, const struct sm_place *place, const struct rk_uuid *id);
 /* Returns the deadline of a session that is renewed at `time_ms`, or 0 for never. */
 uint64_t sm_session_ends_ms(const struct omap_entry *entry, uint64_t time_ms);

@@ -26,7 +26,8 @@ struct child {
 /* Starts queueing signals. On failure, prints an error and returns false; do not call child_close() then. */
 RK_MUST_USE bool child_open(struct child *child, struct cli *cli, const struct args *args,
                             struct guard_command command);
-/* Returns `status`. If it denotes a signal that raftkv received, main() will raise that signal again. */
+/* Returns `status`. If it denotes a signal that raftkv received, main() will raise that signal again, unless
+ * it is SIGQUIT. */
 enum cli_exit child_close(struct child *child, int status);
 
 /* On failure, prints an error and returns false. On success, the caller must call child_wait(). */

@@ -65,7 +65,8 @@ RK_MUST_USE enum rk_status sm_image_read(struct sm_image_reader *reader, uint8_t
                                          struct rk_bytes body);
 
 /* Call this after the last record. Passes ownership of the state machine, ready for sm_publish(), to the
- * caller. Errors: RK_CORRUPT (no header record, or a digest mismatch); *ret is then untouched. */
+ * caller. Errors: RK_CORRUPT (an earlier error, no header record, inconsistent tables, or a digest mismatch);
+ * *ret is then untouched. */
 RK_MUST_USE enum rk_status sm_image_finish(struct sm_image_reader *reader, struct sm **ret);
 
 /* --- verifying an image without building the state --- */
