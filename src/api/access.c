@@ -237,13 +237,13 @@ uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
     }
     const uint64_t expires_ms = access->token.rights.expires_ms;
     const uint64_t now_ms = rk_wall_ms();
-    /* One more, because the caller's monotonic clock rounds differently. */
+    /* Add 1 ms, because the caller's monotonic clock rounds differently. */
     const uint64_t left_ms = expires_ms > now_ms ? expires_ms - now_ms + 1 : 0;
     return left_ms < limit_ms ? left_ms : limit_ms;
 }
 
-/* Within a lineage, rules stay at their address until they change. An address can then be reused, but only by rules
- * with a greater index. */
+/* A rule set is identified by its memory address, which is stable within a lineage until the rules change.
+ * If the address is reused, the new rules have a greater rules_index. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf)
 {
     const struct acl_rights *rights = &access->token.rights;
@@ -321,7 +321,7 @@ raft_index access_index(const struct api_access *access, const struct sm_root *r
     const struct sm_topic topic = access_topic(access, kind, key);
 
     if (kind == SM_TOPIC_PREFIX && topic.reader == NULL) {
-        return sm_kv_index_of_prefix(root, key); /* saves finding out whether it is absent */
+        return sm_kv_index_of_prefix(root, key); /* faster: skips the existence check */
     }
     return sm_topic_state(root, &topic).index;
 }

@@ -45,7 +45,7 @@ struct api_access {
     /* Set by the server before api_begin_as(). */
     struct api_guard *guard;
     const struct sm_root *root; /* held until api_begin_as() returns */
-    bool has_fetched_jwks;      /* the request has begun again because of jwks_source */
+    bool has_fetched_jwks;      /* the request was restarted after a JWKS fetch */
 
     const char *secret; /* borrowed from the request; NULL if anonymous */
     bool is_filtered;   /* the rules may hide a part of what was requested */
@@ -73,8 +73,8 @@ bool access_shows_below(const struct api_access *access, struct rk_bytes prefix)
 bool access_next_key(const struct api_access *access, struct sm_kv_cursor *cursor,
                      struct sm_kv_entry *ret);
 
-/* The topic as the caller may observe it, for X-Consul-Index and blocking: hidden keys do not count, and a hidden
- * service is replaced by one that cannot exist. */
+/* Returns the topic for X-Consul-Index and blocking, restricted to what the caller may read. Changes to
+ * hidden keys are ignored, and a hidden service is treated as nonexistent. */
 struct sm_topic access_topic(const struct api_access *access, enum sm_topic_kind kind,
                              struct rk_bytes key);
 raft_index access_index(const struct api_access *access, const struct sm_root *root,
@@ -86,10 +86,10 @@ void access_note_name(struct api_access *access, enum acl_resource resource, str
 void access_note_prefix(struct api_access *access, enum acl_resource resource,
                         struct rk_bytes prefix);
 
-/* Precedes the lookup of an item by `id`; a hidden item is then reported as missing. False: the caller may read
- * nothing of this kind, and the request is refused. */
+/* Call before looking up an item by `id`, and report a hidden item as missing. Denies the request and
+ * returns false if the caller may not read any item of this resource type. */
 bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id);
-/* False: the caller may not read every key with the prefix, and the request is refused. */
+/* Denies the request and returns false unless the caller may read every key with the prefix. */
 bool access_may_read_all(struct api_access *access, struct rk_bytes prefix);
 /* Authorizes a command. On false the request has been denied, and the handler only has to return. */
 bool access_may_do(struct api_access *access, const struct sm_root *root,
@@ -113,7 +113,7 @@ uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
 bool access_begin(struct api_call *call, const struct node_view *node);
 /* Repeats access_begin() at a later root. This is cheap unless a token or policy has changed. */
 bool access_renew(struct api_call *call, const struct sm_root *root, const struct node_view *node);
-/* access_note_name() and access_note_prefix() for all that the route lists. The root is still held. */
+/* Sets is_filtered if the rules may hide items that the route lists. The root must still be held. */
 void access_note_route(const struct api_call *call);
 /* Replaces the response with a 403 if the request was denied. Otherwise adds the header for is_filtered. */
 void access_conclude(const struct api_access *access, struct http_response *response);
@@ -126,7 +126,7 @@ static inline bool access_is_out_of_date(const struct api_access *access,
 }
 /* The same, for a ?stale read. A backup is exempt: it is how the data of a cluster without a quorum is saved. */
 bool access_is_too_stale(const struct api_call *call, const struct node_view *node);
-/* Appends what is equal for callers who have the same rights, at any roots of one lineage. */
+/* Appends the caller's permissions to a response cache key, which is valid within one state lineage. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf);
 
 #endif

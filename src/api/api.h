@@ -81,7 +81,7 @@ struct api_call {
     bool wants_refresh; /* API_READ: restart the request once the root is up to date */
     enum api_action action;
     enum api_consistency consistency;
-    uint64_t cached_age_max_ms; /* cached.h: how old a hit may be; 0: no hit is allowed */
+    uint64_t cached_age_max_ms; /* ?cached: staleness limit; 0 forbids stale reads */
     bool is_cache_hit;
     struct sm_topic topic; /* API_READ: what a blocking query watches, or SM_TOPIC_NONE */
     raft_index after;      /* block until the topic's index exceeds this */
@@ -151,7 +151,7 @@ static inline bool api_waits_for_refresh(struct api_call *call)
 /* After api_begin() on a node that cannot know yet whether ACLs are enforced: a request that would go to the
  * leader becomes an API_READ with wants_refresh. */
 void api_refresh_before_forwarding(struct api_call *call);
-/* The same for a read, after api_begin_as(). */
+/* Turns a read into one with wants_refresh. Call it after api_begin_as(). */
 void api_refresh_before_reading(struct api_call *call);
 
 /* Authorizes a read that api_begin() admitted before ACLs were enforced. api_finish_read() reports a refusal. */
@@ -166,7 +166,7 @@ bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
 /* Marks a finished response to show that acl-default-policy is deny. */
 void api_say_default_deny(struct http_response *response);
 
-/* Adds X-Raftkv-Cluster, by which a watcher tells a deletion from a new cluster that is not yet restored. */
+/* Adds X-Raftkv-Cluster, so that a watcher does not mistake a new, empty cluster for deleted data. */
 void api_name_cluster(struct http_response *response, const struct node_view *node);
 
 /* Builds the response to a write. With RK_OK it was applied and *result is set; with RK_UNKNOWN it may

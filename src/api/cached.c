@@ -62,7 +62,7 @@ static bool allows_age(const struct api_call *call, const struct node_view *node
     return call->cached_age_max_ms > 0 && node->leader_contact_age_ms <= call->cached_age_max_ms;
 }
 
-/* A learner never campaigns, so it goes on naming a leader that it no longer hears. */
+/* Also checks the last contact: a learner never campaigns, so has_leader stays set without a leader. */
 static bool has_lost_leader(const struct api_call *call, const struct node_view *node)
 {
     return !node->has_leader || node->leader_contact_age_ms > call->options->election_timeout_ms;
@@ -71,7 +71,7 @@ static bool has_lost_leader(const struct api_call *call, const struct node_view 
 bool cached_begin(struct api_call *call, const struct node_view *node,
                   struct http_response *response)
 {
-    /* Clients may send ?cached with every request. Only ?stale may ask for an outdated token or backup. */
+    /* Ignore ?cached for ACL objects and backups, since clients may send it with every request. */
     if (!call->parameters.cached || call->route->is_of_acl || call->route->is_rescue) {
         return true;
     }

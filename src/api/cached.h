@@ -10,15 +10,15 @@
 
 #include "api/api.h"
 
-/* Reads Cache-Control, and makes the read a hit if the node has lost its leader. Call it after
+/* Parses Cache-Control, and switches to a stale read if the node has lost its leader. Call it after
  * read_options_take(). Returns false, with an error in `response`, if the header is malformed. */
 bool cached_begin(struct api_call *call, const struct node_view *node,
                   struct http_response *response);
 
-/* Makes a read that found no leader a hit. Returns false if the request does not allow that. */
+/* Switches a read that failed for lack of a leader to a stale read. Returns false if that is not allowed. */
 bool cached_fall_back(struct api_call *call, const struct node_view *node);
 
-/* Whether the read is a hit that has become too old for the request, for example while it was blocking. */
+/* Whether a ?cached read of local state now exceeds its staleness limit, for example after blocking. */
 bool cached_is_too_old(const struct api_call *call, const struct node_view *node);
 
 /* Adds X-Cache and Age to the response to a cached read. */

@@ -14,7 +14,7 @@ static raft_index registry_data_index(const struct sm_root *root)
     return catalog > checks ? catalog : checks;
 }
 
-/* The members' own instances are not registered, so changes to their nodes do not raise the service's index. */
+/* The built-in `consul` service uses the whole catalog's index: its own index misses member changes. */
 static raft_index service_data_index(const struct api_call *call, const struct sm_root *root)
 {
     const struct rk_bytes name = request_key(call);
@@ -25,8 +25,8 @@ static raft_index service_data_index(const struct api_call *call, const struct s
     return access_index(call->access, root, SM_TOPIC_SERVICE_LOOKUP, name);
 }
 
-/* Only the listed parameters are known to read nothing but the current keys. A single key is rendered faster than
- * it is found in the cache, so it is cached only for blocking queries, which wake in crowds. */
+/* Other parameters disable caching, as they may read more than the current keys. Rendering a single key is
+ * faster than a cache lookup, so it is cached only for blocking queries, many of which wake at once. */
 static raft_index keys_data_index(const struct api_call *call, const struct sm_root *root)
 {
     const parameter_set known = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) |

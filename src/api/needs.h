@@ -31,7 +31,7 @@ struct api_needs {
 #define NEEDS_FOR_EACH(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource, false}
 #define NEEDS_FOR_EACH_AND(resource, other) \
     {API_SCOPE_EACH, ACL_##resource, ACL_READ, 1U << ACL_##resource | 1U << ACL_##other, false}
-/* One item that is found by its ID: access_may_look_up(). */
+/* For a route that looks up one item by ID; its handler calls access_may_look_up(). */
 #define NEEDS_FOR_FOUND(resource) {API_SCOPE_EACH, ACL_##resource, ACL_READ, 0, false}
 #define NEEDS_TO_WRITE(resource) {API_SCOPE_COMMAND, ACL_##resource, ACL_WRITE, 0, false}
 /* clang-format on */

@@ -63,8 +63,7 @@ struct node_view {
     uint64_t state_size;  /* as max-state-size counts it */
     uint64_t state_limit; /* the smallest max-state-size of all voters; 0: none */
     char state_limit_member[RK_NODE_NAME_SIZE_MAX + 1]; /* the voter that has it, or empty */
-    int64_t
-        clock_offset_ms; /* on the leader: by how much the next member's clock is ahead; 0: all agree */
+    int64_t clock_offset_ms; /* on the leader: how far clock_offset_member is ahead; 0: no skew */
     char clock_offset_member[RK_NODE_NAME_SIZE_MAX + 1];
     raft_index differs;         /* the index at which this node diverged, or 0 */
     uint32_t feature_level;     /* the cluster's level, as applied on this node */

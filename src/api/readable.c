@@ -63,7 +63,7 @@ void readable_header_stream(const struct api_call *call, struct http_response *r
     }
 }
 
-/* False: the response needs no other value of the header. */
+/* Returns false if ACLs are off, or if the caller may not read the name; the latter also sets the header. */
 static bool name_is_readable(const struct api_call *call, enum acl_resource resource,
                              struct http_response *response)
 {

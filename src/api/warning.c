@@ -180,7 +180,7 @@ static void check_scope_header(struct api_call *call, const char *name)
     }
 }
 
-/* Rules out nearly every request with one comparison for each header. Both names have the same length. */
+/* A fast pre-check for X-Consul-Namespace and X-Consul-Partition, whose names have the same length. */
 static bool may_have_scope_header(const struct http_request *request)
 {
     for (uint32_t i = 0; i < request->headers_count; i++) {

@@ -22,7 +22,7 @@ bool acl_form_binding_rule(struct acl_form *form);
 /* Rejects a request whose body has a value for `member`. */
 bool acl_form_unsupported_check(struct acl_form *form, const char *member);
 
-/* Render the members of an open object, except the indexes. */
+/* Render all fields except the indexes into an open JSON object. */
 void acl_method_render(struct rk_json *json, const struct acl_item *method, bool with_config);
 void acl_binding_rule_render(struct rk_json *json, const struct acl_item *rule);
 

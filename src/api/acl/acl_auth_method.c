@@ -1,4 +1,4 @@
-/* An auth method from JSON and to JSON: acl_auth.h. */
+/* Converts auth methods from and to JSON; see acl_auth.h. */
 #include <stdio.h>
 
 #include "api/acl/acl_auth.h"
@@ -101,7 +101,8 @@ static bool locality_take(struct acl_form *form)
            invalid(form, "TokenLocality should be one of 'local' or 'global'");
 }
 
-/* The update is not refused, because a rule cannot name a new attribute before its auth method maps it. */
+/* Warns about binding rules that use an attribute which `config` does not map. This is not an error,
+ * because the auth method must be updated before its rules can switch to a new attribute. */
 static void unmapped_selectors_warn(struct acl_form *form, const struct auth_config *config,
                                     struct rk_buf *why)
 {

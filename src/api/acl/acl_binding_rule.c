@@ -1,4 +1,4 @@
-/* A binding rule from JSON and to JSON: acl_auth.h. */
+/* Converts binding rules from and to JSON; see acl_auth.h. */
 #include "acl/identity.h"
 #include "api/acl/acl_auth.h"
 #include "api/answer.h"

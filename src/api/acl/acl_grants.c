@@ -184,7 +184,7 @@ bool acl_form_grants(struct acl_form *form)
 
 /* --- rendering --- */
 
-/* Consul omits empty arrays, so an array begins with its first element. */
+/* Opens the array only when its first element is written, because Consul omits empty arrays. */
 static void element_begin(struct rk_json *json, const char *member, bool *is_open)
 {
     if (!*is_open) {

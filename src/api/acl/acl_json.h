@@ -52,10 +52,10 @@ bool acl_form_id_check(struct acl_form *form);
 /* Appends the array "Datacenters" of `object` to a list. */
 bool acl_form_datacenters(struct acl_form *form, const struct rk_json_value *object,
                           struct rk_buf *list);
-/* The policies and identities of a token or a role, and the roles of a token. */
+/* Parses the policies and identities of a token or role, and the roles of a token. */
 bool acl_form_grants(struct acl_form *form);
 void acl_form_compile_identities(struct acl_form *form);
-/* Gives a new token its secret and its times. `secret` NULL: a random one. */
+/* Sets a new token's secret, creation time and expiration time. A NULL `secret` generates a random one. */
 void acl_form_issue(struct acl_form *form, const char *secret, uint64_t created_ms,
                     uint64_t expires_ms);
 /* Rejects a token that would exceed ACL_RULE_SETS_MAX. */

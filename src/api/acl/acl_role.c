@@ -1,4 +1,4 @@
-/* A role from JSON and to JSON: acl_json.h. */
+/* Converts ACL roles from and to JSON; see acl_json.h. */
 #include "api/acl/acl_json.h"
 #include "api/catalog/catalog_render.h"
 

@@ -13,7 +13,7 @@
 
 enum { NS_PER_MS = 1000000 };
 
-/* Ignoring them would create a token with other permissions than the client expects. */
+/* Rejects the legacy Rules field. Ignoring it would give the token unexpected permissions. */
 static bool legacy_rules_check(struct acl_form *form)
 {
     const struct rk_json_value rules = record_pick(&form->body, "Rules", NULL);
@@ -123,7 +123,7 @@ static bool is_local(const struct acl_form *form)
     return local.kind == RK_JSON_BOOL && *local.text.data == 't';
 }
 
-/* A copied token may name an auth method that was not copied. It then does not depend on one. */
+/* Parses AuthMethod, which requires ?keep-id. The token is linked to the method only if that exists. */
 static bool method_take(struct acl_form *form)
 {
     struct acl_item method;

@@ -209,8 +209,7 @@ struct list {
     /* The filters. Each is empty if the request does not have it. */
     char policy[RK_UUID_TEXT_SIZE];
     char role[RK_UUID_TEXT_SIZE];
-    char method[ACL_NAME_SIZE_MAX +
-                2]; /* one more than fits, so that a longer name matches nothing */
+    char method[ACL_NAME_SIZE_MAX + 2]; /* NUL + 1 byte, so a truncated name never matches */
     char service[ACL_IDENTITY_NAME_SIZE_MAX + 2];
 };
 

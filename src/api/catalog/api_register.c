@@ -251,7 +251,7 @@ static enum api_action deregister_begin(struct api_call *call, const struct node
     if (node_name_take(&body, &name, response) &&
         target_take(&body, &command.deregister, &id, response)) {
         command.deregister.node = rk_buf_bytes(&name);
-        /* In the remaining case both types do the same, and the older one needs no higher feature level. */
+        /* Otherwise the older command type has the same effect and needs no higher feature level. */
         if (command.deregister.kind == REGISTRY_NODE || call->access != NULL) {
             command.type = SM_COMMAND_CATALOG_DEREGISTER;
         }

@@ -66,7 +66,7 @@ void catalog_list_finish(struct catalog_list *list, const struct api_call *call,
 void catalog_headers(const struct api_call *call, const struct node_view *node, raft_index index,
                      struct http_response *response);
 
-/* The rights by which statemachine/lookup.h searches for the caller. */
+/* Returns the caller's permissions for the sm_lookup_*() functions, or NULL without ACLs. */
 const struct acl_rights *catalog_reader(const struct api_call *call);
 /* Responds with an array that `step` fills from the instances of the service that the request names. */
 void catalog_list_service(const struct api_call *call, const struct sm_root *root,

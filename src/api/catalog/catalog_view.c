@@ -49,7 +49,7 @@ bool catalog_node_get(const struct sm_root *root, struct rk_bytes name, struct c
     return is_registered || ret->is_member;
 }
 
-/* The registered node after `after`. */
+/* Finds the name of the first registered node that sorts after `after`. */
 static bool registered_next(const struct sm_root *root, struct rk_bytes after, struct rk_bytes *ret)
 {
     struct registry_walk walk;

@@ -71,7 +71,7 @@ static bool is_for_host(struct matcher *matcher, const struct registry_record *e
     return is_taken;
 }
 
-/* Clients compute the same from the IDs, to find the last event that they have seen. */
+/* Derives X-Consul-Index from the event ID. Clients use the same formula to find their last event. */
 static uint64_t index_of(const struct registry_record *event)
 {
     enum { HALF = RK_UUID_SIZE / 2 };

@@ -287,7 +287,7 @@ bool registration_parse_check(struct registration *registration, const struct rk
     if (!registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret)) {
         return record_fault(response, "Check", "is too long");
     }
-    /* A record without this field means true, which is the default of Consul's agent but not of its catalog. */
+    /* H2PingUseTLS defaults to false in the catalog API. Store that, as an absent field means true. */
     if (with->shows_definition && registry_text(ret, REGISTRY_CHECK_H2PING).size > 0 &&
         field_pick(with->definition, REGISTRY_CHECK_H2PING_USE_TLS).kind == RK_JSON_NULL) {
         ret->fields[REGISTRY_CHECK_H2PING_USE_TLS] = REGISTRY_BYTES("");

@@ -166,7 +166,7 @@ static bool switch_take(struct config_form *form, const char *name, enum sm_vers
            record_fault(form->response, name, "must be true or false");
 }
 
-/* The state machine decides what is valid. The members are taken one by one, so the last one is at fault. */
+/* Applies the state machine's validation. It runs after each field, so a failure is due to that field. */
 static bool is_legal(const struct config_form *form)
 {
     return sm_versions_config_is_legal(&form->config);

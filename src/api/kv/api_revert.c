@@ -16,7 +16,7 @@
 
 _Static_assert((int)KV_LIST_LIMIT_MAX <= (int)SM_REVERT_CHANGES_MAX, "any ?limit is a valid batch");
 
-/* Without `to` and `guard`. The result points into the call. */
+/* Builds the revert command, leaving `to` and `guard` unset. The result points into the call. */
 static struct sm_command_revert revert_of(const struct api_call *call)
 {
     struct sm_command_revert revert = {.key = request_key(call)};
@@ -29,7 +29,7 @@ static struct sm_command_revert revert_of(const struct api_call *call)
     return revert;
 }
 
-/* A later index would let through writes that the request has not checked. */
+/* Returns the index after which writes conflict with the revert: ?cas, capped at the validated state. */
 static raft_index guard_of(const struct api_call *call, const struct sm_root *root)
 {
     const bool has_cas = (call->parameters.given & PARAMETER(revert_cas)) != 0;
@@ -212,7 +212,7 @@ static void answer_rejected(enum sm_reason reason, struct http_response *respons
     }
 }
 
-/* Below SM_REVERT_LEVEL, the state machine would overwrite a new lock or TTL key. */
+/* Checks for conflicts here: below SM_REVERT_LEVEL, the state machine overwrites new locks and TTL keys. */
 static bool has_conflict(const struct sm_root *root, const struct sm_command_revert *revert)
 {
     struct sm_revert_change change;
@@ -288,8 +288,8 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
     if (api_waits_for_refresh(call)) {
         return API_READ;
     }
-    /* A retry gets the recorded response even if the versions are gone by now. Should that record expire first, no
-     * history reaches the target index, and nothing is changed. */
+    /* A retry gets the recorded response even if the versions have been evicted. If that response expires
+     * before the command is applied, the impossible target index makes the revert a no-op. */
     if (propose_is_retry(call)) {
         revert->to = UINT64_MAX;
         return propose(call, &command, bytes_size);

@@ -16,7 +16,7 @@ struct place {
     struct rk_bytes key;
 };
 
-/* New writes have higher positions than any cursor, so the places remain complete while the state changes. */
+/* Cached search results. Later writes sort before the cursor, so they cannot be missing from `places`. */
 struct lookahead {
     struct rk_buf identity; /* identifies the listing; empty: the lookahead is unused */
     struct rk_buf keys;
@@ -181,7 +181,7 @@ static uint32_t lookahead_read(const struct lookahead *lookahead, const struct s
     return count;
 }
 
-/* A cursor from a node that is further ahead could still be preceded by new writes. */
+/* Whether this node has applied the cursor's write. If not, a lookahead could miss versions. */
 static bool is_cursor_applied(const struct sm_root *root, const struct sm_versions_query *query)
 {
     return query->after_position / 2 <= root->last_applied + root->versions.state.offset;

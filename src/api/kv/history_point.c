@@ -109,7 +109,7 @@ static bool is_in_the_past(const struct api_call *call, const struct sm_root *ro
     return true;
 }
 
-/* Such a history has given the same time, or a wrong one, to its latest writes. */
+/* Rejects a lookup by time if the history's clock is in the future, as recent timestamps are then wrong. */
 static bool history_clock_is_plausible(const struct api_call *call, const struct sm_root *root,
                                        enum api_parameter parameter, struct http_response *response)
 {

@@ -12,7 +12,7 @@
 
 /* The key in the path, which is a prefix if the request has `recurse` or `keys`. */
 struct sm_versions_scope history_scope(const struct api_call *call);
-/* The same for a revert or a purge. Rejects a missing key, and slashes in place of the empty prefix. */
+/* Validates the key of a revert or purge. Rejects a missing key, and slashes in place of the empty prefix. */
 bool history_scope_check(const struct api_call *call, struct http_response *response);
 
 /* `root` may be NULL. */

@@ -86,7 +86,7 @@ static void names_take(struct service_cursor *cursor, struct rk_bytes key)
         (struct rk_bytes){.data = key.data + node_size + 1, .size = key.size - node_size - 1};
 }
 
-/* Makes the map's next entry the step. Returns false if there is none. */
+/* Loads the next entry of diff->known into the cursor. Returns false if there is none. */
 static bool known_peek(struct service_cursor *cursor)
 {
     const struct omap_cut cut = {.key = rk_buf_bytes(&cursor->diff->last), .side = OMAP_AFTER};

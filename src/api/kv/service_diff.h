@@ -30,12 +30,11 @@ struct service_version service_version_of(const struct sm_root *root,
 /* Self-referential: do not copy. */
 struct service_diff {
     struct omap_heap heap;
-    struct omap known;  /* by NODE 0 ID, which is the order of the instances */
+    struct omap known;  /* keyed by node, NUL, ID, so it sorts like the instances */
     struct rk_buf last; /* the key of the last step; empty: there was none */
     bool is_full;       /* this pass skips nothing; the caller may set it between passes */
     bool is_next_full;
-    uint64_t
-        lineage; /* these two at the last root: if they change, any instance may have changed */
+    uint64_t lineage; /* a change of this or the next field forces a full pass */
     raft_index maintenance_index;
 };
 
@@ -61,7 +60,7 @@ struct service_cursor {
     struct catalog_instance instance; /* valid if `exists` */
 };
 
-/* Goes to where the pass stopped. The map must reflect all changes up to `since`. */
+/* Resumes the pass where it stopped. The map must reflect all changes up to `since`. */
 void service_cursor_begin(struct service_cursor *cursor, struct service_diff *diff,
                           const struct sm_root *root, struct rk_bytes service, raft_index since);
 /* The next instance that may have changed. One that no longer exists is removed from the map. Returns false at the

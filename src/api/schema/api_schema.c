@@ -35,7 +35,7 @@ static void schema_render(struct rk_json *json, const struct sm_schema *schema, 
 static bool is_checked_first(const struct sm_root *root, struct rk_bytes prefix,
                              struct rk_bytes key)
 {
-    /* The value is not empty, because no schema applies to a folder. */
+    /* Use a non-empty dummy value: an empty one could denote a folder, which has no schema. */
     const struct sm_schema_value value = {.key = key, .value = key};
     struct sm_schema first;
 
