@@ -15,7 +15,7 @@ struct aliased {
     enum registry_status status; /* status, name and output of the worst check */
     struct rk_bytes name;
     struct rk_bytes output;
-    bool is_declined; /* no check with that status is run */
+    bool is_declined; /* all checks with that status are marked as not run */
 };
 
 static void check_add(struct aliased *aliased, enum registry_status status, struct rk_bytes name,
@@ -134,7 +134,8 @@ static void describe_worst(const struct aliased *aliased, struct rk_buf *output)
     }
 }
 
-/* Consul would assign a port and check that a proxy listens there. Without a port, nobody can reach the sidecar. */
+/* Whether the alias check belongs to a sidecar that has no port and is thus unreachable. Consul would
+ * assign a port. */
 static bool is_of_sidecar_without_port(const struct sm_root *root,
                                        const struct registry_item *alias)
 {

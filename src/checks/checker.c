@@ -13,7 +13,7 @@
 
 enum {
     REFRESH_MS = 100,
-    /* A confirmer that has died is replaced after health-timeout. Its successor gets this much more time. */
+    /* Time for a new confirmer (confirm.h) to respond, after health-timeout has replaced a dead one. */
     CONFIRM_MARGIN_MS = 10000,
 };
 enum outcome { OUTCOME_NONE, OUTCOME_COMMITTED, OUTCOME_FAILED };

@@ -26,7 +26,7 @@ struct checker_options {
     uint32_t probes_max; /* at least RUNNER_PROBES_MIN */
     uint32_t health_timeout_ms;
     struct rk_meters *meters; /* borrowed; receives check and probe metrics */
-    struct tls_state *tls;    /* as that of prober_options */
+    struct tls_state *tls;    /* borrowed; CAs and client certificate for probes, or NULL */
     struct checker_port port;
 };
 

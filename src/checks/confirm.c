@@ -135,7 +135,8 @@ uint32_t confirm_put(const struct runner *runner, const struct job *job, struct 
 
 /* --- the scan --- */
 
-/* A host that has never answered passes without anybody having reached it. */
+/* Whether the confirmer reaches a target that this member cannot. Hosts that have never responded are
+ * excluded, because their checks pass by default. */
 static bool is_refuted(const struct runner *runner, const struct job *job)
 {
     struct registry_item check;
@@ -159,7 +160,7 @@ static bool is_own_doubt_current(struct runner *runner, uint64_t check)
     return job->is_unreached;
 }
 
-/* Returns the number of items appended. */
+/* Schedules the confirming probe and acknowledges the owner's doubt. Returns the number of items appended. */
 static uint32_t take_over(struct runner *runner, uint64_t check, raft_index index,
                           struct rk_buf *items)
 {
@@ -183,7 +184,7 @@ static uint32_t take_over(struct runner *runner, uint64_t check, raft_index inde
     return 1;
 }
 
-/* Returns the number of items appended. */
+/* Confirms one recorded doubt, or withdraws it if obsolete. Returns the number of items appended. */
 static uint32_t scan_row(struct runner *runner, struct rk_bytes name, raft_index index,
                          struct rk_buf *items)
 {
@@ -192,7 +193,7 @@ static uint32_t scan_row(struct runner *runner, struct rk_bytes name, raft_index
     bool is_obsolete = false;
 
     if (!doubt_parse(name, &doubt)) {
-        /* This member was taken off the roster, and is running again. */
+        /* The doubt marks a whole member as unresponsive. Withdraw it if it names this member. */
         is_obsolete = omap_bytes_compare(name, runner->member) == 0;
     } else if (doubt.member == roster->self) {
         is_obsolete = !is_own_doubt_current(runner, doubt.check);

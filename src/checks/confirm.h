@@ -24,8 +24,8 @@ enum { CONFIRM_TIMEOUT_MS = 3500 };
 struct confirm_scan {
     uint64_t due_ms; /* time of the next pass */
     uint32_t rows_count;
-    uint32_t refuted_count; /* own doubts about checks that keep passing */
-    bool was_refuted;       /* the previous pass found some */
+    uint32_t refuted_count; /* checks that pass although this member cannot connect */
+    bool was_refuted;       /* refuted_count was nonzero in the previous pass */
     uint32_t last_size;     /* 0: no pass is in progress */
     uint8_t last[REGISTRY_NAME_SIZE_MAX];
 };
@@ -34,12 +34,12 @@ struct runner;
 
 /* Returns true for a confirmer's job while the owner has no doubt. Such a job runs no probes. */
 bool confirm_is_idle(const struct runner *runner, const struct job *job);
-/* Returns true if this member's results count even when it cannot connect. */
+/* Returns true if this member may report a connection failure without waiting for confirmation. */
 bool confirm_is_decisive(const struct runner *runner, const struct job *job);
 
-/* Takes over an owner's job that could not connect, and has its doubt recorded unless it already is. */
+/* Requests confirmation of a connection failure by recording a doubt, if none exists. Takes the job. */
 void confirm_request(struct runner *runner, struct job *job);
-/* Takes over an owner's job whose doubt is recorded. It runs again by its interval, or when the wait ends. */
+/* Reschedules a job that awaits confirmation, for its next interval or the end of the wait if earlier. */
 void confirm_await(struct runner *runner, struct job *job);
 /* Appends the report item that records or withdraws this member's doubt about the job's check, if the registry
  * does not agree with job->is_unreached. Returns the number of items appended. */

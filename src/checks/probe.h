@@ -39,8 +39,7 @@ struct prober_options {
     /* Stores up to `max` addresses and returns their number. Runs on other threads, may block, and may
      * outlive the prober. NULL selects the system resolver. */
     uint32_t (*resolve)(const char *name, struct target_address *ret, uint32_t max);
-    struct tls_state
-        *tls; /* borrowed: CAs and client certificate; NULL: the system's CAs, and none */
+    struct tls_state *tls; /* borrowed CAs and client certificate; NULL: system CAs only */
 };
 
 struct probe_own_port {

@@ -8,7 +8,7 @@ enum {
     BACKOFF_MS = 250,
     OUTPUT_EVERY_MS = 5 * 60 * 1000,
     JOB_ITEMS_MAX = 2, /* a doubt and a status */
-    /* Items; the rest of a batch is kept for confirm_scan(). */
+    /* Report items per batch for job results; the rest is reserved for confirm_scan(). */
     JOBS_BATCH_MAX = REGISTRY_REPORT_ITEMS_MAX - 16,
 };
 

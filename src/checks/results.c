@@ -16,7 +16,7 @@ static bool is_news(const struct runner *runner, const struct job *job,
             (!job->is_output_only || runner->now_ms >= job->output_due_ms));
 }
 
-/* Whether the check begins or ceases to be run. That stops or starts the time to its instance's removal. */
+/* Whether the check's "not run" marker changes, which stops or starts its deregistration timer. */
 static bool is_decline_changed(const struct job *job, const struct registry_item *check)
 {
     return rk_bytes_has_prefix(rk_buf_bytes(&job->output), REGISTRY_BYTES(REGISTRY_NOT_RUN_TEXT)) !=
@@ -55,7 +55,7 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
     }
 }
 
-/* The silence of a host that has never answered changes no status, but the confirmer may get an answer. */
+/* Handles a timeout of a host that has never responded: keeps the status, but lets the confirmer try. */
 static void unknown_host_take(struct runner *runner, struct job *job,
                               const struct registry_item *check)
 {
@@ -94,8 +94,8 @@ static void output_append(struct rk_buf *output, struct rk_bytes text)
     rk_buf_append(output, text.data, rk_utf8_prefix_size(text.data, text.size, room));
 }
 
-/* Consul never runs the checks of catalog/register, and another program may be updating such a check. It therefore
- * keeps its status, and its output follows the reason. Any other check becomes critical. */
+/* Marks a check as not run, and makes it critical. A check from catalog/register instead keeps its status
+ * and gets `reason` prepended to its output: Consul never runs those, so another program may update it. */
 static void not_run_take(struct runner *runner, struct job *job, const struct registry_item *check,
                          struct rk_bytes reason)
 {
@@ -128,7 +128,7 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
         not_run_take(runner, job, &check, result->output);
     } else if (job->is_confirming && result->connection == PROBE_ANSWERED &&
                result->status == REGISTRY_CRITICAL) {
-        /* The target may only have needed more than the shortened timeout. */
+        /* The failure may be due to the shorter CONFIRM_TIMEOUT_MS, so retry with the full timeout. */
         job->is_confirming = false;
         job->streak = (struct check_streak){.failures = 0};
         jobs_wait(&runner->jobs, job, runner->now_ms);

@@ -72,7 +72,7 @@ uint64_t check_definition_hash(const struct registry_item *check)
     return hash;
 }
 
-/* Every result has an output, and catalog/register empties it when it replaces a check. */
+/* An empty output also means new: results always have one, and catalog/register clears it on replacement. */
 bool check_is_new(const struct registry_item *check)
 {
     return check->modify_index == check->create_index || !has(check, REGISTRY_CHECK_OUTPUT);
