@@ -220,7 +220,7 @@ static uint64_t spelling_index(const struct dns_source *source, struct rk_bytes 
     return index > source->root->acl_index ? index : source->root->acl_index;
 }
 
-/* The spellings of a name in lower case. That name comes first, because the members' service has no row. */
+/* Iterates over a name's case variants. Lower case comes first, as the `consul` service has no row. */
 struct spellings {
     struct rk_bytes name;
     bool has_begun;

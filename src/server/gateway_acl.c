@@ -25,8 +25,8 @@ struct api_guard *gateway_guard_new(const struct options *options)
     return guard;
 }
 
-/* `has_caught_up` is read before the root is acquired: the other order could pair an old root with a later
- * "yes". */
+/* Whether ACLs are enforced. Read `has_caught_up` before acquiring `root`, or a root from before the
+ * catch-up could be mistaken for a current one. */
 static bool enforces(const struct gateway *gateway, bool has_caught_up, const struct sm_root *root)
 {
     return gateway->options->acl == OPTIONS_ACL_ON || root->acl_index > 0 ||
@@ -65,7 +65,7 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
         (void)api_begin_as(&call->api, access_of(call, root), call->is_fresh, options, request,
                            view, response);
         call->access->root = NULL;
-        /* The disk only suggests tokens. If there are none, the result must not be filtered. */
+        /* Only the data found at startup indicates tokens. Get a fresh root before filtering a read. */
         if (!enforces(gateway, true, root)) {
             api_refresh_before_reading(&call->api);
         }

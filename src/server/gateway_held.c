@@ -138,7 +138,7 @@ void gateway_held_make_room(struct gateway_loop *loop)
     }
 }
 
-/* A low max-state-size on a large machine is no reason to abort a backup. */
+/* Uses at least the size derived from available memory, so a low max-state-size does not abort backups. */
 uint64_t gateway_held_memory_share(const struct options *options)
 {
     const uint64_t derived = options_state_size_for(options_memory_usable(options->http_threads));
@@ -146,7 +146,7 @@ uint64_t gateway_held_memory_share(const struct options *options)
     return derived > options->max_state_size ? derived : options->max_state_size;
 }
 
-/* The growth since a stream began counts too, so that a state far above the limit can be backed up. */
+/* Aborts a stream only if memory also grew since it began, so an oversized state can still be backed up. */
 void gateway_held_limit_memory(struct gateway_loop *loop)
 {
     const uint64_t share = loop->gateway->memory_share;

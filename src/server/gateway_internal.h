@@ -17,14 +17,14 @@ struct held_stream;
 struct gzip_packer;
 struct monitor;
 
-/* Limits how many reads do one kind of work at a time. The others wait in the order of their arrival. */
+/* A FIFO semaphore that limits concurrent renderings or streams. A "turn" is one of its permits. */
 struct gateway_turns {
     uint32_t free_count;
-    bool is_paused; /* until the end of this iteration of the loop */
+    bool is_paused; /* grant no turns until this loop iteration ends */
     struct call_queue waiters;
 };
 
-/* The progress of a read that may be served. */
+/* The state of a read after its consistency requirement has been met. */
 struct call_read {
     uint64_t ready_version;   /* version of the root at the first attempt; UINT64_MAX before that */
     bool must_stream;         /* the response does not fit in the cache */
@@ -44,7 +44,7 @@ struct call {
     struct client_request request; /* must be first: completions are cast to the call */
     struct api_call api;
     struct call_read read;
-    struct api_access *access;      /* owned, and kept in the pool; in use if api.access is */
+    struct api_access *access;      /* owned, reused with the call; active if api.access is set */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* restarted after api.wants_refresh */
     uint32_t revalidations_count;   /* see validate_again() */
@@ -76,7 +76,7 @@ struct gateway_loop {
     bool denies_by_default;
     struct rk_prng prng;
     struct response_cache cache;
-    uint64_t cache_hits; /* these two since the metrics were last updated */
+    uint64_t cache_hits; /* hits and misses not yet added to the metrics */
     uint64_t cache_misses;
     size_t cache_size_published;
     struct history_lookaheads *lookaheads; /* owned */
@@ -86,7 +86,7 @@ struct gateway_loop {
         *queued_route; /* route of the last read that was rendered but had to queue */
     parameter_set queued_parameters;
     uint64_t render_us;    /* spent on new renderings in this iteration */
-    uint64_t gzip_paid_us; /* the time at which past compression no longer counts */
+    uint64_t gzip_paid_us; /* gzip rate limiter: time when its budget is full again */
     uint32_t gzips_count;
     struct rk_buf identity;                           /* scratch for a request's cache key */
     uint8_t body_room[GATEWAY_BODY_ROOM_SIZE];        /* scratch for a response body */
@@ -136,7 +136,7 @@ void gateway_read_end(struct call *call);
 /* gateway_render.c. The first three send call->read.entry, or suspend the call. */
 /* Fills the new entry from `response`, whose stream reads the root in `slot`. Takes over both. */
 void gateway_render_begin(struct call *call, uint32_t slot, struct http_response *response);
-/* The same for a response that is complete. */
+/* Fills the new entry from a response whose body is already fully rendered. */
 void gateway_render_keep(struct call *call, struct http_response *response);
 void gateway_render_continue(struct call *call);
 void gateway_render_end(struct call *call);
@@ -147,7 +147,7 @@ void gateway_wait(struct call *call, struct call_queue *queue);
 void gateway_wait_cancel(struct call *call);
 void gateway_wake_all(struct call_queue *queue);
 void gateway_turns_init(struct gateway_turns *turns, uint32_t count);
-/* Returns false if the read has to wait. It then has its turn when it continues. */
+/* Acquires a turn. Returns false if the read was suspended instead; it holds the turn when it resumes. */
 bool gateway_turn_take(struct call *call, struct gateway_turns *turns);
 void gateway_turn_end(struct call *call);
 /* Gives the free turns to waiting reads, at the end of an iteration. */
@@ -184,7 +184,7 @@ void gateway_acl_say_default(const struct gateway_loop *loop, struct http_respon
 bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request);
 
 /* gateway_held.c */
-/* Returns a free slot. A read that has a turn never gets slot 0, which cannot be held. */
+/* Returns a free root slot. A read with a turn never gets slot 0, which is only for temporary use. */
 uint32_t gateway_slot_choose(const struct gateway_loop *loop);
 /* Keeps the root in `slot` beyond the current handler. */
 void gateway_slot_hold(struct gateway_loop *loop, uint32_t slot);

@@ -1,7 +1,7 @@
-/* gateway_read.c -- answers a read that may be served now: from the response cache, or by rendering it.
+/* gateway_read.c -- serves reads from the response cache, or by rendering the response.
  *
- * The cache does not affect consistency. A read arrives here after its read index or lease was confirmed, is
- * authorized at the current root, and only then uses an entry that is equivalent to that root. */
+ * The cache does not affect consistency. A read arrives here after its read index or lease was confirmed,
+ * is authorized at the current root, and only then uses an entry that is equivalent to that root. */
 #include "api/data_index.h"
 #include "api/kv/history_lookahead.h"
 #include "api/router.h"
@@ -14,12 +14,12 @@ enum {
     CACHE_SIZE_MAX = 32 << 20, /* for each loop */
     RENDERINGS_MAX = 8,
     STREAMS_MAX = GATEWAY_SLOTS_PER_LOOP - 1 - RENDERINGS_MAX,
-    RUN_RENDER_US = 4000, /* then further renderings wait for the next iteration of the loop */
+    RUN_RENDER_US = 4000, /* time budget for new renderings per loop iteration */
     CROWD_MS = 10,
     STATUS_CLIENT_GONE = 499,
 };
 
-/* A root that is held for one read, and the place of that read in the cache. */
+/* The root held for one read, and the read's cache key. */
 struct reading {
     struct call *call;
     uint32_t slot;
@@ -31,8 +31,8 @@ struct reading {
 
 /* --- the cache --- */
 
-/* Blocking queries wake in crowds, so they share a response even if their route has no data index. Such a
- * response is used only at the same root, and only briefly, because it may depend on the time. ACL routes are
+/* Many blocking queries wake at once, so they share a response even if their route has no data index. It
+ * is used only at the same root, and only briefly, because it may depend on the time. ACL routes are
  * excluded because tokens with equal rights get different responses from /v1/acl/token/self. */
 static bool is_of_crowd(const struct api_call *api)
 {
@@ -126,7 +126,7 @@ static bool turn_take(const struct reading *reading)
                                                           : &call->loop->renderings);
 }
 
-/* The response goes on reading the root. Without a turn it is discarded, and rendered again later. */
+/* Handles a response that streams from the root. If no turn is free, it is discarded and redone later. */
 static void finish_large(const struct reading *reading, struct http_response *response)
 {
     struct call *call = reading->call;
@@ -203,8 +203,8 @@ static void render_in_turn(const struct reading *reading)
     loop->renderings.is_paused = loop->render_us >= RUN_RENDER_US;
 }
 
-/* The size of an uncached response shows only when it is rendered. While similar reads are waiting, this one is
- * probably large too, and rendering its beginning would be wasted. */
+/* Whether the read has the same route and parameters as the last one that had to queue. If so, its
+ * response is probably large too, and starting to render it now would be wasted work. */
 static bool is_like_queued(const struct call *call)
 {
     const struct gateway_loop *loop = call->loop;
@@ -233,7 +233,7 @@ static void read_from(struct call *call, uint32_t slot, const struct sm_root *ro
 
 /* --- reads --- */
 
-/* The token is part of the request's headers, which are freed with the connection. */
+/* Skips the read if the client has disconnected, because its ACL token was freed with the headers. */
 void gateway_read(struct call *call)
 {
     struct gateway_loop *loop = call->loop;

@@ -128,7 +128,7 @@ static void compression_begin(struct call *call)
     struct cached_response *entry = call->read.entry;
 
     entry->state = CACHED_COMPRESSING;
-    rk_buf_init(&entry->compressed, entry->body.size / 10 * 9); /* a smaller gain does not pay */
+    rk_buf_init(&entry->compressed, entry->body.size / 10 * 9); /* must save at least 10% */
     call->read.gzip = gzip_packer_new();
     call->read.gzip_offset = 0;
     call->loop->gzips_count++;
@@ -246,7 +246,7 @@ void gateway_render_continue(struct call *call)
     }
 }
 
-/* Work is in progress only if the server abandons all its requests, so the waiters need not be woken. */
+/* A call ends during rendering or compression only at shutdown, so its waiters need not be woken. */
 void gateway_render_end(struct call *call)
 {
     struct cached_response *entry = call->read.entry;

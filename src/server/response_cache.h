@@ -22,7 +22,7 @@ enum cached_state {
     CACHED_RENDERING,
     CACHED_READY,
     CACHED_COMPRESSING, /* `body` is ready, but `compressed` is not */
-    CACHED_COMPRESSED,  /* `compressed` is empty if compression did not pay */
+    CACHED_COMPRESSED,  /* `compressed` is empty if it saved too little */
     CACHED_TOO_LARGE,   /* there is no body: each client must receive its own stream */
 };
 
@@ -36,13 +36,13 @@ struct cached_response {
     struct http_response head; /* status and headers */
     struct rk_buf body;
     struct rk_buf compressed;
-    struct call_queue waiters; /* for the end of the rendering or of the compression */
+    struct call_queue waiters; /* calls waiting for rendering or compression to end */
 
     /* Private to response_cache.c. */
     struct response_cache *cache;
-    struct rk_buf identity; /* empty: the entry cannot be found */
+    struct rk_buf identity; /* cache key; empty if the entry is not in the hash table */
     uint32_t hash;
-    uint32_t references; /* including the cache's own, while the entry can be found */
+    uint32_t references; /* includes one for the hash table, if the entry is in it */
     size_t size;
     LIST_ENTRY(cached_response) in_bucket;
     TAILQ_ENTRY(cached_response) by_use;
@@ -51,7 +51,7 @@ struct cached_response {
 struct response_cache {
     size_t size; /* bytes of all living entries */
     size_t size_max;
-    uint32_t count;                                  /* entries that can be found */
+    uint32_t count;                                  /* entries in the hash table */
     TAILQ_HEAD(cached_by_use, cached_response) used; /* least recently used first */
     LIST_HEAD(cached_bucket, cached_response) buckets[RESPONSE_CACHE_ENTRIES_MAX / 4];
 };
@@ -67,7 +67,7 @@ struct cached_response *response_cache_find(struct response_cache *cache, struct
 /* Returns an empty entry in the state CACHED_RENDERING, with a reference for the caller. It replaces any entry
  * with the same identity. An entry with an empty identity belongs to the caller alone. */
 struct cached_response *response_cache_add(struct response_cache *cache, struct rk_bytes identity);
-/* Ensures that the entry is no longer found. The caller must have a reference. */
+/* Removes the entry from the hash table. The caller must have a reference. */
 void response_cache_remove(struct cached_response *entry);
 
 /* Accounts for a change of the entry's buffers, and evicts unused entries to make room. Returns false if the
