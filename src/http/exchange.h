@@ -48,7 +48,7 @@ struct http_connection {
     bool is_starting; /* added to a daemon, which has not reported it yet: it has no `mhd` */
     bool is_greeting; /* waiting for the first bytes; no `mhd` or `shard` yet */
     bool awaits_proxy_header;
-    bool is_blocking; /* waits for a change, whether or not a hangup could be watched */
+    bool is_blocking; /* in a long wait, even if watching for a hangup failed */
     bool is_hangup_watched;
     bool is_cut_short; /* answered before its request was read to the end */
 };

@@ -59,7 +59,7 @@ static void refuse(struct http_connection *connection, const char *text)
     (void)close(socket);
 }
 
-/* libmicrohttpd would wait for the end of a request line. TLS clients recognize an HTTP response. */
+/* Rejects TLS on a plaintext port with an HTTP error. libmicrohttpd would wait for a request line instead. */
 static void refuse_tls(struct http_connection *connection)
 {
     const enum tls_port port = connection->server->options.tls_port;
@@ -109,7 +109,7 @@ void http_greeting_drop_starting(struct http_server *server)
     }
 }
 
-/* For a connection that neither libmicrohttpd nor the hangup watcher has. */
+/* Closes a connection that is not registered with libmicrohttpd or the hangup watcher. */
 static void drop(struct http_connection *connection)
 {
     connection->server->counts.refused++;

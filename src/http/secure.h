@@ -1,8 +1,7 @@
-/* secure.h -- connections under libmicrohttpd's TLS: inside http_server only.
+/* secure.h -- TLS state of libmicrohttpd connections. Private to the HTTP server.
  *
  * The library creates the GnuTLS session and drives it. Credentials, verification and callbacks are set on
- * the session before the handshake (tls/session.h). Thread: the loop's.
- */
+ * the session before the handshake (tls/session.h). Thread: the server's event loop. */
 #ifndef RK_HTTP_SECURE_H
 #define RK_HTTP_SECURE_H
 

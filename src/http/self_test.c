@@ -45,8 +45,8 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     http_exchange_respond(exchange, &response);
 }
 
-/* The limit is a number of runs and the server's clock stands still, so a process that is short of CPU time
- * does not fail. */
+/* Reads the response. The wait is bounded by iterations, with the server's clock frozen, so that the test
+ * does not time out on an overloaded machine. */
 static void receive(struct http_server *server, int client, char response[RESPONSE_SIZE_MAX])
 {
     const uint64_t now_ms = rk_monotonic_ms();

@@ -109,7 +109,7 @@ void http_exchange_suspend(struct http_exchange *exchange);
 void http_exchange_hold(struct http_exchange *exchange);
 /* Whether the peer went away while the exchange was held. */
 bool http_exchange_is_orphan(const struct http_exchange *exchange);
-/* While a response is sent: the time since the peer last had room for more of it. */
+/* Returns how long the client has not accepted any data of the response that is being sent. */
 uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange);
 
 /* Pauses a stream until http_server_complete(). Call it from the stream's read() before returning
