@@ -173,7 +173,7 @@ bool auth_rule_matches(struct rk_bytes selector, struct rk_bytes template,
     rk_buf_init(&unused, AUTH_IDENTITY_SIZE_MAX);
     struct filter *filter = selector_parse(selector, config, &unused);
     bool matches = filter != NULL && filter_takes(filter, identity);
-    /* The claim "Admin" yields the name "admin", so a selector that excludes "admin" must exclude it too. */
+    /* Bound names are lowercased, so a selector that excludes "admin" must also exclude "Admin". */
     if (matches && template_write(template, config, identity, &unused, &unused, &is_lowered) &&
         is_lowered) {
         matches = filter_takes_either_case(filter, identity);

@@ -42,7 +42,7 @@ bool jose_string_equals(const struct rk_json_value *value, struct rk_bytes text)
     uint8_t room[64];
     struct rk_buf content;
 
-    /* Escapes only make a string longer. */
+    /* Unescaping never lengthens a string, so a shorter JSON string cannot match. */
     if (value->kind != RK_JSON_TEXT || value->text.size - 2 < text.size) {
         return false;
     }

@@ -15,8 +15,8 @@ enum { JWKS_ERROR_SIZE = 128, JWKS_SETS_MAX = 64, JWKS_WAITERS_MAX = 4096 };
 struct jwks_timing {
     uint32_t timeout_ms;  /* timeout of one fetch */
     uint32_t interval_ms; /* minimum between two fetches of one key set */
-    uint32_t refresh_ms;  /* using an older key set starts a fetch in the background */
-    uint32_t age_max_ms;  /* an older key set is not used */
+    uint32_t refresh_ms;  /* age at which use triggers a background fetch */
+    uint32_t age_max_ms;  /* age at which a key set expires */
 };
 extern const struct jwks_timing jwks_default_timing;
 

@@ -42,7 +42,7 @@ static curl_socket_t loopback_open(void *context, curlsocktype purpose, struct c
                : CURL_SOCKET_BAD;
 }
 
-/* libcurl also calls this for numeric addresses, and does not pass the host. */
+/* libcurl resolver callback that allows only IP addresses. It is not given the host, so it parses the URL. */
 static int name_refuse(void *resolver, void *reserved, void *easy)
 {
     CURLU *url = curl_url();
