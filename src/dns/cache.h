@@ -27,7 +27,7 @@ struct dns_endpoint {
 struct dns_endpoints {
     struct dns_endpoint *all;
     uint32_t count;
-    uint32_t preferred_count; /* these come first */
+    uint32_t preferred_count; /* number of preferred endpoints at the start of `all` */
 };
 
 struct dns_cache_key {

@@ -75,7 +75,7 @@ struct dns_catalog {
                                void *of);
     /* False: there is no such node. */
     bool (*node)(void *context, struct rk_bytes name, struct dns_node *ret);
-    /* The next healthy cluster member in the order of names; `after` empty: the first. False: there is none. */
+    /* Finds the next healthy member by name, or the first if `after` is empty. Returns false at the end. */
     bool (*member_after)(void *context, struct rk_bytes after, struct dns_node *ret);
     /* A node with this IP address, or else a service with an instance that was registered with it. */
     struct dns_owner (*owner_of)(void *context, struct rk_bytes address);

@@ -53,7 +53,7 @@ static void add_target_address(struct dns_lookup *lookup, const struct dns_addre
     }
 }
 
-/* The address of each target follows once in the additional section. */
+/* Adds the SRV records, and each distinct target address to the additional section. */
 static void add_srv(struct dns_lookup *lookup, struct dns_endpoints endpoints)
 {
     struct rk_bytes targets[DNS_INSTANCES_MAX];

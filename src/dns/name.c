@@ -149,7 +149,7 @@ static void read_own(struct dns_name *name, const struct rk_bytes *labels, uint3
         return;
     }
     if (count == 1 && label_is(labels[0], "ns")) {
-        /* The SOA record names this server, so it gets the addresses of the members. */
+        /* ns.consul, the name server in the SOA record, resolves to the cluster members. */
         name->kind = DNS_NAME_SERVICE;
         memcpy(name->name, members_service, sizeof(members_service));
         return;

@@ -13,7 +13,7 @@
 #include "dns/upstream.h"
 
 enum {
-    READS_MAX = 8, /* before other sockets are served */
+    READS_MAX = 8, /* reads per socket before yielding to other sockets */
     LOG_INTERVAL_MS = 60000,
     EDNS_ROOM = 16,
     V4_OFFSET = 12, /* offset of an IPv4 address in its mapped form */
@@ -202,7 +202,7 @@ bool dns_recursor_start(struct dns_recursor *recursor, const struct dns_unresolv
     return attempt(recursor, recursion, now_ms);
 }
 
-/* The addresses appear directly under the host name. The recursor's own aliases could name our zone. */
+/* Adds the addresses under the CNAME target. Upstream CNAMEs are dropped: they could point into our zone. */
 static void add_addresses(struct dns_unresolved *unresolved,
                           const struct dns_upstream_addresses *addresses)
 {

@@ -17,7 +17,7 @@
 
 enum {
     DNS_RECURSIONS_MAX = 128, /* in progress; each has a socket */
-    /* Together they stay below the five seconds for which glibc waits. */
+    /* Attempts times timeout must stay below glibc's resolver timeout of five seconds. */
     DNS_RECURSION_ATTEMPTS = 3,
     DNS_RECURSION_TIMEOUT_MS = 1000,
 };
@@ -43,7 +43,7 @@ void dns_recursor_free(struct dns_recursor *recursor);
  * lookup cannot start; the caller then sends the response as it is. */
 bool dns_recursor_start(struct dns_recursor *recursor, const struct dns_unresolved *unresolved,
                         const struct dns_client *client, uint64_t now_ms);
-/* The socket of this recursion is readable. */
+/* Call when the socket of recursion `number` is readable. */
 void dns_recursor_run(struct dns_recursor *recursor, uint32_t number, uint64_t now_ms);
 void dns_recursor_expire(struct dns_recursor *recursor, uint64_t now_ms);
 uint64_t dns_recursor_deadline_ms(const struct dns_recursor *recursor); /* UINT64_MAX: none */

@@ -57,7 +57,7 @@ static enum dns_code look_up_prepared(struct dns_lookup *lookup, const char *nam
     struct dns_resolver *resolver = lookup->resolver;
     const struct dns_catalog *catalog = resolver->catalog;
     const enum dns_code missing =
-        name[0] == '_' ? DNS_NO_ERROR : DNS_NO_NAME; /* _NAME._PROTOCOL has a parent */
+        name[0] == '_' ? DNS_NO_ERROR : DNS_NO_NAME; /* may be a parent of _NAME._PROTOCOL */
     struct dns_prepared prepared;
     const enum dns_code code = catalog->prepared(catalog->context, dns_bytes_of(name), &prepared);
 

@@ -17,7 +17,7 @@ enum {
 struct dns_unresolved {
     uint16_t type;            /* DNS_A or DNS_AAAA; 0: the response is complete */
     uint32_t ttl_s;           /* for the CNAME record, once the addresses are known */
-    uint32_t target_offset;   /* the target is the end of the response's records */
+    uint32_t target_offset;   /* offset of the CNAME target, which ends the last record */
     struct dns_answer answer; /* before dns_answer_end() */
 };
 
@@ -30,8 +30,7 @@ struct dns_resolver {
     bool is_ready; /* if false, local names get SERVFAIL so that clients try another server */
     uint8_t client[RK_IP_SIZE];       /* the sender of the next query */
     struct dns_unresolved unresolved; /* set by the last dns_resolve() */
-    struct dns_recursor
-        *recursor; /* for the transports, which complete such responses; may be NULL */
+    struct dns_recursor *recursor;    /* resolves external CNAME targets; may be NULL */
     struct dns_cache cache;
 };
 

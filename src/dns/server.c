@@ -37,7 +37,7 @@ struct dns_server {
     int epoll;
     pthread_t thread;
     uint64_t cache_cleared_ms;
-    uint64_t maintenance_ms; /* when it is due next; UINT64_MAX: never */
+    uint64_t maintenance_ms; /* time of the next catalog maintain(); UINT64_MAX: never */
     struct dns_resolver resolver;
     struct dns_streams streams;
     struct dns_datagrams datagrams;

@@ -172,7 +172,7 @@ static bool answer(struct dns_streams *streams, struct dns_stream *stream, uint6
     return out_size > 0;
 }
 
-/* Nothing is read while an answer waits for the recursor or the peer. False: the connection is over. */
+/* Reads no input while a response is pending. Returns false if the connection must be closed. */
 static bool stream_run(struct dns_streams *streams, struct dns_stream *stream, uint64_t now_ms)
 {
     for (uint32_t step = 0; stream->recursion == 0 && flush(stream); step++) {

@@ -75,7 +75,7 @@ static uint32_t read_name(struct rk_bytes message, uint32_t offset, struct name 
     return 0;
 }
 
-/* The size of a label is below the code of every letter, so case conversion leaves it alone. */
+/* Compares wire-format names, ignoring case. Length bytes are below 'A', so lowercasing preserves them. */
 static bool is_same_name(const struct name *a, const uint8_t *b, uint32_t b_size)
 {
     uint32_t i = 0;
@@ -157,7 +157,7 @@ enum dns_upstream_result dns_upstream_read(const struct dns_upstream_query *quer
         return (flags & FLAGS_CODE) == DNS_NO_NAME ? DNS_UPSTREAM_RESOLVED : DNS_UPSTREAM_FAILED;
     }
     const bool is_valid = read_answers(message, offset + 4, &name, query->type, ret);
-    /* Some of the addresses are enough to reach the host. */
+    /* A truncated response is usable if it contains at least one address. */
     const bool is_usable = (flags & FLAG_TRUNCATED) != 0 ? ret->count > 0 : is_valid;
     return is_usable ? DNS_UPSTREAM_RESOLVED : DNS_UPSTREAM_FAILED;
 }
